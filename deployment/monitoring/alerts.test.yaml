@@ -371,6 +371,22 @@ tests:
               summary: "The security settings of n2 differ from those of n3"
               description: "A client gets different rights from different members. Run hypersync status for the settings, then correct the files. Except for token files, hypersync access adopt also ends the difference."
 
+  - name: HyperSyncCertificateNeedsRenewal
+    interval: 15s
+    input_series:
+      - { series: 'hypersync_certificate_due_timestamp_seconds{job="hypersync",instance="n1",kind="client",name="shop",renewal="run it"}', values: "600x4" }
+      - { series: 'hypersync_certificate_due_timestamp_seconds{job="hypersync",instance="n2",kind="client",name="shop",renewal="run it"}', values: "600x4" }
+      - { series: 'hypersync_certificate_due_timestamp_seconds{job="hypersync",instance="n1",kind="client",name="near",renewal="run it"}', values: "600x3 stale" }
+    alert_rule_test:
+      - { eval_time: 45s, alertname: HyperSyncCertificateNeedsRenewal, exp_alerts: [] }
+      - eval_time: 1m
+        alertname: HyperSyncCertificateNeedsRenewal
+        exp_alerts:
+          - exp_labels: { severity: warning, job: hypersync, kind: client, name: shop, renewal: run it }
+            exp_annotations:
+              summary: "The certificate of the client shop is valid only until 1970-01-01 00:10:00 +0000 UTC"
+              description: "To renew it, run it."
+
   - name: HyperSyncSecurityProblem
     interval: 15s
     input_series:

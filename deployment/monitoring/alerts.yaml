@@ -265,6 +265,14 @@ groups:
           summary: "The certificate {{ $labels.certificate }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "Replace the certificate file and send SIGHUP to the node. Existing connections stay open."
 
+      - alert: HyperSyncCertificateNeedsRenewal
+        expr: min without (instance, pod) (hypersync_certificate_due_timestamp_seconds)
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate of the {{ $labels.kind }} {{ $labels.name }} is valid only until {{ $value | humanizeTimestamp }}"
+          description: "To renew it, {{ $labels.renewal }}."
+
       - alert: HyperSyncQuarantined
         expr: hypersync_quarantined == 1
         labels: { severity: critical }

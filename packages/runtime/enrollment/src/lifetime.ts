@@ -7,6 +7,9 @@ export const AUTHORITY_NAME = 'HyperSync issuer';
 /** The lifetime of a client's certificate, unless the operator chooses another. */
 export const CLIENT_LIFETIME_MS = 365 * 86_400_000;
 
+/** The client as which the issuer calls the members. */
+export const ISSUER_NAME = 'issuer';
+
 /** Whether an issuer has signed the certificate, and so is expected to renew it. */
 export function isFromIssuer({ issuer }: X509Certificate): boolean {
   return issuer.startsWith(`CN=${AUTHORITY_NAME} `);
@@ -15,7 +18,9 @@ export function isFromIssuer({ issuer }: X509Certificate): boolean {
 /** Renewal starts early, which leaves months to replace a lost issuer. */
 export const isDue = (certificate: X509Certificate, now: number): boolean => usedShare(certificate, now) >= 1 / 3;
 
-export const isOverdue = (certificate: X509Certificate, now: number): boolean => usedShare(certificate, now) >= 1 / 2;
+/** A renewal is late after half of the lifetime. */
+export const overdueTimeOf = ({ validFromDate: from, validToDate: to }: X509Certificate): number =>
+  (from.getTime() + to.getTime()) / 2;
 
 export const isNearlyExpired = (certificate: X509Certificate, now: number): boolean =>
   usedShare(certificate, now) >= 0.95;

@@ -15,8 +15,7 @@ import {
 import { splitAddress } from '@hypersync/network';
 import { API_PORT_OFFSET } from './ports.ts';
 
-/** The client as which the issuer calls the members. */
-export const ISSUER_NAME = 'issuer';
+export { ISSUER_NAME } from './lifetime.ts';
 
 const matching =
   (pattern: RegExp): Shape<string> =>

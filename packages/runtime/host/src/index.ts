@@ -61,6 +61,8 @@ export type { SettingInForce } from './epoch/settings.ts';
 export { migrateFor } from './service/migrate-for.ts';
 /** @internal */
 export { followClusterKeys, loadClusterKeys } from './node/cluster-keys.ts';
+/** @internal */
+export type { ExpiringCertificate } from './security/api.ts';
 export { reportRefusals } from './telemetry/refusal-reports.ts';
 export { readTraceSettings } from './telemetry/otel-environment.ts';
 export { Traces } from './telemetry/traces.ts';

@@ -29,4 +29,5 @@ export type { Reader } from './rpc-server/quota.ts';
 export { guardOf } from './rpc-server/service.ts';
 export { CertificateCheck, onCertificateRefused, type ClusterKeys, type Objection } from './tls/certificate-check.ts';
 export { NO_RESUMPTION } from './tls/credentials.ts';
-export { presentedOn } from './tls/presented.ts';
+export { chainOf } from './tls/chain.ts';
+export { parsePresented, presentedOn } from './tls/presented.ts';

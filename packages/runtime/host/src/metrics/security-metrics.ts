@@ -42,5 +42,11 @@ export function securityMetrics({ security, peers }: Node): readonly Family[] {
       report === undefined ? [] : SECURITY_PROBLEM_KINDS,
       (kind) => [kind, report?.problems.some((problem) => problem.kind === kind) === true],
     ),
+    {
+      type: 'gauge',
+      name: 'hypersync_certificate_due_timestamp_seconds',
+      help: 'Expiry time of each certificate of a client, member or CA that needs a renewal.',
+      samples: (security?.expiring ?? []).map(({ expires, ...labels }) => ({ labels, value: expires / 1000 })),
+    },
   ];
 }

@@ -64,7 +64,19 @@ export interface SecurityPlan {
   readonly policyWarnings?: readonly string[];
 }
 
+/** @internal A certificate in use that expires soon, or has expired. */
+export interface ExpiringCertificate {
+  readonly kind: 'client' | 'member' | 'authority';
+  readonly name: string;
+  /** In ms since the Unix epoch. */
+  readonly expires: number;
+  /** Completes the sentence "To renew it, …". */
+  readonly renewal: string;
+}
+
 export interface NodeSecurity {
+  /** @internal */
+  readonly expiring?: readonly ExpiringCertificate[];
   /** The settings in force on this node. */
   readonly settings: SecuritySettings;
   readonly report: SecurityReport;

@@ -22,9 +22,18 @@ export interface Objection {
   readonly reason: string;
 }
 
+/** A client's certificate, and when it was first and last presented, in ms since the Unix epoch. */
+interface Sighting {
+  readonly certificate: Presented;
+  readonly since: number;
+  readonly at: number;
+}
+
 interface CheckOptions {
   /** Whether a node certificate may have been issued before its host became a member. */
   readonly isFromIssuer?: (certificate: X509Certificate) => boolean;
+  /** Whether its holder makes a new certificate for each use, so that its expiry is of no concern. */
+  readonly isDisposable?: (certificate: Presented) => boolean;
   /** Called with a sentence whenever a client's certificate is refused. */
   readonly onRefused?: (certificate: Presented, why: string, socket: Socket) => void;
   readonly clock?: Clock;
@@ -41,6 +50,7 @@ interface TrustPath {
 }
 
 const SWEEP_MS = 1000;
+const MAX_SIGHTINGS = 256;
 /** The longest time from the start of a connection to its first request. */
 const FIRST_REQUEST_MS = 120_000;
 
@@ -66,6 +76,8 @@ export class CertificateCheck {
   #paths = new WeakMap<X509Certificate, TrustPath>();
   /** The open connections of accepted clients. */
   readonly #accepted = new Map<Socket, { readonly certificate: Presented; readonly node: NodeId | null }>();
+  /** By fingerprint, with the latest one last. */
+  readonly #sightings = new Map<string, Sighting>();
   readonly #listeners = new Set<() => void>();
   #timer: NodeJS.Timeout | undefined;
 
@@ -116,7 +128,7 @@ export class CertificateCheck {
     const revocation = this.revocationOf(certificate, isRevoked);
     if (revocation !== null) return revocation;
     const path = this.#pathOf(certificate);
-    if (this.#mayHaveLostItsCa(certificate, path) || path.authorities.some(isRevoked))
+    if (!this.#hasTrustedCa(certificate, isRevoked))
       return { kind: 'outdated', reason: 'is from a CA that this cluster no longer trusts' };
     if (this.#clock.now() <= path.expires) return null;
     return { kind: 'outdated', reason: `expired on ${new Date(path.expires).toISOString()}` };
@@ -131,6 +143,7 @@ export class CertificateCheck {
     const objection = this.#objectionToClient(certificate, node);
     if (objection !== null || socket.destroyed) return objection;
     this.#accepted.set(socket, { certificate, node });
+    if (node === null) this.#noteSighting(certificate);
     socket.once('close', () => this.#forget(socket));
     this.#timer ??= setInterval(() => this.#sweep(), SWEEP_MS).unref();
     return null;
@@ -139,6 +152,32 @@ export class CertificateCheck {
   /** Reports a client's certificate that a listener has refused, for whatever reason. */
   noteRefusal(certificate: Presented, why: string, socket: Socket): void {
     this.#options.onRefused?.(certificate, why, socket);
+    const { client, leaf } = certificate;
+    const hasExpired = client !== null && leaf.validToDate.getTime() < this.#clock.now();
+    // Anyone can make up an expired certificate.
+    if (hasExpired && this.#pathOf(certificate).authorities.length > 0) this.#noteSighting(certificate);
+  }
+
+  /** The latest certificates of clients that are accepted, or would be if they had not expired. */
+  get sightings(): readonly (Sighting & { readonly isOpen: boolean })[] {
+    const open = new Set(this.#accepted.values().map(({ certificate }) => certificate.fingerprint));
+    return [...this.#sightings.values()]
+      .filter(({ certificate }) => this.revocationOf(certificate) === null && this.#hasTrustedCa(certificate))
+      .map((sighting) => ({ ...sighting, isOpen: open.has(sighting.certificate.fingerprint) }));
+  }
+
+  #noteSighting(certificate: Presented): void {
+    if (this.#options.isDisposable?.(certificate) === true) return;
+    const [{ fingerprint }, at] = [certificate, this.#clock.now()];
+    const since = this.#sightings.get(fingerprint)?.since ?? at;
+    this.#sightings.delete(fingerprint);
+    this.#sightings.set(fingerprint, { certificate, since, at });
+    if (this.#sightings.size > MAX_SIGHTINGS) this.#sightings.delete(this.#sightings.keys().next().value!);
+  }
+
+  #hasTrustedCa(certificate: Presented, isRevoked = this.isRevoked): boolean {
+    const path = this.#pathOf(certificate);
+    return !this.#mayHaveLostItsCa(certificate, path) && !path.authorities.some(isRevoked);
   }
 
   #objectionToClient(certificate: Presented, node: NodeId | null): Objection | null {
@@ -170,7 +209,7 @@ export class CertificateCheck {
     const now = this.#clock.now();
     const known = this.#paths.get(leaf);
     // The file may list a renewed CA beside the one that has now expired.
-    if (known !== undefined && now <= known.expires) return known;
+    if (known !== undefined && (now <= known.expires || now > leaf.validToDate.getTime())) return known;
     const chain = chainOf(leaf, this.#authorities, now);
     // An intermediate CA that has left the file still counts if its root has stayed.
     const isGone = (one: X509Certificate): boolean => chainOf(one, this.#authorities, now).length === 1;

@@ -1,5 +1,5 @@
 import { systemClock, type Clock } from '@hypersync/base';
-import { isFromIssuer } from '@hypersync/enrollment/lifetime';
+import { isFromIssuer, ISSUER_NAME } from '@hypersync/enrollment/lifetime';
 import type { Log } from '@hypersync/host';
 import { CertificateCheck } from '@hypersync/network/server';
 
@@ -12,6 +12,7 @@ export function createListenerCheck(log: Pick<Log, 'warn'>, clock: Clock = syste
   let period = { start: clock.now(), logged: new Set<string>() };
   return new CertificateCheck({
     isFromIssuer,
+    isDisposable: ({ holder, leaf }) => holder === ISSUER_NAME && isFromIssuer(leaf),
     clock,
     onRefused({ holder: client, key }, why, { remoteAddress: from = 'an unknown address' }) {
       if (Math.abs(clock.now() - period.start) >= PERIOD_MS) period = { start: clock.now(), logged: new Set() };

@@ -7,6 +7,7 @@ import {
   unpackSecurity,
   withSecurity,
   type Epoch,
+  type ExpiringCertificate,
   type Log,
   type Node,
   type NodeSecurity,
@@ -63,6 +64,7 @@ export interface SecurityDeps extends EnforcementDeps {
   readonly tokenFile?: TokenFileDigest;
   /** Returns the likely mistakes in a policy, for the clients that this node knows. */
   readonly warningsAbout?: (policy: Policy) => Promise<readonly string[]>;
+  readonly expiring?: () => readonly ExpiringCertificate[];
   /** Returns the problems that other parts of the node have found. */
   readonly otherProblems?: () => readonly SecurityProblem[];
 }
@@ -119,6 +121,10 @@ export class ServedSecurity implements NodeSecurity, Disposable {
 
   get revision(): number | null {
     return this.#revision;
+  }
+
+  get expiring(): readonly ExpiringCertificate[] {
+    return this.#deps.expiring?.() ?? [];
   }
 
   get report(): SecurityReport {

@@ -1,12 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Api } from '@hypersync/api';
 import { errorFrom, systemClock, type Clock } from '@hypersync/base';
-import type { AuditLog, Log, NewNode, SecurityProblem } from '@hypersync/host';
+import type { AuditLog, ExpiringCertificate, Log, NewNode, Node, SecurityProblem } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
 import type { ClientService, ClientToken, Credentials } from '@hypersync/network';
 import type { CertificateCheck } from '@hypersync/network/server';
 import { checkHandshake, checkTls, readTokens } from '../configuration/check-start.ts';
 import { readCredentials } from '../configuration/key-files.ts';
+import { ExpiryWatch } from '../security/expiry-watch.ts';
 import { createListenerCheck } from '../security/listener-check.ts';
 import { TokenFileDigest } from '../security/token-comparison.ts';
 import { ExpiryWarning } from './expiry-warning.ts';
@@ -50,6 +51,7 @@ export class AccessReloader {
   #refusal: string | null = null;
   #tokens: readonly ClientToken[] | null = null;
   readonly #expiry: ExpiryWarning;
+  #others: ExpiryWatch | null = null;
   #queue = Promise.resolve();
 
   /** @throws If a file cannot be read or the token file is invalid. */
@@ -74,13 +76,23 @@ export class AccessReloader {
     return this.#tokens;
   }
 
-  /** The last reload if it failed, and a certificate that is about to expire. */
+  /** The last reload if it failed, and the certificates that are about to expire. */
   get problems(): readonly SecurityProblem[] {
-    const expiring = this.#expiry.warning;
     return [
       ...(this.#refusal === null ? [] : [{ kind: 'credentials-refused', message: this.#refusal } as const]),
-      ...(expiring === null ? [] : [{ kind: 'certificate-expiring', message: expiring } as const]),
+      ...this.#expiry.warnings.map((message) => ({ kind: 'certificate-expiring', message }) as const),
+      ...(this.#others?.problems ?? []),
     ];
+  }
+
+  get expiring(): readonly ExpiringCertificate[] {
+    return this.#others?.expiring ?? [];
+  }
+
+  /** Also watches the certificates of clients and other members, until the result is disposed of. */
+  watchExpiries(node: Node): Disposable | null {
+    this.#others = this.credentials && new ExpiryWatch(node, { ...this.#deps, check: this.check, own: this.#expiry });
+    return this.#others;
   }
 
   /** Adds listeners once they are open, and gives them what is in force, which may have changed while they opened. */

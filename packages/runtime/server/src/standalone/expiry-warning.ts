@@ -1,97 +1,80 @@
-import { X509Certificate } from 'node:crypto';
+import type { X509Certificate } from 'node:crypto';
 import { codes } from '@hypersync/base';
-import { isFromIssuer, isOverdue } from '@hypersync/enrollment/lifetime';
+import { isFromIssuer, overdueTimeOf } from '@hypersync/enrollment/lifetime';
 import type { Log } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
-import { describeCertificate, firstToExpire, type Credentials } from '@hypersync/network';
+import { describeCertificate, type Credentials } from '@hypersync/network';
 import { certificatesIn } from '@hypersync/network/issuing';
+import { chainOf, parsePresented } from '@hypersync/network/server';
+import { DAY_MS, dueTimeOf, renewalOf, type Expiry } from '../security/expiries.ts';
 
-const DAY_MS = 86_400_000;
-/** The warning starts in the last tenth of a certificate's lifetime, and at most this long before its end. */
-const MAX_WARNING_MS = 30 * DAY_MS;
-/** Replacing the CA of an issuer takes an operator, and new credentials for every client. */
+/** Replacing the CA of an issuer takes an operator, and a renewal by every client. */
 const AUTHORITY_WARNING_MS = 180 * DAY_MS;
 
 interface Watched {
-  readonly credentials: Credentials;
-  readonly first: X509Certificate;
-  /** The node's certificate and its CA, if an issuer renews it. */
-  readonly renewed: { readonly leaf: X509Certificate; readonly authority: X509Certificate | undefined } | null;
-}
-
-interface Finding {
-  readonly event: 'certificate.expiring' | 'certificate.expired';
-  readonly message: string;
+  readonly certificate: X509Certificate;
+  readonly expiry: Expiry & { readonly kind: 'member' | 'authority' };
+  logged?: { readonly message: string; readonly at: number };
 }
 
 /** Logs once a day that a node's certificate, or one of its issuers, is about to expire or has expired. */
 export class ExpiryWarning {
-  readonly #files: NodeConfiguration['tls'];
+  /** What the last check has found. */
+  warnings: readonly string[] = [];
+  hasIssuer = false;
+  readonly #configuration: NodeConfiguration;
   readonly #log: Pick<Log, 'warn' | 'error'>;
-  #watched: Watched | null = null;
-  #finding: Finding | null = null;
-  #last: { readonly event: string; readonly at: number } | null = null;
+  #credentials: Credentials | null = null;
+  #watched: readonly Watched[] = [];
 
-  constructor({ tls }: NodeConfiguration, log: Pick<Log, 'warn' | 'error'>) {
-    this.#files = tls;
+  constructor(configuration: NodeConfiguration, log: Pick<Log, 'warn' | 'error'>) {
+    this.#configuration = configuration;
     this.#log = log;
   }
 
-  /** What the last check has found; null if all is well. */
-  get warning(): string | null {
-    return this.#finding?.message ?? null;
+  /** The node's chain, whether it is due or not. */
+  get expiries(): readonly Expiry[] {
+    return this.#watched.map(({ expiry }) => expiry);
   }
 
   /** @param credentials The credentials in force; null for plaintext. */
   check(credentials: Credentials | null, now: number): void {
-    if (credentials === null || this.#files === null) return;
-    if (this.#watched?.credentials !== credentials) {
-      this.#watched = watch(credentials, now);
-      this.#last = null;
-    }
-    this.#finding = examine(this.#watched, this.#files, now);
-    if (this.#finding === null) return;
-    const { event, message } = this.#finding;
-    if (event === this.#last?.event && now - this.#last.at < DAY_MS) return;
-    this.#last = { event, at: now };
-    if (event === 'certificate.expiring') this.#log.warn({ event }, message);
-    else this.#log.error({ event, code: codes.invalidCredentials }, message);
+    if (credentials === null) return;
+    if (credentials !== this.#credentials) this.#watch(credentials, now);
+    this.warnings = this.#watched.filter(({ expiry }) => expiry.due <= now).map((one) => this.#warn(one, now));
   }
-}
 
-function watch(credentials: Credentials, now: number): Watched {
-  const leaf = new X509Certificate(credentials.certificate);
-  const authority = certificatesIn(credentials.ca).find((one) => leaf.checkIssued(one));
-  return {
-    credentials,
-    first: firstToExpire(credentials, now),
-    renewed: isFromIssuer(leaf) ? { leaf, authority } : null,
-  };
-}
-
-function examine(
-  { first, renewed }: Watched,
-  files: NonNullable<NodeConfiguration['tls']>,
-  now: number,
-): Finding | null {
-  const { certificate, ca } = files;
-  const name = (one: X509Certificate): string =>
-    describeCertificate(one, one.ca ? `${ca} or ${certificate}` : certificate);
-  const expiring = (one: X509Certificate, advice: string): Finding => ({
-    event: 'certificate.expiring',
-    message: `${name(one)} expires on ${one.validToDate.toISOString()}. ${advice}`,
-  });
-  const [from, to] = [first.validFromDate.getTime(), first.validToDate.getTime()];
-  if (now > to) {
-    const message = `${name(first)} expired on ${first.validToDate.toISOString()}. New connections fail until it is renewed.`;
-    return { event: 'certificate.expired', message };
+  #watch(credentials: Credentials, now: number): void {
+    const [leaf, ...intermediates] = certificatesIn(credentials.certificate);
+    this.#credentials = credentials;
+    this.hasIssuer = isFromIssuer(leaf);
+    const chain = chainOf(leaf, [...certificatesIn(credentials.ca), ...intermediates], now);
+    // The CAs come first, because a certificate cannot be renewed beyond them.
+    this.#watched = chain.toReversed().map((certificate) => {
+      const { key, holder } = parsePresented(certificate.toLegacyObject());
+      const [from, expires] = [certificate.validFromDate.getTime(), certificate.validToDate.getTime()];
+      const { kind, name, late } =
+        certificate === leaf
+          ? ({ kind: 'member', name: this.#configuration.nodeId, late: overdueTimeOf(leaf) } as const)
+          : ({ kind: 'authority', name: holder, late: expires - AUTHORITY_WARNING_MS } as const);
+      const due = this.hasIssuer ? late : dueTimeOf(from, expires);
+      return { certificate, expiry: { kind, name, key, expires, due, since: from, at: from, isOpen: true } };
+    });
   }
-  if (renewed?.authority !== undefined && renewed.authority.validToDate.getTime() - now < AUTHORITY_WARNING_MS)
-    return expiring(renewed.authority, 'Replace it with sudo hypersync issuer start --new-ca.');
-  if (renewed !== null && isOverdue(renewed.leaf, now))
-    return expiring(
-      renewed.leaf,
-      'The issuer should have renewed it by now. Run sudo hypersync renew on this host to see why it has not.',
-    );
-  return to - now > Math.min(MAX_WARNING_MS, (to - from) / 10) ? null : expiring(first, 'Renew it before then.');
+
+  #warn(watched: Watched, now: number): string {
+    const { kind, expires } = watched.expiry;
+    const { certificate, ca } = this.#configuration.tls!;
+    const name = describeCertificate(watched.certificate, kind === 'member' ? certificate : `${ca} or ${certificate}`);
+    const date = new Date(expires).toISOString();
+    const late = kind === 'member' && this.hasIssuer ? ' The issuer should have renewed it by now.' : '';
+    const state =
+      now > expires ? `expired on ${date}. Connections fail until it is renewed.` : `expires on ${date}.${late}`;
+    const message = `${name} ${state} To renew it, ${renewalOf(kind, this.hasIssuer)}.`;
+    if (message === watched.logged?.message && now - watched.logged.at < DAY_MS) return message;
+    watched.logged = { message, at: now };
+    if (now > expires) this.#log.error({ event: 'certificate.expired', code: codes.invalidCredentials }, message);
+    else this.#log.warn({ event: 'certificate.expiring' }, message);
+    return message;
+  }
 }

@@ -4,7 +4,7 @@ import type { NodeConfiguration } from '@hypersync/settings';
 import { isApiGuarded } from '../configuration/check-start.ts';
 import { ServedSecurity, type OwnPolicy, type SecurityDeps } from '../security/served-security.ts';
 
-interface OwnSettingsDeps extends Pick<SecurityDeps, 'tokenFile'> {
+interface OwnSettingsDeps extends Pick<SecurityDeps, 'expiring' | 'tokenFile'> {
   readonly audit: AuditLog;
   readonly log: Log;
   readonly opened: AsyncDisposableStack;

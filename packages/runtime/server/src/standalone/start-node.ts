@@ -87,7 +87,6 @@ export async function startStandaloneNode(
   deps: StandaloneDeps,
 ): Promise<StandaloneNode | null> {
   const { host, catalog, root, env, signal, onReload } = deps;
-  const memory = memoryBudget();
   const dataDir = dataDirOf(root, configuration);
   const options = nodeOptions(host, configuration, dataDir, env);
 
@@ -124,7 +123,7 @@ export async function startStandaloneNode(
   const named = await withPeerNames(configuration, { dataDir, log, signal, onWaiting: deps.onWaiting });
   if (named === null) return null;
 
-  logMemoryLimit(memory.limit, log);
+  logMemoryLimit(memoryBudget().limit, log);
   deps.onLoading?.();
   const traces = openTraces(configuration, env, log);
   opened.defer(() => traces?.close());
@@ -145,6 +144,7 @@ export async function startStandaloneNode(
   services.requireStarted();
   opened.use(await joinUpgrades(node, { host, dataDir, link, log, audit }));
   access.attach({ node: created });
+  opened.use(access.watchExpiries(node));
 
   const { clients, etcd } = opened.use(
     await server.serve({ node, personalData: () => services.personalData, peers: created }),
@@ -178,7 +178,15 @@ async function openAccessControl(
   opened.defer(access.watch());
   opened.defer(onReload(() => void access.reload()));
   const otherProblems = (): readonly SecurityProblem[] => [...access.problems, ...problems()];
-  const deps = { audit, log, opened, onReload, otherProblems, tokenFile: access.tokenFile };
+  const deps = {
+    audit,
+    log,
+    opened,
+    onReload,
+    otherProblems,
+    expiring: () => access.expiring,
+    tokenFile: access.tokenFile,
+  };
   const security = await openSecurity(configuration, deps);
   return { audit, access, security };
 }
