@@ -81,6 +81,8 @@ reissue() {
       "$old.crt" "$cluster/ca.crt" || return 0
   rm -rf /tmp/renewal
   mkdir /tmp/renewal && cp "$cluster/ca.crt" "$cluster/ca.key" /tmp/renewal || return
+  # A node's certificate names its signing key.
+  if [ -r "${old%/*}/signing.key" ]; then mkdir "${new%/*}" && cp "${old%/*}/signing.key" "${new%/*}" || return; fi
   hypersync certs "$@" --out /tmp/renewal >/dev/null || return
   if [ -e "$old.crt" ] &&
     ! certificates_satisfy 'a.subjectAltName.split(", ").every((name) => b.subjectAltName.split(", ").includes(name))' "$old.crt" "$new.crt"; then

@@ -42,13 +42,17 @@ export function clusterFiles(options: {
   readonly random: Random;
 }): ReadonlyMap<string, ClusterFile> {
   const { members, clients = [], dnsNames = [], mechanism, closedApi = false, authority: known, ...issuing } = options;
-  const nodes = members.map(({ id, address }) => ({ id, hosts: hostsOf(address, dnsNames) }));
-  const issued = issueCertificates({ nodes, clients, ...issuing, ...(known === null ? {} : { authority: known }) });
-  const { authority } = issued;
   const signing = members.map((member) => {
     const key = member.signingKey ?? newSigningKey();
     return { ...member, key, publicKey: publicKeyOf(key) };
   });
+  const nodes = signing.map(({ id, address, publicKey }) => ({
+    id,
+    hosts: hostsOf(address, dnsNames),
+    signingKey: publicKey,
+  }));
+  const issued = issueCertificates({ nodes, clients, ...issuing, ...(known === null ? {} : { authority: known }) });
+  const { authority } = issued;
   const peers = signing.map(
     ({ id, address, publicKey }) => `    - { id: ${id}, address: "${address}", public_key: ${publicKey} }`,
   );

@@ -1,4 +1,6 @@
 // @module-tag slow
+import { readFileSync, renameSync } from 'node:fs';
+import { issueCertificates } from '@hypersync/network';
 import { expect, it } from 'vitest';
 import { CertifiedCluster, certificateOf } from './certified-cluster.ts';
 
@@ -64,4 +66,50 @@ it('needs feature version 4', async () => {
   await cluster.serve({ ...cluster.on('n1'), CONSENSUS_FEATURE_VERSION: '3' }).started;
   await cluster.succeed(cluster.on('n1'), 'status --wait 60');
   expect((await cluster.run(cluster.on('n1'), revoke('shop'))).err).toContain('feature-version raise');
+});
+
+it("a removed member's certificate works again only if that same node is added", async () => {
+  const cluster = new CertifiedCluster();
+  await cluster.form(['n1']);
+  const onFirst = (line: string) => cluster.succeed(cluster.on('n1'), line);
+  const readAs = (folder: string) =>
+    cluster.run(cluster.on('n1'), `read color --cert ${folder}/node.crt --key ${folder}/node.key`);
+  await onFirst('propose color blue');
+  const add = await cluster.startJoiner('n2');
+  for (let round = 0; round < 2; round++) {
+    await onFirst(add);
+    expect(await readAs('cluster/n2')).toMatchObject({ code: 0 });
+    await onFirst('members remove n2');
+    expect((await readAs('cluster/n2')).err).toContain('not a member');
+  }
+
+  await cluster.nodes.get('n2')!.stop();
+  renameSync(`${cluster.folder}/cluster/n2`, `${cluster.folder}/old`);
+  await onFirst(await cluster.startJoiner('n2'));
+  expect(await readAs('cluster/n2')).toMatchObject({ code: 0 });
+  expect((await readAs('old')).err).toContain('was replaced');
+});
+
+it('status, the log and the metrics name an expired client, until it is revoked', async () => {
+  const cluster = new CertifiedCluster();
+  await cluster.form(['n1']);
+  const read = (name: string): string => readFileSync(`${cluster.folder}/cluster/${name}`, 'utf8');
+  const authority = { certificate: read('ca.crt'), key: read('ca.key') };
+  const { clients } = issueCertificates({
+    nodes: [],
+    clients: [{ name: 'shop', role: 'write' }],
+    authority,
+    days: 0.04,
+  });
+  cluster.write('cluster/clients/shop/client.crt', clients.get('shop')!.certificate);
+  cluster.write('cluster/clients/shop/client.key', clients.get('shop')!.key);
+  const status = async () => (await cluster.succeed(cluster.on('n1'), 'status --wait 60')).out;
+
+  await cluster.run(cluster.on('n1'), `read color ${certificateOf('shop')}`);
+  expect(await status()).toMatch(/client "shop" expired on .* certs --clients shop=write/);
+  expect(cluster.nodes.get('n1')!.log()).toMatch(/refused client .?"shop.*expired on/);
+  const metrics = await fetch(`http://${cluster.address('n1', 'api_address')}/metrics`);
+  expect(await metrics.text()).toContain('hypersync_certificate_due_timestamp_seconds{kind="client",name="shop"');
+  await cluster.json('n1', revoke('shop'));
+  expect(await status()).not.toContain('expired');
 });

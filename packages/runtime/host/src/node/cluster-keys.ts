@@ -4,19 +4,29 @@ import type { NodeId } from '@hypersync/interface';
 import type { CertificateCheck, ClusterKeys } from '@hypersync/network/server';
 import { readStoredGenesis } from '../datadir/durable-storage.ts';
 import { memberKeysOf, revokedKeysOf } from '../epoch/credentials.ts';
+import { periodsSince } from '../epoch/epoch-history.ts';
 import type { Genesis } from '../epoch/epoch.ts';
-import { membersEver } from '../runner/addresses.ts';
 import type { Node } from './node.ts';
 
 /** @internal */
 export function clusterKeysOf({ epoch, history = [] }: Pick<Genesis, 'epoch' | 'history'>): ClusterKeys {
   // The history can be long, and is rarely needed.
-  let allMembers: ReadonlySet<NodeId> | undefined;
+  let ever: ReadonlyMap<NodeId, ReadonlySet<string>> | undefined;
+  const keysEverOf = (id: NodeId) => (ever ??= signingKeysEver({ epoch, history })).get(id);
   return {
     revoked: new Set(revokedKeysOf(epoch).map(({ sha256 }) => sha256)),
     members: new Map(epoch.members.map(({ id }) => [id, memberKeysOf(epoch, id)])),
-    hasBeenMember: (id) => (allMembers ??= membersEver({ epoch, history })).has(id),
+    hasBeenMember: (id) => keysEverOf(id) !== undefined,
+    isReplaced: (id, key) =>
+      epoch.members.some((one) => one.id === id && ![key, ''].includes(one.publicKey)) && keysEverOf(id)!.has(key),
   };
+}
+
+function signingKeysEver(genesis: Pick<Genesis, 'epoch' | 'history'>): ReadonlyMap<NodeId, ReadonlySet<string>> {
+  const keys = new Map<NodeId, Set<string>>();
+  for (const { id, publicKey } of periodsSince(genesis, 1).flatMap(({ members }) => members))
+    keys.set(id, (keys.get(id) ?? new Set<string>()).add(publicKey));
+  return keys;
 }
 
 /** @internal Keeps a check in step with a node's epochs, until the returned function is called. */

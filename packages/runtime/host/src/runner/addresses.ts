@@ -43,7 +43,7 @@ function configuredNewcomers(genesis: Genesis, deps: Pick<NodeDeps, 'configuredP
 }
 
 /** Returns the members of an epoch and of all earlier ones that its genesis records. */
-export function membersEver(genesis: Pick<Genesis, 'epoch' | 'history'>): ReadonlySet<NodeId> {
+export function membersEver(genesis: Genesis): ReadonlySet<NodeId> {
   return new Set(periodsSince(genesis, 1).flatMap(({ members }) => members.map(({ id }) => id)));
 }
 

@@ -13,6 +13,8 @@ export interface ClusterKeys {
   /** The present members, each with its TLS keys as far as they are recorded. */
   readonly members: ReadonlyMap<NodeId, readonly string[]>;
   readonly hasBeenMember: (id: NodeId) => boolean;
+  /** Whether a present member has had this signing key, and has another one now. */
+  readonly isReplaced?: (id: NodeId, signingKey: string) => boolean;
 }
 
 export interface Objection {
@@ -119,7 +121,10 @@ export class CertificateCheck {
     this.#denied.has(digest) || this.#cluster?.revoked.has(digest) === true;
 
   /** Returns an objection if the certificate's own key is revoked. */
-  revocationOf({ key, fingerprint }: Presented, isRevoked = this.isRevoked): Objection | null {
+  revocationOf({ key, fingerprint, node, signingKey }: Presented, isRevoked = this.isRevoked): Objection | null {
+    const isOfOtherNode = node !== null && signingKey !== null && key !== this.#ownKey;
+    if (isOfOtherNode && this.#cluster?.isReplaced?.(node, signingKey) === true)
+      return { kind: 'revoked', reason: 'is that of a node that was replaced' };
     return isRevoked(key) || isRevoked(fingerprint) ? { kind: 'revoked', reason: 'was revoked' } : null;
   }
 

@@ -40,7 +40,12 @@ const AUTHORITY = 'HyperSync cluster authority';
  * @throws HS-2202 if `authority` is not a CA's certificate and key, or has expired.
  */
 export function issueCertificates(options: {
-  readonly nodes: readonly { readonly id: NodeId; readonly hosts: readonly string[] }[];
+  readonly nodes: readonly {
+    readonly id: NodeId;
+    readonly hosts: readonly string[];
+    /** @internal Its public Ed25519 key. The certificate is refused once the member has another one. */
+    readonly signingKey?: string;
+  }[];
   readonly clients?: readonly ClientIdentity[];
   readonly authority?: KeyPair;
   /** The files that `authority` was read from, for error messages. */
@@ -68,7 +73,7 @@ export function issueCertificates(options: {
   };
   return {
     authority,
-    nodes: new Map(nodes.map(({ id, hosts }) => leaf(nodeSubject(id, hosts)))),
+    nodes: new Map(nodes.map(({ id, hosts, signingKey }) => leaf({ ...nodeSubject(id, hosts), signingKey }))),
     clients: new Map(clients.map((client) => leaf(clientSubject(client)))),
   };
 }
@@ -77,6 +82,8 @@ export function issueCertificates(options: {
 export interface Subject {
   readonly name: string;
   readonly uri: string;
+  /** It is not an alternative name, because released scripts refuse a renewal that lacks one of those. */
+  readonly signingKey?: string | undefined;
   /** DNS names and IP addresses. */
   readonly hosts: readonly string[];
   readonly purposes: readonly (keyof typeof KEY_PURPOSES)[];
@@ -118,6 +125,7 @@ export function signLeaf(
 ): string {
   const request = {
     commonName: subject.name,
+    subjectSerial: subject.signingKey,
     publicKey,
     extensions: leafExtensions(subject),
     serial: newSerial(random),

@@ -18,6 +18,8 @@ export interface Presented {
   /** The node or the client that its URI names. */
   readonly node: string | null;
   readonly client: ClientIdentity | null;
+  /** The Ed25519 key of the node, if the subject names it. */
+  readonly signingKey: string | null;
   /** A name for its holder that is safe to print. */
   readonly holder: string;
 }
@@ -60,6 +62,7 @@ export function parsePresented(shown: PeerCertificate, isVerified = true): Prese
     names: { ...(subjectaltname && { subjectaltname }), ...(purposes && { ext_key_usage: purposes }) },
     node,
     client,
+    signingKey: /^serialNumber=([0-9a-f]{64})$/m.exec(leaf.subject)?.[1] ?? null,
     holder: String(name)
       .slice(0, 64)
       .replaceAll(/[^\w.@ -]/g, '?'),

@@ -12,6 +12,8 @@ export interface Signer {
 export interface CertificateRequest {
   readonly serial: Uint8Array;
   readonly commonName: string;
+  /** The subject's `serialNumber` attribute, which tells holders of the same name apart. */
+  readonly subjectSerial?: string | undefined;
   readonly publicKey: KeyObject;
   readonly extensions: readonly Extension[];
   readonly notBefore: Date;
@@ -45,7 +47,9 @@ export function signCertificate(request: CertificateRequest, signer: Signer): st
   const { id, digest, ...parameters } = algorithmOf(signer.key);
   const signatureAlgorithm = new asn1.AlgorithmIdentifier({ algorithm: id, ...parameters });
   const publicKey = request.publicKey.export({ type: 'spki', format: 'der' });
-  const subject = new x509.Name([{ CN: [{ utf8String: request.commonName }] }]);
+  const serial =
+    request.subjectSerial === undefined ? [] : [{ '2.5.4.5': [{ printableString: request.subjectSerial }] }];
+  const subject = new x509.Name([{ CN: [{ utf8String: request.commonName }] }, ...serial]);
   const issuer = signer.certificate === null ? null : new x509.X509Certificate(signer.certificate.raw);
   // Verifiers find the issuer by its own key identifier, which CAs compute in different ways.
   const issuerKeyId = issuer?.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
