@@ -55,7 +55,7 @@ tests:
           - exp_labels: { severity: warning, job: hypersync, instance: n1 }
             exp_annotations:
               summary: "The cluster cannot tolerate another member failure (n1)"
-              description: "Restore the unreachable member, or replace it with hypersync members add and hypersync members remove."
+              description: "Restore the unreachable member, or replace it if its host is lost. hypersync status names it."
 
   - name: HyperSyncNotReady
     interval: 15s

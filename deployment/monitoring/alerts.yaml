@@ -26,7 +26,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The cluster cannot tolerate another member failure ({{ $labels.instance }})"
-          description: "Restore the unreachable member, or replace it with hypersync members add and hypersync members remove."
+          description: "Restore the unreachable member, or replace it if its host is lost. hypersync status names it."
 
       - alert: HyperSyncNotReady
         expr: hypersync_ready == 0

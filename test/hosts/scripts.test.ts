@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { printedCommands } from '../harness/printed-commands.ts';
 import { Site } from './harness/site.ts';
 import { SiteVendor } from './harness/vendor.ts';
 
@@ -38,6 +39,13 @@ it("the README's commands start a node, and deploy.sh restarts a host's nodes in
     'hypersync@b',
   ]);
   expect(await host.unit('hypersync-updater@b', 'LoadState')).toBe('masked');
+
+  // The steps that a node prints without its quorum name its own unit and file.
+  await host.run('systemctl disable --now hypersync@b');
+  const status = 'hypersync status --config /etc/hypersync/a/node.yaml';
+  const advice = await host.until(`{ ${status} 2>&1 || true; } | grep 'lost for good'`);
+  await host.run(printedCommands(advice, 'lost for good')[0], { user: 'admin' });
+  await host.run(`${status} --wait 60`);
 
   // No node could start again with a revoked license, so rollback.sh stops none.
   await host.write('/root/revoked.jwt', await vendor.license('basic', '--serial', 'revoked'));

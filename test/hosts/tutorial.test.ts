@@ -104,6 +104,20 @@ describe.each([
       await last.run(join!, ADMIN);
       expect(await last.run('hypersync get color')).toBe('blue');
     });
+
+    it('is rebuilt by the printed steps after every member has lost its data', async () => {
+      await first.run('sudo hypersync snapshot save FILE', ADMIN);
+      for (const host of [first, last]) await host.run(`systemctl stop hypersync@${host.name}; hypersync wipe --force`);
+      for (const host of [first, last]) await host.run(`systemctl start hypersync@${host.name}`);
+      const [saveIssuer, leave, init, join, restore] = await advice(first, 'keys that are left');
+      await first.run(saveIssuer, ADMIN);
+      for (const host of [first, last]) await host.run(leave!, ADMIN);
+      await first.run(init!, ADMIN);
+      await last.write(INVITATION, await first.read(INVITATION), ADMIN);
+      await last.run(join!, ADMIN);
+      await first.run(`sudo hypersync status --wait 60; ${restore}`, ADMIN);
+      expect(await last.run('hypersync get color')).toBe('blue');
+    });
     return;
   }
 

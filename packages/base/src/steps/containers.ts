@@ -45,7 +45,7 @@ export function composeSteps(node: string): Steps {
   const rejoin: Steps['rejoin'] = ({ name = node, forgets = false } = {}) =>
     `${forgets ? `set join: true in cluster/${name}/node.yaml, and ` : ''}${whileStopped(wipeCommand(forgets), name)}`;
   const client = (name: string, role = 'ROLE'): string =>
-    `run docker compose run --rm --no-deps renew hypersync-compose client ${shellWord(name)} ${role}, and give the client the files in cluster/clients`;
+    `run docker compose run --rm --no-deps identities hypersync-compose client ${shellWord(name)} ${role}, and give the client the files in cluster/clients`;
   const license = `cp FILE license/license.jwt && ${up}`;
   return {
     hypersync: (name = node) => `docker compose exec ${name} hypersync`,

@@ -56,6 +56,9 @@ export function serviceSteps(node: string, configuration: string | null): Steps 
   };
 }
 
+export const LOST_ISSUER =
+  'If the issuer is lost too, first run sudo hypersync issuer restore FILE with its backup, or else sudo hypersync issuer start --new-ca.';
+
 export function enrolledSteps(node: string): Steps {
   const invite = (flags: string, host: string): string =>
     `run sudo hypersync invite${flags} > invitation.txt on the issuer's host, and sudo hyper-install --join invitation.txt on ${host}`;

@@ -10,6 +10,7 @@ import { enrolledSteps, PROCESS_STEPS, serviceSteps } from './hosts.ts';
 import type { Site } from './site.ts';
 import type { Steps } from './steps.ts';
 
+export { LOST_ISSUER } from './hosts.ts';
 export { findSite, type Site } from './site.ts';
 
 let find = (): Site => ({ kind: 'process' });

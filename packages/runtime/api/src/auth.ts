@@ -2,6 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { codes, errorFrom, HyperSyncError, type Clock } from '@hypersync/base';
+import { steps } from '@hypersync/base/steps';
 import { Refusals, type ClientToken, type Roster } from '@hypersync/network';
 import {
   judgeCertificate,
@@ -179,7 +180,7 @@ function unverifiable({ headers, socket }: RequestHead): HyperSyncError {
   if (socket instanceof TLSSocket)
     return refusal(
       "the client certificate has no role, has expired or is not from the cluster's CA.",
-      'Use a certificate from hypersync certs --clients, or give this one a role in security.api_tokens_file and restart the node.',
+      `Give this certificate a role in security.api_tokens_file and restart the node, or use another one: ${steps().issueClient}.`,
     );
   return refusal(
     'the client certificate could not be presented.',

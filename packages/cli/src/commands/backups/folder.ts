@@ -3,6 +3,7 @@ import { existsSync, type Dirent } from 'node:fs';
 import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { refuseForeignLinks } from '@hypersync/base/foreign-folder';
 import { flush, replaceFileSync } from '@hypersync/base/durable-write';
 import { parsePath, pathOf, prefixOf, type Backup, type Series } from './backup.ts';
 import type { Destination } from './destination.ts';
@@ -37,6 +38,7 @@ export class FolderDestination implements Destination {
   async list(series?: Series): Promise<readonly Backup[]> {
     const backups: Backup[] = [];
     for (const prefix of series === undefined ? await this.#prefixes() : [prefixOf(series)]) {
+      this.#refuseLinks(prefix);
       for (const { name } of await this.#entries(prefix)) {
         // Another member may have deleted it meanwhile.
         const found = await stat(join(this.location, prefix, name)).catch(() => null);
@@ -51,6 +53,7 @@ export class FolderDestination implements Destination {
 
   async begin(series: Series): Promise<string> {
     this.#requireMounted();
+    this.#refuseLinks(prefixOf(series));
     const file = join(this.location, prefixOf(series), INCOMING);
     await writing(file, async () => {
       await mkdir(dirname(file), { recursive: true, mode: 0o700 });
@@ -113,5 +116,10 @@ export class FolderDestination implements Destination {
         hint: 'Name a folder of backups, and run the command as root or as the user who takes them.',
       });
     }
+  }
+
+  /** The operator may have chosen a folder that the node's user can write. */
+  #refuseLinks(prefix: string): void {
+    refuseForeignLinks(join(this.location, dirname(prefix)));
   }
 }

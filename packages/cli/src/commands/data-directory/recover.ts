@@ -3,7 +3,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { asOwnerOf } from '@hypersync/base/foreign-folder';
-import { site, steps } from '@hypersync/base/steps';
+import { LOST_ISSUER, site, steps } from '@hypersync/base/steps';
 import { nodeAuditPaths, recoverNode } from '@hypersync/host';
 import { bootstrapMembersOf, hasEpochs, withStoredPeerNames } from '@hypersync/server/configuration';
 import { offerOf, type ConfigurationFlags } from '../../configuration.ts';
@@ -127,7 +127,7 @@ function nextSteps({ self, others, leftOut, mechanism, forgets }: Recovered): re
     `${copy}${setting}. Then ${rejoin({ name: ids.length === 1 ? ids[0]! : 'NAME', forgets })}.`;
   const bringBack =
     here.kind === 'enrolled'
-      ? `${copy}, and ${admit}.\nFor a new host in its place, ${addMember}.`
+      ? `${copy}, and ${admit}.\nFor a new host in its place, ${addMember}. ${LOST_ISSUER}`
       : `${empty(leftOut)}\nThen add it with hypersync members add.`;
   return [
     `Now ${start(here.kind === 'process' ? self : here.node)}.`,

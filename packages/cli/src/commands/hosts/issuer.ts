@@ -2,6 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { refuseForeignLinks } from '@hypersync/base/foreign-folder';
 import { IssuerClient, requireUnexpired } from '@hypersync/base/enrollment';
 import { backupOf, readBackup, restoreBackup, writeHostSettings, type Member } from '@hypersync/enrollment';
 import { issuerAddressOf } from '@hypersync/enrollment/ports';
@@ -187,6 +188,7 @@ async function knownCluster(context: Context, node: HostNode): Promise<KnownClus
     return known(members, mayStillFail >= 0);
   } catch (thrown) {
     if (!isHyperSyncError(thrown)) throw thrown;
+    refuseForeignLinks(node.clusterFile);
     const recorded = existsSync(node.clusterFile) ? (await openClusterFile(node.clusterFile, false)).found : null;
     return known(recorded?.members ?? peers, false);
   }

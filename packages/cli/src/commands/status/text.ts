@@ -1,5 +1,5 @@
 import type { HyperSyncError } from '@hypersync/base';
-import { adaptCommands, site, steps } from '@hypersync/base/steps';
+import { adaptCommands, LOST_ISSUER, site, steps } from '@hypersync/base/steps';
 import { describeQuarantine, type IdentityStatus } from '@hypersync/host';
 import { findingLines } from '../access/settings-text.ts';
 import { moreFailures, plain, quotedList, table, type Style } from '../../report.ts';
@@ -123,7 +123,7 @@ function lostHostLines({ ready, members, upgrade }: Running): readonly string[] 
   if (down === undefined || !ready || isInProgress(upgrade) || site().kind !== 'enrolled') return [];
   return [
     plain(
-      `If the host of "${down.id}" is lost, ${steps().replaceMember(down.id)}. To do without it, see hypersync members remove --help.`,
+      `If the host of "${down.id}" is lost, ${steps().replaceMember(down.id)}. ${LOST_ISSUER} To do without the member, see hypersync members remove --help.`,
     ),
   ];
 }

@@ -7,6 +7,7 @@ import { dirname } from 'node:path';
 import { cannotWrite, codes, HyperSyncError } from '@hypersync/base';
 import { flush } from '@hypersync/base/durable-write';
 import { anyText, count, decode, list, nullable, optional, record } from '@hypersync/base/shape';
+import { steps } from '@hypersync/base/steps';
 import { storageError } from '@hypersync/storage';
 import type { ClusterMember } from '../epoch/epoch.ts';
 import { isRandomId } from '../epoch/identity.ts';
@@ -102,7 +103,7 @@ async function read(path: string): Promise<Content> {
   if (cluster !== null && cluster.members.length > 0) return { found: withoutForgotten(cluster), forgotten };
   if (rest !== null && Object.keys(rest).length === 1) return { found: null, forgotten };
   throw new HyperSyncError(codes.storageCorrupt, `The node has no data, and its cluster file ${path} is damaged.`, {
-    hint: 'Delete the file. If the cluster has other members, then start the node with --join true.',
+    hint: `Delete the file. If the cluster has other members, the node must join them: ${steps().enable('join')}.`,
   });
 }
 

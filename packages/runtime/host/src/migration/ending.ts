@@ -49,7 +49,9 @@ export async function decideEnding(
       throw new HyperSyncError(
         codes.migrationSuperseded,
         `An earlier migration has begun to end epoch ${number}, which now needs every member: ${absent.join(', ')} must take part.`,
-        { hint: 'Bring those members back, or remove them with hypersync members remove NAME --allow-weaker.' },
+        {
+          hint: 'Bring those members back, or if they are lost for good, remove them with hypersync members remove NAME --allow-weaker.',
+        },
       );
     case 'not-handed-over':
       throw new HyperSyncError(
