@@ -61,7 +61,7 @@ export async function init(context: Context, flags: InitFlags): Promise<number> 
   const node = existing ?? (await prepare(context, flags, expect, lifetimeMs));
   const outcome = await found(context, flags, node, expect);
   const uses = expect > 1 ? expect - 1 : USUAL_SIZE - 1;
-  const advice = hasIssuer() ? [file === null ? INVITING : saveInvitation(context, file, uses)] : [];
+  const advice = hasIssuer() ? [file === null ? INVITING : saveInvitation(context, file, uses, changed)] : [];
   return await reportOutcome(context, node, outcome, { changed, advice });
 }
 
@@ -214,11 +214,12 @@ function requireSameFounding(context: Context, flags: InitFlags, node: HostNode,
 
 const isMemberByNow = (node: HostNode): boolean => HostNode.find() !== null && node.enrollment.stage !== 'joining';
 
-/** A repeated command keeps the invitation that it has written. */
-function saveInvitation(context: Context, file: string, uses: number): string {
+/** A repeated command keeps the invitation that it has written. A rebuilt cluster may find one with its CA too. */
+function saveInvitation(context: Context, file: string, uses: number, isNew: boolean): string {
   const { clock, random } = context.environment;
   const usage = 'Copy it to each, and run install.sh or hyper-install there with --join FILE.';
-  if (holdsOwnInvitation(file)) return `${file} already holds an invitation. For a new one, run sudo hypersync invite.`;
+  if (!isNew && holdsOwnInvitation(file))
+    return `${file} already holds an invitation. For a new one, run sudo hypersync invite.`;
   const invitation = createInvitation(
     HOST_ISSUER,
     { uses, now: clock.now(), lifetimeMs: INVITATION_LIFETIME_MS },

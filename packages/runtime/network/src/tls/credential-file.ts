@@ -1,5 +1,6 @@
 import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { sentence, site, steps } from '@hypersync/base/steps';
 import { certificatesIn, quotedName } from './chain.ts';
 
 /** PEM text, and where it came from. */
@@ -51,8 +52,17 @@ export function assertNotExpired(certificate: X509Certificate, source: string, n
   if (now <= certificate.validToDate.getTime()) return;
   throw invalidCredentials(
     `${describeCertificate(certificate, source)} expired on ${certificate.validToDate.toISOString()}.`,
-    certificate.ca
-      ? "Replace it with the CA's current certificate."
-      : 'Renew it with your CA, or run hypersync certs again. If it should still be valid, check the clock of this machine.',
+    renewalOf(certificate),
   );
+}
+
+function renewalOf({ ca, subjectAltName = '' }: X509Certificate): string {
+  const clock = 'If it should still be valid, check the clock of this machine.';
+  if (ca)
+    return site().kind === 'enrolled'
+      ? `Replace the CA with sudo hypersync issuer start --new-ca. ${clock}`
+      : "Replace it with the CA's current certificate.";
+  if (subjectAltName.includes('urn:hypersync:node:')) return `${sentence(steps().renewMember)} ${clock}`;
+  // A client's host does not show how the cluster is run.
+  return `Renew it with your CA: with hypersync clients renew DIRECTORY in a cluster from hypersync init, or else as it was issued. ${clock}`;
 }
