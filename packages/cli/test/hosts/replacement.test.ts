@@ -1,0 +1,32 @@
+// @module-tag slow
+import { loadCatalog } from '@hypersync/manifest';
+import { expect, it } from 'vitest';
+import { IS_LONG } from '../../../../test/strict.ts';
+import { hostWith } from '../../../runtime/api/test/running.ts';
+import { EnrolledCluster } from './enrolled-cluster.ts';
+
+const all = loadCatalog().mechanisms;
+const sample = all.filter(({ id }) => IS_LONG || ['simple-bft', 'gossip'].includes(id));
+
+async function replaceFounder(mechanism: string, size: number, variables = {}) {
+  const cluster = Object.assign(new EnrolledCluster(hostWith(mechanism)), { variables });
+  await cluster.found(
+    Array.from({ length: size }, (_, i) => `h${i + 1}`),
+    mechanism,
+  );
+  const [old, other] = cluster.members;
+  await old!.stop();
+  const successor = await cluster.join('h1', cluster.invite('h1'));
+
+  const askAs = ({ folder }: { folder: string }) =>
+    cluster.run(other!.env, `members --cert ${folder}/node.crt --key ${folder}/node.key`);
+  expect((await askAs(successor)).out).toMatch(new RegExp(`h1 .* 127.0.0.1:${successor.ports.peer}`));
+  await expect.poll(async () => (await askAs(old!)).err).toContain('revoked');
+}
+
+it.for(sample)('a new host replaces a lost founder under $id, and the old key is revoked', ({ id, profile }) =>
+  replaceFounder(id, Math.max(3, profile.minNodes)),
+);
+
+it('a replacement revokes the old key at feature version 4 too', () =>
+  replaceFounder('raft', 3, { CONSENSUS_FEATURE_VERSION: '4' }));
