@@ -58,6 +58,7 @@ it('init founds a cluster with defaults, and is safe to repeat', async () => {
   const pid = await h1.unit('hypersync@h1', 'MainPID');
 
   expect(await json(h1, 'hyper-install --tier basic --init')).toMatchObject({ changed: false, members: ['h1'] });
+  expect((await h1.attempt('hypersync init --expect 4')).stderr).toContain('--expect can no longer apply');
   expect(await h1.unit('hypersync@h1', 'MainPID')).toBe(pid);
   expect(await h1.unit('hypersync-updater@h1', 'ActiveState')).toBe('active');
   expect(await h1.read('/etc/hypersync/h1/node.yaml')).toContain('join: true');
@@ -182,8 +183,8 @@ it('a new CA replaces a lost issuer while the cluster serves', async () => {
   expect(await json(h2, 'hypersync renew')).toMatchObject({ renewed: false, waitsFor: ['h1'] });
   expect((await h2.attempt('hypersync issuer retire')).stderr).toContain('no certificate from the new CA');
   await json(h1, use);
-  for (const host of [h1, h2]) await host.run('hypersync renew');
   await json(h2, 'hypersync issuer retire');
+  for (const host of [h1, h2]) await host.run('hypersync renew');
   for (const host of [h1, h2]) {
     await host.run('hypersync renew');
     expect(await host.run(`grep -c BEGIN /etc/hypersync/${host.name}/ca.crt`)).toBe('1');

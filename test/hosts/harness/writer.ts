@@ -6,12 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from '@hypersync/client';
 
 const [folder, ...addresses] = process.argv.slice(2);
-const credentials = {
-  ca: { path: `${folder}/ca.crt` },
-  certificate: { path: `${folder}/client.crt` },
-  key: { path: `${folder}/client.key` },
-};
-const client = connect({ addresses, credentials, timeoutMs: 60_000 });
+const client = connect({ addresses, credentialFiles: folder!, timeoutMs: 60_000 });
 const stop = new AbortController();
 process.once('SIGTERM', () => stop.abort());
 

@@ -7,9 +7,13 @@ import { IS_LONG } from '../../../../test/strict.ts';
 import { Admissions } from '../../../runtime/enrollment/src/admissions.ts';
 import { CredentialModel } from './credential-model.ts';
 
-it.for(seedRange(IS_LONG ? 10 : 1))('every listener admits exactly whom the model admits, with seed %i', { timeout: 900_000 }, async (seed) => {
-  await expect(new CredentialModel(seed).run(IS_LONG ? 2 : 1)).resolves.toBeUndefined();
-});
+it.for(seedRange(IS_LONG ? 10 : 1))(
+  'every listener admits exactly whom the model admits, with seed %i',
+  { timeout: 900_000 },
+  async (seed) => {
+    await expect(new CredentialModel(seed).run(IS_LONG ? 2 : 1)).resolves.toBeUndefined();
+  },
+);
 
 describe('the model catches a planted bug:', { timeout: 900_000 }, () => {
   afterEach(() => void vi.restoreAllMocks());

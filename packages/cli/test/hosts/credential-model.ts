@@ -25,7 +25,21 @@ interface Holder {
 }
 
 /** Each round takes these steps in a random order. */
-const ROUND = ['issue', 'revoke', 'renew', 'invite', 'join', 'replace', 'remove', 'restore', 'restore', 'changeCa', 'changeCa', 'changeCa', 'changeCa'] as const;
+const ROUND = [
+  'issue',
+  'revoke',
+  'renew',
+  'invite',
+  'join',
+  'replace',
+  'remove',
+  'restore',
+  'restore',
+  'changeCa',
+  'changeCa',
+  'changeCa',
+  'changeCa',
+] as const;
 
 const caOf = ({ certificate }: Credentials): string => new X509Certificate(certificate).issuer;
 
@@ -46,7 +60,8 @@ export class CredentialModel {
   readonly #streams: { holder: Holder; ca: string; isOpen: () => boolean }[] = [];
   /** Functions that put back a state which the issuer has had with its present CA. */
   #copies: (() => void)[] = [];
-  #change: { phase: 'trusting' | 'clients' | 'members'; oldCa: string; hasOldKey: boolean; hosts: TestHost[] } | null = null;
+  #change: { phase: 'trusting' | 'clients' | 'members'; oldCa: string; hasOldKey: boolean; hosts: TestHost[] } | null =
+    null;
 
   /** @param patienceMs How long a decision may take to reach a node. */
   constructor(seed: number, patienceMs = 30_000) {
@@ -59,7 +74,7 @@ export class CredentialModel {
     for (const host of this.#cluster.members) this.#add(host.name, host);
     await this.issue();
     for (let round = 0; round < rounds; round++) {
-      for (const left = [...ROUND]; left.length > 0; ) {
+      for (const left = [...ROUND]; left.length > 0;) {
         const [step] = left.splice(this.#below(left.length), 1);
         this.#saveIssuer();
         this.#history.push(step!);
@@ -77,7 +92,11 @@ export class CredentialModel {
     const name = `client-${this.#holders.length}`;
     const holder = this.#add(name, await this.#cluster.issueClient(name));
     const credentials = credentialsOf(holder);
-    const { isAccepted, isOpen } = await callHttp(this.#cluster.members[0]!.ports.rest, credentials, '/v1/cluster/events');
+    const { isAccepted, isOpen } = await callHttp(
+      this.#cluster.members[0]!.ports.rest,
+      credentials,
+      '/v1/cluster/events',
+    );
     expect([isAccepted, isOpen()]).toEqual([true, true]);
     this.#streams.push({ holder, ca: caOf(credentials), isOpen });
     return holder;
@@ -104,8 +123,12 @@ export class CredentialModel {
       if (typeof place !== 'string' && mayRenew && this.#change !== null) continue;
       const hasRenewed =
         typeof place === 'string'
-          ? (await this.#cluster.run({}, `clients renew ${place} --now --issuer ${address} --ca-hash ${caHash}`)).code === 0
-          : await this.#cluster.renew(place, true).then(() => true, () => false);
+          ? (await this.#cluster.run({}, `clients renew ${place} --now --issuer ${address} --ca-hash ${caHash}`))
+              .code === 0
+          : await this.#cluster.renew(place, true).then(
+              () => true,
+              () => false,
+            );
       expect(hasRenewed, `the renewal of the ${fate} key of ${name}`).toBe(mayRenew);
     }
   }
@@ -118,7 +141,9 @@ export class CredentialModel {
   }
 
   async join(): Promise<void> {
-    const name = ['h1', 'h2', 'h3', 'h4', 'h5', 'h6'].find((one) => !this.#cluster.members.some((host) => host.name === one));
+    const name = ['h1', 'h2', 'h3', 'h4', 'h5', 'h6'].find(
+      (one) => !this.#cluster.members.some((host) => host.name === one),
+    );
     if (name === undefined) return this.remove();
     if (this.#change?.hasOldKey === false) await this.#spreadTrust();
     this.#add(name, await this.#cluster.join(name, this.#invitation()));
@@ -159,7 +184,9 @@ export class CredentialModel {
     });
     await this.#cluster.useIssuer(hosts[0]!);
     for (const invitation of this.#spentInvitations)
-      await expect(this.#cluster.enroll('intruder', invitation)).rejects.toMatchObject({ code: expect.stringMatching(/HS-290[12]/) });
+      await expect(this.#cluster.enroll('intruder', invitation)).rejects.toMatchObject({
+        code: expect.stringMatching(/HS-290[12]/),
+      });
     await this.renew();
   }
 
@@ -172,7 +199,10 @@ export class CredentialModel {
     if (change.phase === 'trusting') return void (change.phase = 'clients');
     if (change.phase === 'clients') {
       // The operator cuts off the other clients, unless they have renewed by chance.
-      await this.#cluster.succeed({}, `clients renew ${this.#clients()[0]!.place as string} --issuer ${address} --ca-hash ${caHash}`);
+      await this.#cluster.succeed(
+        {},
+        `clients renew ${this.#clients()[0]!.place as string} --issuer ${address} --ca-hash ${caHash}`,
+      );
       change.phase = 'members';
     }
     folder.finishChange();
@@ -207,7 +237,10 @@ export class CredentialModel {
   async #check(): Promise<void> {
     const running = this.#cluster.members.filter(({ served }) => served !== null);
     const change = this.#change;
-    if (change?.phase === 'members' && this.#cluster.members.every(({ credentials }) => caOf(credentials) !== change.oldCa)) {
+    if (
+      change?.phase === 'members' &&
+      this.#cluster.members.every(({ credentials }) => caOf(credentials) !== change.oldCa)
+    ) {
       await this.#spreadTrust();
       this.#cluster.issuerFolder.finishChange();
       await this.#cluster.sync();
@@ -219,12 +252,17 @@ export class CredentialModel {
       for (const [ca, credentials] of certificates) {
         const node = this.#pick(running.filter((host) => host.name !== name))!;
         const trusted = node.read('ca.crt');
-        const isIn = fate === 'valid' && !this.#retired.has(ca) && certificatesIn(trusted).some(({ subject }) => subject === ca);
+        const isIn =
+          fate === 'valid' && !this.#retired.has(ca) && certificatesIn(trusted).some(({ subject }) => subject === ca);
         const expected = { peer: isIn && typeof place !== 'string', client: isIn, etcd: isIn, rest: isIn };
         await this.#eventually(async () => {
-          for (const [port, isAdmitted] of Object.entries(await admissionsAt(node, { ...credentials, ca: trusted }, name)))
+          for (const [port, isAdmitted] of Object.entries(
+            await admissionsAt(node, { ...credentials, ca: trusted }, name),
+          ))
             if (isAdmitted !== expected[port as keyof typeof expected])
-              throw new Error(`the ${port} port of ${node.name} ${isAdmitted ? 'admits' : 'refuses'} the ${fate} key of ${name}`);
+              throw new Error(
+                `the ${port} port of ${node.name} ${isAdmitted ? 'admits' : 'refuses'} the ${fate} key of ${name}`,
+              );
         });
       }
     }

@@ -33,14 +33,28 @@ function callGrpc(port: number, credentials: Credentials, path: string, metadata
 }
 
 /** @param name The node as which the holder calls the peer port. */
-export async function admissionsAt({ name: to, ports }: TestHost, credentials: Credentials, name: string): Promise<Record<keyof Ports, boolean>> {
+export async function admissionsAt(
+  { name: to, ports }: TestHost,
+  credentials: Credentials,
+  name: string,
+): Promise<Record<keyof Ports, boolean>> {
   // A node looks at the lane only once it has accepted its peer, so an unknown lane shows that without taking the link.
-  const metadata = { 'hypersync-from': name, 'hypersync-to': to, 'hypersync-cluster': 'hypersync', 'hypersync-lane': 'probe' };
+  const metadata = {
+    'hypersync-from': name,
+    'hypersync-to': to,
+    'hypersync-cluster': 'hypersync',
+    'hypersync-lane': 'probe',
+  };
   const [peer, client, etcd, rest] = await Promise.all([
     callGrpc(ports.peer, credentials, '/hypersync.network.v1.Peers/Exchange', metadata),
     callGrpc(ports.client, credentials, '/hypersync.client.v1.Clients/Talk'),
     callHttp(ports.etcd, credentials, '/v3/cluster/member/list', '{}'),
     callHttp(ports.rest, credentials, '/v1/node'),
   ]);
-  return { peer: /must not dial|lane "probe"/.test(peer), client: client === 'accepted', etcd: etcd.isAccepted, rest: rest.isAccepted };
+  return {
+    peer: /must not dial|lane "probe"/.test(peer),
+    client: client === 'accepted',
+    etcd: etcd.isAccepted,
+    rest: rest.isAccepted,
+  };
 }

@@ -8,11 +8,27 @@ const NOW = Date.UTC(2030, 0);
 const YEAR = 365 * 86_400_000;
 const digest = (text: string) => hash('sha256', text);
 const member = (id: string, host = id) => ({ id, address: '', weight: 1, publicKey: digest(`signing ${host}`) });
-const client = (name: string, more: Partial<KeyRecord> = {}): KeyRecord => ({ sha256: digest(name), name, role: 'write', authority: 'a'.repeat(16), issued: NOW, expires: NOW + YEAR, ...more });
-const keyOf = (id: string, host = id) => client(host, { name: id, role: 'member', signingKey: member(id, host).publicKey, invitation: '0a1b2c3d' });
-const many = (length: number, prefix: string, more = {}) => Array.from({ length }, (_, i) => client(`${prefix}-${1000 + i}`, more));
+const client = (name: string, more: Partial<KeyRecord> = {}): KeyRecord => ({
+  sha256: digest(name),
+  name,
+  role: 'write',
+  authority: 'a'.repeat(16),
+  issued: NOW,
+  expires: NOW + YEAR,
+  ...more,
+});
+const keyOf = (id: string, host = id) =>
+  client(host, { name: id, role: 'member', signingKey: member(id, host).publicKey, invitation: '0a1b2c3d' });
+const many = (length: number, prefix: string, more = {}) =>
+  Array.from({ length }, (_, i) => client(`${prefix}-${1000 + i}`, more));
 
-const bare: Epoch = { number: 1, mechanism: 'raft', config: {}, featureVersion: 5, members: [member('a'), member('b')] };
+const bare: Epoch = {
+  number: 1,
+  mechanism: 'raft',
+  config: {},
+  featureVersion: 5,
+  members: [member('a'), member('b')],
+};
 const first = withCredentials(bare, bare, [keyOf('a'), keyOf('b'), client('shop', { isTemporary: true })]);
 const revokedIn = (epoch: Epoch) => revokedKeysOf(epoch).map(({ name }) => name);
 
@@ -40,7 +56,10 @@ it('a full record drops expired keys first, then valid clients, and never a memb
   const crowded = withCredentials(bare, first, [...expired, ...many(600, 'client')]);
   expect(crowded.credentials!.filter(({ name }) => name.startsWith('client'))).toHaveLength(600);
 
-  const full = decodeEpoch(encodeEpoch(withCredentials(bare, crowded, many(500, 'leaked', { isRevoked: true }))), 'test');
+  const full = decodeEpoch(
+    encodeEpoch(withCredentials(bare, crowded, many(500, 'leaked', { isRevoked: true }))),
+    'test',
+  );
   expect([revokedIn(full).length, memberKeysOf(full, 'a').length]).toEqual([500, 1]);
   expect(() => withCredentials(bare, full, many(500, 'more', { isRevoked: true }))).toThrow('do not fit');
 });

@@ -5,6 +5,7 @@ import { codes, errorFrom, HyperSyncError, isHyperSyncError, type ErrorCode } fr
 import { whileIssuerRestarts, type Invitation } from '@hypersync/base/enrollment';
 import type { Place, PlaceAnswer } from '@hypersync/enrollment';
 import type { Context } from '../../context.ts';
+import { withInstallation } from '../../installation.ts';
 import { plain } from '../../report.ts';
 import { listenAddressesOf, type HostNode } from './host-node.ts';
 import { holdPorts, systemctl } from './machine.ts';
@@ -51,6 +52,7 @@ export async function enroll(context: Context, node: HostNode, { id, secret }: I
     }
     const { place, message } = await awaitTurn(context, node);
     if (place === null) return await leaveFounding(context, node, message);
+    if (place.joins) await requirePlugin(context, place.mechanism);
     node.configure(place);
     await takeOverSettings(context, node, place);
     await startNode(context, node);
@@ -97,7 +99,22 @@ async function awaitTurn(context: Context, node: HostNode): Promise<PlaceAnswer>
   }
 }
 
-export async function takeOverSettings(context: Context, node: HostNode, place: Place): Promise<void> {
+/** The installer leaves out a plugin that the vendor has recalled, although the members may still run it. */
+function requirePlugin(context: Context, mechanism: string): Promise<void> {
+  return withInstallation(context, undefined, async (host) => {
+    try {
+      host.plugin(mechanism);
+    } catch (cause) {
+      const { code, message } = errorFrom(cause);
+      throw new HyperSyncError(code, `The cluster runs ${mechanism}, which this host cannot start. ${message}`, {
+        hint: 'If the vendor has recalled it, first run sudo hypersync upgrade on a member to get the fixed version, or move to another mechanism with sudo hypersync migrate start --to MECHANISM. Then join again.',
+        cause,
+      });
+    }
+  });
+}
+
+async function takeOverSettings(context: Context, node: HostNode, place: Place): Promise<void> {
   const { settings = null, peerSettings = null, isReplacement = false } = place;
   const source = settings ?? peerSettings;
   if (isReplacement && settings === null)
