@@ -17,7 +17,7 @@ export class CertifiedConnections {
     });
   }
 
-  /** @throws HS-2301 if the certificate was revoked since the request began, and a temporary error if it is outdated. */
+  /** @throws HS-2301 if the certificate was revoked during the request, and a temporary error if it is outdated. */
   requireAccepted(socket: Socket): void {
     const objection = this.#objections.get(socket);
     if (objection == null) return;

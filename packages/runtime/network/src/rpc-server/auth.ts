@@ -34,6 +34,7 @@ export class ClientAuthenticator {
   readonly #roster: (() => Roster) | undefined;
   readonly #check: CertificateCheck | undefined;
 
+  /** @internal */
   constructor(tokens: readonly ClientToken[] | null, roster?: () => Roster, check?: CertificateCheck) {
     this.#check = check;
     this.tokens = tokens;
