@@ -111,7 +111,7 @@ describe.each([
       for (const host of [first, last]) await host.run(`systemctl start hypersync@${host.name}`);
       const [saveIssuer, leave, init, join, restore] = await advice(first, 'keys that are left');
       await first.run(saveIssuer, ADMIN);
-      for (const host of [first, last]) await host.run(leave!, ADMIN);
+      for (const host of [first, last]) expect(await host.run(leave!, ADMIN)).not.toContain('members remove');
       await first.run(init!, ADMIN);
       await last.write(INVITATION, await first.read(INVITATION), ADMIN);
       await last.run(join!, ADMIN);

@@ -43,6 +43,6 @@ it('reports the removal of a member first, and nothing about its former cluster'
   await eventually(() => expect(members[3]!.node.ended?.code).toBe('HS-2052'));
   const { code, out, err } = await statusOf(3);
   expect(out.trim()).toBe('Node "n4" is no longer a member of the cluster: it was removed in epoch 2.');
-  expect(err).toContain('Stop this node');
+  expect(err).toContain('stop it, and run hypersync wipe');
   expect(code).not.toBe(0);
 });

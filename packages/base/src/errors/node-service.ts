@@ -35,7 +35,7 @@ export const NODE_SERVICE_ERRORS = {
     title: "Unsafe link among a node's files",
     cause:
       "The command runs as root, and another user has put a symbolic link among the node's files. Following it would give that user root's access to the target.",
-    hint: 'A node makes no links, so find out who did, and delete the link. If it is yours, give it to root with chown --no-dereference root LINK.',
+    hint: 'A node makes no links, so find out who did, and delete the link. If it is yours, give it to root with chown -h root LINK.',
     exit: 77,
     http: 500,
   },
