@@ -28,5 +28,22 @@ it.for(sample)('a new host replaces a lost founder under $id, and the old key is
   replaceFounder(id, Math.max(3, profile.minNodes)),
 );
 
+it.for(sample.filter(({ id }) => IS_LONG || id === 'gossip'))(
+  'two lost hosts are replaced one after the other under $id',
+  async ({ id, capabilities }) => {
+    const cluster = new EnrolledCluster(hostWith(id));
+    await cluster.found(
+      Array.from({ length: capabilities.faults === 'crash' ? 5 : 7 }, (_, i) => `h${i + 1}`),
+      id,
+    );
+    const lost = cluster.members.splice(0, 2);
+    for (const host of lost) await host.stop();
+    for (const { name } of lost) await cluster.join(name, cluster.invite(name));
+    await expect
+      .poll(async () => (await cluster.succeed(cluster.members[0]!.env, 'members')).out)
+      .not.toContain('unreachable');
+  },
+);
+
 it('a replacement revokes the old key at feature version 4 too', () =>
   replaceFounder('raft', 3, { CONSENSUS_FEATURE_VERSION: '4' }));

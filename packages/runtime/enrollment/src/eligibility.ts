@@ -5,7 +5,7 @@ import type { ClusterView } from './cluster-access.ts';
 import type { IssuerDeps } from './deps.ts';
 import type { Use } from './folder.ts';
 import { findInvitation } from './invitations.ts';
-import { isLive, listIssued } from './issued.ts';
+import { isLive, isShutOut, listIssued } from './issued.ts';
 import { apiAddressOf, probe } from './ports.ts';
 import { ISSUER_NAME, type Member } from './protocol.ts';
 
@@ -25,8 +25,7 @@ export function invitedPlace({ folder }: IssuerDeps, invitation: string, view: C
       `The invitation replaces the member "${id}", which has been replaced or removed since.`,
       "Run sudo hypersync invite on the issuer's host for a new one.",
     );
-  const isShutOut = listIssued(folder).some((key) => key.signingKey === publicKey && key.isRevoked);
-  if (view.up.includes(id) && !isShutOut)
+  if (view.up.includes(id))
     throw refusal(
       `The invitation replaces the member "${id}", whose node still runs.`,
       `Run sudo systemctl disable --now hypersync@${id} on the old host, and repeat this command.`,
@@ -70,7 +69,7 @@ export function checkUnique({ folder, registry, clock }: IssuerDeps, { member, p
     throw refusal(problem, `Pass another ${flag}. ${replacement}`);
   }
   const keys = listIssued(folder);
-  if (keys.some((key) => key.signingKey === publicKey && key.isRevoked))
+  if (isShutOut(keys, publicKey))
     throw refusal("This host's keys are revoked.", 'Run sudo hypersync leave --force here, and repeat this command.');
   // A member's certificate also acts as a client of its name, with that client's sessions and rules.
   if (id === ISSUER_NAME || keys.some((key) => key.name === id && isClientKey(key) && isLive(key, clock.now())))

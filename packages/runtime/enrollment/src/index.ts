@@ -1,6 +1,7 @@
 /** @file The issuer of a cluster's certificates, and the requests that hosts send to it. */
 export { backupOf, readBackup, restoreBackup, type IssuerBackup } from './backup.ts';
 export { caChangeOf, dependentClients, type CaChange } from './ca-change.ts';
+export { chooseView } from './choose-view.ts';
 export type { Admission, ClusterAccess, ClusterView } from './cluster-access.ts';
 export { readRecord, writeOwned, writeRecord } from './files.ts';
 export { IssuerFolder } from './folder.ts';

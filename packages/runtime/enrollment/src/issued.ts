@@ -42,6 +42,12 @@ export function revokeKeys(folder: RecordFolder, isAffected: (key: KeyRecord) =>
   for (const key of listIssued(folder).filter(isAffected)) recordKey(folder, { ...key, isRevoked: true });
 }
 
+/** Whether all TLS keys of a host are revoked. */
+export function isShutOut(keys: readonly KeyRecord[], signingKey: string): boolean {
+  const own = keys.filter((key) => key.signingKey === signingKey);
+  return own.length > 0 && own.every(({ isRevoked }) => isRevoked);
+}
+
 /** Whether a client's key works or can be renewed. A renewal may be late by the lifetime, and at most by a month. */
 export function isLive({ issued, expires, isRevoked, isTemporary }: KeyRecord, now: number): boolean {
   const graceMs = isTemporary || issued === 0 ? 0 : Math.min(expires - issued, EXPIRY_GRACE_MS);

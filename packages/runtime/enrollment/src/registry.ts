@@ -8,7 +8,7 @@ import type { Admission, ClusterAccess, ClusterView } from './cluster-access.ts'
 import type { IssuerFolder, IssuerState, Use } from './folder.ts';
 import { keepSettingsOf } from './host-settings.ts';
 import { findInvitation, revokeListed } from './invitations.ts';
-import { authorityId, listEnded, listIssued, recordKey, revokeKeys } from './issued.ts';
+import { authorityId, isShutOut, listEnded, listIssued, recordKey, revokeKeys } from './issued.ts';
 import type { Member } from './protocol.ts';
 import { canWait, unrecordedKeys } from './unrecorded.ts';
 
@@ -184,7 +184,9 @@ export class Registry {
 
   async #ask(): Promise<ClusterView> {
     this.#next = null;
-    const view = await this.#deps.cluster.view(this.contactsOf(this.#state.members));
+    const keys = listIssued(this.#deps.folder);
+    const trusted = this.#state.members.filter(({ publicKey }) => !isShutOut(keys, publicKey));
+    const view = await this.#deps.cluster.view(this.contactsOf(trusted));
     const { members: known, epoch = 0 } = this.#state;
     if (view.epoch < epoch)
       throw new HyperSyncError(

@@ -6,7 +6,7 @@ import { certificatesIn } from '@hypersync/network/issuing';
 import { caChangeOf } from './ca-change.ts';
 import type { Caller, IssuerDeps } from './deps.ts';
 import { shareableSettings, writeHostSettings } from './host-settings.ts';
-import { authorityId, digestOf, listIssued, recordKey } from './issued.ts';
+import { authorityId, digestOf, isShutOut, listIssued, recordKey } from './issued.ts';
 import { isDue, isNearlyExpired } from './lifetime.ts';
 import type { Deposit, DepositAnswer, Member, RenewAnswer, RenewRequest } from './protocol.ts';
 import { hostsOf, readPublicKey } from './signer.ts';
@@ -57,9 +57,7 @@ export async function requireOwnKey(
   const held = all.filter(
     (key) => key.role === 'member' && key.name === name && (key.signingKey ?? signingKey) === signingKey,
   );
-  const bound = held.filter((key) => key.signingKey !== undefined);
-  const isShutOut = bound.length > 0 && bound.every((key) => key.isRevoked);
-  if (isShutOut || (known !== undefined && (known.isRevoked || !held.includes(known))))
+  if (isShutOut(all, signingKey) || (known !== undefined && (known.isRevoked || !held.includes(known))))
     throw new HyperSyncError(codes.enrollmentRefused, `The key of node "${name}" is revoked, or is not its own.`, {
       hint: 'Run sudo hypersync leave --force here. The host can then join again with a new invitation.',
     });

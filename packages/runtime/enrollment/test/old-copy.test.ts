@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { backupOf, listIssued, readBackup, restoreBackup, revokeInvitation } from '../src/index.ts';
+import { backupOf, chooseView, listIssued, readBackup, restoreBackup, revokeInvitation } from '../src/index.ts';
 import { Fixture } from './fixture.ts';
 
 describe('an issuer that runs from an old copy', () => {
@@ -46,6 +46,20 @@ it('a lagging member does not make the issuer take a removed member back', async
   Object.assign(fixture, { epoch, members });
   await fixture.restart();
   await expect(b.renew(true)).rejects.toThrow('not a member');
+});
+
+it('a revoked host cannot mislead the issuer by claiming a later epoch', async () => {
+  const [fixture] = await Fixture.founded();
+  for (const name of ['b', 'c']) await fixture.joined(name);
+  const { members } = fixture;
+  const viewWith = (epoch: number, isRevoked: (name: string) => boolean) => {
+    const keys = fixture.keys!.map((key) => ({ ...key, isRevoked: isRevoked(key.name) || undefined }));
+    return { epoch, mechanism: 'raft', members, hasQuorum: true, keys, revoked: [] };
+  };
+  const [honest, forged] = [viewWith(5, (name) => name === 'c'), viewWith(99, (name) => name !== 'c')];
+  const reports = members.map((member) => ({ member, answer: member.id === 'c' ? forged : honest }));
+  expect(chooseView(reports, () => true)).toMatchObject({ epoch: 5, up: ['a', 'b'] });
+  expect(() => chooseView(reports.slice(1), () => true)).toThrow('Only hosts whose keys are revoked');
 });
 
 describe('the backup of an issuer', () => {

@@ -3,7 +3,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { KeyRecord } from '@hypersync/base/key-records';
 import { count, list, number, record } from '@hypersync/base/shape';
-import { MEMBER, type Admission, type ClusterAccess, type ClusterView, type Member } from '@hypersync/enrollment';
+import {
+  chooseView,
+  MEMBER,
+  type Admission,
+  type ClusterAccess,
+  type ClusterView,
+  type Member,
+} from '@hypersync/enrollment';
 import { apiAddressOf, probe } from '@hypersync/enrollment/ports';
 import { DEFAULT_SECURITY, securityDigest, withRevocations } from '@hypersync/host';
 import { hasFeature } from '@hypersync/kv-model';
@@ -34,7 +41,7 @@ interface Installation {
 }
 
 interface Contact {
-  readonly id: string;
+  readonly member: Member;
   readonly api: Remote;
 }
 
@@ -46,7 +53,7 @@ export function clusterAccess(context: Context, root: string, credentials: () =>
     const shared = { token: null, credentials: own, interrupted: context.environment.interrupted };
     return members
       .filter(({ address }) => splitAddress(address) !== null)
-      .map(({ id, address }) => ({ id, api: new Remote({ ...shared, api: `https://${apiAddressOf(address)}` }) }));
+      .map((member) => ({ member, api: new Remote({ ...shared, api: `https://${apiAddressOf(member.address)}` }) }));
   };
   const installation = async (known: readonly Member[]): Promise<Installation> =>
     (await askAll(contactsOf(known), (api) => api.request<Installation>('GET', '/v1/node')))[0]!.answer;
@@ -107,9 +114,9 @@ async function authenticates(api: Remote): Promise<boolean> {
 async function askAll<T>(
   contacts: readonly Contact[],
   ask: (api: Remote) => Promise<T>,
-): Promise<readonly { readonly id: string; readonly answer: T }[]> {
+): Promise<readonly { readonly member: Member; readonly answer: T }[]> {
   const results = await Promise.allSettled(
-    contacts.map(async ({ id, api }) => ({ id, answer: await ask(api.withTimeout(ANSWER_MS)) })),
+    contacts.map(async ({ member, api }) => ({ member, answer: await ask(api.withTimeout(ANSWER_MS)) })),
   );
   const answers = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
   if (answers.length > 0) return answers;
@@ -124,7 +131,6 @@ async function askAll<T>(
   });
 }
 
-/** Takes the newest view. Under Byzantine faults, it takes the one that most members report. */
 async function readView(context: Context, contacts: readonly Contact[]): Promise<ClusterView> {
   const answers = await askAll(contacts, async (api) => {
     const [listed, { mechanism, featureVersion }, { keys, revoked }] = await Promise.all([
@@ -138,19 +144,9 @@ async function readView(context: Context, contacts: readonly Contact[]): Promise
     const recorded = { keys: hasFeature(featureVersion, 'keyRecords') ? keys : null, revoked };
     return { epoch: listed.epoch, mechanism, members, hasQuorum: listed.mayStillFail >= 0, ...recorded };
   });
-  const views = answers
-    .map(({ answer }) => answer)
-    .toSorted((a, b) => b.epoch - a.epoch || Number(b.hasQuorum) - Number(a.hasQuorum));
-  const byContent = Map.groupBy(views, ({ epoch, mechanism, members, keys, revoked }) =>
-    JSON.stringify([epoch, mechanism, members.map(({ id, publicKey }) => [id, publicKey]), keys, revoked]),
-  );
-  const commonest = [...byContent.values()].toSorted((a, b) => b.length - a.length)[0]![0]!;
-  const facts = activeCatalog(context).mechanisms.find(({ id }) => id === commonest.mechanism);
-  const view = facts?.capabilities.faults === 'crash' ? views[0]! : commonest;
-  // A member that lags, or has lost its data, cannot coordinate a change.
-  const leads = ({ answer }: (typeof answers)[number]): number =>
-    Number(answer.epoch === view.epoch && answer.hasQuorum);
-  return { ...view, up: answers.toSorted((a, b) => leads(b) - leads(a)).map(({ id }) => id) };
+  const trustsOne = (mechanism: string): boolean =>
+    activeCatalog(context).mechanisms.find(({ id }) => id === mechanism)?.capabilities.faults === 'crash';
+  return chooseView(answers, trustsOne);
 }
 
 interface Plan {

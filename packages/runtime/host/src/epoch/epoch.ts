@@ -193,7 +193,7 @@ export function decodeEpoch(bytes: Uint8Array, source: string): Epoch {
     isEpoch(epoch) &&
     hasValidFeatures(epoch, featureVersion)
   )
-    return { ...(epoch as Epoch), featureVersion };
+    return { ...epoch, featureVersion };
   throw new HyperSyncError(codes.invalidEpoch, `${source} does not contain a valid epoch record.`);
 }
 

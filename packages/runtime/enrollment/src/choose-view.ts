@@ -1,0 +1,45 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { ClusterView } from './cluster-access.ts';
+import { isShutOut } from './issued.ts';
+import type { Member } from './protocol.ts';
+
+interface Report {
+  /** Whom the issuer has asked. */
+  readonly member: Member;
+  readonly answer: Omit<ClusterView, 'up'>;
+}
+
+/**
+ * Takes the newest of the members' views or, under Byzantine faults, the one that most of them report. A host that most
+ * others report as revoked does not count, because it may be compromised.
+ *
+ * @param trustsOne Whether a mechanism assumes that its members tell the truth.
+ */
+export function chooseView(all: readonly Report[], trustsOne: (mechanism: string) => boolean): ClusterView {
+  const reports = all.filter((report) => {
+    const others = all.filter((other) => other !== report);
+    return 2 * others.filter(({ answer }) => isRevokedIn(answer, report.member)).length <= others.length;
+  });
+  if (reports.length === 0)
+    throw new HyperSyncError(codes.connectionLost, 'Only hosts whose keys are revoked answer the issuer.', {
+      hint: 'Start the members that are down, and run sudo hypersync issuer start on the host of a member.',
+    });
+
+  const views = reports
+    .map(({ answer }) => answer)
+    .sort((a, b) => b.epoch - a.epoch || Number(b.hasQuorum) - Number(a.hasQuorum));
+  const byContent = Map.groupBy(views, ({ epoch, mechanism, members, keys, revoked }) =>
+    JSON.stringify([epoch, mechanism, members.map(({ id, publicKey }) => [id, publicKey]), keys, revoked]),
+  );
+  const commonest = [...byContent.values()].sort((a, b) => b.length - a.length)[0]![0]!;
+  const view = trustsOne(commonest.mechanism) ? views[0]! : commonest;
+  // A member that lags cannot coordinate a change.
+  const leads = ({ answer }: Report): number => Number(answer.epoch === view.epoch && answer.hasQuorum);
+  return { ...view, up: reports.sort((a, b) => leads(b) - leads(a)).map(({ member }) => member.id) };
+}
+
+/** The answer from a replaced member's address may be that of its successor. */
+function isRevokedIn({ keys, members }: Report['answer'], { address, publicKey }: Member): boolean {
+  const hasSuccessor = members.some((member) => member.address === address && member.publicKey !== publicKey);
+  return isShutOut(keys ?? [], publicKey) && !hasSuccessor;
+}
