@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { parseSync } from 'rolldown/utils';
 import { beforeAll, expect, it } from 'vitest';
 import { ERRORS } from '../../packages/base/src/index.ts';
+import { SPELLINGS } from '../../packages/cli/src/command-line/spellings.ts';
 import { loadCatalog } from '../../packages/delivery/manifest/src/index.ts';
 import { NODE_SETTINGS } from '../../packages/runtime/settings/src/node-setting-names.ts';
 import { filesBelow, read, ROOT } from './source-files.ts';
@@ -114,7 +115,10 @@ function invalidCommandsIn(text: string): readonly string[] {
     if (run !== undefined && command === 'hypersync' && words.length > 0) return [`hypersync ${words[0]}`];
     // More than one further word is prose, and the flags may then belong to anything.
     const given = words.length > (command === program ? 0 : 1) ? [] : (flags.match(/--[a-z-]+/g) ?? []);
-    const allowed = [...commands.get(program)!, ...commands.get(command)!];
+    const defaults = SPELLINGS.defaults?.[command.replace(/^hypersync /, '')] ?? [];
+    const allowed = [program, command, ...defaults.map((name) => `${command} ${name}`)].flatMap((one) =>
+      commands.get(one)!,
+    );
     return given.filter((flag) => !allowed.includes(flag)).map((flag) => `${command} ${flag}`);
   });
 }

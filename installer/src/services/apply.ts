@@ -109,7 +109,7 @@ export async function removeServices(context: Context): Promise<void> {
       codes.servicesRefused,
       "This host runs a cluster's issuer, without which no host can join and no certificate is renewed. Nothing was removed.",
       {
-        hint: `Move the issuer first: see hypersync issuer start --help. To go on without it, and keep the key of its CA, run: sudo systemctl stop ${ISSUER_UNIT}`,
+        hint: `Move the issuer first: run sudo hypersync issuer backup FILE here, and sudo hypersync issuer restore FILE on a member. To go on without it, and keep the key of its CA, run: sudo systemctl stop ${ISSUER_UNIT}`,
       },
     );
   const files = readRecord(fs)?.files ?? [];

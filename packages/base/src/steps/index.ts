@@ -65,17 +65,11 @@ function ownHint(code: ErrorCode, usual: string): string | null {
   if (code === codes.apiUnauthenticated || code === codes.clientUnauthenticated)
     return `${usual} To issue a certificate, ${steps().issueClient}.`;
   if (site().kind === 'process' || site().kind === 'service') return null;
-  switch (code) {
-    case codes.invalidCredentials:
-      return `Correct the file paths. To replace a node's certificate, ${steps().renewMember}.`;
-    case codes.nodeNotInCluster:
-    case codes.peerNotAMember:
-      return `Use a member of the cluster. To make that node one, ${steps().admit}.`;
-    case codes.nodeNotRunning:
-      return `Use another node, and ${steps().inspect}.`;
-    default:
-      return null;
-  }
+  if (code === codes.invalidCredentials)
+    return `Correct the file paths. To replace a node's certificate, ${steps().renewMember}.`;
+  if (code === codes.nodeNotInCluster || code === codes.peerNotAMember)
+    return `Use a member of the cluster. To make that node one, ${steps().admit}.`;
+  return code === codes.nodeNotRunning ? `Use another node, and ${steps().inspect}.` : null;
 }
 
 /** Says how to replace a cluster that has lost its quorum with one from a backup. */

@@ -55,7 +55,7 @@ export async function leave(context: Context, flags: LeaveFlags): Promise<number
     ...(removesIssuer ? ["The issuer and its CA's key are deleted."] : []),
     ...(keepsIssuer
       ? [
-          "This host still runs the cluster's issuer. Move that before you retire the host: see hypersync issuer start --help.",
+          "This host still runs the cluster's issuer. Move that before you retire the host: run sudo hypersync issuer backup FILE here, and sudo hypersync issuer restore FILE on a member.",
         ]
       : []),
   ];
