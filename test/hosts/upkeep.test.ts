@@ -1,6 +1,6 @@
 /**
- * @file Every host of a cluster is replaced and its CA is changed, while one application writes. Each test builds on the
- * one before, and runs the commands that the product prints.
+ * @file Every host of a cluster is replaced and its CA is changed, while one application writes. Each test builds on
+ * the one before, and runs the commands that the product prints.
  */
 import { mkdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

@@ -36,7 +36,7 @@ export const LIMITS = {
   keyFileBytes: 64 * KIB,
   /** A request to the issuer of a cluster, its answer, and a file with an invitation. */
   enrollmentMessageBytes: MIB,
-  /** @internal The backup of an issuer. */
+  /** The backup of an issuer. */
   issuerBackupBytes: 64 * MIB,
   /** The file that is passed between key holders in a ceremony. */
   ceremonyBytes: 32 * MIB,

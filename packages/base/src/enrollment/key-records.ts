@@ -5,11 +5,14 @@
 import { count, oneOf, optional, record, type Shape } from '../shape.ts';
 
 /** The order is part of the epoch record's format. */
-export const KEY_ROLES = ['read', 'write', 'admin', 'member', 'authority', 'invitation'] as const;
+export const KEY_ROLES = ['read', 'write', 'admin', 'member', 'authority', 'invitation', 'issuer'] as const;
 
-/** A TLS key of a client or member. A CA or an invitation gets a record when it is retired or revoked. */
+/**
+ * A TLS key of a client or member. A CA or an invitation gets a record when it is retired or revoked, and an issuer
+ * when it takes over from another.
+ */
 export interface KeyRecord {
-  /** The digest of the public key (SPKI, DER) or of the invitation's secret, as hex. */
+  /** The digest of the public key (SPKI, DER), the invitation's secret or the issuer's address, as hex. */
   readonly sha256: string;
   readonly name: string;
   readonly role: (typeof KEY_ROLES)[number];

@@ -27,7 +27,7 @@ export const ENROLLMENT_ERRORS = {
   'HS-2903': {
     title: 'Issuer unreachable',
     cause: "The service that signs the cluster's certificates does not answer.",
-    hint: 'On its host, run systemctl status hypersync-issuer, and check that no firewall blocks its TCP port. If that host is lost, see hypersync issuer start --help.',
+    hint: 'On its host, run systemctl status hypersync-issuer, and check that no firewall blocks its TCP port. If that host is lost, run hypersync issuer restore FILE on a member, or without a backup hypersync issuer start --new-ca.',
     exit: 69,
     http: 503,
   },
@@ -41,7 +41,7 @@ export const ENROLLMENT_ERRORS = {
   'HS-2905': {
     title: 'Enrollment refused',
     cause: 'The name or the address belongs to another member, or the caller is not a member of the cluster.',
-    hint: 'Run hypersync members on a member. Pass another --name or --address, or first remove the member that this host replaces.',
+    hint: 'Run hypersync members on a member. Pass another --name or --address, or replace a lost member with an invitation from hypersync invite --replace NAME.',
     exit: 77,
     http: 403,
   },

@@ -1,6 +1,6 @@
 /**
- * @file Applies an operator's steps to a real cluster and issuer, and to a model of who may get in. The model knows only
- * which keys the operator has ended, and which CAs.
+ * @file Applies an operator's steps to a real cluster and issuer, and to a model of who may get in. The model knows
+ * only which keys the operator has ended, and which CAs.
  */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -45,5 +45,15 @@ it.for(sample.filter(({ id }) => IS_LONG || id === 'gossip'))(
   },
 );
 
+it("a removed founder's name can join again at another address", async () => {
+  const cluster = new EnrolledCluster(hostWith('raft'));
+  await cluster.found(['h1', 'h2', 'h3'], 'raft');
+  const { env } = cluster.members[0]!;
+  await cluster.members.pop()!.stop();
+  await cluster.succeed(env, 'members remove h3');
+  const { ports } = await cluster.join('h3', cluster.invite());
+  expect((await cluster.succeed(env, 'members')).out).toMatch(new RegExp(`h3 .* connected .* 127.0.0.1:${ports.peer}`));
+});
+
 it('a replacement revokes the old key at feature version 4 too', () =>
   replaceFounder('raft', 3, { CONSENSUS_FEATURE_VERSION: '4' }));

@@ -1,5 +1,13 @@
-import { existsSync, lchownSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import {
+  existsSync,
+  lchownSync,
+  mkdirSync,
+  mkdtempSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import type { Place } from '@hypersync/enrollment';
 import { loadCatalog } from '@hypersync/manifest';
@@ -23,7 +31,8 @@ const BUCKET = {
 
 /** Returns a node as a join has configured it, in a temporary folder. `edits` continues its section `security`. */
 function hostOf(name: string, address: string, edits = ''): HostNode {
-  const root = mkdtempSync(join(tmpdir(), 'host-'));
+  // The usual temporary directory may be in /dev/shm, where the backup service cannot write.
+  const root = mkdtempSync(join(realpathSync('/tmp'), 'host-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const folder = join(root, name);
   mkdirSync(folder);

@@ -6,7 +6,7 @@ import { anyText, decode, list, oneOf, record, text } from '@hypersync/base/shap
 import { certificatesIn } from '@hypersync/network/issuing';
 import { writeOwned } from './files.ts';
 import type { IssuerFolder } from './folder.ts';
-import { listEnded, listIssued, recordKey } from './issued.ts';
+import { listOtherRecords, listIssued, recordKey } from './issued.ts';
 
 interface SavedFile {
   readonly name: string;
@@ -24,7 +24,7 @@ const FORMAT = 'hypersync-issuer-1';
 /** Invitations stay out, because they may have been used or revoked by the time of the restore. */
 const isSaved = (name: unknown): name is string =>
   typeof name === 'string' &&
-  /^((previous-)?ca\.(crt|key)|(issuer|state|(issued|ended|host)-[\w.-]+)\.json)$/.test(name);
+  /^((previous-)?ca\.(crt|key)|(issuer|state|(issued|other|host)-[\w.-]+)\.json)$/.test(name);
 
 const DOCUMENT = record<{ format: typeof FORMAT; files: readonly SavedFile[]; sha256: string }>({
   format: oneOf(FORMAT),
@@ -73,7 +73,7 @@ export function restoreBackup(folder: IssuerFolder, { files }: IssuerBackup): vo
 /** A damaged record may be the reason for the restore. */
 function readableRecords(folder: IssuerFolder): ReturnType<typeof listIssued> {
   try {
-    return [...listIssued(folder), ...listEnded(folder)];
+    return [...listIssued(folder), ...listOtherRecords(folder)];
   } catch (thrown) {
     if (thrown instanceof HyperSyncError && thrown.code === codes.fileUnreadable) return [];
     throw thrown;

@@ -7,7 +7,7 @@ import { count, flag, list, nullable, optional, record, text, type Shape } from 
 import type { KeyPair } from '@hypersync/network';
 import { certificatesIn, createAuthority } from '@hypersync/network/issuing';
 import { readRecord, writeOwned, writeRecord } from './files.ts';
-import { authorityId, digestOf, listEnded, recordKey, revokeKeys } from './issued.ts';
+import { authorityId, digestOf, listOtherRecords, recordKey, revokeKeys } from './issued.ts';
 import { AUTHORITY_NAME } from './lifetime.ts';
 import { MEMBER, type Member } from './protocol.ts';
 
@@ -148,7 +148,7 @@ export class IssuerFolder {
   /** Returns the CAs that this one replaces, newest first, unless they have been retired. */
   readPrevious(): readonly X509Certificate[] {
     if (!existsSync(this.file('previous-ca.crt'))) return [];
-    const retired = listEnded(this).map(({ sha256 }) => sha256);
+    const retired = listOtherRecords(this).map(({ sha256 }) => sha256);
     return certificatesIn(this.#readPem('previous-ca.crt')).filter((ca) => !retired.includes(digestOf(ca.publicKey)));
   }
 

@@ -7,7 +7,7 @@ export { readRecord, writeOwned, writeRecord } from './files.ts';
 export { IssuerFolder } from './folder.ts';
 export { readHostSettings, writeHostSettings } from './host-settings.ts';
 export { createInvitation, deleteInvitation, listInvitations, revokeInvitation } from './invitations.ts';
-export { digestOf, listEnded, listIssued } from './issued.ts';
+export { digestOf, listOtherRecords, listIssued } from './issued.ts';
 export { MemberClient, requestClientRenewal, requestSync } from './member-client.ts';
 export {
   HOST_SETTINGS,
@@ -22,3 +22,4 @@ export {
   type SyncAnswer,
 } from './protocol.ts';
 export { Signer } from './signer.ts';
+export { isSuperseded, requireInCharge, takeOver } from './succession.ts';

@@ -24,14 +24,14 @@ export function listIssued(folder: RecordFolder): readonly KeyRecord[] {
   return keys.sort((a, b) => a.name.localeCompare(b.name) || a.expires - b.expires);
 }
 
-/** Lists the retired CAs and the revoked invitations. */
-export function listEnded(folder: RecordFolder): readonly KeyRecord[] {
-  return folder.readAll('ended', KEY_RECORD);
+/** Lists the retired CAs, the revoked invitations and the issuers that have taken over. */
+export function listOtherRecords(folder: RecordFolder): readonly KeyRecord[] {
+  return folder.readAll('other', KEY_RECORD);
 }
 
-/** Merges a record into the copy. CAs and invitations have their own files, which release 0.4.0 does not read. */
+/** Merges a record into the copy. Release 0.4.0 reads the files `issued-*`, and refuses other roles in them. */
 export function recordKey(folder: RecordFolder, key: KeyRecord): void {
-  const path = folder.file(`${isClientKey(key) || key.role === 'member' ? 'issued' : 'ended'}-${key.sha256}.json`);
+  const path = folder.file(`${isClientKey(key) || key.role === 'member' ? 'issued' : 'other'}-${key.sha256}.json`);
   const stored = readRecord(path, isStored);
   const known = stored === null ? undefined : complete(stored);
   const merged = mergeKeyRecord(known, key);

@@ -8,8 +8,9 @@ import type { Admission, ClusterAccess, ClusterView } from './cluster-access.ts'
 import type { IssuerFolder, IssuerState, Use } from './folder.ts';
 import { keepSettingsOf } from './host-settings.ts';
 import { findInvitation, revokeListed } from './invitations.ts';
-import { authorityId, isShutOut, listEnded, listIssued, recordKey, revokeKeys } from './issued.ts';
+import { authorityId, isShutOut, listOtherRecords, listIssued, recordKey, revokeKeys } from './issued.ts';
 import type { Member } from './protocol.ts';
+import { isSuperseded, takeOver } from './succession.ts';
 import { canWait, unrecordedKeys } from './unrecorded.ts';
 
 interface RegistryDeps {
@@ -179,7 +180,7 @@ export class Registry {
     // A record of release 0.4.0 names no CA.
     const sole = folder.isReplacing ? '' : authorityId(new X509Certificate(folder.readAuthority().certificate));
     const issued = listIssued(folder).map((key) => ({ ...key, authority: key.authority || sole }));
-    return unrecordedKeys([...issued, ...listEnded(folder), ...further], view, joining, clock.now());
+    return unrecordedKeys([...issued, ...listOtherRecords(folder), ...further], view, joining, clock.now());
   }
 
   async #ask(): Promise<ClusterView> {
@@ -206,7 +207,7 @@ export class Registry {
   #follow({ epoch, mechanism, members, keys, revoked }: ClusterView): void {
     const { folder } = this.#deps;
     for (const key of keys ?? []) recordKey(folder, key);
-    const digests = new Set([...revoked, ...listEnded(folder)].map(({ sha256 }) => sha256));
+    const digests = new Set([...revoked, ...listOtherRecords(folder)].map(({ sha256 }) => sha256));
     revokeKeys(folder, ({ sha256 }) => digests.has(sha256));
     revokeListed(folder, digests);
     keepSettingsOf(
@@ -253,6 +254,8 @@ export class Registry {
     if (to === undefined || to === from) return;
     const settings = folder.readSettings();
     const { host, port } = parseAddress(settings.address);
-    if (host === from) folder.writeSettings({ ...settings, address: formatAddress({ host: to, port }) });
+    if (host !== from || isSuperseded(folder)) return;
+    folder.writeSettings({ ...settings, address: formatAddress({ host: to, port }) });
+    takeOver(folder, this.#deps.clock.now());
   }
 }

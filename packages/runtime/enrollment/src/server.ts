@@ -27,6 +27,7 @@ import {
 import { Registry } from './registry.ts';
 import { deposit, renew } from './renewals.ts';
 import { Signer } from './signer.ts';
+import { requireInCharge } from './succession.ts';
 
 export interface IssuerOptions extends Pick<IssuerDeps, 'log'> {
   readonly folder: IssuerFolder;
@@ -103,6 +104,9 @@ function addRoutes(
       const { request, publicKey } = unseal(path, body, shape);
       return handle(request, { publicKey, isLocal: isLocal(ip.replace(/^::ffff:/, '')) });
     });
+  app.addHook('preHandler', async ({ method }) => {
+    if (method === 'POST') requireInCharge(deps.folder);
+  });
   app.get('/v1/authority', async () => ({
     certificate: deps.signer.certificate.toString(),
     previous: deps.signer.previous?.certificate?.toString(),

@@ -33,6 +33,7 @@ export function unrecordedKeys(
 /** An early renewal is no news, so that a client cannot start one epoch after another. */
 function isNews(key: KeyRecord, recorded: KeyRecord | undefined): boolean {
   if (recorded === undefined || key.isRevoked !== recorded.isRevoked) return true;
+  if (key.role === 'issuer') return key.issued > recorded.issued;
   if (!isClientKey(key) || key.issued <= recorded.issued) return false;
   const wasDue = recorded.issued === 0 || 3 * (key.issued - recorded.issued) >= recorded.expires - recorded.issued;
   return wasDue || key.authority !== recorded.authority;

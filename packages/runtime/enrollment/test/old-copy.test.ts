@@ -1,6 +1,14 @@
 import { writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { backupOf, chooseView, listIssued, readBackup, restoreBackup, revokeInvitation } from '../src/index.ts';
+import {
+  backupOf,
+  chooseView,
+  listIssued,
+  readBackup,
+  restoreBackup,
+  revokeInvitation,
+  takeOver,
+} from '../src/index.ts';
 import { Fixture } from './fixture.ts';
 
 describe('an issuer that runs from an old copy', () => {
@@ -21,6 +29,21 @@ describe('an issuer that runs from an old copy', () => {
     await expect(fixture.describe(revoked)).rejects.toThrow('was revoked');
     await expect(leaked.renew()).rejects.toThrow('is revoked');
     expect((await later.renew(true)).certificate).not.toBeNull();
+  });
+
+  it('stops serving once another issuer has taken over, until it takes over again', async () => {
+    const [fixture, a] = await Fixture.founded();
+    const [shop, putBack] = [fixture.issue('shop'), fixture.copy()];
+    fixture.folder.writeSettings({ ...fixture.folder.readSettings(), address: 'elsewhere.example:7443' });
+    takeOver(fixture.folder, fixture.now);
+    await fixture.sync();
+    await putBack();
+    await fixture.sync();
+    for (const caller of [a, shop]) await expect(caller.renew()).rejects.toThrow('has taken over');
+
+    takeOver(fixture.folder, fixture.now);
+    await fixture.sync();
+    expect((await a.renew(true)).certificate).not.toBeNull();
   });
 
   it('certifies no new key while it reaches only members without a quorum', async () => {

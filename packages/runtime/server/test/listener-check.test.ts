@@ -110,7 +110,9 @@ it.each<[string, (served: Awaited<ReturnType<typeof serve>>) => void]>([
     (one) => new Promise((resolve) => one.once('close', resolve)),
   );
   change(served);
-  await expect(watch.next()).rejects.toMatchObject({ code: 'HS-2213' });
+  // The node's election may have left an event in the stream.
+  const drain = async (): Promise<void> => ((await watch.next()).done === true ? undefined : drain());
+  await expect(drain()).rejects.toMatchObject({ code: 'HS-2213' });
   await Promise.all(closed);
   expect([await accepts(shop), await accepts(own)]).toEqual([[false], [true]]);
   expect(log.events.filter((event) => event === 'certificate.refused')).toHaveLength(1);

@@ -4,7 +4,7 @@ import { existsSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import type { Role } from '@hypersync/access';
 import { isHyperSyncError, LIMITS, readUserText } from '@hypersync/base';
 import { isClientKey, mergeKeyRecords, type KeyRecord } from '@hypersync/base/key-records';
-import { digestOf, ISSUER_NAME, listEnded, listIssued, Signer } from '@hypersync/enrollment';
+import { digestOf, ISSUER_NAME, listOtherRecords, listIssued, Signer } from '@hypersync/enrollment';
 import { apiAddressOf, issuerAddresses } from '@hypersync/enrollment/ports';
 import { withRevocations, type RevokedKey } from '@hypersync/host';
 import { formatAddress, splitAddress } from '@hypersync/network';
@@ -134,7 +134,7 @@ const readsIssuer = (): boolean => process.geteuid?.() === 0 && hasIssuer();
 function knownKeys(recorded: CredentialRecord | null): readonly KeyRecord[] {
   return mergeKeyRecords(
     recorded?.keys ?? [],
-    readsIssuer() ? [...listIssued(HOST_ISSUER), ...listEnded(HOST_ISSUER)] : [],
+    readsIssuer() ? [...listIssued(HOST_ISSUER), ...listOtherRecords(HOST_ISSUER)] : [],
   );
 }
 

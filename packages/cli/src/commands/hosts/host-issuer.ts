@@ -3,7 +3,7 @@ import { chmodSync, lchownSync, lstatSync, mkdirSync, readdirSync, rmSync } from
 import { setTimeout as delay } from 'node:timers/promises';
 import { cannotWrite, codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { authorityHash, IssuerClient } from '@hypersync/base/enrollment';
-import { IssuerFolder, requestSync, type SyncAnswer } from '@hypersync/enrollment';
+import { IssuerFolder, isSuperseded, requestSync, requireInCharge, type SyncAnswer } from '@hypersync/enrollment';
 import { formatAddress, isLoopback, loopbackHost, parseAddress } from '@hypersync/network';
 import type { Context } from '../../context.ts';
 import { plain } from '../../report.ts';
@@ -20,7 +20,8 @@ const START_MS = 60_000;
 export function hasIssuer(): boolean {
   const used = HostNode.find()?.enrollment.issuer;
   const isEnabled = lstatSync(ENABLEMENT, { throwIfNoEntry: false }) !== undefined;
-  return HOST_ISSUER.exists && isEnabled && (used === undefined || isLoopback(parseAddress(used).host));
+  const isUsed = used === undefined || isLoopback(parseAddress(used).host);
+  return HOST_ISSUER.exists && isEnabled && isUsed && !isSuperseded(HOST_ISSUER);
 }
 
 /** @throws HS-2906 for a user other than root, and HS-2908 on another host than the issuer's. */
@@ -33,6 +34,7 @@ export function requireIssuer(command: string): IssuerFolder {
       hint: 'Run the command there. If that host is lost, run sudo hypersync issuer restore FILE here, or without a backup sudo hypersync issuer start --new-ca.',
     });
   if (!HOST_ISSUER.exists) throw new HyperSyncError(codes.noIssuer, 'This host has no issuer.');
+  requireInCharge(HOST_ISSUER);
   throw new HyperSyncError(codes.noIssuer, 'The issuer on this host is disabled.', {
     hint: 'If it has moved, run the command on its new host. Otherwise run sudo hypersync issuer start.',
   });

@@ -2,7 +2,7 @@ import { existsSync, lstatSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, HyperSyncError, isHyperSyncError, LIMITS, readUserText } from '@hypersync/base';
 import { authorityHash, formatInvitation, parseInvitation, requireUnexpired } from '@hypersync/base/enrollment';
-import { createInvitation, deleteInvitation, readBackup, restoreBackup } from '@hypersync/enrollment';
+import { createInvitation, deleteInvitation, readBackup, restoreBackup, takeOver } from '@hypersync/enrollment';
 import { ISSUER_PORT_OFFSET, issuerAddressOf, probe } from '@hypersync/enrollment/ports';
 import { checkNodes } from '@hypersync/host';
 import { parseAddress } from '@hypersync/network';
@@ -92,6 +92,7 @@ async function prepare(context: Context, flags: InitFlags, expect: number, lifet
   else {
     restoreBackup(HOST_ISSUER, backup);
     HOST_ISSUER.refound(founding);
+    takeOver(HOST_ISSUER, clock.now());
   }
   const { certificate } = HOST_ISSUER.readAuthority();
   node.create(

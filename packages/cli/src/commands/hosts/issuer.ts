@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { refuseForeignLinks } from '@hypersync/base/foreign-folder';
 import { IssuerClient, requireUnexpired } from '@hypersync/base/enrollment';
-import { backupOf, readBackup, restoreBackup, writeHostSettings, type Member } from '@hypersync/enrollment';
+import { backupOf, readBackup, restoreBackup, takeOver, writeHostSettings, type Member } from '@hypersync/enrollment';
 import { issuerAddressOf } from '@hypersync/enrollment/ports';
 import { openClusterFile } from '@hypersync/host';
 import { certificatesIn } from '@hypersync/network/issuing';
@@ -154,6 +154,7 @@ async function launch(
   HOST_ISSUER.writeState({ ...HOST_ISSUER.readState(), ...members, epoch: 0, localMember: found?.name ?? null });
   const formerHost = node && issuerHostSettings(node, HOST_ISSUER);
   if (formerHost !== null) writeHostSettings(HOST_ISSUER, formerHost);
+  takeOver(HOST_ISSUER, context.environment.clock.now());
   await runIssuer(context);
   if (node !== null) await switchTo(context, node, ownIssuerAddress(), ownAuthorityHash());
   return reportIssuer(

@@ -53,6 +53,11 @@ export async function leave(context: Context, flags: LeaveFlags): Promise<number
         ]
       : []),
     ...(removesIssuer ? ["The issuer and its CA's key are deleted."] : []),
+    ...(HOST_ISSUER.exists && !keepsIssuer
+      ? [
+          "This host still has a former issuer's copy of the CA's key. To delete it, run: sudo hypersync leave --remove-issuer",
+        ]
+      : []),
     ...(keepsIssuer
       ? [
           "This host still runs the cluster's issuer. Move that before you retire the host: run sudo hypersync issuer backup FILE here, and sudo hypersync issuer restore FILE on a member.",

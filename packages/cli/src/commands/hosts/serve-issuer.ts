@@ -27,6 +27,7 @@ export async function serveIssuer(context: Context): Promise<number> {
     log,
   });
   log('issuer.listening', `The issuer is listening on ${address}.`);
+  await issuer.refresh();
 
   while (!issuer.isIdle || readlinkSync(`${root}/current`) === generation) {
     await Promise.allSettled([delay(REFRESH_MS, undefined, { signal: interrupted })]);

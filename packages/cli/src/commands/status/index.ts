@@ -115,6 +115,9 @@ function remedyFor({ kind }: Unreadiness, running: Running): string {
     return `Use another member meanwhile, and check the disk and the network of this one. It recovers without a restart when they do. ${ASK_OTHERS}`;
   if (isInProgress(running.upgrade) && running.upgrade?.isStuck === false)
     return 'An upgrade is restarting members, so leave them to it. Follow it with hypersync upgrade watch.';
+  const refuser = running.members.find(({ problem }) => problem?.includes(codes.peerNotAMember) === true);
+  if (refuser !== undefined)
+    return `Node "${refuser.id}" runs, but refuses this node. Run hypersync status there. If that shows that this node was removed, replaced or revoked, ${steps().retire}.`;
   const down = downMembers(running);
   if (kind === 'behind' && running.mayStillFail < 0 && down.length > 0)
     return `Use another member meanwhile, and repair the connection to ${quotedList(down)}, from which it may need the decisions.`;

@@ -9,14 +9,12 @@ import { encodeEpoch, type Epoch } from './epoch.ts';
 import { packKey } from './packed-keys.ts';
 import type { RevokedKey } from './security-settings.ts';
 
-type Holder = Pick<Epoch, 'credentials' | 'members' | 'security'>;
-
 /** The room that stays free for what is added to a requested record, such as each member's incarnation. */
 const RESERVED_BYTES = 2048;
 const RESERVED_BYTES_PER_MEMBER = 128;
 
 /** @internal Returns the recorded keys, marked with the revocations that follow from the rest of the epoch record. */
-export function keyRecordsOf({ credentials = [], members, security }: Holder): readonly KeyRecord[] {
+export function keyRecordsOf({ credentials = [], members, security }: Epoch): readonly KeyRecord[] {
   const listed = new Set(security?.revoked?.map(({ sha256 }) => sha256));
   const hasLeft = ({ role, name, signingKey }: KeyRecord): boolean =>
     role === 'member' && !members.some(({ id, publicKey }) => id === name && publicKey === signingKey);
@@ -24,14 +22,14 @@ export function keyRecordsOf({ credentials = [], members, security }: Holder): r
 }
 
 /** @internal Returns every key of a client, member or CA that no listener may accept. */
-export function revokedKeysOf(epoch: Holder): readonly RevokedKey[] {
+export function revokedKeysOf(epoch: Epoch): readonly RevokedKey[] {
   const recorded = keyRecordsOf(epoch).filter(({ role, isRevoked }) => isRevoked && role !== 'invitation');
   const all = [...(epoch.security?.revoked ?? []), ...recorded];
   return [...new Map(all.map(({ name, sha256, expires }) => [sha256, { name, sha256, expires }])).values()];
 }
 
 /** @internal Returns the digests of a member's valid TLS keys, as far as they are recorded. */
-export function memberKeysOf(epoch: Holder, member: string): readonly string[] {
+export function memberKeysOf(epoch: Epoch, member: string): readonly string[] {
   return keyRecordsOf(epoch)
     .filter(({ role, name, isRevoked }) => role === 'member' && name === member && !isRevoked)
     .map(({ sha256 }) => sha256);

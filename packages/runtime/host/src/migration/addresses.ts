@@ -16,6 +16,9 @@ export function withAddresses(members: Epoch['members'], current: Epoch, address
   return members.map(({ hasMoved: _hasMoved, ...member }): ClusterMember => {
     if (Object.hasOwn(addresses, member.id)) return { ...member, address: addresses[member.id]!, hasMoved: true };
     const before = current.members.find(({ id }) => id === member.id);
+    // Nobody updates the peers in the files of hosts from `join`, so they may list a former member of this name.
+    const isReused = current.credentials?.some(({ role, name }) => role === 'member' && name === member.id) === true;
+    if (before === undefined && isReused && member.address !== '') return { ...member, hasMoved: true };
     if (before?.hasMoved !== true) return member;
     return { ...member, address: member.address || before.address, hasMoved: true };
   });

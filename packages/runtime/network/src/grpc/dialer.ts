@@ -149,5 +149,5 @@ function connectUntil(client: Client, signal: AbortSignal): void {
 
 /** Extracts the underlying reason from a grpc-js status text. */
 export function plainReason(details: string): string {
-  return /Last error: (?:Error: )?(.*?)\s*\.? Resolution note:/s.exec(details)?.[1] ?? details;
+  return /Last error: (?:\w*Error: )?(.*?)\s*\.? Resolution note:/s.exec(details)?.[1] ?? details;
 }

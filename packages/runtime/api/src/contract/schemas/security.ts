@@ -72,9 +72,11 @@ export const SECURITY_SCHEMAS: Readonly<Record<string, Schema>> = {
   SecuritySettings: object('The settings on which all members must agree.', SETTINGS, ['revoked']),
   SecurityReport: object('The state of the security settings on this node.', REPORT, LATER_FIELDS),
   KeyRecord: object(
-    'The TLS key of a client or member, a retired CA, or a revoked invitation.',
+    'The TLS key of a client or member, a retired CA, a revoked invitation, or an issuer that has taken over.',
     {
-      sha256: text("The digest of the public key (SPKI, DER) or of the invitation's secret, as hex."),
+      sha256: text(
+        "The digest of the public key (SPKI, DER), the invitation's secret or the issuer's address, as hex.",
+      ),
       name: text('Whose key it is.'),
       role: choice(KEY_ROLES, 'The role of a client, or what else the record is about.'),
       authority: text("The first 16 hex digits of the hash of the certificate's CA; empty if it is not known."),
