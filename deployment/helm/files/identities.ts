@@ -66,7 +66,7 @@ export async function syncIdentities(settings: Settings, request: IdentityReques
     });
   }
   const generated = Object.keys(secret).flatMap((file) => /^(.+)\.signing\.key$/.exec(file)?.[1] ?? []);
-  return { byPod, version: sha256(JSON.stringify(files, Object.keys(files).sort())), generated, access };
+  return { byPod, version: sha256(JSON.stringify(files)), generated, access };
 }
 
 /** Revokes and deletes the generated keys of these pods. */

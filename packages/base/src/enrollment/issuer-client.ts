@@ -61,7 +61,9 @@ export class IssuerClient {
     if (offered.length === 0) throw wrongCluster(`The server at ${address} is not the issuer of a HyperSync cluster.`);
     const match = offered.find((one) => authorityHash(one) === authority);
     if (match !== undefined) return new IssuerClient(address, match, signal);
-    throw wrongCluster(`The issuer at ${address} belongs to another cluster: its CA does not have the expected hash.`);
+    throw wrongCluster(
+      `The issuer at ${address} belongs to another cluster, or has replaced its CA: the CA does not have the expected hash.`,
+    );
   }
 
   /** The address of this host from which the last request was sent. */
@@ -175,7 +177,7 @@ function connectionError(address: string, cause: NodeJS.ErrnoException): HyperSy
       },
     );
   if (/CERT|SIGNATURE/.test(code))
-    return wrongCluster(`The server at ${address} is not the issuer of this cluster: ${message}.`);
+    return wrongCluster(`The server at ${address} is not the issuer of this cluster: ${message.split(';')[0]}.`);
   const reason = message === '' ? code : message;
   return new HyperSyncError(codes.issuerUnreachable, `The issuer at ${address} is unreachable: ${reason}.`, { cause });
 }

@@ -253,5 +253,6 @@ describe('the last good backup', () => {
     expect((await member.run(`backups delete ${third}`)).err).toContain('is the last good one');
     await member.succeed(`backups delete ${third!.slice(0, 12)} --force`);
     expect(await member.numbers()).toEqual([]);
+    expect((await member.run('status')).out).toContain('This member has no backup');
   });
 });

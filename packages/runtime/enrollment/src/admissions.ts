@@ -2,7 +2,7 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { ClusterDescription } from '@hypersync/base/enrollment';
 import { caChangeOf } from './ca-change.ts';
-import type { ClusterView, RequiredKeys } from './cluster-access.ts';
+import type { FullView, RequiredKeys } from './cluster-access.ts';
 import type { Caller, IssuerDeps } from './deps.ts';
 import { checkUnique, invitedPlace, predecessorOf, requireOpenPorts } from './eligibility.ts';
 import type { Use } from './folder.ts';
@@ -251,7 +251,7 @@ export class Admissions {
    * Returns the keys that a new member needs.
    * @throws HS-2627 if it needs one for multi-signatures, and the cluster cannot record that.
    */
-  async #checkRequiredKeys(view: ClusterView): Promise<RequiredKeys> {
+  async #checkRequiredKeys(view: FullView): Promise<RequiredKeys> {
     const { registry, cluster } = this.#deps;
     const required = await cluster.requiredKeys(registry.contactsIn(view));
     if (!required.multiSignatures || view.keys !== null) return required;

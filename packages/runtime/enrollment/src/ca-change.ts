@@ -38,7 +38,8 @@ export function mayUseNewCa(phase: CaPhase, holder: 'client' | 'member'): boolea
 
 /** Lists the clients that the end of the old CA would cut off. */
 export function dependentClients(folder: IssuerFolder, now: number): readonly KeyRecord[] {
-  const previous = folder.readPrevious().map(authorityId);
-  const isOld = ({ authority }: KeyRecord): boolean => previous.some((id) => id.startsWith(authority));
-  return listIssued(folder).filter((key) => isClientKey(key) && isLive(key, now) && isOld(key));
+  const previous = folder.readPrevious();
+  const dependsOn = (key: KeyRecord): boolean =>
+    previous.some((ca) => authorityId(ca).startsWith(key.authority) && isLive(key, now, ca));
+  return listIssued(folder).filter((key) => isClientKey(key) && dependsOn(key));
 }

@@ -1,12 +1,12 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { ClusterView } from './cluster-access.ts';
+import type { FullView } from './cluster-access.ts';
 import { isShutOut } from './issued.ts';
 import type { Member } from './protocol.ts';
 
 interface Report {
   /** Whom the issuer has asked. */
   readonly member: Member;
-  readonly answer: Omit<ClusterView, 'up'>;
+  readonly answer: Omit<FullView, 'up'>;
 }
 
 /**
@@ -15,7 +15,7 @@ interface Report {
  *
  * @param trustsOne Whether a mechanism assumes that its members tell the truth.
  */
-export function chooseView(all: readonly Report[], trustsOne: (mechanism: string) => boolean): ClusterView {
+export function chooseView(all: readonly Report[], trustsOne: (mechanism: string) => boolean): FullView {
   const reports = all.filter((report) => {
     const others = all.filter((other) => other !== report);
     return 2 * others.filter(({ answer }) => isRevokedIn(answer, report.member)).length <= others.length;

@@ -31,7 +31,7 @@ export async function renewClient(
   const ca = [signer.certificate, ...folder.readPrevious()].find((one) => isSignedBy(present, one));
   if (ca === undefined) throw refusal(`The CA of the client "${key.name}" has been retired.`, key);
   const [from, expires] = [present.validFromDate.getTime() + BACKDATING_MS, present.validToDate.getTime()];
-  if (!isLive({ ...key, expires: Math.max(key.expires, expires) }, now))
+  if (!isLive({ ...key, expires: Math.max(key.expires, expires) }, now, ca))
     throw refusal(`The certificate of the client "${key.name}" has expired, and can no longer be renewed.`, key);
 
   const isOwn = ca === signer.certificate;

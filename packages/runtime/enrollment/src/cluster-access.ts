@@ -11,25 +11,20 @@ export interface ClusterView {
   /** The members that have answered, beginning with the best one to coordinate a change. */
   readonly up: readonly string[];
   /** Whether a member with this view reaches a quorum. Otherwise the cluster may have changed without it. */
-  readonly hasQuorum: boolean;
+  readonly hasQuorum?: boolean;
   /** Null below feature version 5, where the cluster records only revocations. */
-  readonly keys: readonly KeyRecord[] | null;
+  readonly keys?: readonly KeyRecord[] | null;
   /** The revocations in the security settings. */
-  readonly revoked: readonly Pick<KeyRecord, 'sha256' | 'expires'>[];
+  readonly revoked?: readonly Pick<KeyRecord, 'sha256' | 'expires'>[];
 }
+
+/** A view with the defaults for an implementation that reports only the members. */
+export type FullView = Required<ClusterView>;
 
 /** The security settings for which each member needs a key of its own. */
 export interface RequiredKeys {
   readonly auditCheckpoints: boolean;
   readonly multiSignatures: boolean;
-}
-
-/** A host that becomes a member. It takes the place of any member of its name. */
-export interface Admission {
-  readonly member: Member;
-  /** The records that the same epoch adds. */
-  readonly keys: readonly KeyRecord[];
-  readonly onProgress: (message: string) => void;
 }
 
 /** What the issuer needs from the cluster and from its own host. `known` says where to look for the members. */
@@ -40,9 +35,18 @@ export interface ClusterAccess {
   /** @throws HS-2013 and others if the tier or the license does not allow a cluster of this size. */
   checkSize(known: readonly Member[], size: number): Promise<void>;
   requiredKeys(known: readonly Member[]): Promise<RequiredKeys>;
-  add(known: readonly Member[], view: ClusterView, admission: Admission): Promise<void>;
+  /**
+   * Adds a member, in the place of any member of its name.
+   * @param keys The records that the same epoch adds.
+   */
+  add(
+    view: ClusterView,
+    member: Member,
+    onProgress: (message: string) => void,
+    keys?: readonly KeyRecord[],
+  ): Promise<void>;
   /** Merges records into the cluster's. Below feature version 5, it revokes their keys. */
-  record(known: readonly Member[], view: ClusterView, keys: readonly KeyRecord[]): Promise<void>;
+  record?(known: readonly Member[], view: FullView, keys: readonly KeyRecord[]): Promise<void>;
   /** Whether a member's node runs, and keeps failing a connection with these credentials. */
-  refuses(member: Member, credentials: Credentials): Promise<boolean>;
+  refuses?(member: Member, credentials: Credentials): Promise<boolean>;
 }

@@ -1,7 +1,7 @@
 /** @file Decides whether a host may take a name and an address, and which member it then replaces. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import { isClientKey } from '@hypersync/base/key-records';
-import type { ClusterView } from './cluster-access.ts';
+import type { FullView } from './cluster-access.ts';
 import type { IssuerDeps } from './deps.ts';
 import type { Use } from './folder.ts';
 import { findInvitation } from './invitations.ts';
@@ -16,7 +16,7 @@ const refusal = (message: string, hint: string): HyperSyncError =>
  * Returns the member that an invitation was made to replace, if any.
  * @throws HS-2905 if that member runs, or has been replaced or removed since.
  */
-export function invitedPlace({ folder }: IssuerDeps, invitation: string, view: ClusterView | null): Member | undefined {
+export function invitedPlace({ folder }: IssuerDeps, invitation: string, view: FullView | null): Member | undefined {
   const place = findInvitation(folder, invitation)?.replaces;
   if (place === undefined) return undefined;
   const { id, publicKey } = place;
@@ -41,7 +41,7 @@ export function predecessorOf(
   deps: IssuerDeps,
   host: Member,
   invitation: string,
-  view: ClusterView | null,
+  view: FullView | null,
 ): Member | undefined {
   const invited = invitedPlace(deps, invitation, view);
   if (invited !== undefined && invited.id !== host.id)

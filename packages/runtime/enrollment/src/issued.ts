@@ -48,8 +48,16 @@ export function isShutOut(keys: readonly KeyRecord[], signingKey: string): boole
   return own.length > 0 && own.every(({ isRevoked }) => isRevoked);
 }
 
-/** Whether a client's key works or can be renewed. A renewal may be late by the lifetime, and at most by a month. */
-export function isLive({ issued, expires, isRevoked, isTemporary }: KeyRecord, now: number): boolean {
-  const graceMs = isTemporary || issued === 0 ? 0 : Math.min(expires - issued, EXPIRY_GRACE_MS);
-  return !isRevoked && now < expires + graceMs;
+/**
+ * Whether a client's key works or can be renewed. A renewal may be late by the lifetime, and at most by a month.
+ * @param ca The certificate's CA. If its end has cut the lifetime short, the whole month applies.
+ */
+export function isLive(
+  { issued, expires, isRevoked, isTemporary }: KeyRecord,
+  now: number,
+  ca?: X509Certificate,
+): boolean {
+  const lifetimeMs = issued === 0 ? 0 : expires - issued;
+  const graceMs = expires === ca?.validToDate.getTime() ? EXPIRY_GRACE_MS : Math.min(lifetimeMs, EXPIRY_GRACE_MS);
+  return !isRevoked && now < expires + (isTemporary ? 0 : graceMs);
 }

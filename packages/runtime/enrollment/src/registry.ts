@@ -4,7 +4,7 @@ import { codes, HyperSyncError, isHyperSyncError, type Clock } from '@hypersync/
 import type { KeyRecord } from '@hypersync/base/key-records';
 import { formatAddress, loopbackHost, parseAddress, splitAddress } from '@hypersync/network';
 import { caChangeOf } from './ca-change.ts';
-import type { Admission, ClusterAccess, ClusterView } from './cluster-access.ts';
+import type { ClusterAccess, FullView } from './cluster-access.ts';
 import type { IssuerFolder, IssuerState, Use } from './folder.ts';
 import { keepSettingsOf } from './host-settings.ts';
 import { findInvitation, revokeListed } from './invitations.ts';
@@ -20,13 +20,20 @@ interface RegistryDeps {
   readonly log: (event: string, message: string) => void;
 }
 
+/** A host that becomes a member, with the records that the same epoch adds. */
+export interface Admission {
+  readonly member: Member;
+  readonly keys: readonly KeyRecord[];
+  readonly onProgress: (message: string) => void;
+}
+
 /** The issuer's copy of the members and their keys. The cluster decides them, and the copy only moves forward. */
 export class Registry {
   readonly #deps: RegistryDeps;
   #state: IssuerState;
   /** The question to the cluster that is being answered, and the one that starts after it. */
   #asking: Promise<unknown> = Promise.resolve();
-  #next: Promise<ClusterView> | null = null;
+  #next: Promise<FullView> | null = null;
   /** The last change of the cluster that was queued. A cluster makes one at a time. */
   #changing: Promise<unknown> = Promise.resolve();
 
@@ -44,7 +51,7 @@ export class Registry {
   }
 
   /** Returns the members that have answered, at the addresses at which the issuer reaches them. */
-  contactsIn({ members, up }: ClusterView): readonly Member[] {
+  contactsIn({ members, up }: FullView): readonly Member[] {
     return this.contactsOf(up.flatMap((name) => members.filter(({ id }) => id === name)));
   }
 
@@ -85,7 +92,7 @@ export class Registry {
    * Asks the cluster for its members and keys. Concurrent callers share a question, but none gets an older answer.
    * @throws If no member answers, or only members that know less than the issuer.
    */
-  refresh(): Promise<ClusterView> {
+  refresh(): Promise<FullView> {
     if (this.#next === null) {
       this.#next = this.#asking.then(() => this.#ask());
       this.#asking = Promise.allSettled([this.#next]);
@@ -94,7 +101,7 @@ export class Registry {
   }
 
   /** Like {@link refresh}, but keeps the last known members and returns null if the cluster is down or not founded. */
-  async refreshIfPossible(): Promise<ClusterView | null> {
+  async refreshIfPossible(): Promise<FullView | null> {
     try {
       return this.isFounded ? await this.refresh() : null;
     } catch (thrown) {
@@ -104,7 +111,7 @@ export class Registry {
   }
 
   /** Like {@link refresh}, for a decision that must not rest on a member which the cluster has left behind. */
-  async refreshFromQuorum(): Promise<ClusterView> {
+  async refreshFromQuorum(): Promise<FullView> {
     const view = await this.refresh();
     if (view.hasQuorum) return view;
     throw new HyperSyncError(codes.connectionLost, 'The members that answer the issuer have no quorum.', {
@@ -117,16 +124,16 @@ export class Registry {
    * @param further Records for the cluster that the copy does not have.
    * @returns The view afterwards; null if the members have stopped answering.
    */
-  sync(further: readonly KeyRecord[] = []): Promise<ClusterView | null> {
+  sync(further: readonly KeyRecord[] = []): Promise<FullView | null> {
     return this.#change(async (view) => {
       const keys = this.#due(view, further);
-      if (keys.length > 0) await this.#deps.cluster.record(this.contactsIn(view), view, keys);
+      if (keys.length > 0) await this.#deps.cluster.record?.(this.contactsIn(view), view, keys);
       return keys.length > 0;
     });
   }
 
   /** Syncs if a recent view shows a need. A failure is only logged, because the issuer tries again by itself. */
-  async syncIfPossible(view: ClusterView | null): Promise<void> {
+  async syncIfPossible(view: FullView | null): Promise<void> {
     try {
       if (view?.hasQuorum === true && this.#due(view).length > 0) await this.sync();
     } catch (thrown) {
@@ -144,16 +151,15 @@ export class Registry {
       if (this.memberWithKey(member.publicKey) !== undefined) return false;
       check();
       const members = [...view.members.filter(({ id }) => id !== member.id), member];
-      const contacts = this.contactsIn(view).filter(({ id }) => id !== member.id);
       const all = [...keys, ...this.#unrecorded({ ...view, members })];
-      await this.#deps.cluster.add(contacts, view, { member, keys: all, onProgress });
+      await this.#deps.cluster.add({ ...view, members: this.contactsOf(view.members) }, member, onProgress, all);
       this.#follow({ ...view, members, epoch: view.epoch + 1 });
       return true;
     });
   }
 
   /** @param make Resolves to whether it has changed the cluster. */
-  #change(make: (view: ClusterView) => Promise<boolean>): Promise<ClusterView | null> {
+  #change(make: (view: FullView) => Promise<boolean>): Promise<FullView | null> {
     const made = this.#changing.then(async () => {
       const view = await this.refreshFromQuorum();
       return (await make(view)) ? this.refreshIfPossible() : view;
@@ -163,14 +169,14 @@ export class Registry {
   }
 
   /** Brings the copy up to date with a view, and returns the records that the cluster should get now. */
-  #due(view: ClusterView, further: readonly KeyRecord[] = []): readonly KeyRecord[] {
+  #due(view: FullView, further: readonly KeyRecord[] = []): readonly KeyRecord[] {
     const { phase, unrenewed } = caChangeOf(this.#deps.folder);
     if (phase === 'members' && unrenewed.length === 0) this.#deps.folder.retirePrevious();
     const keys = this.#unrecorded(view, further);
     return further.length === 0 && canWait(keys, view) ? [] : keys;
   }
 
-  #unrecorded(view: ClusterView, further: readonly KeyRecord[] = []): readonly KeyRecord[] {
+  #unrecorded(view: FullView, further: readonly KeyRecord[] = []): readonly KeyRecord[] {
     const { folder, clock } = this.#deps;
     const mayJoin = ({ isPending, invitation }: Use): boolean => {
       const stored = findInvitation(folder, invitation);
@@ -183,11 +189,16 @@ export class Registry {
     return unrecordedKeys([...issued, ...listOtherRecords(folder), ...further], view, joining, clock.now());
   }
 
-  async #ask(): Promise<ClusterView> {
+  async #ask(): Promise<FullView> {
     this.#next = null;
     const keys = listIssued(this.#deps.folder);
     const trusted = this.#state.members.filter(({ publicKey }) => !isShutOut(keys, publicKey));
-    const view = await this.#deps.cluster.view(this.contactsOf(trusted));
+    const view = {
+      hasQuorum: true,
+      keys: null,
+      revoked: [],
+      ...(await this.#deps.cluster.view(this.contactsOf(trusted))),
+    };
     const { members: known, epoch = 0 } = this.#state;
     if (view.epoch < epoch)
       throw new HyperSyncError(
@@ -204,7 +215,7 @@ export class Registry {
     return completed;
   }
 
-  #follow({ epoch, mechanism, members, keys, revoked }: ClusterView): void {
+  #follow({ epoch, mechanism, members, keys, revoked }: FullView): void {
     const { folder } = this.#deps;
     for (const key of keys ?? []) recordKey(folder, key);
     const digests = new Set([...revoked, ...listOtherRecords(folder)].map(({ sha256 }) => sha256));

@@ -27,7 +27,7 @@ export async function renew(deps: IssuerDeps, request: RenewRequest, caller: Cal
   const answer = { authorities: folder.readTrusted(), address: member.address, certificate: null, waitsFor, phase };
   // No member returns to the old CA, whatever phase an old copy of the issuer believes in.
   const authority = isSignedBy(present, signer.certificate) ? signer.authority : signer.trustedFor('member');
-  if (present !== undefined && isValidAt(present, now) && fits(present, member, request.tlsKey)) {
+  if (present !== undefined && isAccepted(deps, present) && fits(present, member, request.tlsKey)) {
     // Without the old CA's key, the present certificate is the only one that all clients accept.
     if (authority === null && !isNearlyExpired(present, now)) return answer;
     if (isSignedBy(present, authority?.certificate) && !isDue(present, now) && !request.isForced) return answer;
@@ -76,11 +76,12 @@ export async function requireOwnKey(
 
 /** Records how far a member is in a change of the CA. Its files count only once its node has loaded them. */
 async function noteProgress(
-  { folder, registry, signer, cluster, clock }: IssuerDeps,
+  deps: IssuerDeps,
   member: Member,
   present: X509Certificate | undefined,
   authorities: readonly X509Certificate[],
 ): Promise<void> {
+  const { folder, registry, signer, cluster } = deps;
   if (!folder.isReplacing) return;
   const hasCa = authorities.some(({ raw }) => raw.equals(signer.certificate.raw));
   const hasCertificate = hasCa && isSignedBy(present, signer.certificate);
@@ -88,9 +89,9 @@ async function noteProgress(
   if (hasCertificate && authorities.length === 1) return folder.retirePrevious();
 
   const isLoaded = async (counted: readonly string[], ca: string): Promise<boolean> => {
-    if (counted.includes(member.id) || present === undefined || !isValidAt(present, clock.now())) return true;
+    if (counted.includes(member.id) || present === undefined || !isAccepted(deps, present)) return true;
     const credentials = { ...signer.ownCredentials(signer.authority), ca };
-    return !(await cluster.refuses(registry.contactsOf([member])[0]!, credentials));
+    return !(await cluster.refuses?.(registry.contactsOf([member])[0]!, credentials));
   };
   const isTrusting = hasCa && (await isLoaded(registry.state.trusting, folder.readTrusted()));
   const isRenewed =
@@ -122,8 +123,12 @@ export function isSignedBy(certificate: X509Certificate | undefined, ca: X509Cer
   return ca != null && certificate?.verify(ca.publicKey) === true;
 }
 
-function isValidAt({ validFromDate, validToDate }: X509Certificate, now: number): boolean {
-  return validFromDate.getTime() <= now && now < validToDate.getTime();
+/** Whether the certificate is from a CA that the members trust, and both are valid now. */
+function isAccepted({ folder, signer, clock }: IssuerDeps, certificate: X509Certificate): boolean {
+  const ca = [signer.certificate, ...folder.readPrevious()].find((one) => isSignedBy(certificate, one));
+  const isValid = ({ validFromDate, validToDate }: X509Certificate): boolean =>
+    validFromDate.getTime() <= clock.now() && clock.now() < validToDate.getTime();
+  return ca !== undefined && isValid(ca) && isValid(certificate);
 }
 
 /** Whether the certificate is for the member's key and its present address. */

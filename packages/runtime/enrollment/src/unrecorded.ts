@@ -1,6 +1,6 @@
 /** @file Decides which of the issuer's key records are worth an epoch of the cluster. */
 import { EXPIRY_GRACE_MS, isClientKey, type KeyRecord } from '@hypersync/base/key-records';
-import type { ClusterView } from './cluster-access.ts';
+import type { FullView } from './cluster-access.ts';
 
 /**
  * Returns the records that the cluster lacks.
@@ -8,7 +8,7 @@ import type { ClusterView } from './cluster-access.ts';
  */
 export function unrecordedKeys(
   own: readonly KeyRecord[],
-  view: ClusterView,
+  view: FullView,
   joining: readonly string[],
   now: number,
 ): readonly KeyRecord[] {
@@ -40,7 +40,7 @@ function isNews(key: KeyRecord, recorded: KeyRecord | undefined): boolean {
 }
 
 /** The first keys of the founders can wait until all are known, and a sole member cannot be removed. */
-export function canWait(unrecorded: readonly KeyRecord[], { keys, members }: ClusterView): boolean {
+export function canWait(unrecorded: readonly KeyRecord[], { keys, members }: FullView): boolean {
   const holders = new Set(unrecorded.map(({ signingKey }) => signingKey));
   const present = members.filter(({ publicKey }) => holders.has(publicKey)).length;
   return keys?.length === 0 && present === unrecorded.length && (present === 1 || present < members.length);

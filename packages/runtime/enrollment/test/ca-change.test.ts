@@ -1,7 +1,8 @@
 import { X509Certificate } from 'node:crypto';
+import { systemRandom } from '@hypersync/base';
 import { DESCRIPTION, IssuerClient } from '@hypersync/base/enrollment';
 import { expect, it } from 'vitest';
-import { caChangeOf, dependentClients } from '../src/index.ts';
+import { caChangeOf, dependentClients, Signer } from '../src/index.ts';
 import { DAY, Fixture, NEVER, type TestHost } from './fixture.ts';
 
 async function startChange({ losesKey = false } = {}) {
@@ -88,4 +89,28 @@ it('a client that knows the new CA does not talk to an issuer that has only the 
   await shop.renew();
   await putBack();
   await expect(shop.renew()).rejects.toMatchObject({ code: 'HS-2901' });
+});
+
+it('after the CA has expired, members and clients get certificates from a new one while the cluster is down', async () => {
+  const [fixture, a] = await Fixture.founded();
+  const b = await fixture.joined('b');
+  const today = fixture.now;
+  // The CA is made in the past, because TLS checks the new one against the real clock.
+  fixture.now -= 3660 * DAY;
+  await fixture.createAuthority({ expect: 0 });
+  fixture.now += 3649 * DAY;
+  const shop = fixture.issue('shop');
+  const signer = new Signer(fixture.folder, { now: () => fixture.now }, systemRandom);
+  for (const host of [a, b])
+    Object.assign(host, { authorities: shop.ca, certificate: signer.signMember(host.member, host.tlsKey, 365 * DAY) });
+
+  Object.assign(fixture, { now: today, isDown: true });
+  await expect(fixture.restart()).rejects.toMatchObject({ hint: expect.stringContaining('--new-ca') });
+  await fixture.createAuthority({ expect: 0, previousAuthorities: shop.ca });
+  expect(dependentClients(fixture.folder, fixture.now)).toMatchObject([{ name: 'shop' }]);
+  shop.ca = fixture.folder.readTrusted();
+  for (const holder of [a, shop, b]) {
+    await holder.renew();
+    expect(new X509Certificate(holder.certificate).validToDate.getTime()).toBeGreaterThan(fixture.now + 364 * DAY);
+  }
 });

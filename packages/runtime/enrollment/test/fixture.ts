@@ -157,7 +157,7 @@ export class Fixture {
         if (size > this.maxMembers) throw new HyperSyncError(codes.nodeLimitExceeded, 'The cluster is full.');
       },
       requiredKeys: async () => this.requiredKeys,
-      add: async (_known, _view, { member, keys }) => {
+      add: async (_view, member, _onProgress, keys = []) => {
         await this.beforeAdding();
         this.members = [...this.members.filter(({ id }) => id !== member.id), member];
         this.lost = this.lost.filter((id) => id !== member.id);

@@ -1,13 +1,14 @@
 /** @file The commands that read or delete stored backups. */
 import { codes, formatSize, HyperSyncError } from '@hypersync/base';
 import { isStoreLocation } from '@hypersync/object-store';
+import { readBackupStatus } from '@hypersync/server/configuration';
 import { usageError, type Context } from '../../context.ts';
-import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
+import { ownNode, remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain, table } from '../../report.ts';
 import { snapshot, type SnapshotFlags } from '../snapshot.ts';
-import { choose, inOrder, named, nameOf } from './backup.ts';
+import { choose, inOrder, named, nameOf, type Backup } from './backup.ts';
 import type { Destination } from './destination.ts';
-import { lockHome } from './home.ts';
+import { lockHome, writeStatus } from './home.ts';
 import { authorityOf, requireBackupPaths } from './local-member.ts';
 import { findLastGood } from './make-room.ts';
 import { openDestination } from './open-destination.ts';
@@ -59,7 +60,7 @@ export async function useBackup(
 
 /** Deletes every backup that the names cover. Without `--force`, each cluster keeps an intact backup with keys. */
 export async function deleteBackups(context: Context, flags: DeleteFlags, names: readonly string[]): Promise<number> {
-  if (names.includes('latest'))
+  if (names.includes('latest') || names.includes(''))
     throw usageError('Name the backups to delete as CLUSTER/MEMBER/NUMBER, CLUSTER/MEMBER or CLUSTER.');
   using _ = flags.from === undefined ? await lockHome(context, requireBackupPaths(context, flags)) : null;
   const source = await openSource(context, flags);
@@ -86,12 +87,34 @@ export async function deleteBackups(context: Context, flags: DeleteFlags, names:
   }
 
   for (const backup of doomed) await source.remove(backup);
+  await forgetDeleted(context, flags, location, [...doomed], backups);
   const deleted = [...doomed].map(nameOf);
   context.report.result(
     { schemaVersion: 1, kind: 'backup-deletion', destination: location, deleted },
     deleted.map((name) => `Backup ${name} was deleted.`).join('\n'),
   );
   return 0;
+}
+
+/** Keeps `hypersync status` and the metrics from counting on a backup of this member that is gone. */
+async function forgetDeleted(
+  context: Context,
+  flags: NodeFlags,
+  location: string,
+  deleted: readonly Backup[],
+  all: readonly Backup[],
+): Promise<void> {
+  const paths = findBackupPaths(context, flags);
+  const status = paths && readBackupStatus(paths.status);
+  if (paths === null || status?.last == null || status.destination !== location) return;
+  const { last } = status;
+  const self = ownNode(context, flags)?.nodeId;
+  const own = all
+    .filter(({ cluster, member }) => cluster === last.cluster && member === self)
+    .sort((a, b) => b.number - a.number);
+  const newest = own.find((backup) => !deleted.includes(backup));
+  if (newest !== own[0])
+    await writeStatus(paths, { ...status, last: newest === undefined ? null : { ...last, at: Date.parse(newest.at) } });
 }
 
 async function askCluster(context: Context, flags: NodeFlags): Promise<string> {

@@ -2,7 +2,6 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { codes, HyperSyncError } from '@hypersync/base';
-import { requireUnexpired } from '@hypersync/base/enrollment';
 import { caChangeOf, dependentClients } from '@hypersync/enrollment';
 import { readTokens } from '@hypersync/server/configuration';
 import { readConfiguration, uncheckedOffer } from '../../configuration.ts';
@@ -10,7 +9,7 @@ import { confirm } from '../../confirm.ts';
 import { usageError, type Context } from '../../context.ts';
 import { plain, quotedList } from '../../report.ts';
 import { caChangeLines, clientRenewCommand, memberCommand, namesOf, type IssuerStatus } from './ca-change-text.ts';
-import { HOST_ISSUER, ownAuthorityHash, requireIssuer, syncIssuer } from './host-issuer.ts';
+import { HOST_ISSUER, ownAuthorityHash, requireIssuer, requireValidIssuer, syncIssuer } from './host-issuer.ts';
 import { HostNode } from './host-node.ts';
 
 export interface EndFlags {
@@ -18,8 +17,7 @@ export interface EndFlags {
 }
 
 export async function showIssuer(context: Context): Promise<number> {
-  const { certificate } = requireIssuer('issuer status').readAuthority();
-  requireUnexpired(new X509Certificate(certificate), context.environment.clock.now());
+  requireValidIssuer(context, 'issuer status');
   return reportIssuer(context);
 }
 

@@ -15,8 +15,8 @@ import {
 import { cannotWrite, codes, HyperSyncError, isHyperSyncError, LIMITS, readUserText } from '@hypersync/base';
 import { flushSync } from '@hypersync/base/durable-write';
 import { IssuerClient } from '@hypersync/base/enrollment';
-import { list, record, text } from '@hypersync/base/shape';
-import { readRecord, requestClientRenewal, type ClientRenewAnswer } from '@hypersync/enrollment';
+import { decode, list, record, text } from '@hypersync/base/shape';
+import { requestClientRenewal, type ClientRenewAnswer } from '@hypersync/enrollment';
 import { readCertificates, readPrivateKey } from '@hypersync/network/issuing';
 import { absolute, usageError, type Context } from '../../context.ts';
 import { plain } from '../../report.ts';
@@ -43,7 +43,16 @@ export async function renewClient(
   checkCaHash(flags.caHash);
   const folder = absolute(environment, named);
   const { key, ...before } = readClient(folder);
-  const { interrupted: signal } = environment;
+  const { interrupted: signal, clock } = environment;
+  const { validToDate } = new X509Certificate(before.authorities);
+  if (flags.caHash === undefined && validToDate.getTime() < clock.now())
+    throw new HyperSyncError(
+      codes.invalidCredentials,
+      `The CA in ${folder}/ca.crt expired at ${validToDate.toISOString()}.`,
+      {
+        hint: "Run sudo hypersync issuer status on the issuer's host, which prints the steps to a new CA, and the flags for this command.",
+      },
+    );
   const { address, answer } = await askFirst(addressesOf(folder, flags), async (candidate) => {
     const issuer =
       flags.caHash === undefined
@@ -83,6 +92,8 @@ export async function renewClient(
 
 /** @throws HS-1004 or HS-2202 if a file is missing or damaged, or the key is not that of the certificate. */
 function readClient(folder: string): Readonly<Record<'authorities' | 'certificate' | 'key', string>> {
+  if (existsSync(folder) && !statSync(folder).isDirectory())
+    throw usageError(`${folder} is not a directory.`, 'Name the directory that has ca.crt, client.crt and client.key.');
   const read = (name: string): { pem: string; source: string } => {
     const source = `${folder}/${name}`;
     return { pem: readUserText(source, LIMITS.keyFileBytes), source };
@@ -98,10 +109,12 @@ function readClient(folder: string): Readonly<Record<'authorities' | 'certificat
 
 function addressesOf(folder: string, { issuer }: ClientRenewFlags): readonly string[] {
   if (issuer !== undefined) return [addressFlag(issuer, ISSUER_PORT, '--issuer')];
-  const addresses = readRecord(`${folder}/${ISSUERS_FILE}`, ISSUERS)?.addresses ?? [];
+  const path = `${folder}/${ISSUERS_FILE}`;
+  const content = existsSync(path) ? readUserText(path, LIMITS.keyFileBytes) : '';
+  const addresses = decode(Buffer.from(content), ISSUERS)?.addresses ?? [];
   if (addresses.length > 0) return addresses;
   throw usageError(
-    `${folder} has no ${ISSUERS_FILE}, which says where the issuer is.`,
+    `${folder} has no usable ${ISSUERS_FILE}, which says where the issuer is.`,
     "Pass --issuer HOST once. sudo hypersync issuer status on the issuer's host prints its address.",
   );
 }

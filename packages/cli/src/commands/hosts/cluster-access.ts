@@ -5,8 +5,8 @@ import type { KeyRecord } from '@hypersync/base/key-records';
 import { count, list, number, record } from '@hypersync/base/shape';
 import {
   chooseView,
-  MEMBER,
   type Admission,
+  MEMBER,
   type ClusterAccess,
   type ClusterView,
   type Member,
@@ -79,7 +79,10 @@ export function clusterAccess(context: Context, root: string, credentials: () =>
       const { settings } = (await askAll(contactsOf(known), readSecurity))[0]!.answer;
       return { auditCheckpoints: settings.audit.checkpoints, multiSignatures: settings.multiSignatures };
     },
-    add: (known, view, admission) => add(contactsOf(known), view, admission),
+    add(view, member, onProgress, keys = []) {
+      const others = view.up.flatMap((name) => view.members.filter(({ id }) => id === name && id !== member.id));
+      return add(contactsOf(others), view, { member, keys, onProgress });
+    },
     async record(known, { mechanism, keys: recorded }, keys) {
       const contacts = contactsOf(known);
       const target = { mechanism, ...(recorded !== null && { credentials: keys }) };

@@ -1,8 +1,9 @@
 /** @file The issuer's service on this host. */
+import { X509Certificate } from 'node:crypto';
 import { chmodSync, lchownSync, lstatSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { cannotWrite, codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { authorityHash, IssuerClient } from '@hypersync/base/enrollment';
+import { authorityHash, IssuerClient, requireUnexpired } from '@hypersync/base/enrollment';
 import { IssuerFolder, isSuperseded, requestSync, requireInCharge, type SyncAnswer } from '@hypersync/enrollment';
 import { formatAddress, isLoopback, loopbackHost, parseAddress } from '@hypersync/network';
 import type { Context } from '../../context.ts';
@@ -38,6 +39,12 @@ export function requireIssuer(command: string): IssuerFolder {
   throw new HyperSyncError(codes.noIssuer, 'The issuer on this host is disabled.', {
     hint: 'If it has moved, run the command on its new host. Otherwise run sudo hypersync issuer start.',
   });
+}
+
+/** Like {@link requireIssuer}, for a command that is useless once the CA has expired. */
+export function requireValidIssuer({ environment }: Context, command: string): IssuerFolder {
+  requireUnexpired(new X509Certificate(requireIssuer(command).readAuthority().certificate), environment.clock.now());
+  return HOST_ISSUER;
 }
 
 export const ownAuthorityHash = (): string => authorityHash(HOST_ISSUER.readAuthority().certificate);

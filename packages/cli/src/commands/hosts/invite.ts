@@ -6,7 +6,7 @@ import { integerFlag, usageError, type Context } from '../../context.ts';
 import type { Output } from '../../environment.ts';
 import { plain, quotedList, table } from '../../report.ts';
 import { lifetimeFlag } from './flags.ts';
-import { HOST_ISSUER, requireIssuer, syncIssuer } from './host-issuer.ts';
+import { HOST_ISSUER, requireIssuer, requireValidIssuer, syncIssuer } from './host-issuer.ts';
 import { HostNode } from './host-node.ts';
 import { depositSettings } from './renew.ts';
 
@@ -49,6 +49,7 @@ export async function invite(context: Context, flags: InviteFlags): Promise<numb
     return 0;
   }
 
+  requireValidIssuer(context, 'invite');
   const replaces = flags.replace === undefined ? undefined : memberToReplace(context, flags.replace, synced?.up ?? []);
   await warnIfUnreachable(context);
   // The new host may take the token file or the members file from this host's copy, which must be fresh.

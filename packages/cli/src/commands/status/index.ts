@@ -1,8 +1,10 @@
+import type { X509Certificate } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { hintHere, rebuildSteps, sentence, site, steps } from '@hypersync/base/steps';
 import type { Unreadiness } from '@hypersync/host';
-import { readBackupStatus } from '@hypersync/server/configuration';
+import { firstToExpire } from '@hypersync/network';
+import { readBackupStatus, readCredentials } from '@hypersync/server/configuration';
 import { timeoutFlag, type Context } from '../../context.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { withInstallation } from '../../installation.ts';
@@ -40,9 +42,27 @@ export async function status(context: Context, flags: StatusFlags): Promise<numb
   if (problem === null) return 0;
   // A node that waits for a mount or a certificate does not listen yet, and says why only in its log.
   const isSilent = isHere && problem.code === codes.connectionLost && site().kind !== 'process';
-  const hint = isSilent ? sentence(steps().inspect) : hintHere(problem);
+  const hint =
+    (isHere && running === null ? expiryHint(context, flags) : null) ??
+    (isSilent ? sentence(steps().inspect) : hintHere(problem));
   context.report.note(`${problem.code}: ${problem.message}\nWhat to do: ${hint}`);
   return problem.exitCode;
+}
+
+/** A node whose certificate or CA has expired cannot report that itself. */
+function expiryHint(context: Context, flags: NodeFlags): string | null {
+  const configuration = ownNode(context, flags);
+  const now = context.environment.clock.now();
+  let first: X509Certificate | null;
+  try {
+    const credentials = configuration && readCredentials(configuration);
+    first = credentials && firstToExpire(credentials, now);
+  } catch {
+    // The files are unreadable or damaged, which the node's log explains.
+    return null;
+  }
+  if (first === null || now <= first.validToDate.getTime()) return null;
+  return `This node's certificate or its CA expired on ${first.validToDate.toISOString()}. ${sentence(steps().renewMember)}`;
 }
 
 /** A founder has no node to ask until the other founders have joined. */

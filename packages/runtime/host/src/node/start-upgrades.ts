@@ -17,7 +17,7 @@ import type { Node } from './node.ts';
 import { licenseWarning } from '../plugins/license-warning.ts';
 
 export interface UpgradeOptions {
-  readonly host: Pick<Host, 'generation' | 'manifest' | 'limits'>;
+  readonly host: Pick<Host, 'generation' | 'manifest'> & Partial<Pick<Host, 'limits'>>;
   readonly dataDir: string;
   readonly link: UpdaterLink;
   readonly onError: (error: HyperSyncError) => void;
@@ -34,7 +34,10 @@ export async function startUpgrades(node: Node, options: UpgradeOptions): Promis
       self: node.id,
       generation: host.generation,
       release: host.manifest.release,
-      license: () => licenseWarning(host.limits, node.isMember ? node.epoch.members.length : 0, Date.now()),
+      license: () =>
+        host.limits === undefined
+          ? null
+          : licenseWarning(host.limits, node.isMember ? node.epoch.members.length : 0, Date.now()),
       link,
       calls: node.peerCalls,
       cluster: () => viewOf(node),

@@ -6,7 +6,7 @@ import type { CertificateCheck } from '../tls/certificate-check.ts';
 import { presentedOn } from '../tls/presented.ts';
 import type { ClientIdentity, Role } from '@hypersync/access';
 import { identifyMember, type Roster } from '../tls/member-identity.ts';
-import { describeRefusedCertificate } from '../tls/refused-certificate.ts';
+import { describeUnverified } from '../tls/refused-certificate.ts';
 
 /**
  * Access list entry: grants a role to a bearer token, or overrides the role in a certificate. Only the digest of a
@@ -121,7 +121,7 @@ export function judgeCertificate(
     check?.noteRefusal(certificate, refusal, socket);
     return { client: null, refusal };
   };
-  if (!socket.authorized) return refuse(describeRefusedCertificate(socket, certificate.leaf));
+  if (!socket.authorized) return refuse(describeUnverified(socket, certificate.leaf));
 
   const listed = tokens.findLast(({ sha256 }) => sha256 === certificate.key || sha256 === certificate.fingerprint);
   if (listed?.role === 'none') return refuse('The client certificate was revoked.');
