@@ -3,6 +3,7 @@ export { authorityHash, formatInvitation, parseInvitation, type Invitation } fro
 export {
   IssuerClient,
   ISSUER_URI,
+  NEW_CA_STEPS,
   PREVIOUS_CA_SERVER,
   requireUnexpired,
   whileIssuerRestarts,

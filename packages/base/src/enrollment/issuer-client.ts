@@ -108,7 +108,7 @@ export async function whileIssuerRestarts<T>(signal: AbortSignal, ask: () => Pro
   }
 }
 
-const NEW_CA_STEPS =
+export const NEW_CA_STEPS =
   "Run sudo hypersync issuer start --new-ca on the issuer's host, or on any member if that is lost, and take the steps that it prints.";
 
 /** @throws HS-2202 if an issuer's CA has expired. */

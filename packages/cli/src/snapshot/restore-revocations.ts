@@ -49,5 +49,7 @@ export async function restoreRevocations(
 
 /** The retirement of a CA stays out, because the operator may have rebuilt the cluster with that very CA. */
 function isOfSameCa({ role, authority }: KeyRecord, present: readonly KeyRecord[]): boolean {
-  return role !== 'authority' && authority !== '' && present.some((key) => key.authority === authority);
+  return (
+    role !== 'authority' && role !== 'issuer' && authority !== '' && present.some((key) => key.authority === authority)
+  );
 }

@@ -29,5 +29,5 @@ export {
   type SyncAnswer,
 } from './protocol.ts';
 export { Signer } from './signer.ts';
-export { isSuperseded, requireInCharge, takeOver } from './succession.ts';
+export { isSuperseded, requireInCharge, requireMayTakeOver, takeOver } from './succession.ts';
 export type { Admission } from './registry.ts';

@@ -6,7 +6,7 @@ import { hash, X509Certificate } from 'node:crypto';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { KeyRecord } from '@hypersync/base/key-records';
 import type { IssuerFolder } from './folder.ts';
-import { listOtherRecords, recordKey } from './issued.ts';
+import { authorityId, isShutOut, listIssued, listOtherRecords, recordKey } from './issued.ts';
 import { issuerAddresses } from './ports.ts';
 import { ISSUER_NAME } from './protocol.ts';
 
@@ -18,14 +18,36 @@ function latestIssuer(folder: IssuerFolder): KeyRecord | undefined {
 
 /** Records that the issuer at this directory's address is the cluster's from now on. */
 export function takeOver(folder: IssuerFolder, now: number): void {
+  const ca = new X509Certificate(folder.readAuthority().certificate);
   recordKey(folder, {
     sha256: hash('sha256', folder.readSettings().address),
     name: ISSUER_NAME,
     role: 'issuer',
-    authority: '',
+    authority: authorityId(ca),
     issued: Math.max(Math.floor(now), (latestIssuer(folder)?.issued ?? 0) + 1),
-    expires: new X509Certificate(folder.readAuthority().certificate).validToDate.getTime(),
+    expires: ca.validToDate.getTime(),
   });
+}
+
+/**
+ * Checks that a former issuer may take over again, which would stop the present one.
+ * @param signingKey That of the node on its host, if there is one.
+ * @throws HS-2901 if the cluster has a newer CA, and HS-2905 if it has revoked that node.
+ */
+export function requireMayTakeOver(folder: IssuerFolder, signingKey: string | null): void {
+  const own = [new X509Certificate(folder.readAuthority().certificate), ...folder.readPrevious()].map(authorityId);
+  if (isSuperseded(folder) && !own.includes(latestIssuer(folder)!.authority))
+    throw new HyperSyncError(codes.wrongCluster, 'Another issuer has replaced this CA. Nothing has changed.', {
+      hint: 'If that issuer is lost, run sudo hypersync issuer start --new-ca on a member.',
+    });
+  if (signingKey !== null && isShutOut(listIssued(folder), signingKey))
+    throw new HyperSyncError(
+      codes.enrollmentRefused,
+      "The keys of this host's node are revoked. Nothing has changed.",
+      {
+        hint: 'Start the issuer on a member. To run it here without a node, first run sudo hypersync leave --force.',
+      },
+    );
 }
 
 export function isSuperseded(folder: IssuerFolder): boolean {

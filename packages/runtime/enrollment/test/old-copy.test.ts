@@ -5,6 +5,7 @@ import {
   chooseView,
   listIssued,
   readBackup,
+  requireMayTakeOver,
   restoreBackup,
   revokeInvitation,
   takeOver,
@@ -44,6 +45,24 @@ describe('an issuer that runs from an old copy', () => {
     takeOver(fixture.folder, fixture.now);
     await fixture.sync();
     expect((await a.renew(true)).certificate).not.toBeNull();
+  });
+
+  it('may not take over from an issuer with a newer CA, or on a host that is revoked', async () => {
+    const [fixture, a] = await Fixture.founded();
+    const b = await fixture.joined('b');
+    fixture.revoked = fixture.keys!.filter(({ name }) => name === 'b');
+    await fixture.sync();
+    requireMayTakeOver(fixture.folder, a.member.publicKey);
+    expect(() => requireMayTakeOver(fixture.folder, b.member.publicKey)).toThrow('are revoked');
+
+    const putBack = fixture.copy();
+    await fixture.createAuthority({ expect: 0, previousAuthorities: a.authorities });
+    fixture.folder.writeSettings({ ...fixture.folder.readSettings(), address: 'elsewhere.example:7443' });
+    takeOver(fixture.folder, fixture.now);
+    await fixture.sync();
+    await putBack();
+    await fixture.sync();
+    expect(() => requireMayTakeOver(fixture.folder, null)).toThrow('has replaced this CA');
   });
 
   it('certifies no new key while it reaches only members without a quorum', async () => {

@@ -31,7 +31,12 @@ export function caChangeLines(status: IssuerStatus, hasMoved: boolean): readonly
   const { address, caHash, expires, phase, unrenewed, untracked } = status;
   const head = `The issuer listens at ${address}. Its CA is ${caHash}, and is valid until ${expires}.`;
   const move = hasMoved && phase !== 'trusting' ? ['On every other member, run:', `  ${memberCommand(status)}`] : [];
-  if (phase === 'complete') return [head, 'No change of the CA is in progress.', ...move];
+  if (phase === 'complete')
+    return [
+      head,
+      'No change of the CA is in progress. Keep a backup of this CA, from sudo hypersync issuer backup FILE.',
+      ...move,
+    ];
   return [
     head,
     `The change of the CA is in ${TITLES[phase]}.`,

@@ -69,7 +69,10 @@ export async function issueClient(context: Context, flags: IssueFlags, name: str
   );
 
   const { publicKey, validToDate } = new X509Certificate(certificate);
-  const synced = await syncIssuer(context, 'The credentials work, and the cluster will record them when it can.');
+  const synced = await syncIssuer(
+    context,
+    "The cluster has not recorded the credentials yet. They work unless it has retired this issuer's CA.",
+  );
   if (synced?.recorded?.includes(digestOf(publicKey)) === false)
     report.note(
       "Warning: The cluster's record is full, so only the issuer knows this client. Run sudo hypersync issuer backup FILE.",

@@ -107,7 +107,7 @@ function requirePlugin(context: Context, mechanism: string): Promise<void> {
     } catch (cause) {
       const { code, message } = errorFrom(cause);
       throw new HyperSyncError(code, `The cluster runs ${mechanism}, which this host cannot start. ${message}`, {
-        hint: 'If the vendor has recalled it, first run sudo hypersync upgrade on a member to get the fixed version, or move to another mechanism with sudo hypersync migrate start --to MECHANISM. Then join again.',
+        hint: 'If the vendor has recalled it, first run sudo hypersync migrate start --to MECHANISM on a member. If all members are up and there is a fixed version, sudo hypersync upgrade will do instead. Then join again.',
         cause,
       });
     }

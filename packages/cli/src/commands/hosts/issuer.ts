@@ -4,10 +4,19 @@ import { existsSync } from 'node:fs';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { refuseForeignLinks } from '@hypersync/base/foreign-folder';
 import { IssuerClient, requireUnexpired } from '@hypersync/base/enrollment';
-import { backupOf, readBackup, restoreBackup, takeOver, writeHostSettings, type Member } from '@hypersync/enrollment';
+import {
+  backupOf,
+  readBackup,
+  requireMayTakeOver,
+  restoreBackup,
+  takeOver,
+  writeHostSettings,
+  type Member,
+} from '@hypersync/enrollment';
 import { issuerAddressOf } from '@hypersync/enrollment/ports';
 import { openClusterFile } from '@hypersync/host';
 import { certificatesIn } from '@hypersync/network/issuing';
+import { publicKeyOf } from '@hypersync/server/configuration';
 import { readConfiguration, uncheckedOffer } from '../../configuration.ts';
 import { absolute, usageError, type Context } from '../../context.ts';
 import { plain } from '../../report.ts';
@@ -59,6 +68,8 @@ export async function startIssuer(context: Context, flags: StartFlags): Promise<
         hint: 'Run sudo hypersync issuer restore FILE with a backup of the issuer. If there is none, pass --new-ca.',
       });
     requireUsable(context, own, HOST_ISSUER.path);
+    const signingKey = HostNode.find()?.read('signing.key');
+    requireMayTakeOver(HOST_ISSUER, signingKey === undefined ? null : publicKeyOf(signingKey));
     return await launch(context, flags, () => {});
   }
 

@@ -1,6 +1,7 @@
-import type { X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { NEW_CA_STEPS } from '@hypersync/base/enrollment';
 import { hintHere, rebuildSteps, sentence, site, steps } from '@hypersync/base/steps';
 import type { Unreadiness } from '@hypersync/host';
 import { firstToExpire } from '@hypersync/network';
@@ -53,16 +54,21 @@ export async function status(context: Context, flags: StatusFlags): Promise<numb
 function expiryHint(context: Context, flags: NodeFlags): string | null {
   const configuration = ownNode(context, flags);
   const now = context.environment.clock.now();
-  let first: X509Certificate | null;
+  let chain: readonly X509Certificate[];
   try {
     const credentials = configuration && readCredentials(configuration);
-    first = credentials && firstToExpire(credentials, now);
+    chain = credentials === null ? [] : [new X509Certificate(credentials.ca), firstToExpire(credentials, now)];
   } catch {
     // The files are unreadable or damaged, which the node's log explains.
     return null;
   }
-  if (first === null || now <= first.validToDate.getTime()) return null;
-  return `This node's certificate or its CA expired on ${first.validToDate.toISOString()}. ${sentence(steps().renewMember)}`;
+  const [caEnd, end] = chain.map(({ validToDate }) =>
+    validToDate.getTime() < now ? validToDate.toISOString() : undefined,
+  );
+  if (caEnd !== undefined && site().kind === 'enrolled') return `The cluster's CA expired on ${caEnd}. ${NEW_CA_STEPS}`;
+  return end === undefined
+    ? null
+    : `This node's certificate or its CA expired on ${end}. ${sentence(steps().renewMember)}`;
 }
 
 /** A founder has no node to ask until the other founders have joined. */

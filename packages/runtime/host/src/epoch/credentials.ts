@@ -1,6 +1,6 @@
 /**
  * @file The cluster's record of the keys that its issuer has certified. A member's TLS key belongs to its signing key,
- * so the epoch that removes or replaces the member also revokes it, whoever has asked for that epoch.
+ * so the epoch that removes or replaces the member also revokes it, without the issuer's help.
  */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { EXPIRY_GRACE_MS, isClientKey, KEY_RECORD, mergeKeyRecords, type KeyRecord } from '@hypersync/base/key-records';
@@ -9,7 +9,7 @@ import { encodeEpoch, type Epoch } from './epoch.ts';
 import { packKey } from './packed-keys.ts';
 import type { RevokedKey } from './security-settings.ts';
 
-/** The room that stays free for what is added to a requested record, such as each member's incarnation. */
+/** The space that stays free for what is added to a requested record, such as each member's incarnation. */
 const RESERVED_BYTES = 2048;
 const RESERVED_BYTES_PER_MEMBER = 128;
 

@@ -16,7 +16,10 @@ const PREFLIGHT_MS = 1000;
 
 /** Returns the digest of each member's key, as far as it is recorded. */
 function recordedDigests(epoch: Epoch): ReadonlyMap<NodeId, string> {
-  const valid = keyRecordsOf(epoch).filter(({ role, isRevoked }) => role === 'member' && !isRevoked);
+  // A member whose TLS key is revoked cannot sign, but the epoch's certificate must still list it.
+  const valid = keyRecordsOf(epoch).filter(({ name, signingKey }) =>
+    epoch.members.some(({ id, publicKey }) => id === name && publicKey === signingKey),
+  );
   return new Map(valid.flatMap(({ name, multisigKey }) => (multisigKey === undefined ? [] : [[name, multisigKey]])));
 }
 

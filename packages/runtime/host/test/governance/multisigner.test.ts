@@ -111,7 +111,7 @@ it.each([
   expect((await verifyCertificate(certificate, keys)).signers.length).toBeGreaterThanOrEqual(3);
 });
 
-it('uses recorded keys in place of stale lines, also after a restart without their holder', async () => {
+it('uses recorded keys in place of stale lines, also after a restart without their revoked holder', async () => {
   const host = await fixtureHost([await realMechanism('raft')]);
   await using running = await startNodes({ host, mechanism: 'raft', nodes: 4 });
   const { nodes } = running;
@@ -134,7 +134,11 @@ it('uses recorded keys in place of stale lines, also after a restart without the
     }
     await nodes[0]!.migration.start({
       mechanism: 'raft',
-      credentials: credentials.map((key) => ({ ...key, expires: epoch })),
+      credentials: credentials.map((key) => ({
+        ...key,
+        expires: epoch,
+        isRevoked: signing.every(({ id }) => id !== key.name) || undefined,
+      })),
     });
     const path = join(folder, `n1/epoch-${epoch}.json`);
     await expect.poll(() => existsSync(path), PATIENTLY).toBe(true);
