@@ -1,8 +1,10 @@
 // @module-tag slow
 import { loadCatalog } from '@hypersync/manifest';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { IS_LONG } from '../../../../test/strict.ts';
 import { hostWith } from '../../../runtime/api/test/running.ts';
+import { Migration } from '../../../runtime/host/src/migration/coordinator.ts';
+import { unfinishedError } from '../../../runtime/host/src/migration/ending.ts';
 import { EnrolledCluster } from './enrolled-cluster.ts';
 
 const all = loadCatalog().mechanisms;
@@ -57,3 +59,19 @@ it("a removed founder's name can join again at another address", async () => {
 
 it('a replacement revokes the old key at feature version 4 too', () =>
   replaceFounder('raft', 3, { CONSENSUS_FEATURE_VERSION: '4' }));
+
+it('a replacement needs no second command if its epoch outlasts the request', async () => {
+  const { start } = Migration.prototype;
+  let requests = 0;
+  using _ = vi.spyOn(Migration.prototype, 'start').mockImplementation(async function (
+    this: Migration,
+    target,
+    options,
+  ) {
+    const plan = await start.call(this, target, options);
+    if (target.replaces !== undefined && ++requests === 1) throw unfinishedError('The migration may still finish.');
+    return plan;
+  });
+  await replaceFounder('raft', 3);
+  expect(requests).toBe(2);
+});

@@ -27,6 +27,8 @@ import { installedRelease } from './release.ts';
 const ANSWER_MS = 4000;
 /** A node loads changed certificates within two seconds. */
 const RELOAD_MS = 8000;
+/** While a member is down, as it is at every replacement, a mechanism may need longer than one request waits. */
+const ADMISSION_ATTEMPTS = 4;
 
 const LISTED = record<Pick<ClusterView, 'epoch' | 'members'> & { mayStillFail: number }>({
   epoch: count,
@@ -189,9 +191,17 @@ async function add(
   const fromEpoch = (predecessor === undefined ? await adoptSettings(asked) : null) ?? epoch;
 
   using monitor = new JoinMonitor(asked[0]!, onProgress);
-  await askAuthorizers(asked, (api) =>
-    api.waitingWhile(() => monitor.isWorking).request('POST', '/v1/cluster/migration', { ...target, fromEpoch }),
-  );
+  const request = (api: Remote): Promise<unknown> =>
+    api.waitingWhile(() => monitor.isWorking).request('POST', '/v1/cluster/migration', { ...target, fromEpoch });
+  for (let attempt = 1; ; attempt++) {
+    try {
+      await askAuthorizers(asked, request);
+      return;
+    } catch (thrown) {
+      if (attempt === ADMISSION_ATTEMPTS || errorFrom(thrown).details['isRepeatable'] !== true) throw thrown;
+      onProgress('The members are still deciding on this host.');
+    }
+  }
 }
 
 /** Below feature version 5, only the security settings can hold a revocation. */

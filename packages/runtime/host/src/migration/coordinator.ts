@@ -11,7 +11,7 @@ import { unchangedEpoch } from '../governance/requests.ts';
 import { checkAddresses } from './addresses.ts';
 import { requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
 import { stopSignFor } from './data/consent.ts';
-import { decideEnding, MAY_STILL_FINISH, requireOwnDeparture } from './ending.ts';
+import { decideEnding, requireOwnDeparture, unfinishedError } from './ending.ts';
 import { Joiners, type JoinerDeps, type JoinProgress } from './joiners.ts';
 import { hintForOldEvents } from './losses.ts';
 import { requestEpoch, type Mechanisms, type MigrationPlan, type MigrationTarget } from './plan.ts';
@@ -479,11 +479,7 @@ export class Migration {
     const { member } = this.#deps;
     if (await this.#until(() => member().state.complete, until - performance.now())) return;
     const { number } = member().genesis.epoch;
-    throw new HyperSyncError(
-      codes.requestTimeout,
-      `Epoch ${number} has not finished importing the state of the previous epoch. ${consequence}`,
-      { hint: MAY_STILL_FINISH },
-    );
+    throw unfinishedError(`Epoch ${number} has not finished importing the state of the previous epoch. ${consequence}`);
   }
 
   /** Waits for a condition; resolves to false on timeout. If the node stops or is excluded first, throws the reason. */
@@ -507,8 +503,7 @@ export class Migration {
 
     if (!arrived()) {
       const others = askers > 1 ? `: the operator must send the request directly to at least ${askers} members` : '';
-      const message = `Epoch ${to.number - 1} did not end in time${others}. The migration may still finish.`;
-      throw new HyperSyncError(codes.requestTimeout, message, { hint: MAY_STILL_FINISH });
+      throw unfinishedError(`Epoch ${to.number - 1} did not end in time${others}. The migration may still finish.`);
     }
   }
 

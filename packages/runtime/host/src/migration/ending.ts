@@ -10,8 +10,13 @@ import { hasEvents } from './data/losses.ts';
 import { retiredWriters, type MigrationPlan } from './plan.ts';
 import type { EpochStart } from './renewals.ts';
 
-export const MAY_STILL_FINISH =
-  'Run hypersync migrate status to see the outcome, and hypersync status to see which members are missing. It is safe to repeat the request.';
+/** Returns the error for a request that has outlasted its timeout, and that its caller may repeat to wait longer. */
+export function unfinishedError(message: string): HyperSyncError {
+  return new HyperSyncError(codes.requestTimeout, message, {
+    hint: 'Run hypersync migrate status to see the outcome, and hypersync status to see which members are missing. It is safe to repeat the request.',
+    details: { isRepeatable: true },
+  });
+}
 
 /** From this many retired writers on, a change at which every member is present seals the epoch to drop them. */
 const FOLD_WRITERS = 32;
@@ -60,10 +65,8 @@ export async function decideEnding(
         { hint: 'Wait until hypersync status shows that the members have caught up, and repeat the request.' },
       );
     case 'no-majority':
-      throw new HyperSyncError(
-        codes.requestTimeout,
+      throw unfinishedError(
         `No majority has confirmed the end of epoch ${number} in time. The change may still finish.`,
-        { hint: MAY_STILL_FINISH },
       );
   }
 }
