@@ -119,6 +119,13 @@ export const NETWORK_ERRORS = {
     exit: 83,
     http: 503,
   },
+  'HS-2216': {
+    title: 'Another process runs as this node',
+    cause: 'A peer refused a connection, because it has a working one to another process with the same name.',
+    hint: 'If this host is a copy of a member, stop its node, and delete its keys and data. After a restart, the peer accepts the node once the former process is silent.',
+    exit: 69,
+    http: 503,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -138,4 +145,5 @@ export const NETWORK_CODES = {
   connectionLost: 'HS-2213',
   traceExportFailed: 'HS-2214',
   repliesDisagree: 'HS-2215',
+  duplicateProcess: 'HS-2216',
 } as const satisfies Record<string, keyof typeof NETWORK_ERRORS>;

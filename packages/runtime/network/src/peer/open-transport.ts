@@ -389,7 +389,8 @@ class MemberTransport implements GrpcTransport {
       return refuse(codes.peerNotAMember, `${nonMember}: its certificate ${objection.reason}`);
     }
     const address = listenerOf(header('address'), socket.remoteAddress);
-    const isConnected = lane === 'knock' && this.#links.get(from)?.state.connected === true;
+    const isDuplicate = this.#links.get(from)?.isHeldAgainst(processIn(call.metadata)) === true;
+    const isConnected = isDuplicate || (lane === 'knock' && this.#links.get(from)?.state.connected === true);
     if (named.id === from && (isConnected || !this.#links.has(from)))
       this.#context.handlers.unexpected?.({
         id: from,
@@ -401,6 +402,8 @@ class MemberTransport implements GrpcTransport {
     const link = this.#links.get(named.id ?? '');
     if (link === undefined)
       return refuse(codes.peerNotAMember, describeNonMember(this.self, from, this.#epoch, this.#clusterId));
+    if (isDuplicate)
+      return refuse(codes.duplicateProcess, `another process of node "${from}" is connected to node "${this.self}"`);
     if (lane === 'knock' && from > this.self) {
       call.end();
       this.#discovery?.miss();

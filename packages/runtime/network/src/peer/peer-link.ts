@@ -191,10 +191,16 @@ export class PeerLink {
     this.#lanes[lane].accept(call, hangUp);
   }
 
+  /** Whether another process than this one holds the link and is not silent. The caller may then be its clone. */
+  isHeldAgainst(process: string | null): boolean {
+    const { connected, suspected } = this.state;
+    return connected && !suspected && this.#lanes.control.leadsElsewhere(process);
+  }
+
   /**
    * Handles a dial-back request by dialing both lanes immediately.
    * @param named Where the peer says that it listens.
-   * @param process The process that asks. It replaces a connected one only if that is silent, since it may be a clone.
+   * @param process The process that asks, which replaces a silent one.
    */
   onDialBack(named: string | null = null, hasMoved = false, process: string | null = null): void {
     if (this.state.suspected) this.#closeLanesExceptTo(process);

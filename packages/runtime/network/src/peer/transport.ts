@@ -19,7 +19,7 @@ export interface PeerAddress {
   readonly isEager?: boolean;
 }
 
-/** An authenticated call from a node that is not a peer, or a request to dial a peer that is already connected. */
+/** An authenticated call from a node that is not a peer, or from a peer that is already connected. */
 export interface UnexpectedCall {
   readonly id: NodeId;
   /** Where the caller listens; empty if it does not say. */

@@ -76,3 +76,18 @@ it('a new process that asks to be dialed replaces a silent one, but not one that
   await eventually(() => expect([n1, n2].map(allConnected)).toEqual([true, true]));
   expect(changes[0]?.problem).toBe('the peer has restarted');
 });
+
+it.for(['n1', 'n2'])('a clone of %s is refused, and the link of the original stays', async (cloned) => {
+  const changes: PeerState[] = [];
+  const [n1, n2, clone] = await Promise.all([
+    member('n1', 1000, changes),
+    member('n2', 1000, changes),
+    member(cloned, 1000),
+  ]);
+  await connectThroughProxy(n1, n2);
+  changes.length = 0;
+  const { self: id, address } = (cloned === 'n1' ? n2 : n1).transport;
+  clone.transport.connect([{ id, address, isEager: true }]);
+  await eventually(() => expect(clone.transport.peers()[0]?.problem).toContain('HS-2216'));
+  expect(changes).toEqual([]);
+});
