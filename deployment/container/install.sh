@@ -64,7 +64,11 @@ install_exactly() {
 
 install_release() {
   shared=${HYPERSYNC_REVISION_RELEASE:-}
-  [ -L "$HYPERSYNC_ROOT/current" ] || shared=${HYPERSYNC_CLUSTER_RELEASE:-$shared}
+  if [ ! -L "$HYPERSYNC_ROOT/current" ]; then
+    shared=${HYPERSYNC_CLUSTER_RELEASE:-$shared}
+    # A blank host of an existing cluster may replace a member, which an expired license allows.
+    [ -z "$shared" ] || export HYPERSYNC_REPLACEMENT=true
+  fi
   if [ -n "$shared" ] && offers --channel; then
     status=0
     install_exactly "$shared" || status=$?
@@ -92,6 +96,7 @@ release_of() {
 }
 
 fetch_again() {
+  export HYPERSYNC_REPLACEMENT=true
   number=$(release_of "$1" "$wanted")
   echo "Generation $1 is damaged or gone. Fetching release ${number:-(unknown)} again." >&2
   if [ -z "$number" ] || ! offers --channel; then install_release; return; fi

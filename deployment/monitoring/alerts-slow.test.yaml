@@ -52,7 +52,7 @@ tests:
           - exp_labels: { severity: info, job: hypersync, instance: n1 }
             exp_annotations:
               summary: "The license of n1 expires in 29d 22h 59m 59s"
-              description: "The running cluster is not affected. After the grace period, members can no longer be added or upgraded. Run hyper-install license FILE with a renewed license on each host, or the command that hypersync status prints."
+              description: "The running cluster is not affected. After the grace period, it can no longer grow or upgrade. Run hyper-install license FILE with a renewed license on each host, or the command that hypersync status prints."
 
   - name: HyperSyncReleasesDiffer
     interval: 4m

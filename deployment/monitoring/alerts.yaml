@@ -293,7 +293,7 @@ groups:
         labels: { severity: info }
         annotations:
           summary: "The license of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: "The running cluster is not affected. After the grace period, members can no longer be added or upgraded. Run hyper-install license FILE with a renewed license on each host, or the command that hypersync status prints."
+          description: "The running cluster is not affected. After the grace period, it can no longer grow or upgrade. Run hyper-install license FILE with a renewed license on each host, or the command that hypersync status prints."
 
       # If one job scrapes several clusters, add a "cluster" label to their targets.
       - alert: HyperSyncReleasesDiffer

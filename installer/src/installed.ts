@@ -25,12 +25,10 @@ export function installedTier(context: Installation): TierId | null {
 
 /**
  * For licensing, moving to a higher tier counts as a new installation. The same or a lower tier counts as an upgrade.
- * A host that joins a cluster needs only what the cluster needs to take it in.
+ * A host for an existing cluster counts as a replacement, because that cluster decides whether it may grow.
  */
-export function licenseAction(context: Installation, tier: TierId): LicenseAction {
-  const joinsAs = context.environment.env['HYPERSYNC_JOINS_AS'];
-  if (joinsAs === 'replacement') return 'replace';
-  if (joinsAs === 'newcomer') return 'scale-out';
+export function licenseAction(context: Installation & Pick<Context, 'settings'>, tier: TierId): LicenseAction {
+  if (context.settings.isReplacement === true) return 'replace';
   const installed = installedTier(context);
   return installed !== null && tierCovers(installed, tier) ? 'upgrade' : 'install';
 }

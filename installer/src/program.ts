@@ -39,7 +39,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
     const { verbose, yes: _yes, ...rest } = options;
     const flags: Record<string, string> = {};
     for (const [name, value] of Object.entries(rest)) if (typeof value === 'string') flags[name] = value;
-    if (options['allowWeakerEvidence'] === true) flags['allowWeakerEvidence'] = 'true';
+    for (const name of ['allowWeakerEvidence', 'replacement']) if (options[name] === true) flags[name] = 'true';
     found = { request, flags, verbose: verbose === true };
   });
   for (const command of withDescendants(program)) {
@@ -68,6 +68,7 @@ export function commandTree(choose: Choose): Command {
     .showHelpAfterError('(run hyper-install --help to see all commands)')
     .addHelpText('after', EXAMPLES);
   common(vendor(choosing(consent(settingUp(program))), true))
+    .option('--replacement', 'install for a host that replaces a lost member, which an expired license allows')
     .usage('[options] [command]')
     .argument('[command]')
     .action((command: string | undefined, options: Options) => {

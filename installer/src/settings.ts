@@ -23,6 +23,8 @@ export interface Settings {
   readonly network: NetworkSettings;
   /** Consent to a dropped demand for evidence. It is only a flag, so that it cannot be left on for later releases. */
   readonly allowWeakerEvidence?: boolean;
+  /** Whether the host is for an existing cluster, so that an expired license may install that cluster's release. */
+  readonly isReplacement?: boolean;
   /** The nodes that a change may leave unable to start. It is only a flag, for the same reason. */
   readonly abandonedNodes?: readonly string[];
   /** What the flags and the environment have set, by flag, for the commands that messages suggest. */
@@ -98,6 +100,7 @@ export async function resolveSettings(environment: InstallerEnvironment, flags: 
     given: givenSettings(environment, flags),
     tier: text('tier'),
     ...(flags['allowWeakerEvidence'] !== undefined && { allowWeakerEvidence: true }),
+    ...((flags['replacement'] ?? env['HYPERSYNC_REPLACEMENT']) === 'true' && { isReplacement: true }),
     ...(flags['abandonNodes'] !== undefined && { abandonedNodes: flags['abandonNodes'].split(',') }),
     registry: text('registry'),
     registryKind: oneOf(find('registryKind'), ['auto', 'hypersync', 'npm'], 'auto'),

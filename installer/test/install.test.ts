@@ -169,19 +169,18 @@ describe('the license is checked first', () => {
   });
 
   it.each([
-    ['newcomer', 12, 0, undefined],
-    ['newcomer', 60, 0, 'HS-1303'],
-    ['replacement', 12, 0, undefined],
-    ['replacement', 60, 0, undefined],
-    ['replacement', 60, 50, 'HS-1303'],
-  ])('a %s on day %i with a license that ended %i days before day 10 gets %s', async (joinsAs, day, earlier, code) => {
+    [12, 0, undefined],
+    [60, 0, undefined],
+    [60, 50, 'HS-1303'],
+  ])('a replacement on day %i with a license that ended %i days before day 10 gets %s', async (day, earlier, code) => {
     for (const role of ['timestamp', 'snapshot', 'targets']) vendor.repository.lifetimes[role] = 400;
     vendor.publish();
     const at = (days: number): number => vendor.now + days * 86_400_000;
     const path = await license('pro', { issuedAt: at(-99), notBefore: at(-99), expires: at(10 - earlier) });
     host.clock.set(at(day));
-    host.overrides = { ...host.overrides, env: { HYPERSYNC_JOINS_AS: joinsAs } };
-    expect((await host.json('--tier', 'pro', '--license', path)).json.error?.code).toBe(code);
+    const install = async (...flags: string[]) => (await host.json('--tier', 'pro', '--license', path, ...flags)).json;
+    expect((await install()).error.hint).toContain('--replacement');
+    expect((await install('--replacement')).error?.code).toBe(code);
   });
 
   it('L10 a lower tier removes plugins after confirmation', async () => {

@@ -6,6 +6,10 @@ import type { Context } from '../context.ts';
 import { suggest } from '../suggest.ts';
 import { sourceOptions } from './repair-hint.ts';
 
+/** For an expired license on a host without an installation. */
+export const RENEW_OR_REPLACE =
+  'Ask your vendor for a renewed license, and pass it with --license FILE. If this host replaces a lost member, pass --replacement, and --release NUMBER with the release that hypersync status shows on a member.';
+
 /** A host keeps no record of the paid license, so its tier and file are left to fill in. */
 export const AFTER_TRIAL =
   'This license is a trial. To return to your paid license, name its tier and file: hyper-install --tier TIER --license FILE';

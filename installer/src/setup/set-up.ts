@@ -3,7 +3,6 @@ import { codes, decodeUserText, HyperSyncError, LIMITS, toUtf8 } from '@hypersyn
 import {
   DESCRIPTION,
   formatInvitation,
-  installerVariables,
   IssuerClient,
   parseInvitation,
   whileIssuerRestarts,
@@ -114,9 +113,8 @@ async function installForCluster(context: Context, flags: InstallFlags, invitati
     ...(cluster.channel !== null && { channel: cluster.channel }),
     isAsked: true,
   };
-  const joining = { ...environment, env: { ...environment.env, ...installerVariables(cluster) } };
   return install(
-    { ...context, environment: joining, settings: { ...settings, tier, license } },
+    { ...context, settings: { ...settings, tier, license, isReplacement: true } },
     { yes: flags.yes, wanted },
   );
 }

@@ -1,4 +1,5 @@
 import { bytesEqual, codes, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
+import { isInContainer } from '@hypersync/base/steps';
 import {
   decide,
   graceEnd,
@@ -23,7 +24,7 @@ import {
 } from '@hypersync/trust';
 import type { Wanted } from '../command-line/request.ts';
 import { anchorOf, checkInterrupted, type Context } from '../context.ts';
-import { AFTER_TRIAL, downgradeAdvice, verifyWithAdvice } from '../diagnosis/license-advice.ts';
+import { AFTER_TRIAL, downgradeAdvice, RENEW_OR_REPLACE, verifyWithAdvice } from '../diagnosis/license-advice.ts';
 import { activeManifest, installedTier, licenseAction } from '../installed.ts';
 import { selectRelease, type Selection } from '../releases/select.ts';
 import { completeCommands } from '../suggest.ts';
@@ -255,12 +256,15 @@ function decideOrRefuse(
   });
   const isBelowInstalled =
     license !== null && code === codes.notEntitled && action === 'upgrade' && tier === installedTier(context);
+  const isLapsedOnBareHost =
+    (state === 'grace' || state === 'expired') && installedTier(context) === null && !isInContainer();
   const covers = decision.covers.map((slug) => tierName(slug as TierId));
   throw new HyperSyncError(code, `${reason} Available tiers: ${available.map(tierName).join(', ')}.`, {
     details: { tier, covers, state },
     ...(isBelowInstalled && {
       hint: `To keep ${tierName(tier)}, pass a license for it with --license FILE. ${downgradeAdvice(context, license)}`,
     }),
+    ...(isLapsedOnBareHost && { hint: RENEW_OR_REPLACE }),
     ...(isEndedTrial && { hint: AFTER_TRIAL }),
   });
 }

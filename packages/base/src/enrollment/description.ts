@@ -22,7 +22,7 @@ interface Peer {
 export interface ClusterDescription extends ClusterRelease {
   /** The members that are up, which the new host must be able to reach. */
   readonly peers: readonly Peer[];
-  /** The member that the new host replaces. The cluster then does not grow, so an expired license is enough. */
+  /** The member that the new host replaces. */
   readonly replaces?: string;
 }
 
@@ -40,11 +40,4 @@ export const DESCRIPTION = record<ClusterDescription>({
 /** Returns the arguments with which `hyper-install` installs this release. */
 export function installerArguments({ tier, release, channel }: ClusterRelease): readonly string[] {
   return ['--tier', tier, '--release', String(release), ...(channel === null ? [] : ['--channel', channel])];
-}
-
-/** Returns the variable that tells `hyper-install` why it installs, on which an expired license's rights depend. */
-export function installerVariables({
-  replaces,
-}: Pick<ClusterDescription, 'replaces'>): Readonly<Record<string, string>> {
-  return { HYPERSYNC_JOINS_AS: replaces === undefined ? 'newcomer' : 'replacement' };
 }

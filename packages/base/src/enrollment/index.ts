@@ -8,10 +8,4 @@ export {
   requireUnexpired,
   whileIssuerRestarts,
 } from './issuer-client.ts';
-export {
-  DESCRIPTION,
-  installerArguments,
-  installerVariables,
-  type ClusterDescription,
-  type ClusterRelease,
-} from './description.ts';
+export { DESCRIPTION, installerArguments, type ClusterDescription, type ClusterRelease } from './description.ts';

@@ -40,7 +40,7 @@ export function steps(at: Site = site()): Steps {
   }
 }
 
-const isInContainer = (): boolean => site().kind === 'compose' || site().kind === 'pod';
+export const isInContainer = (): boolean => site().kind === 'compose' || site().kind === 'pod';
 
 /** Makes a sentence of a step. */
 export const sentence = (step: string): string => `${step.charAt(0).toUpperCase()}${step.slice(1)}.`;
@@ -62,6 +62,9 @@ export function hintHere({ code, hint }: Pick<HyperSyncError, 'code' | 'hint'>):
 }
 
 function ownHint(code: ErrorCode, usual: string): string | null {
+  // An application's host does not show how its cluster was set up.
+  if (code === codes.clientUnauthenticated && site().kind === 'process')
+    return `${usual} To issue a certificate in a cluster from hypersync init, ${enrolledSteps('').issueClient}. In a cluster from hypersync certs, ${steps().issueClient}.`;
   if (code === codes.apiUnauthenticated || code === codes.clientUnauthenticated)
     return `${usual} To issue a certificate, ${steps().issueClient}.`;
   if (site().kind === 'process' || site().kind === 'service') return null;

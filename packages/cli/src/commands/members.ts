@@ -1,8 +1,7 @@
-import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, isHyperSyncError } from '@hypersync/base';
 import { site, steps } from '@hypersync/base/steps';
 import { survives } from '@hypersync/manifest';
 import { activeCatalog } from '../catalog.ts';
-import { confirm } from '../confirm.ts';
 import type { AuthorizerFlags } from '../remote/authorizers.ts';
 import { integerFlag, usageError, type Context } from '../context.ts';
 import { ENROLLMENT_FILE, serviceNames } from '../host-nodes.ts';
@@ -12,7 +11,7 @@ import { moreFailures, plain, table, type Style } from '../report.ts';
 import { NO_QUORUM_TEXT } from '../state-text.ts';
 import { readSecurity } from './access/change.ts';
 import { migrateTo } from './cluster.ts';
-import { removalWarning } from './status/licenses.ts';
+import { licenseLines } from './status/licenses.ts';
 import { isInProgress } from './upgrade/format.ts';
 import { memberRelease, upgradeLines, type ReportedUpgrades } from './upgrade/summary.ts';
 
@@ -106,7 +105,7 @@ export async function members(
     removes,
     addsMembers: added.length > 0,
   };
-  if (action === 'remove') await warnIfLicenseEnded(context, present, removes);
+  if (action === 'remove') warnIfUnlicensed(context, present);
   warnIfFragile(context, mechanism, next.length);
   // The node that is asked may be the one that leaves, so it is asked first.
   const leavesKeys = removes.length > 0 && (await hasPersonalData(remote));
@@ -182,18 +181,10 @@ async function warnIfUnlisted({ report }: Context, remote: Remote, id: string): 
   }
 }
 
-/** On a terminal, the operator can still decide against the removal. */
-async function warnIfLicenseEnded(
-  { environment, report }: Context,
-  { upgrades }: Members,
-  removes: readonly string[],
-): Promise<void> {
-  const warning = removalWarning(upgrades?.licenses ?? [], removes);
-  if (warning === null) return;
-  report.note(plain(warning));
-  const isFinal = upgrades?.licenses?.some(({ state }) => state === 'expired') === true;
-  if (isFinal && environment.isInteractive?.() === true && !(await confirm(environment, 'Go on with the removal?')))
-    throw new HyperSyncError(codes.interrupted, 'No member was removed.');
+/** An expired license lets the cluster regain its size, but an unusable one keeps a new node from starting. */
+function warnIfUnlicensed({ report }: Context, { upgrades }: Members): void {
+  const unusable = upgrades?.licenses?.filter(({ state }) => state === 'unusable') ?? [];
+  for (const line of licenseLines(unusable, report.style)) report.note(`Warning: ${line}`);
 }
 
 function warnIfFragile(context: Context, id: string, size: number): void {
@@ -276,7 +267,7 @@ function newMember(
   if (all.some((member) => member.id === id))
     throw usageError(
       `Node "${id}" is already a member.`,
-      `To give its place to a new node of that name, ${isByHand() ? `run hypersync members replace ${id}` : steps().replaceMember(id)}.`,
+      `To give its place to a new node of that name, ${isByHand() ? `run hypersync members replace ${id} --public-key ${/^[0-9a-f]{64}$/.test(publicKey ?? '') ? publicKey : 'KEY'}` : steps().replaceMember(id)}.`,
     );
   // A member without a key would disable epoch certificates and block migration to mechanisms that sign.
   if (haveKeys && publicKey === undefined)

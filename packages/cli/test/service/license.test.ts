@@ -9,9 +9,9 @@ import { Workspace } from '../served-nodes.ts';
 
 const terms = { customer: 'Acme', serial: 'L-1', tier: 'pro', nodes: 0, graceDays: 14, sequence: 1, floor: 0 };
 const license = { ...terms, issuedAt: 0, notBefore: 0, expires: Date.UTC(2025, 0, 1) };
-const limits: NodeLimits = { tier: 'pro', byTier: 0, byLicense: 3, license, latestSignedTime: 0, refusal: null };
+const limits: NodeLimits = { tier: 'pro', byTier: 0, byLicense: 0, license, latestSignedTime: 0, refusal: null };
 
-it('names the expired license of every member, allows a replacement, and warns before a removal', async () => {
+it('names the expired license of every member, and lets the cluster keep or regain its size, but not grow', async () => {
   const space = new Workspace(Promise.resolve({ ...(await hostWith('raft')), limits }));
   await space.certify(['a', 'b', 'c'], 'raft');
   const nodes = ['a', 'b', 'c'].map((id) => space.serve(space.on(id)));
@@ -28,7 +28,16 @@ it('names the expired license of every member, allows a replacement, and warns b
   await run('status --wait 60');
   await run(`${add.replace(' add ', ' replace c ')} --allow-weaker`);
   await space.succeed(space.on('d'), 'status --wait 60');
-  expect((await run('members remove d --allow-weaker')).err).toContain('cannot grow back');
+
+  await run('members remove d --allow-weaker');
+  const addNode = async (id: string) => {
+    const [command] = /hypersync members add.*/.exec(await space.certify([id], 'raft'))!;
+    await space.serve(space.on(id)).started;
+    await run('status --wait 60');
+    return space.run(space.on('a'), command);
+  };
+  expect(await addNode('e')).toMatchObject({ code: 0 });
+  expect((await addNode('f')).err).toContain('HS-1303');
 });
 
 it('logs each change of a warning once', () => {

@@ -54,7 +54,6 @@ export function licenseDates(license: License, now: number): string {
 /** The actions allowed in each state, in addition to `run` and `diagnose`. Expiry never stops a running node. */
 const ALLOWED: Readonly<Record<Exclude<LicenseState, 'none'>, readonly LicenseAction[]>> = {
   active: ['fetch', 'install', 'upgrade', 'scale-out', 'replace'],
-  // A member that is added may make up for one that was removed, which no node can tell from growth.
   grace: ['fetch', 'upgrade', 'scale-out', 'replace'],
   expired: ['replace'],
   'not-yet': [],

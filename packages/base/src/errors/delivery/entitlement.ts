@@ -19,8 +19,8 @@ export const ENTITLEMENT_ERRORS = {
   'HS-1303': {
     title: 'License has expired',
     cause:
-      'The license and its grace period have ended. Running nodes are not affected, and a member can be replaced. Other installations, upgrades and further members require a new license.',
-    hint: 'Ask your vendor for a renewed license and run hyper-install license FILE, or pass it with --license FILE. The rollback, validate and verify commands still work. So does hyper-install --join FILE on a host that replaces a member.',
+      'The license and its grace period have ended. Running nodes are not affected, and a member can be replaced. Other installations, upgrades and a larger cluster require a new license.',
+    hint: 'Ask your vendor for a renewed license and run hyper-install license FILE, or pass it with --license FILE. The rollback, validate and verify commands still work.',
     exit: 77,
     http: 401,
   },

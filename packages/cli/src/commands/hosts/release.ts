@@ -1,12 +1,7 @@
 /** @file Reads which release a host has installed, and changes it to that of a cluster. */
 import { existsSync } from 'node:fs';
 import { errorFrom, HyperSyncError, LIMITS, readUserFile, readUserText } from '@hypersync/base';
-import {
-  installerArguments,
-  installerVariables,
-  type ClusterDescription,
-  type ClusterRelease,
-} from '@hypersync/base/enrollment';
+import { installerArguments, type ClusterRelease } from '@hypersync/base/enrollment';
 import { count, nullable, record, text } from '@hypersync/base/shape';
 import { readRecord } from '@hypersync/enrollment';
 import { parseTierManifest, STABLE } from '@hypersync/manifest';
@@ -27,7 +22,7 @@ export function installedRelease(root: string): ClusterRelease {
 }
 
 /** Takes over the cluster's tier, release and channel. A host that has that tier keeps its own license. */
-export async function adoptRelease(context: Context, wanted: ClusterDescription): Promise<void> {
+export async function adoptRelease(context: Context, wanted: ClusterRelease): Promise<void> {
   const own = installedRelease(context.root!);
   const isSame = own.tier === wanted.tier && own.release === wanted.release && own.channel === wanted.channel;
   if (isSame && (own.license !== null || wanted.license === null)) return;
@@ -36,7 +31,8 @@ export async function adoptRelease(context: Context, wanted: ClusterDescription)
   const args = [...installerArguments(wanted), '--yes', '--wait', '60'];
   try {
     await runInstaller(context, args, {
-      ...installerVariables(wanted),
+      // An older installer would refuse the flag.
+      HYPERSYNC_REPLACEMENT: 'true',
       ...(license !== null && { HYPERSYNC_LICENSE: license }),
     });
   } catch (cause) {

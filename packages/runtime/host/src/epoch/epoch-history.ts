@@ -73,6 +73,11 @@ export function lastPeriods({ epoch, history = [] }: History, count: number): re
   return withEpoch(periods, epoch).slice(-count);
 }
 
+/** @internal Returns the most members that the cluster has had, as far as its history goes back. */
+export function largestSize(genesis: History): number {
+  return periodsSince(genesis, 1).reduce((most, { members }) => Math.max(most, members.length), 0);
+}
+
 /** Returns the members of an epoch as a verifier needs them. */
 export function votersOf({ members }: Epoch): EpochPeriod['members'] {
   return members.map(({ id, weight, publicKey }) => ({ id, weight, publicKey }));

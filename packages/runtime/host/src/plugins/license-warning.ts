@@ -36,9 +36,9 @@ export function licenseWarning(limits: NodeLimits, members: number, now: number)
   if (license.expires - now > WARNING_MS) return null;
   const expiry = `${name} ${now < license.expires ? 'expires' : 'expired'} on ${dayOf(license.expires)}.`;
   if (now >= graceEnd(license))
-    return { state: 'expired', message: `${expiry} Members can be replaced, but not added or upgraded.` };
+    return { state: 'expired', message: `${expiry} Members can be replaced, but the cluster cannot grow or upgrade.` };
   return {
     state: now < license.expires ? 'expiring' : 'grace',
-    message: `${expiry} Members can be added and upgraded until ${dayOf(graceEnd(license))}.`,
+    message: `${expiry} The cluster can grow and upgrade until ${dayOf(graceEnd(license))}.`,
   };
 }

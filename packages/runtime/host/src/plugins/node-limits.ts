@@ -70,7 +70,7 @@ export async function readNodeLimits(options: {
 }
 
 /**
- * Checks that the license's dates allow adding members.
+ * Checks that the license's dates allow more members than the cluster has ever had.
  *
  * @param now The time in ms since the Unix epoch.
  * @throws HS-1302 to HS-1304 if they do not.

@@ -33,7 +33,7 @@ export interface NodeDeps {
   /**
    * Throws if this installation may not take part in the epoch.
    *
-   * @param from The current number of members if the epoch is being planned; null if it has already started.
+   * @param from The most members that the cluster has had; null if the epoch has already started.
    */
   readonly admit: (epoch: Epoch, from: number | null) => void;
   /**

@@ -1,5 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { hasMatchingKey } from '../driver/key-ring.ts';
+import { largestSize } from '../epoch/epoch-history.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { canContinueWith } from '../epoch/lineage.ts';
@@ -24,7 +25,7 @@ export async function preflight(
   const plugin = pluginOf(epoch.mechanism);
   const { descriptor } = plugin;
   const next = successorOf(epoch, descriptor);
-  admit(epoch, (current?.genesis.epoch ?? epoch).members.length);
+  admit(epoch, largestSize(current?.genesis ?? { epoch }));
   if (current !== null && current.descriptor.id !== plugin.id) requireKnownSettings(plugin, epoch);
   const method = current?.kind.methodNeededFor(next.kind) ?? null;
   if (method !== null && !(method in machine))
