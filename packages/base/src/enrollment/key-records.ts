@@ -20,7 +20,7 @@ export interface KeyRecord {
   readonly authority: string;
   /** When that certificate was issued, in ms since the Unix epoch; 0 if it is not known. */
   readonly issued: number;
-  /** When the last certificate expires. The cluster's record does not follow the renewals of members. */
+  /** When the last certificate expires. The cluster learns of a member's renewal only with another record. */
   readonly expires: number;
   readonly isRevoked?: true | undefined;
   /** Present if the client may not renew its certificate. */

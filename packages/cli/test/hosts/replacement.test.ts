@@ -1,4 +1,6 @@
 // @module-tag slow
+import { systemClock, systemRandom } from '@hypersync/base';
+import { takeOver } from '@hypersync/enrollment';
 import { loadCatalog } from '@hypersync/manifest';
 import { expect, it, vi } from 'vitest';
 import { IS_LONG } from '../../../../test/strict.ts';
@@ -74,4 +76,23 @@ it('a replacement needs no second command if its epoch outlasts the request', as
   });
   await replaceFounder('raft', 3);
   expect(requests).toBe(2);
+});
+
+it("a Byzantine cluster replaces a founder that is lost with the CA's key", async () => {
+  const cluster = new EnrolledCluster(hostWith('simple-bft'));
+  await cluster.found(['h1', 'h2', 'h3', 'h4'], 'simple-bft');
+  await cluster.members.shift()!.stop();
+  const { issuerFolder: folder, members } = cluster;
+  const [state, settings, previousAuthorities] = [folder.readState(), folder.readSettings(), folder.readTrusted()];
+  await cluster.restartIssuer(() => {
+    folder.clear();
+    folder.create({ ...state, expect: 0, settings, previousAuthorities }, systemClock, systemRandom);
+    takeOver(folder, Date.now());
+  });
+
+  // One member's word cannot start an epoch, so the issuer must not ask for one.
+  await cluster.useIssuer(members[0]!);
+  expect(cluster.issuerLog.at(-1)).toContain('needs the word of 2 members, and the issuer reaches 1');
+  for (const host of members.slice(1)) await cluster.useIssuer(host);
+  await cluster.join('h1', cluster.invite('h1'));
 });

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { codes, HyperSyncError, isHyperSyncError, type Clock } from '@hypersync/base';
 import type { KeyRecord } from '@hypersync/base/key-records';
-import { formatAddress, loopbackHost, parseAddress, splitAddress } from '@hypersync/network';
+import { formatAddress, loopbackHost, parseAddress, splitAddress, withDeadline } from '@hypersync/network';
 import { caChangeOf } from './ca-change.ts';
 import type { ClusterAccess, FullView } from './cluster-access.ts';
 import type { IssuerFolder, IssuerState, Use } from './folder.ts';
@@ -26,6 +26,8 @@ export interface Admission {
   readonly keys: readonly KeyRecord[];
   readonly onProgress: (message: string) => void;
 }
+
+const SYNC_WAIT_MS = 20_000;
 
 /** The issuer's copy of the members and their keys. The cluster decides them, and the copy only moves forward. */
 export class Registry {
@@ -132,8 +134,15 @@ export class Registry {
     });
   }
 
-  /** Syncs if a recent view shows a need. A failure is only logged, because the issuer tries again by itself. */
-  async syncIfPossible(view: FullView | null): Promise<void> {
+  /**
+   * Syncs if a recent view shows a need. A failure is only logged, because the issuer tries again by itself. A slow
+   * cluster does not hold up the caller, whose request would time out.
+   */
+  syncIfPossible(view: FullView | null): Promise<void> {
+    return withDeadline(this.#syncOrLog(view), SYNC_WAIT_MS, () => undefined);
+  }
+
+  async #syncOrLog(view: FullView | null): Promise<void> {
     try {
       if (view?.hasQuorum === true && this.#due(view).length > 0) await this.sync();
     } catch (thrown) {

@@ -66,7 +66,7 @@ export async function requireOwnKey(
   const expires = isSignedBy(present, ca) ? present!.validToDate.getTime() : Math.floor(clock.now());
   const first = { sha256, name, role: 'member', authority: authorityId(ca), issued: 0, expires } as const;
   const invitation = registry.state.uses.find(({ member }) => member.publicKey === signingKey)?.invitation;
-  const key = { ...(known ?? first), signingKey, invitation };
+  const key = { ...(known ?? first), expires, signingKey, invitation };
   if (known === undefined && held.length > 0 && !isLocal) {
     await registry.sync([key]);
     registry.requireMember(signingKey);

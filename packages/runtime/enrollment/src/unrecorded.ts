@@ -27,7 +27,11 @@ export function unrecordedKeys(
       .filter((key) => key.isRevoked || (key.role === 'member' && !isMember(key)))
       .filter((key) => !view.revoked.some(({ sha256, expires }) => sha256 === key.sha256 && expires >= key.expires));
   const recorded = new Map(view.keys.map((key) => [key.sha256, key]));
-  return relevant.filter((key) => isNews(key, recorded.get(key.sha256)));
+  const news = relevant.filter((key) => isNews(key, recorded.get(key.sha256)));
+  // A member's renewal starts no epoch, but the record must name its CA before it retires the former one.
+  const isRenewed = (key: KeyRecord): boolean =>
+    key.role === 'member' && !news.includes(key) && key.issued > recorded.get(key.sha256)!.issued;
+  return news.length === 0 ? [] : [...news, ...relevant.filter(isRenewed)];
 }
 
 /** An early renewal is no news, so that a client cannot start one epoch after another. */

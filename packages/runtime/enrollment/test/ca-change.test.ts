@@ -40,12 +40,16 @@ it('clients move once all members trust the new CA, and members once the operato
   await shop.renew();
   expect([isNew(shop), dependants()]).toEqual([true, []]);
 
+  fixture.now += DAY;
   fixture.folder.finishChange();
   await renewAll(a);
   expect([phase(), isNew(a)]).toEqual(['members', true]);
   await renewAll(b);
   expect([phase(), b.authorities.match(/BEGIN/g)]).toEqual(['complete', ['BEGIN']]);
-  expect(fixture.keys).toContainEqual(expect.objectContaining({ role: 'authority', isRevoked: true }));
+  const retired = fixture.keys!.find(({ role, isRevoked }) => role === 'authority' && isRevoked)!;
+  // A full record may drop a revoked member's key if it names a retired CA.
+  const members = fixture.keys!.filter(({ role }) => role === 'member');
+  expect(members.map(({ authority }) => retired.sha256.startsWith(authority))).toEqual([false, false]);
 });
 
 it('an invitation from before the change still works, and its host gets a certificate that all members trust', async () => {

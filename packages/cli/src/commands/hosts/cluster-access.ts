@@ -167,6 +167,15 @@ async function planWith(contacts: readonly Contact[], target: object): Promise<P
   if (all.length === 0) throw new HyperSyncError(codes.connectionLost, 'No other member answers the issuer.');
   type Answer = Pick<Plan, 'reason'> & { askers: number; from: { epoch: number } };
   const { askers, from, reason } = await all[0]!.request<Answer>('POST', '/v1/cluster/migration/plan', target);
+  // Such a request could only time out. A new CA's issuer meets this until enough members trust it.
+  if (all.length < askers)
+    throw new HyperSyncError(
+      codes.tooFewAuthorizers,
+      `A change needs the word of ${askers} members, and the issuer reaches ${all.length}.`,
+      {
+        hint: "Start the members that are down, and take the steps that sudo hypersync issuer status prints on the issuer's host.",
+      },
+    );
   return { asked: askers > 1 ? all : all.slice(0, 1), epoch: from.epoch, reason };
 }
 
