@@ -5,6 +5,8 @@
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { isReadable, namesIn, readUnitCommand } from './unit-file.ts';
 
+export { readUnitCommand };
+
 export interface NodeService {
   readonly unit: string;
   readonly configurationFile: string;

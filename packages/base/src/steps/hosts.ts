@@ -8,7 +8,8 @@ export const PROCESS_STEPS: Steps = {
   hypersync: () => 'hypersync',
   restoreKey: (name) =>
     `put its key back, or run hypersync members replace ${name} --public-key KEY with its new key on a member`,
-  renewMember: `renew it with your own CA, or run hypersync certs --nodes NAME=HOST:PORT --out DIRECTORY, ${WITH_CA}, and copy node.crt and node.key to the node`,
+  renewMember:
+    "run hypersync certs --nodes NAME=HOST:PORT --out DIRECTORY, where DIRECTORY has the CA and that node's folder, and copy node.crt and node.key to the node, or ask your own CA",
   renewClient: (name, role = 'ROLE') =>
     `run hypersync certs --clients ${shellWord(name)}=${role} --out DIRECTORY, ${WITH_CA}, and give the client its new files`,
   issueClient: `run hypersync certs --clients NAME=ROLE --out DIRECTORY, ${WITH_CA}`,
@@ -47,6 +48,8 @@ export function serviceSteps(node: string, configuration: string | null): Steps 
     inspect: `run systemctl status hypersync@${node}.service to see whether the node runs, or what it waits for`,
     start: (name) => `run sudo systemctl start hypersync@${name}${where(name)}`,
     enable: (setting) => `set ${setting}: true in its node.yaml, and run sudo systemctl restart hypersync@${node}`,
+    replaceMember: (name) =>
+      `move DIRECTORY/${name} away, ${WITH_CA}, and run hypersync certs --nodes ${name}=HOST:PORT --out DIRECTORY. Start the node with those files on the new host, and run sudo hypersync members replace ${name} --public-key KEY here, with the key that certs has printed`,
     retire: `run sudo systemctl disable hypersync@${node} && ${stopAnd(wipeCommand(true))}`,
     rejoin,
     joinOther: (name = node) => rejoin({ name, forgets: true }),

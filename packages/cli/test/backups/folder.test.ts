@@ -245,6 +245,11 @@ describe('the last good backup', () => {
     expect(await member.numbers()).toEqual([3, 5]);
   });
 
+  it('is named when a newer one turns out to be damaged', async () => {
+    const member = await withDamagedBackup();
+    expect((await member.run('backups verify latest')).err).toMatch(/HS-2029[^]*newest intact one .* \w+\/a\/3,/);
+  });
+
   it('is deleted only with --force', async () => {
     const member = await withDamagedBackup();
     const [first, second, third] = (await member.backups()).map(({ name }) => name);

@@ -143,7 +143,7 @@ describe('the client library', () => {
 it.each<[Given, string, string]>([
   ['a wrong CA', 'REST', 'not issued by a CA that this client trusts'],
   ['a foreign certificate', 'REST', 'another CA'],
-  ['an expired certificate', 'REST', 'client certificate expired on'],
+  ['an expired certificate', 'REST', 'To renew it, run hypersync certs --clients'],
   ['no TLS', 'REST', 'The port uses TLS'],
   ['valid credentials', 'plain REST', 'answers in plaintext'],
   ['valid credentials', 'client', 'not the REST API'],

@@ -73,7 +73,10 @@ export interface Choice {
 /** Returns every backup that a name covers. */
 export function named(backups: readonly Backup[], { name, ownCluster, location }: Choice): readonly Backup[] {
   const [, start = '', member, number] = /^([\w-]{4,})(?:\/([\w.-]+)(?:\/(\d+))?)?$/.exec(name) ?? [];
-  if (start === '') throw usageError('Name a backup as latest, CLUSTER, CLUSTER/MEMBER or CLUSTER/MEMBER/NUMBER.');
+  if (start === '')
+    throw usageError(
+      'Name a backup as CLUSTER, CLUSTER/MEMBER or CLUSTER/MEMBER/NUMBER. verify and restore also take latest.',
+    );
   const ofCluster = backups.filter(({ cluster }) =>
     name === 'latest' ? cluster === ownCluster : cluster.startsWith(start),
   );

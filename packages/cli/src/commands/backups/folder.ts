@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, type Dirent } from 'node:fs';
-import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
+import { access, constants, mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { refuseForeignLinks } from '@hypersync/base/foreign-folder';
@@ -28,6 +28,8 @@ export class FolderDestination implements Destination {
     const marker = join(this.location, MARKER);
     return writing(this.location, async () => {
       await mkdir(this.location, { recursive: true, mode: 0o711 });
+      // A full volume must still take a new schedule.
+      if (existsSync(marker)) return access(this.location, constants.W_OK);
       // Several hosts may prepare a shared folder at once.
       replaceFileSync(marker, 'HyperSync writes backups here only while this file exists.\n', {
         temporary: `${marker}.${randomUUID()}`,

@@ -5,6 +5,13 @@ import { cannotWrite, codes, formatSize, HyperSyncError } from '@hypersync/base'
 /** A backup leaves a tenth of its disk free, or this much if that is less, because a node may use the same disk. */
 const MAX_RESERVE_BYTES = 512 * 1024 * 1024;
 
+const FREE_SPACE = 'Free space on that volume, for example with hypersync backups delete, or choose another folder.';
+const HINTS: Readonly<Record<string, string>> = {
+  EACCES: 'Run the command as root, or as the user who takes the backups.',
+  ENOSPC: FREE_SPACE,
+  EDQUOT: FREE_SPACE,
+};
+
 /** Returns how many bytes the folder's disk can take beside its reserve. It is negative if that is in use. */
 export async function roomIn(folder: string): Promise<number> {
   const { bavail, blocks, bsize } = await writing(folder, () => statfs(folder));
@@ -28,11 +35,6 @@ export async function writing<T>(path: string, operation: () => Promise<T>): Pro
   try {
     return await operation();
   } catch (cause) {
-    const isDenied = (cause as NodeJS.ErrnoException).code === 'EACCES';
-    throw cannotWrite(
-      path,
-      cause,
-      isDenied ? 'Run the command as root, or as the user who takes the backups.' : undefined,
-    );
+    throw cannotWrite(path, cause, HINTS[(cause as NodeJS.ErrnoException).code ?? '']);
   }
 }

@@ -1,11 +1,13 @@
 import { spawnSync } from 'node:child_process';
 import { lstatSync } from 'node:fs';
+import { readUnitCommand } from '@hypersync/base/node-service';
 import { readBackupStatus } from '@hypersync/server/configuration';
 import type { Context } from '../../context.ts';
 import { ENROLLMENT_FILE, serviceNames } from '../../host-nodes.ts';
 import type { NodeFlags } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';
 import { shellCommand } from '../../shell-command.ts';
+import { hasIssuer } from '../hosts/host-issuer.ts';
 import { lockHome, statusUnder, writeStatus } from './home.ts';
 import { requireBackupPaths } from './local-member.ts';
 import { openDestination } from './open-destination.ts';
@@ -82,6 +84,10 @@ function deposit({ environment: { env }, report }: Context, { instance }: Backup
   const unit = `hypersync-renew@${instance}.service`;
   if (spawnSync('systemctl', ['restart', unit], { env, stdio: 'ignore', timeout: DEPOSIT_MS }).status !== 0)
     report.note(`The issuer has no copy of this schedule yet, which a replacement would need. ${unit} keeps trying.`);
+  else if (hasIssuer())
+    report.note(
+      'The other members copy this schedule within an hour, in case this host is lost with its issuer. To have them do so now, run sudo hypersync renew on each.',
+    );
 }
 
 function settingsText({ target, intervalSeconds, keep }: BackupSettings): string {
@@ -95,5 +101,8 @@ function timerAdvice({ instance, configuration }: BackupPaths): string | null {
     return `Have a scheduler run this every five minutes: ${shellCommand(['backups', 'run'], { ifDue: true, config: configuration })}`;
   const timer = `hypersync-backup@${instance}.timer`;
   const link = lstatSync(`/etc/systemd/system/timers.target.wants/${timer}`, { throwIfNoEntry: false });
-  return link === undefined ? `The schedule needs its timer. Run: systemctl enable --now ${timer}` : null;
+  if (link !== undefined) return null;
+  const install =
+    readUnitCommand('', 'hypersync-backup', instance) === null ? 'sudo hyper-install services install && ' : '';
+  return `The schedule needs its timer. Run: ${install}sudo systemctl enable --now ${timer}`;
 }

@@ -1,5 +1,5 @@
 /** @file The commands that read or delete stored backups. */
-import { codes, formatSize, HyperSyncError } from '@hypersync/base';
+import { codes, formatSize, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { isStoreLocation } from '@hypersync/object-store';
 import { readBackupStatus } from '@hypersync/server/configuration';
 import { usageError, type Context } from '../../context.ts';
@@ -55,7 +55,16 @@ export async function useBackup(
   const ownCluster = name === 'latest' ? await askCluster(context, flags) : null;
   const backup = choose(backups, { name, ownCluster, location: source.location });
   context.report.note(plain(`Reading backup ${nameOf(backup)} from ${source.location}.`));
-  return source.withFile(backup, (file) => snapshot(context, flags, action, file, nameOf(backup)));
+  try {
+    return await source.withFile(backup, (file) => snapshot(context, flags, action, file, nameOf(backup)));
+  } catch (cause) {
+    if (!isHyperSyncError(cause) || cause.code !== codes.snapshotCorrupt) throw cause;
+    const others = backups.filter((other) => other !== backup && other.cluster === backup.cluster);
+    const intact = await findLastGood(context, source, others);
+    if (intact === null) throw cause;
+    const hint = `Name another backup. The newest intact one of that cluster is ${nameOf(intact)}, from ${intact.at}.`;
+    throw new HyperSyncError(cause.code, cause.message, { hint, details: cause.details, cause });
+  }
 }
 
 /** Deletes every backup that the names cover. Without `--force`, each cluster keeps an intact backup with keys. */

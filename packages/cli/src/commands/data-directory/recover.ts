@@ -9,6 +9,7 @@ import { bootstrapMembersOf, hasEpochs, withStoredPeerNames } from '@hypersync/s
 import { offerOf, type ConfigurationFlags } from '../../configuration.ts';
 import { usageError, type Context } from '../../context.ts';
 import { withInstallation } from '../../installation.ts';
+import { withProgramPaths } from '../../program-paths.ts';
 import { plain, quotedList } from '../../report.ts';
 import { locateData } from './locate.ts';
 import { requireOwnerOf } from './owner.ts';
@@ -83,23 +84,26 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
     } as const;
     context.report.result(
       { ...body, members: ids, leftOut, kept, ...(gap !== null && { gap }) },
-      [
-        `Epoch ${epoch.number} of ${epoch.mechanism} starts from the state of node "${self}". Its members are ${quotedList(ids)}.`,
-        ...(gap === null ? [] : [plain(gap)]),
-        ...(leftOut.length > 0 ? [leftOutAdvice(leftOut), STRAYS_ADVICE] : []),
-        ...(ids.length > 1 ? [quorumAdvice(self)] : []),
-        `The old data is in ${kept}.`,
-        ...(existsSync(configuration.dataKeyDir ?? `${dataDir}/personal-data`) ? [KEYS_ADVICE] : []),
-        ...nextSteps({
-          self,
-          others: ids.filter((id) => id !== self),
-          leftOut,
-          mechanism: namesMechanism ? null : epoch.mechanism,
-          // A node that remembers the former mechanism would need its plugin, and apply its fault model.
-          forgets: departure !== undefined,
-        }),
-        ...(departure === undefined ? [] : [RESTORE_ADVICE]),
-      ].join('\n'),
+      withProgramPaths(
+        context.environment,
+        [
+          `Epoch ${epoch.number} of ${epoch.mechanism} starts from the state of node "${self}". Its members are ${quotedList(ids)}.`,
+          ...(gap === null ? [] : [plain(gap)]),
+          ...(leftOut.length > 0 ? [leftOutAdvice(leftOut), STRAYS_ADVICE] : []),
+          ...(ids.length > 1 ? [quorumAdvice(self)] : []),
+          `The old data is in ${kept}.`,
+          ...(existsSync(configuration.dataKeyDir ?? `${dataDir}/personal-data`) ? [KEYS_ADVICE] : []),
+          ...nextSteps({
+            self,
+            others: ids.filter((id) => id !== self),
+            leftOut,
+            mechanism: namesMechanism ? null : epoch.mechanism,
+            // A node that remembers the former mechanism would need its plugin, and apply its fault model.
+            forgets: departure !== undefined,
+          }),
+          ...(departure === undefined ? [] : [RESTORE_ADVICE]),
+        ].join('\n'),
+      ),
     );
     return 0;
   });

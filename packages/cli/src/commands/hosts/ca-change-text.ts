@@ -65,7 +65,7 @@ function nextSteps(status: IssuerStatus, hasMoved: boolean): readonly string[] {
       `On ${quotedList(unrenewed) || 'any member'}, run this, or wait an hour for the timer:`,
       '  sudo hypersync renew',
       ifLost,
-      'The last of them retires the old CA. Then save the new CA with sudo hypersync issuer backup FILE.',
+      'The last of them retires the old CA, which also ends the invitations from before the change. Then save the new CA with sudo hypersync issuer backup FILE.',
     ];
   const renewal = [
     'On the host of each of those clients, run this with the directory of its credentials:',

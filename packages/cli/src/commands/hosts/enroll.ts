@@ -121,6 +121,10 @@ async function takeOverSettings(context: Context, node: HostNode, place: Place):
     context.report.note(
       `Warning: The issuer has no settings of the old host, so this one gets ${source === null ? 'the defaults' : `those of "${source.member}"`}.`,
     );
+  if (settings !== null)
+    context.report.note(
+      `This host gets the settings that the old one had on ${new Date(settings.changed).toISOString()}. Repeat any later change.`,
+    );
   if (source === null) return;
   const scope = isReplacement ? 'replacement' : 'newcomer';
   for (const note of await applySettings(context, node, source, scope, peerSettings?.settings))

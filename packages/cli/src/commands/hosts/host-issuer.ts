@@ -17,6 +17,9 @@ const UNIT = 'hypersync-issuer.service';
 const ENABLEMENT = `/etc/systemd/system/multi-user.target.wants/${UNIT}`;
 const START_MS = 60_000;
 
+/** Deletes a former issuer, and leaves the host's node alone. */
+export const DELETE_ISSUER = `sudo systemctl disable --now hypersync-issuer && sudo rm -r ${HOST_ISSUER.path}`;
+
 /** Whether this host has the cluster's issuer, and not the remains of one that has moved or was replaced. */
 export function hasIssuer(): boolean {
   const used = HostNode.find()?.enrollment.issuer;

@@ -1,6 +1,12 @@
 import { fchmodSync, fstatSync } from 'node:fs';
 import { formatInvitation } from '@hypersync/base/enrollment';
-import { createInvitation, listInvitations, revokeInvitation, type Member } from '@hypersync/enrollment';
+import {
+  createInvitation,
+  dependentClients,
+  listInvitations,
+  revokeInvitation,
+  type Member,
+} from '@hypersync/enrollment';
 import { probe } from '@hypersync/enrollment/ports';
 import { integerFlag, usageError, type Context } from '../../context.ts';
 import type { Output } from '../../environment.ts';
@@ -52,6 +58,7 @@ export async function invite(context: Context, flags: InviteFlags): Promise<numb
   requireValidIssuer(context, 'invite');
   const replaces = flags.replace === undefined ? undefined : memberToReplace(context, flags.replace, synced?.up ?? []);
   await warnIfUnreachable(context);
+  warnOfDependentClients(context);
   // The new host may take the token file or the members file from this host's copy, which must be fresh.
   const node = HostNode.find();
   if (node?.enrollment.stage === 'member' && synced !== null) await depositSettings(context, node);
@@ -87,6 +94,16 @@ function memberToReplace({ report }: Context, name: string, up: readonly string[
       'The issuer stays on this host. Before you retire the host, move it with hypersync issuer backup and issuer restore.',
     );
   return member;
+}
+
+/** Without the old CA's key, a new host can get a certificate only from the new CA. */
+function warnOfDependentClients({ environment, report }: Context): void {
+  if (HOST_ISSUER.readPreviousAuthority() !== null) return;
+  const names = dependentClients(HOST_ISSUER, environment.clock.now()).map(({ name }) => name);
+  if (names.length === 0) return;
+  report.note(
+    `Warning: These clients cannot connect to the new host until they trust the new CA: ${quotedList([...new Set(names)])}. sudo hypersync issuer status prints their step.`,
+  );
 }
 
 /** A NAT may keep a host from reaching its own address, so that is only a warning. */

@@ -24,6 +24,7 @@ import { reportIssuer } from './ca-change.ts';
 import { checkWritable, writeForCaller } from './caller-files.ts';
 import { addressFlag, certificateLifetime, checkCaHash, ISSUER_PORT } from './flags.ts';
 import {
+  DELETE_ISSUER,
   HOST_ISSUER,
   ownAuthorityHash,
   ownIssuerAddress,
@@ -215,9 +216,7 @@ export async function useIssuer(context: Context, { caHash }: UseFlags, named: s
   const isOwn = HOST_ISSUER.exists && HOST_ISSUER.readSettings().address === given;
   const renewal = await switchTo(context, node, isOwn ? ownIssuerAddress() : given, caHash);
   if (HOST_ISSUER.exists && !isOwn)
-    context.report.note(
-      `If the issuer has left this host, delete its copy of the CA's key: sudo systemctl disable --now hypersync-issuer && sudo rm -r ${HOST_ISSUER.path}`,
-    );
+    context.report.note(`If the issuer has left this host, delete its copy of the CA's key: ${DELETE_ISSUER}`);
   return reportRenewal(context, node, renewal);
 }
 

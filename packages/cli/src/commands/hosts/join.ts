@@ -1,4 +1,4 @@
-import { codes, decodeUserText, HyperSyncError, LIMITS, readUserText } from '@hypersync/base';
+import { codes, decodeUserText, HyperSyncError, isHyperSyncError, LIMITS, readUserText } from '@hypersync/base';
 import {
   DESCRIPTION,
   IssuerClient,
@@ -64,7 +64,27 @@ async function joinWith(context: Context, flags: JoinFlags, invitation: Invitati
     throw new HyperSyncError(codes.wrongCluster, `This host has the node "${existing.name}" of another cluster.`, {
       hint: 'To move the host to this cluster, first run sudo hypersync leave.',
     });
+  if (existing.enrollment.stage === 'member') await refuseOthersPlace(context, existing, invitation);
   return await resume(context, flags, existing, invitation);
+}
+
+/** A repeated join succeeds, which must not pass for the replacement of another member. */
+async function refuseOthersPlace({ environment }: Context, node: HostNode, invitation: Invitation): Promise<void> {
+  const { id, secret, issuer } = invitation;
+  let replaces: string | undefined;
+  try {
+    const client = new IssuerClient(issuer, node.read('ca.crt'), environment.interrupted);
+    ({ replaces } = await client.post('/v1/describe', { id, secret }, DESCRIPTION));
+  } catch (thrown) {
+    // The invitation of a repeated join is used up.
+    if (!isHyperSyncError(thrown)) throw thrown;
+  }
+  if (replaces === undefined || replaces === node.name) return;
+  throw new HyperSyncError(
+    codes.hostNotReady,
+    `The invitation replaces "${replaces}", but this host already has the node "${node.name}".`,
+    { hint: 'Run the command on a host without a node.' },
+  );
 }
 
 /**

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { steps } from '@hypersync/base/steps';
 import { confirm } from '../../confirm.ts';
 import { usageError, type Context } from '../../context.ts';
@@ -8,7 +8,7 @@ import { plain } from '../../report.ts';
 import { members } from '../members.ts';
 import { runningOf } from '../status/running.ts';
 import { withdraw } from './enroll.ts';
-import { hasIssuer, HOST_ISSUER, removeIssuer } from './host-issuer.ts';
+import { DELETE_ISSUER, hasIssuer, HOST_ISSUER, removeIssuer } from './host-issuer.ts';
 import { HostNode } from './host-node.ts';
 import { lockHost, requireServices } from './machine.ts';
 import { apiOf, localContext, removeNode } from './node-services.ts';
@@ -54,9 +54,7 @@ export async function leave(context: Context, flags: LeaveFlags): Promise<number
       : []),
     ...(removesIssuer ? ["The issuer and its CA's key are deleted."] : []),
     ...(HOST_ISSUER.exists && !keepsIssuer
-      ? [
-          "This host still has a former issuer's copy of the CA's key. To delete it, run: sudo hypersync leave --remove-issuer",
-        ]
+      ? [`This host still has a former issuer's copy of the CA's key. To delete it, run: ${DELETE_ISSUER}`]
       : []),
     ...(keepsIssuer
       ? [
@@ -80,10 +78,11 @@ async function depart(context: Context, node: HostNode, isForced: boolean): Prom
     // The node may have been removed earlier.
     const { code, message, hint: usual } = errorFrom(thrown);
     if (code === codes.nodeNotInCluster || (await withdraw(node)) === false) return 'removed';
-    const hint =
-      code === codes.unsupportedClusterSize
-        ? `First invite another host, or migrate to a mechanism that needs fewer. To replace this host, stop its node, and ${steps().replaceMember(node.name)}.`
-        : usual;
+    const hints: Partial<Record<ErrorCode, string>> = {
+      [codes.unsupportedClusterSize]: `First invite another host, or migrate to a mechanism that needs fewer. To replace this host, stop its node, and ${steps().replaceMember(node.name)}.`,
+      [codes.apiForbidden]: `Let the access policy list "${node.name}", or have another member remove this node. Then repeat this command.`,
+    };
+    const hint = hints[code] ?? usual;
     if (!isForced)
       throw new HyperSyncError(code, `${message} Node "${node.name}" has not left.`, {
         hint: `${hint} To delete the node although the cluster counts on it, pass --force.`,

@@ -9,6 +9,7 @@ import { readBackupStatus, readCredentials } from '@hypersync/server/configurati
 import { timeoutFlag, type Context } from '../../context.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { withInstallation } from '../../installation.ts';
+import { withProgramPaths } from '../../program-paths.ts';
 import type { Remote } from '../../remote/remote.ts';
 import { quotedList } from '../../report.ts';
 import { findBackupPaths } from '../backups/paths.ts';
@@ -35,10 +36,13 @@ export async function status(context: Context, flags: StatusFlags): Promise<numb
   const body = { schemaVersion: 1, kind: 'status', desired, installed, running, problem: problem?.message ?? null };
   context.report.result(
     { ...body, backups, schemaVersion: 1, kind: 'status' },
-    [
-      statusText({ desired, installed, running }, problem, context.report.style),
-      ...backupLines(backups, context.report.style),
-    ].join('\n'),
+    withProgramPaths(
+      context.environment,
+      [
+        statusText({ desired, installed, running }, problem, context.report.style),
+        ...backupLines(backups, context.report.style),
+      ].join('\n'),
+    ),
   );
   if (problem === null) return 0;
   // A node that waits for a mount or a certificate does not listen yet, and says why only in its log.
@@ -141,7 +145,10 @@ function remedyFor({ kind }: Unreadiness, running: Running): string {
     return `Use another member meanwhile, and check the disk and the network of this one. It recovers without a restart when they do. ${ASK_OTHERS}`;
   if (isInProgress(running.upgrade) && running.upgrade?.isStuck === false)
     return 'An upgrade is restarting members, so leave them to it. Follow it with hypersync upgrade watch.';
-  const refuser = running.members.find(({ problem }) => problem?.includes(codes.peerNotAMember) === true);
+  const refusing = (code: string) => running.members.find(({ problem }) => problem?.includes(code) === true);
+  const [witness, refuser] = [refusing(codes.duplicateProcess), refusing(codes.peerNotAMember)];
+  if (witness !== undefined)
+    return `Node "${witness.id}" is connected to another process under this node's name. Find out which host is the copy. If it is this one, ${steps().retire}.`;
   if (refuser !== undefined)
     return `Node "${refuser.id}" runs, but refuses this node. Run hypersync status there. If that shows that this node was removed, replaced or revoked, ${steps().retire}.`;
   const down = downMembers(running);

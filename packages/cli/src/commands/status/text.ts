@@ -120,12 +120,10 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
 /** Only a node with a quorum can tell that it is not the one that is cut off. */
 function lostHostLines({ ready, members, upgrade }: Running): readonly string[] {
   const down = members.find(({ connected }) => !connected);
-  if (down === undefined || !ready || isInProgress(upgrade) || site().kind !== 'enrolled') return [];
-  return [
-    plain(
-      `If the host of "${down.id}" is lost, ${steps().replaceMember(down.id)}. ${LOST_ISSUER} To do without the member, see hypersync members remove --help.`,
-    ),
-  ];
+  const { kind } = site();
+  if (down === undefined || !ready || isInProgress(upgrade) || (kind !== 'enrolled' && kind !== 'service')) return [];
+  const step = `Only if the host of "${down.id}" is lost, ${steps().replaceMember(down.id)}.`;
+  return [plain(kind === 'enrolled' ? `${step} ${LOST_ISSUER}` : step)];
 }
 
 function crashLines({ node, crashingOn, members, mechanism, mayStillFail }: Running, style: Style): readonly string[] {

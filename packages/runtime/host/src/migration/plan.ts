@@ -1,5 +1,6 @@
 /** @file Turns a target into the request for the next epoch, and the members' preflight results into a plan. */
 import { codes, LIMITS } from '@hypersync/base';
+import { site } from '@hypersync/base/steps';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
 import { mayDecide } from '../lifecycle/ballots.ts';
 import { describeConviction, readmitted } from '../epoch/convictions.ts';
@@ -280,7 +281,7 @@ function explainAbsentNewcomers(ids: readonly NodeId[], current: Epoch, connecti
   }
   if (silent.length > 0)
     sentences.push(
-      `These new members do not answer: ${silent.join(', ')}. Start each of them with "join: true" before adding it`,
+      `These new members do not answer: ${silent.join(', ')}. ${site().kind === 'enrolled' ? 'Check that they and the members can connect to each other on the peer port' : 'Start each of them with "join: true" before adding it'}`,
     );
   return [...sentences, ...attempts].join('. ');
 }

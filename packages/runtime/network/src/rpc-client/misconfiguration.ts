@@ -18,7 +18,7 @@ const CERTIFICATE_FAULTS: readonly (readonly [RegExp, Misconfiguration])[] = [
     {
       kind: 'ca',
       message: "The server's certificate was not issued by a CA that this client trusts.",
-      hint: 'The CA certificate (ca) does not belong to this cluster. Use the ca.crt of the cluster, which a command takes as --ca.',
+      hint: 'The CA certificate (ca) does not belong to this cluster. Use the ca.crt of the cluster, which a command takes as --ca. If its issuer has a new CA, hypersync issuer status there prints how to renew this client.',
     },
   ],
   [

@@ -121,7 +121,7 @@ export function judgeCertificate(
     check?.noteRefusal(certificate, refusal, socket);
     return { client: null, refusal };
   };
-  if (!socket.authorized) return refuse(describeUnverified(socket, certificate.leaf));
+  if (!socket.authorized) return refuse(describeUnverified(socket, certificate));
 
   const listed = tokens.findLast(({ sha256 }) => sha256 === certificate.key || sha256 === certificate.fingerprint);
   if (listed?.role === 'none') return refuse('The client certificate was revoked.');
