@@ -117,6 +117,22 @@ it('the application has lost no write, and none has failed', async () => {
   expect(report).toMatchObject({ failures: [], missing: 0 });
 });
 
+it('a copy of a host that holds the connections of its member leaves without removing that member', async () => {
+  const [copy] = await site.boot(1, { volume: `${site.folder}/volume` });
+  await vendor.install(copy);
+  const files = 'etc/hypersync/h2 var/lib/hypersync-nodes/h2 var/lib/hypersync-clusters';
+  await h6.run(`systemctl stop hypersync@h2; tar -C / -cf /volume/h2.tar ${files}`);
+  await copy.run(`${INSTALLER} services install; tar -C / -xf /volume/h2.tar; systemctl start hypersync@h2`);
+  await copy.run('hypersync status --wait 90');
+  await h6.run('systemctl start hypersync@h2');
+  await h4.until("{ hypersync status || true; } | grep 'Two processes run as node'");
+
+  expect((await copy.attempt('hypersync leave')).stderr).toContain('HS-2216');
+  await copy.run('hypersync leave --force');
+  await h6.run('hypersync status --wait 90');
+  expect(await h6.run('hypersync get orders/0')).toBe('paid');
+});
+
 it('a cluster that is rebuilt with its old CA serves its clients, but not the revoked one', async () => {
   await h4.run('hypersync snapshot save /volume/data.snapshot');
   await Promise.all([h5, h6].map((host) => host.cutPower()));

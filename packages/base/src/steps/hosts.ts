@@ -3,6 +3,8 @@ import { shellWord } from '../shell-word.ts';
 import { recoverCommand, wipeCommand, type Steps } from './steps.ts';
 
 const WITH_CA = 'where DIRECTORY has the CA';
+const ADD_MEMBER =
+  'hypersync members add NAME=HOST:PORT --public-key KEY on a member, with the entry for that node in the peers of its node.yaml';
 
 export const PROCESS_STEPS: Steps = {
   hypersync: () => 'hypersync',
@@ -20,7 +22,7 @@ export const PROCESS_STEPS: Steps = {
   addMember: 'create a node with hypersync certs, start it, and run the hypersync members add command that was printed',
   replaceMember: (name) =>
     `create and start the new node, and run hypersync members replace ${name} NEW=HOST:PORT --public-key KEY`,
-  admit: 'run hypersync members add NAME=HOST:PORT --public-key KEY on a member, as hypersync certs printed it',
+  admit: `run ${ADD_MEMBER}`,
   retire: `stop it, and run ${wipeCommand(true)}`,
   rejoin: ({ forgets } = {}) => `stop it, run ${wipeCommand(forgets)}, and start it with --join true`,
   joinOther: () => PROCESS_STEPS.rejoin({ forgets: true }),
@@ -50,6 +52,7 @@ export function serviceSteps(node: string, configuration: string | null): Steps 
     enable: (setting) => `set ${setting}: true in its node.yaml, and run sudo systemctl restart hypersync@${node}`,
     replaceMember: (name) =>
       `move DIRECTORY/${name} away, ${WITH_CA}, and run hypersync certs --nodes ${name}=HOST:PORT --out DIRECTORY. Start the node with those files on the new host, and run sudo hypersync members replace ${name} --public-key KEY here, with the key that certs has printed`,
+    admit: `run sudo ${ADD_MEMBER}`,
     retire: `run sudo systemctl disable hypersync@${node} && ${stopAnd(wipeCommand(true))}`,
     rejoin,
     joinOther: (name = node) => rejoin({ name, forgets: true }),

@@ -132,7 +132,7 @@ it('recover keeps the members that joined later, and names those that it leaves 
   expect(together).not.toContain('members add');
   const alone = (await recover('--members', 'a')).out;
   expect(alone).toMatch(/Its members are "a"\.\nIt leaves out .*: "b"\./);
-  expect(alone).toMatch(/left out \("b"\): .*wipe --force.*\nThen add it with hypersync members add/);
+  expect(alone).toMatch(/left out \("b"\): .*wipe --force.*\nThen run hypersync members add/);
   expect(alone).toContain('Keep them stopped until this node runs.');
   expect(alone).not.toContain('other member');
 });

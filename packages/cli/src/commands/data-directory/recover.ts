@@ -132,7 +132,7 @@ function nextSteps({ self, others, leftOut, mechanism, forgets }: Recovered): re
   const bringBack =
     here.kind === 'enrolled'
       ? `${copy}, and ${admit}.\nFor a new host in its place, ${addMember}. ${LOST_ISSUER}`
-      : `${empty(leftOut)}\nThen add it with hypersync members add.`;
+      : `${empty(leftOut)}\nThen ${admit}.`;
   return [
     `Now ${start(here.kind === 'process' ? self : here.node)}.`,
     ...(others.length > 0

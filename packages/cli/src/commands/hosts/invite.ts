@@ -102,7 +102,7 @@ function warnOfDependentClients({ environment, report }: Context): void {
   const names = dependentClients(HOST_ISSUER, environment.clock.now()).map(({ name }) => name);
   if (names.length === 0) return;
   report.note(
-    `Warning: These clients cannot connect to the new host until they trust the new CA: ${quotedList([...new Set(names)])}. sudo hypersync issuer status prints their step.`,
+    `Warning: These clients cannot connect to the new host until they trust the new CA: ${quotedList([...new Set(names)])}. Their step follows in phase 2 of sudo hypersync issuer status.`,
   );
 }
 

@@ -1,9 +1,12 @@
 import { existsSync } from 'node:fs';
 import { codes, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { steps } from '@hypersync/base/steps';
+import type { IdentityStatus } from '@hypersync/host';
 import { confirm } from '../../confirm.ts';
 import { usageError, type Context } from '../../context.ts';
 import { serviceNames } from '../../host-nodes.ts';
+import { contactOf, distantMember } from '../../remote/member-apis.ts';
+import type { Remote } from '../../remote/remote.ts';
 import { plain } from '../../report.ts';
 import { members } from '../members.ts';
 import { runningOf } from '../status/running.ts';
@@ -102,7 +105,8 @@ function isOnlyMember({ name }: HostNode): boolean {
 }
 
 async function removeMember(context: Context, node: HostNode): Promise<Departure> {
-  const { members: present, reason, identity } = await runningOf(apiOf(context, node));
+  const api = apiOf(context, node);
+  const { members: present, reason, identity } = await runningOf(api);
   if (reason?.kind === 'removed') return 'removed';
   // The member of this name may be another host, which must stay.
   if (identity?.waiting != null)
@@ -110,11 +114,28 @@ async function removeMember(context: Context, node: HostNode): Promise<Departure
       hint: 'Run sudo hypersync status to see why.',
     });
   if (present.length === 1) return 'last';
+  await requireNoCopy(api, node);
   // The advice of `members remove` is about steps that this command takes itself.
   const local = localContext(context);
   const note = (text: string): void => void (text.startsWith('Warning:') && context.report.note(text));
   await members({ ...local, report: { ...local.report, note } }, { config: node.configuration }, 'remove', [node.name]);
   return 'removed';
+}
+
+/** A copy of a host can hold the member's connections. Only the peers then know that the original runs too. */
+async function requireNoCopy(api: Remote, { name }: HostNode): Promise<void> {
+  const { members: all, addresses, unreachable } = await contactOf(api);
+  const peers = all.filter(({ id }) => id !== name && !unreachable.includes(id));
+  const alarms = await Promise.all(
+    peers.map(async ({ id }) => {
+      const peer = await distantMember(api, { id, address: addresses.get(id) ?? '' }, all);
+      return (await peer?.request<{ identity?: IdentityStatus }>('GET', '/v1/cluster'))?.identity?.alarms ?? [];
+    }),
+  );
+  if (!alarms.flat().some(({ kind, peer }) => kind === 'duplicate-member' && peer === name)) return;
+  throw new HyperSyncError(codes.duplicateProcess, `Another host also runs node "${name}", and may be the member.`, {
+    hint: 'To remove the member, first stop that other node.',
+  });
 }
 
 /** Handles a founder that still waits, and a host whose `join` was cut off. */

@@ -148,7 +148,7 @@ function remedyFor({ kind }: Unreadiness, running: Running): string {
   const refusing = (code: string) => running.members.find(({ problem }) => problem?.includes(code) === true);
   const [witness, refuser] = [refusing(codes.duplicateProcess), refusing(codes.peerNotAMember)];
   if (witness !== undefined)
-    return `Node "${witness.id}" is connected to another process under this node's name. Find out which host is the copy. If it is this one, ${steps().retire}.`;
+    return `Node "${witness.id}" is connected to another process under this node's name. Stop the node on the host that is the copy, which is the one that is not at the member's address. If that is this host, ${steps().retire}.`;
   if (refuser !== undefined)
     return `Node "${refuser.id}" runs, but refuses this node. Run hypersync status there. If that shows that this node was removed, replaced or revoked, ${steps().retire}.`;
   const down = downMembers(running);

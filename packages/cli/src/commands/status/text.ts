@@ -1,4 +1,5 @@
 import type { HyperSyncError } from '@hypersync/base';
+import { codes } from '@hypersync/base';
 import { adaptCommands, LOST_ISSUER, site, steps } from '@hypersync/base/steps';
 import { describeQuarantine, type IdentityStatus } from '@hypersync/host';
 import { findingLines } from '../access/settings-text.ts';
@@ -117,11 +118,14 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
   ];
 }
 
-/** Only a node with a quorum can tell that it is not the one that is cut off. */
-function lostHostLines({ ready, members, upgrade }: Running): readonly string[] {
-  const down = members.find(({ connected }) => !connected);
+/** Only a node with a quorum, and without a copy of any member in play, can tell that another one is down. */
+function lostHostLines({ ready, members, upgrade, identity }: Running): readonly string[] {
+  const down = members.find(
+    ({ connected, problem }) => !connected && problem?.includes(codes.duplicateProcess) !== true,
+  );
   const { kind } = site();
-  if (down === undefined || !ready || isInProgress(upgrade) || (kind !== 'enrolled' && kind !== 'service')) return [];
+  const isSure = ready && !isInProgress(upgrade) && !identity?.alarms.length;
+  if (down === undefined || !isSure || (kind !== 'enrolled' && kind !== 'service')) return [];
   const step = `Only if the host of "${down.id}" is lost, ${steps().replaceMember(down.id)}.`;
   return [plain(kind === 'enrolled' ? `${step} ${LOST_ISSUER}` : step)];
 }

@@ -36,7 +36,10 @@ export function licenseWarning(limits: NodeLimits, members: number, now: number)
   if (license.expires - now > WARNING_MS) return null;
   const expiry = `${name} ${now < license.expires ? 'expires' : 'expired'} on ${dayOf(license.expires)}.`;
   if (now >= graceEnd(license))
-    return { state: 'expired', message: `${expiry} Members can be replaced, but the cluster cannot grow or upgrade.` };
+    return {
+      state: 'expired',
+      message: `${expiry} The cluster can replace members and regain its size, but cannot grow or upgrade.`,
+    };
   return {
     state: now < license.expires ? 'expiring' : 'grace',
     message: `${expiry} The cluster can grow and upgrade until ${dayOf(graceEnd(license))}.`,

@@ -7,7 +7,7 @@ export function describeAlarm({ kind, peer }: IdentityAlarm): string {
     case 'foreign-cluster':
       return `Node "${peer}" belongs to another cluster with the same names. Stop the members of the cluster that you do not want, and copy their data directories if you need their writes. For each, ${steps().joinOther('NAME')}`;
     case 'duplicate-member':
-      return `Two processes run as node "${peer}". Stop the one that does not have the member's data`;
+      return `Two processes run as node "${peer}". Stop the copy, which is the one that is not at the address that hypersync members shows`;
     case 'unproven-epoch':
       return `Node "${peer}" claims that the cluster is in a later epoch, but too few of the members that this node knows confirm that. ${unprovenEpochSteps()}`;
   }
