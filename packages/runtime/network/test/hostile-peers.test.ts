@@ -1,4 +1,5 @@
 // @module-tag slow
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect, type Socket } from 'node:net';
@@ -195,7 +196,8 @@ it('bounds the buffer for a peer that does not read, and drops the rest', async 
   await new Promise((resolve) => stream.once('response', resolve));
   await eventually(() => {
     let taken = 0;
-    while (taken < 100 && n3.transport.send('n1', 1, new Uint8Array(50_000), 'control')) taken++;
+    // A copy of a queued message would count as sent without taking any room.
+    while (taken < 100 && n3.transport.send('n1', 1, randomBytes(50_000), 'control')) taken++;
     expect(taken).toBe(0);
   });
   const state = n3.transport.peers().find(({ id }) => id === 'n1')!;
