@@ -132,6 +132,8 @@ function nextStep(node: Lifecycle): string {
   const { links } = node.facts;
   const refusal = links.map(({ id }) => peerOf(node, id).report?.refusal).find((one) => one != null);
   if (refusal != null) return explainRefusal(refusal, node.setup.self);
+  if (links.some(({ problem }) => problem?.startsWith(codes.duplicateProcess) === true))
+    return explainRefusal('duplicate', node.setup.self);
 
   const unproven = unprovenPeers(node);
   if (unproven.length > 0)
