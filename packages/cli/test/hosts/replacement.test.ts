@@ -92,7 +92,7 @@ it("a Byzantine cluster replaces a founder that is lost with the CA's key", asyn
 
   // One member's word cannot start an epoch, so the issuer must not ask for one.
   await cluster.useIssuer(members[0]!);
-  expect(cluster.issuerLog.at(-1)).toContain('needs the word of 2 members, and the issuer reaches 1');
+  expect(cluster.issuerLog.at(-1)).toContain('must be authorized by 2 members, and the issuer reaches 1');
   for (const host of members.slice(1)) await cluster.useIssuer(host);
   await cluster.join('h1', cluster.invite('h1'));
 });

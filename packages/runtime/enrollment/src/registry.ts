@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { codes, HyperSyncError, isHyperSyncError, type Clock } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, isHyperSyncError, type Clock } from '@hypersync/base';
 import type { KeyRecord } from '@hypersync/base/key-records';
 import { formatAddress, loopbackHost, parseAddress, splitAddress, withDeadline } from '@hypersync/network';
 import { caChangeOf } from './ca-change.ts';
@@ -27,6 +27,7 @@ export interface Admission {
   readonly onProgress: (message: string) => void;
 }
 
+/** How long a request waits for its keys to be recorded. Its caller gives up after 45 s, and the sync goes on. */
 const SYNC_WAIT_MS = 20_000;
 
 /** The issuer's copy of the members and their keys. The cluster decides them, and the copy only moves forward. */
@@ -146,8 +147,10 @@ export class Registry {
     try {
       if (view?.hasQuorum === true && this.#due(view).length > 0) await this.sync();
     } catch (thrown) {
+      // An unexpected error is logged too, because the caller may have stopped waiting.
+      const { message } = errorFrom(thrown);
+      this.#deps.log('issuer.unrecorded', `The cluster has not recorded the issuer's keys yet. ${message}`);
       if (!isHyperSyncError(thrown)) throw thrown;
-      this.#deps.log('issuer.unrecorded', `The cluster has not recorded the issuer's keys yet. ${thrown.message}`);
     }
   }
 

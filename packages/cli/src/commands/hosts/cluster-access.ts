@@ -171,7 +171,7 @@ async function planWith(contacts: readonly Contact[], target: object): Promise<P
   if (all.length < askers)
     throw new HyperSyncError(
       codes.tooFewAuthorizers,
-      `A change needs the word of ${askers} members, and the issuer reaches ${all.length}.`,
+      `A change must be authorized by ${askers} members, and the issuer reaches ${all.length}.`,
       {
         hint: "Start the members that are down, and take the steps that sudo hypersync issuer status prints on the issuer's host.",
       },

@@ -118,7 +118,7 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
   ];
 }
 
-/** Only a node with a quorum, and without a copy of any member in play, can tell that another one is down. */
+/** A node cannot tell that a member is down if it has no quorum itself, or if a clone holds a connection. */
 function lostHostLines({ ready, members, upgrade, identity }: Running): readonly string[] {
   const down = members.find(
     ({ connected, problem }) => !connected && problem?.includes(codes.duplicateProcess) !== true,
