@@ -1,6 +1,6 @@
 import { abortable } from '@hypersync/client/abort';
 import { addDeployRoute } from '../containers/deploy-route.ts';
-import { openHandover } from '../containers/handover.ts';
+import { openAgentHandover } from '../containers/handover.ts';
 import { clusterDeploymentStore } from '../election/cluster/deployment-store.ts';
 import { peerOf } from '../election/election.ts';
 import { ForgeClient } from '../protocol/forge-client.ts';
@@ -42,7 +42,7 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
   const app = createServer(options, () => (isJoined ? status() : null), agentMetrics(role, environment));
   opened.defer(() => app.close());
   const defaults = { engine: null, deployments: deploymentStoreOf(participation, options, forge), seals };
-  const handover = await openHandover({ ...defaults, ...options.handover, environment, nodeId, role, log });
+  const handover = await openAgentHandover({ ...defaults, ...options.handover, environment, nodeId, role, log });
   opened.defer(() => handover.close());
   addDeployRoute(app, { role, handover, environment, nodeId, log, deployTokens, seals: seals ?? null });
   const { url, address } = await listen(app, options);

@@ -2,6 +2,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { HEADERS, requestContent, SIGNATURE_WINDOW_MS, type Seals } from '../protocol/seal.ts';
+import type { Nonce } from './engine/used-nonces.ts';
 
 export interface DeployAuthOptions {
   readonly environment: string;
@@ -22,7 +23,8 @@ export function signedDeployTarget(environment: string, nodeId: string, name?: s
   return `${path}?${new URLSearchParams({ environment, node: nodeId }).toString()}`;
 }
 
-interface ReceivedRequest {
+/** @internal */
+export interface ReceivedRequest {
   readonly method: string;
   readonly target: string;
   readonly headers: IncomingHttpHeaders;
@@ -35,7 +37,7 @@ interface ReceivedRequest {
 export class DeployAuthenticator {
   readonly #options: DeployAuthOptions;
   readonly #now: () => number;
-  /** Nonces are not kept across a restart, so requests signed before this time are refused. */
+  /** Requests signed before this time are refused, because an agent of version 0.4.0 left no record of its nonces. */
   readonly #startedAt: number;
   readonly #startedAtMonotonic = performance.now();
   /** For each accepted nonce, the time at which its request leaves the window. */
@@ -47,8 +49,11 @@ export class DeployAuthenticator {
     this.#startedAt = this.#now();
   }
 
-  /** @throws HS-2550 if no credential is configured, or HS-2551 if the request has no valid one. */
-  authenticate(request: ReceivedRequest): void {
+  /**
+   * Returns the nonce of a signed request, which this process has not seen before, or null for a bearer token.
+   * @throws HS-2550 if no credential is configured, or HS-2551 if the request has no valid one.
+   */
+  authenticate(request: ReceivedRequest): Nonce | null {
     const { headers } = request;
     const { deployTokens, seals } = this.#options;
     const tokens = deployTokens();
@@ -61,9 +66,10 @@ export class DeployAuthenticator {
     const digest = (token: string): Buffer => createHash('sha256').update(token).digest();
     const matches = tokens.filter((token) => timingSafeEqual(digest(token), digest(given)));
     if (matches.length === 0) throw refusal('The deploy token is wrong.');
+    return null;
   }
 
-  #checkSignature(seals: Seals, { method, target, headers, body, name }: ReceivedRequest): void {
+  #checkSignature(seals: Seals, { method, target, headers, body, name }: ReceivedRequest): Nonce {
     const header = (name: string): string => String(headers[name] ?? '');
     const timestamp = header(HEADERS.timestamp);
     const nonce = header(HEADERS.nonce);
@@ -77,10 +83,10 @@ export class DeployAuthenticator {
         `The request is not signed for this agent, whose target is ${expected}.`,
         'Sign and send the request with that path and query.',
       );
-    this.#checkFreshness(Number(timestamp) * 1000, nonce);
+    return this.#checkFreshness(Number(timestamp) * 1000, nonce);
   }
 
-  #checkFreshness(signedAt: number, nonce: string): void {
+  #checkFreshness(signedAt: number, nonce: string): Nonce {
     const now = this.#now();
     const clockHint = 'Synchronize the clocks of both hosts, and sign the request again.';
     if (Math.abs(now - signedAt) > SIGNATURE_WINDOW_MS)
@@ -93,13 +99,19 @@ export class DeployAuthenticator {
     const startedAt = Math.min(this.#startedAt, now - uptimeMs);
     if (signedAt < Math.floor(startedAt / 1000) * 1000)
       throw refusal('The request was signed before the agent started.', clockHint);
-    if (this.#nonces.has(nonce))
-      throw refusal('The nonce was already used.', 'Sign every request, including a retry, with a new random nonce.');
+    if (this.#nonces.has(nonce)) throw nonceUsed();
     for (const [old, expiry] of this.#nonces) if (expiry < now) this.#nonces.delete(old);
     if (this.#nonces.size >= LIMITS.deployNonces)
       throw new HyperSyncError(codes.rateLimited, 'The agent has received too many signed deploy requests.');
-    this.#nonces.set(nonce, signedAt + SIGNATURE_WINDOW_MS);
+    const expiresAt = signedAt + SIGNATURE_WINDOW_MS;
+    this.#nonces.set(nonce, expiresAt);
+    return { value: nonce, receivedAt: now, expiresAt };
   }
+}
+
+/** @internal */
+export function nonceUsed(): HyperSyncError {
+  return refusal('The nonce was already used.', 'Sign every request, including a retry, with a new random nonce.');
 }
 
 function refusal(message: string, hint?: string): HyperSyncError {

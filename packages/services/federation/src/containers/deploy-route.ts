@@ -2,19 +2,23 @@ import { codes, errorFrom, ERRORS, HyperSyncError, isHyperSyncError, LIMITS, par
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { Log } from '../protocol/log.ts';
 import type { Role } from '../role/role.ts';
-import { DeployAuthenticator, type DeployAuthOptions } from './deploy-auth.ts';
+import { DeployAuthenticator, nonceUsed, type DeployAuthOptions, type ReceivedRequest } from './deploy-auth.ts';
 import type { DeployPatch } from './deploy-request.ts';
-import type { Handover } from './handover.ts';
+import type { AgentHandover } from './handover.ts';
 
 export interface DeployRouteOptions extends DeployAuthOptions {
   readonly role: Role;
-  readonly handover: Pick<Handover, 'deploy' | 'remove'>;
+  readonly handover: Pick<AgentHandover, 'deploy' | 'remove' | 'recordNonce'>;
   readonly log: Log;
 }
 
 /** Adds `POST /deploy` and `DELETE /deploy/NAME`. Their body parser and error handler affect no other route. */
 export function addDeployRoute(app: FastifyInstance, options: DeployRouteOptions): void {
   const authenticator = new DeployAuthenticator(options);
+  const authenticate = async (request: ReceivedRequest): Promise<void> => {
+    const nonce = authenticator.authenticate(request);
+    if (nonce !== null && !(await options.handover.recordNonce(nonce))) throw nonceUsed();
+  };
   const limits = { bodyLimit: LIMITS.deployBytes };
   void app.register(async (scope) => {
     // A signature covers the bytes as sent. Any content type is read as JSON, so that `curl -d` works.
@@ -23,7 +27,7 @@ export function addDeployRoute(app: FastifyInstance, options: DeployRouteOptions
     scope.setErrorHandler((thrown, request, reply) => refuse(reply, errorOf(thrown), request.ip, options));
     scope.post<{ Body: Buffer | undefined }>('/deploy', limits, async (request, reply) => {
       const { method, url, headers, body = Buffer.alloc(0) } = request;
-      authenticator.authenticate({ method, target: url, headers, body });
+      await authenticate({ method, target: url, headers, body });
       return send(reply, 200, 'application/json', await options.handover.deploy(parseBody(body)));
     });
     scope.delete<{ Body: Buffer | undefined; Params: { name: string } }>(
@@ -31,7 +35,7 @@ export function addDeployRoute(app: FastifyInstance, options: DeployRouteOptions
       limits,
       async (request, reply) => {
         const { method, url, headers, params, body = Buffer.alloc(0) } = request;
-        authenticator.authenticate({ method, target: url, headers, body, name: params.name });
+        await authenticate({ method, target: url, headers, body, name: params.name });
         return send(reply, 200, 'application/json', await options.handover.remove(params.name));
       },
     );

@@ -1,14 +1,16 @@
-import { randomUUID } from 'node:crypto';
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { Log } from '../protocol/log.ts';
 import type { Seals } from '../protocol/seal.ts';
-import type { DeploymentStore, DeploySummary, Workload } from '../protocol/workload.ts';
+import type { DeploymentStore, Workload } from '../protocol/workload.ts';
 import type { Demotion, Role } from '../role/role.ts';
+import { DeployHistory } from './deploy-history.ts';
 import { parseDeployRequest, type DeployPatch } from './deploy-request.ts';
 import type { EngineAddress } from './engine/address.ts';
+import { isEngineFailure } from './engine/engine.ts';
 import { checkFence, latestOwner } from './engine/fence.ts';
 import { containerName, finalNameOf, type Owner } from './engine/labels.ts';
 import { EngineMonitor } from './engine/monitor.ts';
+import { UsedNonces, type Nonce } from './engine/used-nonces.ts';
 import { FailureLog } from './failure-log.ts';
 import { FormerLeader, type FormerLeaderContext } from './former-leader.ts';
 import { KeyedQueue } from './keyed-queue.ts';
@@ -85,18 +87,29 @@ export interface Handover {
   close(): Promise<void>;
 }
 
+/** @internal */
+export interface AgentHandover extends Handover {
+  /** Records the nonce of a signed request on the engine. Returns false if the agent used it before a restart. */
+  recordNonce(nonce: Nonce): Promise<boolean>;
+}
+
 /**
  * Starts container handover. If the engine is unreachable, handover is off until the engine answers.
  * @throws HS-1007 if the bounds are invalid.
  */
-export async function openHandover(options: HandoverOptions): Promise<Handover> {
+export function openHandover(options: HandoverOptions): Promise<Handover> {
+  return openAgentHandover(options);
+}
+
+/** @internal */
+export async function openAgentHandover(options: HandoverOptions): Promise<AgentHandover> {
   if (options.engine === null) return turnedOff(options);
   const handover = new EngineHandover(options, options.engine);
   await handover.start();
   return handover;
 }
 
-function turnedOff({ role, log }: HandoverOptions): Handover {
+function turnedOff({ role, log }: HandoverOptions): AgentHandover {
   const reason = 'Container handover is turned off in the configuration.';
   const refuse = async (): Promise<never> => {
     role.assertLeader();
@@ -111,6 +124,8 @@ function turnedOff({ role, log }: HandoverOptions): Handover {
       return refuse();
     },
     remove: refuse,
+    // Without an engine, no request has an effect that a replay could repeat.
+    recordNonce: () => Promise.resolve(true),
     finishDeploys: () => Promise.resolve(),
     close: () => Promise.resolve(),
   };
@@ -139,24 +154,29 @@ type Phase =
   | { readonly kind: 'claimed'; readonly term: Term }
   | { readonly kind: 'leading'; readonly term: Term; readonly reconciler: Reconciler };
 
-class EngineHandover implements Handover {
+class EngineHandover implements AgentHandover {
   readonly #options: HandoverOptions;
   readonly #context: RequestContext & ReconcilerContext & FormerLeaderContext;
   /** Aborts when no further deploy may begin. */
   readonly #finishing = new AbortController();
   /** Aborts when the deploys in progress have to be rolled back. */
   readonly #closing = new AbortController();
-  readonly #passes = new Set<Promise<void>>();
+  readonly #passes = new Set<Promise<unknown>>();
+  readonly #nonces: UsedNonces;
+  readonly #history: DeployHistory;
+  readonly #recordFailures: FailureLog;
   #removeHooks: readonly (() => void)[] = [];
   #phase: Phase = { kind: 'reading-fence' };
   #pendingRequests = 0;
-  #deploys: readonly DeploySummary[] = [];
 
   constructor(options: HandoverOptions, address: EngineAddress) {
     const { environment, role, log, network, bounds = {}, onDemotion = 'release' } = options;
     const { stopSeconds = 10, startupMs = 1000, drainMs = 10_000, checkMs = 5000, timeoutMs = 30_000 } = options;
     const settings = { role, log, network, onDemotion, stopSeconds, startupMs, drainMs, checkMs };
     this.#options = options;
+    this.#nonces = new UsedNonces(environment, options.nodeId);
+    this.#history = new DeployHistory(environment, options.nodeId);
+    this.#recordFailures = new FailureLog(log);
     this.#context = {
       ...settings,
       admission: new Admission(environment, bounds, 'socketPath' in address),
@@ -187,34 +207,35 @@ class EngineHandover implements Handover {
 
   workload(): Workload {
     const { monitor } = this.#context;
-    if (!monitor.isAvailable) return { engine: 'unavailable', containers: [], deploys: this.#deploys };
+    if (!monitor.isAvailable) return { engine: 'unavailable', containers: [], deploys: this.#history.deploys };
     const phase = this.#phase;
     const missing = phase.kind === 'leading' && !phase.term.leading.aborted ? phase.reconciler.missing() : [];
     const containers = [...monitor.containers, ...missing]
       .map(({ name, image, state }) => ({ name, image, state }))
       .sort((a, b) => (a.name < b.name ? -1 : 1))
       .slice(0, LIMITS.federationContainers);
-    return { engine: 'available', containers, deploys: this.#deploys };
+    return { engine: 'available', containers, deploys: this.#history.deploys };
   }
 
   async deploy(body: DeployPatch): Promise<DeployResult> {
     const { environment, log } = this.#options;
     const request = parseDeployRequest(body);
     const fencingToken = this.#admitRequest();
-    const summary = { name: request.name, image: request.image.text, fencingToken };
+    const attempt = DeployHistory.attempt(request.name, request.image.text, fencingToken);
     const fields = { container: containerName(environment, request.name), image: request.image.text };
     try {
-      const result = await this.#runRequest(request.name, (leadership) =>
-        deployRequested(leadership, request, this.#context),
-      );
+      const result = await this.#runRequest(request.name, async (leadership) => {
+        await this.#history.announce(leadership.engine, attempt);
+        return deployRequested(leadership, attempt.id, request, this.#context);
+      });
       if (this.#phase.kind === 'leading') this.#phase.reconciler.noteDeploy(result.container);
       log('info', 'Deployed a container.', { ...fields, fencingToken });
-      this.#addDeploy({ ...summary, outcome: 'deployed', code: null });
+      this.#history.add(attempt, { outcome: 'deployed', code: null });
       return result;
     } catch (thrown) {
       const { code, message } = errorFrom(thrown);
       log('warn', 'A deploy failed.', { ...fields, code, error: message });
-      this.#addDeploy({ ...summary, outcome: 'failed', code });
+      this.#history.add(attempt, { outcome: 'failed', code });
       throw thrown;
     }
   }
@@ -227,8 +248,19 @@ class EngineHandover implements Handover {
       container: result.container,
       volumes: result.volumes.join(', '),
     });
-    this.#addDeploy({ name, image: result.image, fencingToken, outcome: 'removed', code: null });
+    this.#history.add(DeployHistory.attempt(name, result.image, fencingToken), { outcome: 'removed', code: null });
     return result;
+  }
+
+  async recordNonce(nonce: Nonce): Promise<boolean> {
+    const { role, monitor } = this.#context;
+    try {
+      return await this.#nonces.record(nonce, () => monitor.connect());
+    } catch (thrown) {
+      // A witness names the leader even while its own engine is down.
+      if (isEngineFailure(thrown)) role.assertLeader();
+      throw thrown;
+    }
   }
 
   async finishDeploys(): Promise<void> {
@@ -277,11 +309,6 @@ class EngineHandover implements Handover {
     }
   }
 
-  #addDeploy(deploy: Omit<DeploySummary, 'id' | 'at' | 'node'>): void {
-    const summary = { id: randomUUID(), at: new Date().toISOString(), node: this.#options.nodeId, ...deploy };
-    this.#deploys = [summary, ...this.#deploys].slice(0, LIMITS.federationDeploys);
-  }
-
   /** An agent that leaves by choice still has its lease, and keeps it for its rollbacks, but not for a drain. */
   async #onDemote({ reason }: Demotion): Promise<void> {
     const rollbacks = this.#context.queue.settled();
@@ -293,9 +320,19 @@ class EngineHandover implements Handover {
   #startPass(): void {
     const { role, failures } = this.#context;
     const leading = role.signal;
-    const pass = leading.aborted ? this.#actAsWitness() : failures.attempt(() => this.#actAsLeader(leading));
+    const acting = leading.aborted ? this.#actAsWitness() : failures.attempt(() => this.#actAsLeader(leading));
+    const pass = Promise.all([acting, this.#recordFailures.attempt(() => this.#maintainRecords())]);
     this.#passes.add(pass);
     void pass.then(() => this.#passes.delete(pass));
+  }
+
+  /** Looks after the volumes that record this agent's requests, in any role. */
+  async #maintainRecords(): Promise<void> {
+    const { monitor } = this.#context;
+    if (monitor.failure !== null) return;
+    const engine = await monitor.connect();
+    await this.#nonces.maintain(engine, Date.now());
+    await this.#history.settle(engine);
   }
 
   get #term(): Term | null {

@@ -44,6 +44,7 @@ export interface RemovalResult extends Result {
 
 export async function deployRequested(
   leadership: Leadership,
+  id: string,
   request: Deployment,
   context: RequestContext,
 ): Promise<DeployResult> {
@@ -71,6 +72,7 @@ export async function deployRequested(
       [LABELS.name]: request.name,
       [LABELS.version]: String(versionAfter(record, previous)),
       [LABELS.pull]: pull,
+      [LABELS.deploy]: id,
     }),
     provideImage: async () => ({ image: request.image.text, pulled: await pullIfNeeded(leadership, request) }),
   };

@@ -7,14 +7,15 @@ import { signedDeployTarget } from '../../src/containers/deploy-auth.ts';
 import { addDeployRoute, type DeployRouteOptions } from '../../src/containers/deploy-route.ts';
 import { parseImageReference } from '../../src/containers/engine/image-reference.ts';
 import { Seals, signRequest } from '../../src/protocol/seal.ts';
-import { IMAGE, standInRig } from './handover-rig.ts';
+import { eventually, IMAGE, standInRig } from './handover-rig.ts';
 
 const BEARER = { authorization: 'Bearer second-token' };
 const BODY = JSON.stringify({ image: IMAGE });
 const DIGEST = `sha256:${'a'.repeat(64)}`;
 
-async function serve(options: Partial<DeployRouteOptions> = {}) {
-  const { rig, standIn } = await standInRig();
+/** Starts an agent. With the `engine` of an earlier one, it stands for that agent after a restart. */
+async function serve(options: Partial<DeployRouteOptions> = {}, engine?: Awaited<ReturnType<typeof standInRig>>) {
+  const { rig, standIn } = engine ?? (await standInRig());
   const { role, handover, lead } = await rig.agent('a');
   await lead(7);
   standIn.calls.length = 0;
@@ -33,7 +34,7 @@ async function serve(options: Partial<DeployRouteOptions> = {}) {
     const response = await fetch(origin + path, { method: 'POST', headers, body, ...init });
     return { status: response.status, body: (await response.json()) as Record<string, unknown> };
   };
-  return { post, role, standIn, environment, target: signedDeployTarget(environment, 'a') };
+  return { post, role, rig, standIn, environment, target: signedDeployTarget(environment, 'a') };
 }
 
 function sign(target: string, seal = 'old', now = Date.now()): Record<string, string> {
@@ -58,6 +59,50 @@ describe('authentication', () => {
       status: 401,
       body: { detail: 'The nonce was already used.' },
     });
+  });
+
+  it('refuses the replay of a deploy or a removal after a restart, although the timestamp is ahead', async () => {
+    const before = await serve();
+    const { target, standIn } = before;
+    const ahead = Date.now() + 200_000;
+    const path = signedDeployTarget(before.environment, 'a', 'app');
+    const removal = signRequest(new Seals(['new']), { method: 'DELETE', target: path, body: Buffer.alloc(0) }, ahead);
+    const deploy = sign(target, 'old', ahead);
+    expect((await before.post(BODY, deploy, target)).status).toBe(200);
+    expect((await before.post('', removal, path, { method: 'DELETE' })).status).toBe(200);
+
+    const { post } = await serve({}, before);
+    const refusal = { status: 401, body: { detail: 'The nonce was already used.' } };
+    expect(await post(BODY, deploy, target)).toMatchObject(refusal);
+    expect(standIn.containers.size).toBe(0);
+    expect((await post(BODY, sign(target, 'old', ahead), target)).status).toBe(200);
+    expect(await post('', removal, path, { method: 'DELETE' })).toMatchObject(refusal);
+    expect(standIn.containers.size).toBe(1);
+  });
+
+  it('records the nonce that a witness received while its engine was down, and again after a prune', async () => {
+    const engine = await standInRig();
+    const { rig, standIn } = engine;
+    const witness = await rig.agent('a', { checkMs: 20 });
+    const { post, target } = await serve({ role: witness.role, handover: witness.handover }, engine);
+    const headers = sign(target, 'old', Date.now() + 200_000);
+    await standIn.suspend();
+    expect((await post(BODY, headers, target)).body).toMatchObject({ status: 'not-leader' });
+    await standIn.resume();
+    const recorded = () => eventually(() => expect([...standIn.volumes.keys()].join()).toContain('hypersync-nonce-'));
+    await recorded();
+    standIn.volumes.clear();
+    await recorded();
+    expect((await (await serve({}, engine)).post(BODY, headers, target)).status).toBe(401);
+  });
+
+  it('removes the volume of a nonce once its timestamp is refused', async () => {
+    let now = Date.now() + 1_000_000;
+    const { post, target, standIn } = await serve({ now: () => now });
+    await post(BODY, sign(target, 'old', now), target);
+    now += 301_000;
+    await post(BODY, sign(target, 'old', now), target);
+    expect([...standIn.volumes.keys()].filter((name) => name.startsWith('hypersync-nonce-'))).toHaveLength(1);
   });
 
   it('refuses every other request and changes nothing', async () => {

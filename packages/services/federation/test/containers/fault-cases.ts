@@ -17,8 +17,8 @@ export interface PreviousContainer {
 }
 
 export const PREVIOUS_CONTAINERS: readonly PreviousContainer[] = [
-  { kind: 'on-failure', host: { RestartPolicy: { Name: 'on-failure', MaximumRetryCount: 3 } }, changes: 8 },
-  { kind: '--rm', host: { AutoRemove: true, RestartPolicy: { Name: 'no', MaximumRetryCount: 0 } }, changes: 8 },
+  { kind: 'on-failure', host: { RestartPolicy: { Name: 'on-failure', MaximumRetryCount: 3 } }, changes: 9 },
+  { kind: '--rm', host: { AutoRemove: true, RestartPolicy: { Name: 'no', MaximumRetryCount: 0 } }, changes: 9 },
 ];
 
 interface Scene {
@@ -109,7 +109,7 @@ export async function strikeAt(
   fault: Fault,
   { host }: PreviousContainer,
   index: number,
-  counted = /^(?!GET)/,
+  counted = /^(?!GET|DELETE .*hypersync-deploy-)/,
 ): Promise<boolean> {
   using proxy = new EngineProxy(rig.host);
   const before = await rig.runApp(host);

@@ -5,7 +5,12 @@ import { engineAddressFrom, type EngineAddress } from '../../src/containers/engi
 import type { HostConfig, Labels } from '../../src/containers/engine/api.ts';
 import type { ContainerDetails } from '../../src/containers/engine/container.ts';
 import { Engine } from '../../src/containers/engine/engine.ts';
-import { openHandover, type Handover, type HandoverOptions } from '../../src/containers/handover.ts';
+import {
+  openAgentHandover,
+  type AgentHandover,
+  type Handover,
+  type HandoverOptions,
+} from '../../src/containers/handover.ts';
 import { LABELS } from '../../src/containers/engine/labels.ts';
 import { Role } from '../../src/role/role.ts';
 import { startStandInEngine, type StandInEngine } from '../stand-in-engine.ts';
@@ -22,7 +27,7 @@ export const failure = (code: string, message = /./): object => ({ code, message
 
 export interface TestAgent {
   readonly role: Role;
-  readonly handover: Handover;
+  readonly handover: AgentHandover;
   readonly messages: readonly string[];
   promote(fencingToken: number): void;
   /** Promotes the agent and waits until it has adopted the containers. */
@@ -81,7 +86,7 @@ export class Rig {
   async agent(nodeId: string, options: Partial<HandoverOptions> = {}): Promise<TestAgent> {
     const role = new Role({ nodeId });
     const messages: string[] = [];
-    const handover = await openHandover({
+    const handover = await openAgentHandover({
       environment: this.environment,
       nodeId,
       role,

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { LIMITS } from '@hypersync/base';
 import { LABELS } from '../../src/containers/engine/labels.ts';
 import { NotLeaderError } from '../../src/role/not-leader-error.ts';
-import { IMAGE, standInRig } from './handover-rig.ts';
+import { eventually, IMAGE, standInRig } from './handover-rig.ts';
 import type { StandInEngine } from '../stand-in-engine.ts';
 
 /** Holds the next request that matches, until `release` is called. */
@@ -180,6 +180,28 @@ describe('a deploy', () => {
   });
 });
 
+describe('a deploy during which the agent was killed', () => {
+  it.for([
+    ['the pull', /^POST \/images\/create/, 'failed'],
+    ['the start', /\/start$/, 'failed'],
+    ['the rename that follows the commit', /\/rename$/, 'deployed'],
+  ] as const)('at %s is listed once after the restart', async ([, call, outcome]) => {
+    const { rig, standIn } = await standInRig();
+    await rig.runApp();
+    const killed = await rig.leader('a', 1);
+    // An agent whose call is never answered does as little as a dead one.
+    const frozen = hold(standIn, call);
+    const deploying = killed.handover.deploy({ image: 'local/app:2' }).catch((error: unknown) => error);
+    await frozen.arrived;
+    const { handover } = await rig.leader('a', 2, { checkMs: 20 });
+    await eventually(() => expect([...standIn.volumes.keys()].join()).not.toContain('hypersync-deploy-'));
+    const listed = { node: 'a', fencingToken: 1, name: 'app', image: 'local/app:2', outcome };
+    expect(handover.workload().deploys).toMatchObject([listed]);
+    frozen.release();
+    await deploying;
+  });
+});
+
 describe('a drain', () => {
   it('is refused if a newer leader claims the engine just before the stop is recorded', async () => {
     const { rig, standIn } = await standInRig();
@@ -208,6 +230,33 @@ describe('a drain', () => {
     standIn.intercept = (request) => void (request.includes(`${containerId}/json`) && ++polls === 3 && stop.release());
     await b.lead(2);
     expect(standIn.find(containerId)).toMatchObject({ state: 'running', starts: 2 });
+  });
+
+  it('is undone after the volumes were pruned, and a container that was stopped by hand stays stopped', async () => {
+    const { rig, standIn } = await standInRig();
+    await rig.runApp({ RestartPolicy: { Name: 'always' } });
+    const byHand = await rig.run(`${rig.environment}-idle`, { [LABELS.environment]: rig.environment });
+    await rig.engine.stop(byHand.id, 0);
+    const a = await rig.leader('a', 1, { onDemotion: 'drain' });
+    a.role.setLeader(null);
+    await a.handover.close();
+    expect(await rig.states()).toEqual({ app: 'exited', idle: 'exited' });
+    standIn.volumes.clear();
+    await rig.leader('b', 2);
+    expect(await rig.states()).toEqual({ app: 'running', idle: 'exited' });
+    expect((await rig.app()).host.RestartPolicy).toMatchObject({ Name: 'always' });
+    expect(standIn.containers.size).toBe(2);
+  });
+
+  it('stops a container whose image is gone', async () => {
+    const { rig, standIn } = await standInRig();
+    const a = await rig.leader('a', 1, { onDemotion: 'drain' });
+    await a.handover.deploy({ image: IMAGE });
+    standIn.images.clear();
+    a.role.setLeader(null);
+    await a.handover.close();
+    expect(await rig.states()).toEqual({ app: 'exited' });
+    expect(a.messages).toContain('Only a volume records this drain, so do not prune volumes.');
   });
 
   it('waits for its delay, also when the agent closes', async () => {

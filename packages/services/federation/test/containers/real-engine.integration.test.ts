@@ -50,7 +50,7 @@ async function openRig(
 const STRIKES = Object.entries(FAULTS).flatMap(([name, fault]) =>
   PREVIOUS_CONTAINERS.flatMap((previous) => {
     const all = Array.from({ length: previous.changes }, (_, index) => index);
-    const sample = name.startsWith('SIGKILL') ? [3, 4, 5, 6] : [4];
+    const sample = name.startsWith('SIGKILL') ? [4, 5, 6, 7] : [5];
     const indexes = IS_LONG ? all : sample;
     return indexes.map((index) => ({ name, fault, previous, index }));
   }),

@@ -212,6 +212,11 @@ export class Engine {
     await this.#call({ method: 'DELETE', path: `/containers/${id}` }, [404]);
   }
 
+  /** Removes a stopped container and its anonymous volumes, unless it is gone. */
+  async removeWithVolumes(idOrName: string): Promise<void> {
+    await this.#call({ method: 'DELETE', path: `/containers/${idOrName}`, query: { v: 'true' } }, [404]);
+  }
+
   /** Returns null if there is no such volume. */
   async inspectVolume(name: string): Promise<Volume | null> {
     const answer = await this.#call({ method: 'GET', path: `/volumes/${name}` }, [404]);

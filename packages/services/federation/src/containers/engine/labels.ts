@@ -11,8 +11,12 @@ export const LABELS = {
   node: 'hypersync.federation.node',
   /** The fencing token under which it was created. */
   token: 'hypersync.federation.token',
-  /** Marks a volume as a record, and gives its kind. */
+  /** Marks a volume or a container as a record, and gives its kind. */
   record: 'hypersync.federation.record',
+  /** The environment of a record that is not itself one of the environment's containers or volumes. */
+  recordOf: 'hypersync.federation.record-of',
+  /** The ID under which the deploy request is listed. */
+  deploy: 'hypersync.federation.deploy',
   /** Orders the deploys of one name across engines. */
   version: 'hypersync.federation.version',
   /** The names of the settings that do not come from the image, as a JSON list. */
@@ -44,7 +48,7 @@ export function isReservedLabel(key: string): boolean {
 }
 
 export function isReservedVolume(name: string): boolean {
-  return /^hypersync-(?:fence|stop)-/i.test(name);
+  return /^hypersync-(?:fence|stop|nonce|deploy)-/i.test(name);
 }
 
 /** One leadership of one agent. */

@@ -10,7 +10,7 @@ import { ownContainer, readSpec } from './inspect.ts';
 import { forRollback, pollUntil, type Leadership } from './leadership.ts';
 import { recover, recoverForDeploy, removeReplacement } from './recover.ts';
 import type { Rescuer } from './rescuer.ts';
-import { stopRecords, stopTimeout } from './stop-records.ts';
+import { removeRecord, stopRecords, stopTimeout } from './stop-records.ts';
 import { stopContainer } from './stop.ts';
 
 /** What all deploys of an agent share. */
@@ -130,7 +130,7 @@ async function swap(leadership: Leadership, plan: Plan, id: string, context: Dep
     await engine.removeStopped(previous.id);
   await engine.rename(id, name);
   if (copyId !== null) await engine.remove(copyId);
-  for (const { volume } of await stopRecords(leadership, name)) await engine.removeVolume(volume);
+  for (const record of await stopRecords(leadership, name)) await removeRecord(leadership, record);
 }
 
 /** Returns whether it succeeded. If not, the next check of the engine repeats it, or a newer leader on this engine. */

@@ -2,11 +2,13 @@
  * @file Records of the containers that an agent stops. The agent writes the record and then checks the fence, while a
  * new leader raises the fence and then reads the records. So either the stop is refused, or the new leader knows of it,
  * waits for it, and starts the container again. A container that an operator stopped has no record and stays stopped.
+ *
+ * A record is a volume. A drain can last for months, during which unused volumes may be pruned, so its record is also
+ * kept as a container that is never started. Pruning containers removes that one together with the drained one.
  */
 import { randomBytes } from 'node:crypto';
-import type { RestartPolicy } from '../engine/api.ts';
+import type { Labels, RestartPolicy } from '../engine/api.ts';
 import { isActive, type ContainerDetails } from '../engine/container.ts';
-import type { Volume } from '../engine/engine.ts';
 import { finalNameOf, LABELS, labelsOf } from '../engine/labels.ts';
 import { pollUntil, type Claim } from './leadership.ts';
 
@@ -66,17 +68,26 @@ export async function recordStop(claim: Claim, container: ContainerDetails, reas
   return parseRecord(volume);
 }
 
-/** Lists the environment's records, or those for one container name. */
-export async function stopRecords({ engine, owner }: Claim, finalName?: string): Promise<readonly StopRecord[]> {
-  const volumes = await engine.volumes({
-    [LABELS.environment]: owner.environment,
-    [LABELS.record]: 'stop',
-    ...(finalName !== undefined && { [STOP_LABELS.finalName]: finalName }),
-  });
-  return volumes.map(parseRecord);
+/** Copies a drain's record into a container of the same name. Any `image` will do, since the container never runs. */
+export async function preserveRecord({ engine, owner }: Claim, record: StopRecord, image: string): Promise<void> {
+  const volume = await engine.inspectVolume(record.volume);
+  if (volume === null) return;
+  // Under the environment's label, agents would adopt the container.
+  const labels = { ...volume.labels, [LABELS.environment]: '', [LABELS.recordOf]: owner.environment };
+  const config = { Image: image, Labels: labels, Entrypoint: ['/never-started'], HostConfig: { NetworkMode: 'none' } };
+  await engine.create(record.volume, config);
 }
 
-function parseRecord({ name, labels }: Volume): StopRecord {
+/** Lists the environment's records, or those for one container name. */
+export async function stopRecords({ engine, owner }: Claim, finalName?: string): Promise<readonly StopRecord[]> {
+  const wanted = { [LABELS.record]: 'stop', ...(finalName !== undefined && { [STOP_LABELS.finalName]: finalName }) };
+  const volumes = await engine.volumes({ ...wanted, [LABELS.environment]: owner.environment });
+  const containers = await engine.containers({ ...wanted, [LABELS.recordOf]: owner.environment });
+  const pruned = containers.filter(({ name }) => !volumes.some((volume) => volume.name === name));
+  return [...volumes, ...pruned].map(parseRecord);
+}
+
+function parseRecord({ name, labels }: { readonly name: string; readonly labels: Labels }): StopRecord {
   const [policy, retries] = labels[STOP_LABELS.restartPolicy]?.split(':') ?? [];
   return {
     volume: name,
@@ -102,5 +113,10 @@ export async function waitForStop(claim: Claim, record: StopRecord): Promise<voi
 /** Restores the restart policy of the record's container, if that still exists, and removes the record. */
 export async function withdrawStop({ engine }: Pick<Claim, 'engine'>, record: StopRecord): Promise<void> {
   if (record.restartPolicy !== null) await engine.setRestartPolicy(record.containerId, record.restartPolicy);
+  await removeRecord({ engine }, record);
+}
+
+export async function removeRecord({ engine }: Pick<Claim, 'engine'>, record: StopRecord): Promise<void> {
+  if (record.reason === 'drain') await engine.removeWithVolumes(record.volume);
   await engine.removeVolume(record.volume);
 }

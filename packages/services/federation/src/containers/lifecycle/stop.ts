@@ -1,5 +1,5 @@
 /** @file Stops a container in such a way that the stop can be undone. */
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { isActive, type ContainerDetails } from '../engine/container.ts';
 import { isEngineFailure } from '../engine/engine.ts';
 import { isReservedLabel, LABELS, temporaryName, versionOf } from '../engine/labels.ts';
@@ -8,7 +8,9 @@ import { ownContainer, readSpec } from './inspect.ts';
 import type { Claim } from './leadership.ts';
 import { recover } from './recover.ts';
 import {
+  preserveRecord,
   recordStop,
+  removeRecord,
   stopRecords,
   stopTimeout,
   withdrawStop,
@@ -37,6 +39,7 @@ export async function stopContainer(
   const record = await recordStop(claim, container, reason);
   try {
     await onRecorded?.({ record, copyId });
+    if (reason === 'drain') await preserveDrain(claim, container, record);
     if (record.restartPolicy !== null) await engine.setRestartPolicy(container.id, { Name: 'unless-stopped' });
     await engine.stop(container.id, stopTimeout(claim, container));
   } catch (thrown) {
@@ -45,6 +48,19 @@ export async function stopContainer(
     throw thrown;
   }
   return { record, copyId };
+}
+
+/** A failure is only logged, because the drain matters more than the second copy of its record. */
+async function preserveDrain(claim: Claim, container: ContainerDetails, record: StopRecord): Promise<void> {
+  const { engine, log } = claim;
+  const image = (await engine.inspectImage(container.image)) === null ? container.imageId : container.image;
+  try {
+    await preserveRecord(claim, record, image);
+  } catch (thrown) {
+    const { code, message: error } = errorFrom(thrown);
+    if (code !== codes.engineRequestFailed) throw thrown;
+    log('warn', 'Only a volume records this drain, so do not prune volumes.', { container: container.name, error });
+  }
 }
 
 /**
@@ -98,5 +114,5 @@ export async function removeContainer(claim: Claim, name: string): Promise<void>
   await ensureStopped(claim, name, 'removal');
   const container = await ownContainer(claim, name);
   if (container !== null) await claim.engine.removeStopped(container.id);
-  for (const { volume } of await stopRecords(claim, name)) await claim.engine.removeVolume(volume);
+  for (const record of await stopRecords(claim, name)) await removeRecord(claim, record);
 }
