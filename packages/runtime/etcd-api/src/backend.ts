@@ -2,7 +2,13 @@ import { createHash } from 'node:crypto';
 import { create, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { executeFor, moveLeaderFor, type AuditLog, type Node, type StoreOptions } from '@hypersync/host';
-import { FIRST_NARROWED_ID, narrowLeaseId, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
+import {
+  FIRST_NARROWED_ID,
+  narrowLeaseId,
+  placeLease,
+  type StoreRequest,
+  type StoreResponse,
+} from '@hypersync/kv-model';
 import { ClusterIdentity, type Identity } from './cluster/identity.ts';
 import { UNREACHED } from './convert.ts';
 import { etcdError } from './errors.ts';
@@ -73,11 +79,11 @@ export class Backend {
     if (!this.node.store.isAvailable) throw this.unsupported ?? this.node.ended ?? etcdError('noLeader');
   }
 
-  /** Returns the store's ID for a lease. That is one that no lease has if the ID is 0 or maps to another's. */
+  /** Returns the store's ID for a lease. If this node knows no such lease, that is one that no other lease has. */
   leaseOf(id: bigint): number {
     const lease = narrowLeaseId(id);
     if (lease < FIRST_NARROWED_ID) return lease || UNREACHED;
-    return (this.node.store.etcdIdOfLease(lease) ?? id) === id ? lease : UNREACHED;
+    return placeLease(id, (candidate) => this.node.store.etcdIdOfLease(candidate)) ?? UNREACHED;
   }
 
   /** Returns the header of a response. */

@@ -92,6 +92,23 @@ describe('what a default etcd accepts', () => {
     await expect.poll(() => watch.received.at(-1)?.events[0]?.prevKv?.lease).toBe(WIDE);
     watch.call.cancel();
   });
+
+  it('includes leases whose IDs map to the same store ID', async () => {
+    await using cluster = await start(['raft'], 1, PATIENT);
+    const { client } = cluster;
+    const revoke = client.method('/etcdserverpb.Lease/LeaseRevoke', etcd.LeaseIdSchema, etcd.HeaderResponseSchema);
+    const ids = [WIDE, WIDE - (2n ** 52n - 47n), WIDE - 2n * (2n ** 52n - 47n), BigInt(narrowLeaseId(WIDE))];
+    for (const [i, id] of ids.entries()) {
+      await client.grant({ id, ttl: 600n });
+      await client.put({ key: bytes(`k/${i}`), lease: id });
+    }
+    const leases = async () => (await client.range(under('k'))).kvs.map(({ lease }) => lease);
+    expect(await leases()).toEqual(ids);
+    await revoke({ id: WIDE });
+    for (const id of ids.slice(1)) await expect(client.grant({ id, ttl: 60n })).rejects.toThrow('already exists');
+    await revoke({ id: ids[2]! });
+    expect(await leases()).toEqual([ids[1], ids[3]]);
+  });
 });
 
 describe('the limits on a request', () => {

@@ -15,7 +15,7 @@ import type {
   TxnRequest,
 } from './model.ts';
 import { checkSize, HIGHEST_LIMITS, RAISE_FEATURE_VERSION, type RequestLimits } from './request-limits.ts';
-import { isInt64Text, isWideIdOf } from './wide-lease.ts';
+import { isInt64Text, narrowLeaseId } from './wide-lease.ts';
 import { HIGHEST_JUMP } from './rebuilt-revision.ts';
 
 /**
@@ -81,7 +81,9 @@ function checkGrant({ lease, wideLease, ttlSeconds }: GrantRequest, limits: Requ
     );
   if (wideLease === undefined) return;
   requireWideLeases(limits);
-  if (!isWideIdOf(wideLease, lease)) throw invalid('The wide lease ID does not map to the lease ID.');
+  // From feature version 5 on, the two may be equal, which lets the store give the lease an alternative ID.
+  if (!isInt64Text(wideLease) || narrowLeaseId(BigInt(wideLease)) !== lease)
+    throw invalid('The wide lease ID does not map to the lease ID.');
 }
 
 function checkComparison(comparison: Comparison, limits: RequestLimits): void {

@@ -1,4 +1,4 @@
-import { narrowLeaseId } from './wide-lease.ts';
+import { storeLeaseIndex } from './wide-lease.ts';
 
 /**
  * @internal Whether a key below `<name>/` stands for a contender of that lock or election. That is so only if the rest
@@ -8,5 +8,5 @@ export function isContender(rest: Uint8Array, lease: number): boolean {
   const [, sign, digits] = /^(-?)([0-9a-f]{1,16})$/.exec(Buffer.from(rest).toString('latin1')) ?? [];
   if (digits === undefined || lease === 0) return false;
   const magnitude = BigInt(`0x${digits}`);
-  return narrowLeaseId(sign === '-' ? -magnitude : magnitude) === lease;
+  return storeLeaseIndex(sign === '-' ? -magnitude : magnitude, lease) >= 0;
 }

@@ -72,6 +72,8 @@ export const FEATURES = {
   chosenSettings: 5,
   /** @internal The epoch record lists the keys that the cluster's issuer has certified. */
   keyRecords: 5,
+  /** @internal An etcd lease gets an alternative store ID if another lease has its first. */
+  alternativeStoreIds: 5,
 
   // Plugins cannot import this package, so the interface defines their rows.
   ...MECHANISM_FEATURES,

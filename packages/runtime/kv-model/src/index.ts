@@ -9,6 +9,8 @@ export { isContender } from './contender.ts';
 export { FEATURES, hasFeature, type Feature } from './features.ts';
 export { rebuiltRevision } from './rebuilt-revision.ts';
 export { highestLimitsAt, RAISE_FEATURE_VERSION, VERSION_2_LIMITS, type RequestLimits } from './request-limits.ts';
+/** @internal */
+export { placeLease, storeLeaseId, storeLeaseIndex, wideIdFor } from './wide-lease.ts';
 export { etcdLeaseId, FIRST_NARROWED_ID, isWideIdOf, isWideLeaseId, narrowLeaseId } from './wide-lease.ts';
 export {
   alternativeLeaseId,

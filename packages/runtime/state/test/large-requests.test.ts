@@ -1,6 +1,13 @@
 // @module-tag slow
 import { codes, LIMITS } from '@hypersync/base';
-import { etcdLeaseId, narrowLeaseId, RESERVED_PREFIX, type StoreCommand } from '@hypersync/kv-model';
+import {
+  encodeSavedEntry,
+  encodeSavedLease,
+  etcdLeaseId,
+  narrowLeaseId,
+  RESERVED_PREFIX,
+  type StoreCommand,
+} from '@hypersync/kv-model';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { decodeCommand, encodeCommand, type Command } from '../src/kv/commands/command.ts';
 import { digestOfCommand, REMEMBERED_PARTS } from '../src/kv/commands/command-parts.ts';
@@ -106,6 +113,42 @@ describe('a lease with a 64-bit ID', () => {
     const ids = [WIDE, ...others].map(narrowLeaseId);
     expect(new Set(ids).size).toBe(65);
     expect(ids.filter((id) => !Number.isSafeInteger(id + 1))).toEqual([]);
+  });
+
+  const RIVAL = WIDE - (2n ** 52n - 47n);
+  const rivalGrant = { ...grant, wideLease: String(RIVAL) };
+
+  it('gets an alternative store ID from feature version 5 on, and keeps it across a restart', async () => {
+    const older = open(GEOMETRY, { featureVersion: 4 });
+    older.apply(grant);
+    expect(() => older.apply(rivalGrant)).toThrow(expect.objectContaining({ code: codes.leaseExists }));
+
+    const store = open(GEOMETRY, { featureVersion: 5 });
+    store.apply(grant);
+    const { lease: alternative } = store.respond(rivalGrant) as { lease: number };
+    store.apply(put('a', 'v', lease));
+    store.apply(put('b', 'v', alternative));
+    await store.restart();
+    store.apply({ type: 'revoke', lease });
+    expect(store.list()).toMatchObject([{ lease: alternative, wideLease: String(RIVAL) }]);
+    store.apply({ type: 'revoke', lease: alternative });
+    expect(store.list()).toEqual([]);
+  });
+
+  it.each([
+    ['that is not live', [grant]],
+    ['that is live under an alternative store ID', [grant, rivalGrant]],
+  ])('keeps its etcd ID when a restore brings back a lease %s', (_, grants) => {
+    const store = open(GEOMETRY, { featureVersion: 5 });
+    for (const command of grants) store.apply(command);
+    store.apply(put('live', 'v', lease));
+    const saved = { ...put('saved', 'v', lease), createRevision: 0, modRevision: 0, version: 0, ttlSeconds: 60 };
+    const chunk = Buffer.concat([encodeSavedLease(lease, 60, '', String(RIVAL)), encodeSavedEntry(saved)]);
+    store.apply({ type: 'restore-begin', id: 9, exact: false, revision: 1 });
+    store.apply({ type: 'restore-chunk', id: 9, offset: 0, bytes: chunk });
+    store.apply({ type: 'restore-commit', id: 9, length: chunk.length });
+    expect(store.list().map(etcdLeaseId)).toEqual([WIDE, RIVAL]);
+    expect(store.replica.store.state.leases.size).toBe(2);
   });
 
   it('cannot be granted under a store ID to which it does not map', () => {

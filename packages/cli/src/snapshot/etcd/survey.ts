@@ -6,8 +6,9 @@ import {
   hasFeature,
   highestLimitsAt,
   isReserved,
-  isWideLeaseId,
   narrowLeaseId,
+  placeLease,
+  wideIdFor,
   RAISE_FEATURE_VERSION,
   type SavedEntry,
 } from '@hypersync/kv-model';
@@ -55,10 +56,12 @@ export class EtcdSurvey {
   constructor(leases: readonly EtcdLease[], featureVersion: number) {
     this.featureVersion = featureVersion;
     const { leaseSeconds } = highestLimitsAt(featureVersion);
-    const taken = new Set<number>();
+    const taken = new Map<number, bigint>();
+    const hasAlternatives = hasFeature(featureVersion, 'alternativeStoreIds');
     for (const { id: etcdId, ttlSeconds } of leases) {
-      const id = narrowLeaseId(etcdId);
-      const wideId = isWideLeaseId(etcdId) ? String(etcdId) : undefined;
+      const placed = hasAlternatives ? placeLease(etcdId, (lease) => taken.get(lease)) : undefined;
+      const id = placed ?? narrowLeaseId(etcdId);
+      const wideId = wideIdFor(etcdId, id);
       if (
         ttlSeconds > leaseSeconds ||
         taken.has(id) ||
@@ -67,7 +70,7 @@ export class EtcdSurvey {
         this.unfitLeases.add(etcdId);
         continue;
       }
-      taken.add(id);
+      taken.set(id, etcdId);
       this.leases.set(etcdId, { id, wideId, ttlSeconds: Math.max(1, ttlSeconds), keys: 0 });
     }
   }

@@ -268,11 +268,15 @@ export class NodeStore {
     return this.#pacer.run(step);
   }
 
+  /** @internal Whether a grant that names a wide ID gets an alternative store ID if its own is taken. */
+  get hasAlternativeIds(): boolean {
+    return this.#node.isMember && hasFeature(this.#featureVersion, 'alternativeStoreIds');
+  }
+
   /** @private Returns the ID by which etcd's clients know a lease, if this node has the lease now. */
   etcdIdOfLease(id: number): bigint | undefined {
     const store = this.isAvailable ? this.#store() : null;
-    const lease = store?.isUsable === true ? store.state.leases.find(id) : undefined;
-    return lease === undefined ? undefined : BigInt(lease.wideId ?? id);
+    return store?.isUsable === true ? store.state.leases.etcdIdOf(id) : undefined;
   }
 
   /** @private Whether this node's copy has another contender's claim on the lock to which a key belongs. */

@@ -259,9 +259,12 @@ export class StoreState {
           rules.quotaBytes,
         );
       case 'grant': {
-        const { lease, ttlSeconds, holdsHistory } = command;
+        const { ttlSeconds, holdsHistory } = command;
+        const { id: lease, wideId } = hasFeature(rules.featureVersion, 'alternativeStoreIds')
+          ? leases.idsForGrant(command.lease, command.wideLease)
+          : { id: command.lease, wideId: command.wideLease };
         const owner = command.actor?.owner ?? (holdsHistory === true ? clusterOwner(rules) : '');
-        leases.grant(lease, ttlSeconds, holdsHistory === true ? keyspace.state.revision : 0, owner, command.wideLease);
+        leases.grant(lease, ttlSeconds, holdsHistory === true ? keyspace.state.revision : 0, owner, wideId);
         return { type: 'grant', lease, ttlSeconds };
       }
       case 'keep-alive': {

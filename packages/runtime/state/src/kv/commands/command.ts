@@ -111,6 +111,8 @@ export function isInternal(command: Command): command is InternalCommand {
 /** Whether the log may have a command of this type and actor at a feature version. */
 function isAllowedAt(featureVersion: number, command: Command): boolean {
   if (command.actor !== undefined && !hasFeature(featureVersion, 'leaseOwners')) return false;
+  if (command.type === 'grant' && command.wideLease === String(command.lease))
+    return hasFeature(featureVersion, 'alternativeStoreIds');
   return hasFeature(featureVersion, REQUIRED_FEATURES[encodedType(command)] ?? 'revisionedStore');
 }
 

@@ -7,6 +7,9 @@ import {
   highestLimitsAt,
   isWideIdOf,
   KEY_BACKUP_RECORDS,
+  narrowLeaseId,
+  placeLease,
+  wideIdFor,
   type RestoreBeginRequest,
   type SavedEntry,
 } from '@hypersync/kv-model';
@@ -87,12 +90,33 @@ export class Restore {
   ): Work<number> {
     if (length !== this.offset || this.#partial.length > 0) throw new Refusal('restore-invalid', this.offset);
     const { keys } = keyspace.state.staged!.space;
-    if (this.declaresLeases && !this.exact) yield* this.#separateOwners(keyspace, leases);
+    if (this.declaresLeases && !this.exact) {
+      if (hasFeature(featureVersion, 'alternativeStoreIds')) yield* this.#alignStoreIds(keyspace, leases);
+      yield* this.#separateOwners(keyspace, leases);
+    }
     if (hasFeature(featureVersion, 'restoreKeepsKeyBackups'))
       yield* this.#keepKeyBackupRecords(keyspace, featureVersion);
     this.#activate(keyspace, leases, quotaBytes);
     if (hasFeature(featureVersion, 'lockClaims') && this.exact) leases.claims.restoredAt = keyspace.state.revision;
     return keys;
+  }
+
+  /** Gives each saved lease the store ID of the live lease with its etcd ID, or one that no other lease has. */
+  *#alignStoreIds(keyspace: Keyspace, live: LeaseTable): Work {
+    const placeOf = (etcdId: bigint): number | undefined => {
+      const same = placeLease(etcdId, (id) => live.etcdIdOf(id));
+      if (same !== undefined && live.find(same) !== undefined) return same;
+      return placeLease(etcdId, (id) => live.etcdIdOf(id) ?? this.leases.etcdIdOf(id));
+    };
+    // The first round can free the store ID that another saved lease has to take.
+    for (let round = 0; round < 2; round++)
+      for (const lease of [...this.leases.values()]) {
+        const etcdId = BigInt(lease.wideId ?? lease.id);
+        const id = placeOf(etcdId);
+        if (id !== undefined && this.leases.find(id) === undefined)
+          yield* this.#moveLease(keyspace, lease, id, wideIdFor(etcdId, id));
+        yield;
+      }
   }
 
   /** Moves each saved lease to another ID if a live lease of another owner, or with another wide ID, has its own. */
@@ -104,12 +128,12 @@ export class Restore {
     for (const lease of colliding) {
       let id = alternativeLeaseId(lease.id, lease.owner);
       while (isForeign(id, lease.owner) || this.leases.find(id) !== undefined) id++;
-      yield* this.#moveLease(keyspace, lease, id);
+      yield* this.#moveLease(keyspace, lease, id, undefined);
       yield;
     }
   }
 
-  *#moveLease(keyspace: Keyspace, lease: Lease, id: number): Work {
+  *#moveLease(keyspace: Keyspace, lease: Lease, id: number, wideId: Lease['wideId']): Work {
     const { space } = keyspace.state.staged!;
     for (const key of keyspace.index.leased(lease.id)) {
       const staged = keyspace.index.get(space.id, key);
@@ -118,13 +142,13 @@ export class Restore {
         ...keyspace.log.read(staged.locator)!,
         kind: 'staged',
         lease: id,
-        wideLease: undefined,
+        wideLease: wideId,
         previous: 0,
       });
       yield;
     }
     this.leases.remove(lease);
-    this.leases.add({ ...lease, id, wideId: undefined });
+    this.leases.add({ ...lease, id, wideId });
   }
 
   /** Stages the live records of key backups over the saved ones, because a restore does not change those files. */
@@ -213,6 +237,11 @@ export class Restore {
   }
 }
 
+function isStoreIdAt(featureVersion: number, wideLease: string, lease: number): boolean {
+  if (!isWideIdOf(wideLease, lease)) return false;
+  return hasFeature(featureVersion, 'alternativeStoreIds') || narrowLeaseId(BigInt(wideLease)) === lease;
+}
+
 function isValid(entry: SavedEntry, featureVersion: number): boolean {
   const { key, createRevision, modRevision, version, lease, wideLease, ttlSeconds, owner } = entry;
   const hasRevisions = createRevision >= 1 && createRevision <= modRevision && version >= 1;
@@ -220,7 +249,7 @@ function isValid(entry: SavedEntry, featureVersion: number): boolean {
     key.length <= LIMITS.storeKeyBytes &&
     Math.max(modRevision, version) <= LIMITS.savedRevision &&
     (modRevision === 0 || hasRevisions) &&
-    (wideLease === undefined || isWideIdOf(wideLease, lease)) &&
+    (wideLease === undefined || isStoreIdAt(featureVersion, wideLease, lease)) &&
     (lease === 0 ? owner === undefined : ttlSeconds >= 1 && ttlSeconds <= highestLimitsAt(featureVersion).leaseSeconds)
   );
 }

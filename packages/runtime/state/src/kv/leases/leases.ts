@@ -1,6 +1,6 @@
 import { LIMITS } from '@hypersync/base';
 import type { AbiReader, AbiWriter, NodeId } from '@hypersync/interface';
-import type { LeaseActor, WideLeaseId } from '@hypersync/kv-model';
+import { placeLease, wideIdFor, type LeaseActor, type WideLeaseId } from '@hypersync/kv-model';
 import { AgeReports, condenseAges, reportedAge, type AgeReport, type LeaseVoters } from './lease-ages.ts';
 import { isVisibleTo, type LeaseTerm } from './lease-term.ts';
 import { LockClaims } from './lock-claims.ts';
@@ -72,6 +72,23 @@ export class LeaseTable {
 
   find(id: number): Lease | undefined {
     return this.#leases.get(id);
+  }
+
+  /** @internal Returns the ID by which etcd's clients know the lease with this store ID, if there is one. */
+  etcdIdOf(id: number): bigint | undefined {
+    const lease = this.#leases.get(id);
+    return lease === undefined ? undefined : BigInt(lease.wideId ?? id);
+  }
+
+  /**
+   * @internal Returns the IDs for a new lease. Only a grant that names a wide ID can get an alternative store ID.
+   * @throws Refusal if a lease has the same etcd ID.
+   */
+  idsForGrant(id: number, wideId: WideLeaseId | undefined): Pick<Lease, 'id' | 'wideId'> {
+    const etcdId = BigInt(wideId ?? id);
+    const placed = placeLease(etcdId, (lease) => this.etcdIdOf(lease));
+    if (placed === undefined || this.#leases.has(placed)) throw new Refusal('lease-exists', id);
+    return wideId === undefined ? { id, wideId } : { id: placed, wideId: wideIdFor(etcdId, placed) };
   }
 
   require(id: number, actor?: LeaseActor): Lease {

@@ -7,7 +7,8 @@
  *      0      4  CRC-32 of the rest of the record
  *      4      4  length of the value
  *      8      2  length of the key
- *     10      1  kind: the index in KINDS, plus WIDE_LEASE from feature version 3 on
+ *     10      1  kind: the index in KINDS, plus WIDE_LEASE from feature version 3 on, and from version 5 on plus
+ *                4 times the index of the store ID among those of the wide ID
  *     11      4  key space
  *     15      6  mod revision, or 0 for the revision at which the key space became active
  *     21      6  create revision, likewise
@@ -18,7 +19,7 @@
  * ```
  */
 import { crc32 } from 'node:zlib';
-import { narrowLeaseId, type WideLeaseId } from '@hypersync/kv-model';
+import { storeLeaseId, storeLeaseIndex, type WideLeaseId } from '@hypersync/kv-model';
 
 export const HEADER_BYTES = 49;
 
@@ -30,6 +31,16 @@ const KINDS = ['put', 'delete', 'staged', 'moved'] as const;
 export type RecordKind = (typeof KINDS)[number];
 
 const WIDE_LEASE = 0x80;
+
+const kindOf = (flags: number): RecordKind => KINDS[flags % KINDS.length]!;
+const storeIdIndexOf = (flags: number): number => Math.floor((flags % WIDE_LEASE) / KINDS.length);
+
+function flagsOf({ kind, lease, wideLease }: NewRecord): number {
+  const flags = KINDS.indexOf(kind);
+  return wideLease === undefined
+    ? flags
+    : flags + WIDE_LEASE + KINDS.length * storeLeaseIndex(BigInt(wideLease), lease);
+}
 
 /** A key as a Latin-1 string with one character per byte. Such strings compare in the order of their bytes. */
 export type Key = string;
@@ -111,7 +122,7 @@ export function writeRecord(bytes: Buffer, at: number, record: NewRecord): void 
   const { key, value, wideLease } = record;
   bytes.writeUInt32LE(value.length, at + 4);
   bytes.writeUInt16LE(key.length, at + 8);
-  bytes[at + 10] = KINDS.indexOf(record.kind) + (wideLease === undefined ? 0 : WIDE_LEASE);
+  bytes[at + 10] = flagsOf(record);
   bytes.writeUInt32LE(record.space, at + 11);
   bytes.writeUIntLE(record.modRevision, at + 15, 6);
   bytes.writeUIntLE(record.createRevision, at + 21, 6);
@@ -132,12 +143,12 @@ export function viewRecord(bytes: Buffer, at: number): RecordView {
     bytes,
     keyAt: at + HEADER_BYTES,
     keyLength: keyLengthAt(bytes, at),
-    size: KINDS[flags % WIDE_LEASE] === 'delete' ? DELETED : bytes.readUInt32LE(at + 4),
+    size: kindOf(flags) === 'delete' ? DELETED : bytes.readUInt32LE(at + 4),
     space: bytes.readUInt32LE(at + 11),
     createRevision: bytes.readUIntLE(at + 21, 6),
     modRevision: bytes.readUIntLE(at + 15, 6),
     version: bytes.readUIntLE(at + 27, 6),
-    lease: wideLease === undefined ? bytes.readDoubleLE(at + 33) : narrowLeaseId(wideLease),
+    lease: wideLease === undefined ? bytes.readDoubleLE(at + 33) : storeLeaseId(wideLease, storeIdIndexOf(flags)),
     wideLease: wideLease?.toString(),
   };
 }
@@ -155,7 +166,7 @@ export function readRecord(bytes: Buffer, at: number, locator: Locator): LogReco
     lease: view.lease,
     wideLease: view.wideLease,
     size: view.size,
-    kind: KINDS[bytes[at + 10]! % WIDE_LEASE]!,
+    kind: kindOf(bytes[at + 10]!),
     key: bytes.toString('latin1', view.keyAt, valueAt),
     value: bytes.subarray(valueAt, at + length),
     previous: bytes.readDoubleLE(at + 41),
