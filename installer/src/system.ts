@@ -3,7 +3,7 @@ import os from 'node:os';
 import { delimiter, isAbsolute, join } from 'node:path';
 import tty from 'node:tty';
 import { readUserFile, systemClock } from '@hypersync/base';
-import { describePlatform } from '@hypersync/base/platform';
+import { describePlatform, machineId } from '@hypersync/base/platform';
 import { findSite, useSite } from '@hypersync/base/steps';
 import { nodeFileSystem } from '@hypersync/store';
 import { anchor } from './anchor.ts';
@@ -38,6 +38,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
         unsupportedPlatform: platform.support === 'none' ? platform.name : null,
         isForDevelopment: platform.support === 'development',
         isAdministrator: process.getuid?.() === 0,
+        identity: () => `${machineId()}\n${os.hostname()}`,
       },
       nodePath: process.execPath,
       nodeLink: nodeLink(),

@@ -5,7 +5,7 @@ import { closeSync, existsSync, mkdtempSync, openSync, readlinkSync, rmSync, wri
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { idleRuntimeSource, runtimeFiles } from '@hypersync/testkit';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { bundledInstaller } from './bundled-installer.ts';
 import { serveVendor, type ServedVendor } from './vendor-server.ts';
 
@@ -56,6 +56,16 @@ it('installs, runs the self-test in a process of the installed runtime, and roll
   expect(await run(root, 'upgrade', '--output', 'json')).toMatchObject({ code: 0 });
   expect(await run(root, 'rollback')).toMatchObject({ code: 0, stdout: expect.stringContaining('Generation 1') });
   expect(await run(root, 'validate')).toMatchObject({ code: 0 });
+});
+
+it('exits without waiting for the lookup of the name to which a report goes', async () => {
+  const root = join(box, 'hanging lookup');
+  expect(await run(root, '--tier', 'core')).toMatchObject({ code: 0 });
+  const resolver = JSON.stringify(join(import.meta.dirname, 'hanging-resolver.cjs'));
+  vi.stubEnv('NODE_OPTIONS', `--require ${resolver}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const { code, stdout, stderr } = await run(root, 'reports', 'enable', '--to', 'http://localhost:1');
+  expect([code, stdout + stderr]).toEqual([0, expect.stringContaining('the first report is left for later')]);
 });
 
 it('kills a runtime that hangs, and leaves no generation active', async () => {

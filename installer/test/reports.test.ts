@@ -79,6 +79,21 @@ it('sends nothing before the opt-in or after its withdrawal, and in between exac
   expect(host.disk.readDirectory(`${ROOT}/trust`).filter((name) => name.startsWith('report'))).toEqual([]);
 });
 
+it('gives each copy of a machine image an ID of its own, which lasts, and keeps that of the original', async () => {
+  const host = await optedIn();
+  const original = host.last.installation;
+  const { machine } = host.environment();
+  const idOn = async (identity: string): Promise<string> => {
+    host.overrides = { machine: { ...machine, identity: () => identity } };
+    await host.run('upgrade');
+    expect(JSON.parse((await host.run('reports', 'show')).stdout)).toEqual(host.last);
+    return host.last.installation;
+  };
+  const ids = [await idOn('first copy'), await idOn('second copy')];
+  expect(new Set([original, ...ids]).size).toBe(3);
+  expect([await idOn('first copy'), await idOn('')]).toEqual([ids[0], original]);
+});
+
 it('reports failed self-tests, failed verification and rollbacks by their codes alone', async () => {
   const host = await optedIn();
   await host.publish('1.1.0');

@@ -26,7 +26,7 @@ export async function reports(context: Context, action: string, to: string | nul
     context.report.progress({ event: 'warning', message: completeCommands(context, message) });
   }
   const outcomes = consent === null ? [] : await state.outcomes();
-  const report = composeReport(context, consent?.installation ?? NO_INSTALLATION, outcomes);
+  const report = composeReport(context, consent === null ? NO_INSTALLATION : await state.reportedId(consent), outcomes);
   if (action === 'send') await send(context, consent, report);
   if (action === 'enable') await sendFirst(context, consent, report);
   const delivery = consent === null ? null : await state.delivery();
@@ -57,10 +57,11 @@ async function enable({ store, settings, environment }: Context, state: ReportSt
   if (to !== null) parseAddress(to);
   const giveConsent = async (): Promise<void> => {
     const given = await state.consent();
-    if (given !== null) return state.giveConsent({ ...given, to: to ?? given.to });
-    await state.clear();
-    const installation = toHex(systemRandom.bytes(16));
-    return state.giveConsent({ installation, since: new Date(environment.clock.now()).toISOString(), to });
+    if (given === null) await state.clear();
+    const since = new Date(environment.clock.now()).toISOString();
+    const consent = given ?? { installation: toHex(systemRandom.bytes(16)), since, to };
+    await state.bindToMachine(consent);
+    await state.giveConsent({ ...consent, to: to ?? consent.to });
   };
   // Writing through the store prepares an empty root, and refuses a directory that is not an installation.
   await store.write('reports', giveConsent, { waitMs: settings.waitMs });

@@ -3,6 +3,7 @@ import type { HostReport } from '@hypersync/base/host-report';
 import { parseCertificates, parseSecret, readSecretFile, secretOf, type Secret } from '@hypersync/registry-client';
 import { anchorOf, type Context } from '../context.ts';
 import { readInput } from '../input-file.ts';
+import { abortableLookup } from './abortable-lookup.ts';
 import { reportText } from './host-report.ts';
 import { ReportState, type Consent } from './report-state.ts';
 
@@ -52,7 +53,12 @@ export async function deliver(
     ]),
   };
   const registry = await environment.openRegistry(
-    { ...options, kind: 'hypersync', partials: null },
+    {
+      ...options,
+      kind: 'hypersync',
+      partials: null,
+      ...(patience === 'brief' && { lookup: abortableLookup(options.signal) }),
+    },
     async () => new Map(),
   );
   try {

@@ -15,7 +15,7 @@ export async function reportRemoval(context: Context): Promise<void> {
     // This report replaces the stored one, so it repeats the outcomes. A failure may be the reason for the removal.
     const outcomes = await state.outcomes();
     const packages = otherTierEntries(outcomes, tier);
-    const report = composeReport(context, consent.installation, outcomes);
+    const report = composeReport(context, await state.reportedId(consent), outcomes);
     await deliver(context, consent, { ...report, tier, release: null, packages }, 'brief');
   } catch (thrown) {
     const message = `the removal could not be reported (${errorFrom(thrown).code}), so the vendor may still list this host`;

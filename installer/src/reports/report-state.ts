@@ -2,7 +2,7 @@
  * @file What an installation remembers about reports. It belongs to the installation, so it survives upgrades and
  * rollbacks. The consent has a file of its own, so that a running upgrade cannot undo its withdrawal.
  */
-import { parseJson, toUtf8 } from '@hypersync/base';
+import { parseJson, sha256Hex, systemRandom, toHex, toUtf8 } from '@hypersync/base';
 import { FAILURES, MAX_OUTCOMES, MAX_REPORT_BYTES } from '@hypersync/base/host-report';
 import { TIERS } from '@hypersync/manifest';
 import { fileMetadataStore, type FileMetadataStore } from '@hypersync/store';
@@ -29,14 +29,17 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const OUTCOMES_FILE = 'report-outcomes.json';
 const DELIVERY_FILE = 'report-delivery.json';
+const MACHINE_FILE = 'report-machine.json';
 const INSTANT = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{3})?Z$/;
 
 /** Reads and writes the files. A damaged file counts as absent, so damage never turns reports on. */
 export class ReportState {
   readonly #files: FileMetadataStore;
+  readonly #machine: () => string;
 
   constructor({ store, environment }: Context) {
     this.#files = fileMetadataStore(`${store.root}/trust`, environment.fs);
+    this.#machine = environment.machine.identity ?? (() => '');
   }
 
   async consent(): Promise<Consent | null> {
@@ -50,9 +53,27 @@ export class ReportState {
     await this.#write(CONSENT_FILE, consent);
   }
 
+  /** Notes that the consent's ID is that of this machine, unless it is already noted for one. */
+  async bindToMachine(consent: Consent): Promise<void> {
+    if ((await this.#binding(consent)) !== null) return;
+    const salt = toHex(systemRandom.bytes(16));
+    await this.#write(MACHINE_FILE, { installation: consent.installation, salt, machine: this.#machineDigest(salt) });
+  }
+
+  /**
+   * Returns the ID under which this host reports. A copy of the installation on another machine has an ID of its own.
+   * The salt is never sent, so that ID tells the vendor nothing about the machine.
+   */
+  async reportedId(consent: Consent): Promise<string> {
+    const binding = await this.#binding(consent);
+    if (binding === null) return consent.installation;
+    const digest = this.#machineDigest(binding.salt);
+    return digest === binding.machine ? consent.installation : digest;
+  }
+
   /** Withdraws the consent and forgets what was not sent. It only removes files, so it works on a full disk. */
   async clear(): Promise<void> {
-    for (const name of [CONSENT_FILE, OUTCOMES_FILE, DELIVERY_FILE]) await this.#files.remove(name);
+    for (const name of [CONSENT_FILE, OUTCOMES_FILE, DELIVERY_FILE, MACHINE_FILE]) await this.#files.remove(name);
   }
 
   async outcomes(): Promise<readonly RecordedOutcome[]> {
@@ -72,6 +93,17 @@ export class ReportState {
 
   keepDelivery(delivery: Delivery): Promise<void> {
     return this.#write(DELIVERY_FILE, delivery);
+  }
+
+  /** An installer of release 0.4.0 leaves the file behind when it withdraws a consent. */
+  async #binding(consent: Consent): Promise<{ readonly salt: string; readonly machine: string } | null> {
+    const { installation, salt, machine } = await this.#read(MACHINE_FILE);
+    const isValid = installation === consent.installation && typeof salt === 'string' && typeof machine === 'string';
+    return isValid ? { salt, machine } : null;
+  }
+
+  #machineDigest(salt: string): string {
+    return sha256Hex(toUtf8(`${salt}\n${this.#machine()}`)).slice(0, 32);
   }
 
   async #read(name: string): Promise<Fields> {

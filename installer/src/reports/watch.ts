@@ -57,8 +57,9 @@ async function reportAttempt(context: Context, attempt: Attempt): Promise<void> 
   const formerTier = attempt.before?.tier ?? null;
   let outcomes = (await state.outcomes()).map((one) => ({ ...one, tier: one.tier ?? formerTier }));
   const outcome = outcomeOf(attempt, outcomes, new Date(now).toISOString());
-  // A full disk must not keep a failure from being sent, so the error of this write waits until the end.
-  let kept: Promise<void> = Promise.resolve();
+  // A full disk must not keep a failure from being sent, so the error of a write waits until the end.
+  let kept = state.bindToMachine(consent);
+  await Promise.allSettled([kept]);
   if (outcome !== null) {
     // A timer that keeps retrying one release must not push out the outcomes of the others.
     const others = outcomes.filter(
@@ -68,7 +69,7 @@ async function reportAttempt(context: Context, attempt: Attempt): Promise<void> 
     kept = state.keepOutcomes(outcomes);
     await Promise.allSettled([kept]);
   }
-  const report = composeReport(context, consent.installation, outcomes);
+  const report = composeReport(context, await state.reportedId(consent), outcomes);
   const last = await state.delivery();
   const isKnown = last?.sha256 === digestOf(report) && Math.abs(now - Date.parse(last.at)) < REPEAT_MS;
   const canSend = settings.offline === null && !environment.interrupted.aborted && !UNREACHABLE.includes(attempt.code);

@@ -1,3 +1,4 @@
+import type { LookupFunction } from 'node:net';
 import { codes, HyperSyncError, LIMITS, systemRandom, type Random } from '@hypersync/base';
 import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import { parseAddress } from './http/address.ts';
@@ -46,6 +47,8 @@ export interface ConnectionOptions {
   readonly environment?: Environment;
   readonly network?: NetworkLimits;
   readonly onRetry?: RetryListener;
+  /** @internal Replaces `dns.lookup`, also for the name of a proxy. */
+  readonly lookup?: LookupFunction;
   /** For tests: `random` supplies the jitter, `wait` sleeps between attempts, and `patience` sets the timeouts. */
   readonly random?: Random;
   readonly wait?: Wait;
@@ -73,7 +76,7 @@ export function createConnection(options: ConnectionOptions): Connection {
     minBytesPerSecond: LIMITS.downloadMinBytesPerSecond,
     graceMs: Math.max(idleMs, LIMITS.downloadIdleMs),
   };
-  const agents = createAgents({ ca, environment, connectMs, signal });
+  const agents = createAgents({ ca, environment, connectMs, signal, lookup: options.lookup });
   const policy = { base, token, agents, timeouts, signal };
   return {
     base,

@@ -1,5 +1,6 @@
 import { LIMITS } from '@hypersync/base';
 import type { Agent } from 'node:http';
+import type { LookupFunction } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import { hostOf, portOf } from './address.ts';
 import { trustedContext } from './authorities.ts';
@@ -25,6 +26,7 @@ interface AgentOptions {
   /** The time limit for opening a connection: name resolution, TCP, a proxy's tunnel and the TLS handshake. */
   readonly connectMs: number;
   readonly signal: AbortSignal | undefined;
+  readonly lookup?: LookupFunction | undefined;
 }
 
 const POOL = { keepAlive: true, maxSockets: LIMITS.downloadParallel, scheduling: 'lifo' } as const;
@@ -32,16 +34,17 @@ const POOL = { keepAlive: true, maxSockets: LIMITS.downloadParallel, scheduling:
 /** Node.js abandons each address of a host after 250 ms by default, which is too soon on satellite and VPN links. */
 const DIALING = { autoSelectFamilyAttemptTimeout: 2000 };
 
-export function createAgents({ ca, environment, connectMs, signal }: AgentOptions): Agents {
+export function createAgents({ ca, environment, connectMs, signal, lookup }: AgentOptions): Agents {
+  const dialing = { ...DIALING, ...(lookup && { lookup }) };
   const agents = new Map<string, Agent>();
   const closed = new AbortController();
   const ended = signal === undefined ? closed.signal : AbortSignal.any([signal, closed.signal]);
 
   const create = (url: URL): Agent => {
-    if (url.protocol === 'http:') return limitConnecting(new http.Agent({ ...POOL, ...DIALING }), url, connectMs);
+    if (url.protocol === 'http:') return limitConnecting(new http.Agent({ ...POOL, ...dialing }), url, connectMs);
     const proxy = proxyFor(url, environment);
     // The connection carries the license, so NODE_TLS_REJECT_UNAUTHORIZED must not turn verification off.
-    const socket = { ...DIALING, rejectUnauthorized: true, secureContext: trustedContext(ca, environment) };
+    const socket = { ...dialing, rejectUnauthorized: true, secureContext: trustedContext(ca, environment) };
     const agent = new (https().Agent)({ ...POOL, ...socket });
     return proxy === null ? limitConnecting(agent, url, connectMs) : throughProxy(agent, url, proxy, socket);
   };
