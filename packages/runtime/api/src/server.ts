@@ -1,10 +1,17 @@
-import { Readable } from 'node:stream';
+import { finished, Readable } from 'node:stream';
 import type { SecureContextOptions, TlsOptions } from 'node:tls';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { returnBuffer } from '@hypersync/base/buffer-memory';
 import { PATIENCE, ReadinessWatchdog, type Unreadiness } from '@hypersync/host';
 import { ConnectionLimiter, trustAnchors } from '@hypersync/network';
-import { ANONYMOUS, NO_RESUMPTION, noMemoryFor, paceConnections, sliceWrites } from '@hypersync/network/server';
+import {
+  ANONYMOUS,
+  NO_RESUMPTION,
+  noMemoryFor,
+  paceConnections,
+  queueConnections,
+  sliceWrites,
+} from '@hypersync/network/server';
 import { addPages } from '@hypersync/web';
 import { createHttpServer } from '@hypersync/http-server';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -107,6 +114,7 @@ export function createServer(deps: ServerDeps): ApiServer {
   const optionalTls = deps.optionalTls ? new OptionalTls(app.server, tlsOptionsOf(deps.optionalTls)) : null;
   const refused = (why: string, from?: string): void => authenticator.refusals.add(codes.handshakeFailed, why, from);
   const limiter = new ConnectionLimiter(app.server, LIMITS.connections, refused, context.memory);
+  queueConnections(app.server, limiter, LIMITS.connections);
   app.removeAllContentTypeParsers();
   app.addContentTypeParser('application/json', (request: FastifyRequest) =>
     readBody(request, pipeline.memoryOf(request).intake, context),
@@ -135,7 +143,7 @@ export function createServer(deps: ServerDeps): ApiServer {
       // Authenticate before the body is read.
       onRequest: async (request, reply) => {
         const { name } = pipeline.admit(request, reply, operation);
-        if (operation.role !== null && !limiter.admitAs(request.socket, name)) throw noMemoryFor('another connection');
+        if (operation.role !== null && !limiter.admitAs(request.socket, name)) await refuseConnection(request, reply);
         checkBodyLength(request, operation, context);
       },
       handler: async (request, reply) => {
@@ -147,6 +155,19 @@ export function createServer(deps: ServerDeps): ApiServer {
     });
   }
   return { app, optionalTls };
+}
+
+/**
+ * Refuses a request and closes its connection, whose place the next one of a burst may be waiting for. It discards a
+ * small body first, because closing a connection with unread data can make the client miss the refusal.
+ */
+async function refuseConnection({ raw, headers }: FastifyRequest, reply: FastifyReply): Promise<never> {
+  const isSmall = headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) <= PIECE_BYTES;
+  if (isSmall) {
+    await new Promise((resolve) => finished(raw.resume(), resolve));
+    reply.raw.shouldKeepAlive = false;
+  }
+  throw noMemoryFor('another connection');
 }
 
 function send(reply: FastifyReply, answer: unknown, memory: CallMemory): FastifyReply {

@@ -32,6 +32,8 @@ export class ConnectionLimiter {
   /** Keyed by `peerOf`, because TLS wraps the same socket in another object. */
   readonly #unauthenticated = new Map<string, Socket>();
   readonly #memory: ClientMemory | undefined;
+  readonly #limit: number;
+  readonly #trackedAt = new WeakMap<Socket, number>();
 
   /** @param refused Called for each evicted connection and each failed handshake. */
   constructor(
@@ -41,6 +43,7 @@ export class ConnectionLimiter {
     memory?: ClientMemory,
   ) {
     this.#memory = memory;
+    this.#limit = limit;
     if (memory !== undefined) this.#sweepWhileListening(server);
     server.on('connection', (socket: Socket) => {
       this.#track(socket);
@@ -63,6 +66,16 @@ export class ConnectionLimiter {
         remoteAddress,
       );
     });
+  }
+
+  /** @internal Whether another connection would evict one that was opened less than `ageMs` ago. */
+  wouldEvictWithin(ageMs: number): boolean {
+    const hasMemory =
+      this.#unauthenticated.size < MIN_UNAUTHENTICATED ||
+      this.#memory?.connections.hasRoom(ANONYMOUS.connections, COSTS.connection, 'anonymous') !== false;
+    if (this.#all.size < this.#limit && hasMemory) return false;
+    const [oldest] = this.#unauthenticated.values();
+    return oldest !== undefined && performance.now() - this.#trackedAt.get(oldest)! < ageMs;
   }
 
   /** Marks a connection as authenticated, which exempts it from eviction. */
@@ -101,6 +114,7 @@ export class ConnectionLimiter {
 
   #track(socket: Socket): void {
     const peer = peerOf(socket);
+    this.#trackedAt.set(socket, performance.now());
     this.#all.set(socket, ANONYMOUS.connections);
     this.#memory?.connections.add(ANONYMOUS.connections, COSTS.connection);
     // An earlier connection with the same key (to another local address) would lose its entry and never be evicted.

@@ -1,0 +1,58 @@
+// @module-tag slow
+import { once } from 'node:events';
+import { connect, type Socket } from 'node:net';
+import { setImmediate } from 'node:timers/promises';
+import { budgetFor } from '@hypersync/base/memory-budget';
+import { ClientMemory } from '@hypersync/network/server';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { startRunning } from './running.ts';
+
+const GET = 'GET /v1/cluster HTTP/1.1\r\nHost: localhost\r\n\r\n';
+const POST =
+  'POST /v1/leases HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 17\r\n\r\n{"unknownKey":60}';
+
+let port: number;
+
+beforeEach(async () => {
+  const memory = new ClientMemory(budgetFor(256 * 1024 * 1024));
+  const running = await startRunning({ nodes: 1, api: { memory } });
+  onTestFinished(() => running[Symbol.asyncDispose]());
+  port = Number(new URL(running.apis[0]!.address).port);
+  // The patience of the queue must not run out merely because this machine is busy.
+  vi.useFakeTimers({ toFake: ['performance'], now: performance.now() });
+});
+
+afterEach(() => void vi.useRealTimers());
+
+async function open(count: number): Promise<readonly Socket[]> {
+  const sockets = Array.from({ length: count }, () => connect(port, '127.0.0.1').on('error', () => {}));
+  onTestFinished(() => sockets.forEach((socket) => socket.destroy()));
+  await Promise.all(sockets.map((socket) => once(socket, 'connect')));
+  // The server accepts at least one connection in each turn of the event loop.
+  for (let turn = 0; turn < count; turn++) await setImmediate();
+  return sockets;
+}
+
+function statusOf(socket: Socket, request: string): Promise<string> {
+  return new Promise((resolve) => {
+    if (socket.destroyed) resolve('closed');
+    socket.once('data', (data) => resolve(String(data).slice(9, 12))).once('close', () => resolve('closed'));
+    socket.write(request);
+  });
+}
+
+it('answers every connection of a burst at the lowest memory limit, if only with status 429', async () => {
+  const sockets = await open(400);
+  const statuses = await Promise.all(sockets.map((socket, i) => statusOf(socket, i < 300 ? GET : POST)));
+  expect(statuses).toContain('429');
+  expect(statuses.filter((status) => !['200', '400', '429'].includes(status))).toEqual([]);
+});
+
+it('serves a client although silent connections have taken all places', async () => {
+  await open(200);
+  const [socket] = await open(1);
+  const answered = statusOf(socket!, GET);
+  const clock = setInterval(() => vi.advanceTimersByTime(1000), 20);
+  onTestFinished(() => clearInterval(clock));
+  expect(await answered).toBe('200');
+});

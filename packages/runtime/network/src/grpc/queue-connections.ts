@@ -1,0 +1,43 @@
+import type { Server, Socket } from 'node:net';
+import type { ConnectionLimiter } from './connection-limiter.ts';
+
+/** How long a connection may wait for room, and how long it then has for its first request before it can be evicted. */
+const PATIENCE_MS = 3000;
+const POLL_MS = 5;
+
+/**
+ * @internal Lets new connections wait, unread, while the limiter could take them only by evicting another new one. Each
+ * connection of a burst is therefore read and answered in its turn. Nothing is buffered for a connection that waits.
+ * When it has waited too long, or `limit` others wait, it evicts the oldest after all, so a flood locks nobody out.
+ *
+ * Call it after all other `connection` listeners have been added.
+ */
+export function queueConnections(server: Server, limiter: ConnectionLimiter, limit: number): void {
+  const listeners = server.listeners('connection');
+  const waiting: { readonly socket: Socket; readonly since: number }[] = [];
+  let timer: NodeJS.Timeout | undefined;
+
+  const serve = (socket: Socket): void => {
+    // The socket starts reading as an unpaused one would have. A TLS server must not pause the socket that wraps it.
+    Object.assign(socket, { readableFlowing: null }).read(0);
+    Object.assign(server, { pauseOnConnect: false });
+    for (const listener of listeners) listener.call(server, socket);
+    Object.assign(server, { pauseOnConnect: true });
+  };
+  const serveThoseDue = (): void => {
+    clearTimeout(timer);
+    if (!server.listening) for (const { socket } of waiting.splice(0)) socket.destroy();
+    while (waiting.length > 0) {
+      const isDue = waiting.length > limit || performance.now() - waiting[0]!.since >= PATIENCE_MS;
+      if (!isDue && limiter.wouldEvictWithin(PATIENCE_MS)) break;
+      serve(waiting.shift()!.socket);
+    }
+    if (waiting.length > 0) timer = setTimeout(serveThoseDue, POLL_MS);
+  };
+
+  Object.assign(server, { pauseOnConnect: true });
+  server.removeAllListeners('connection').on('connection', (socket: Socket) => {
+    waiting.push({ socket: socket.on('error', () => socket.destroy()), since: performance.now() });
+    serveThoseDue();
+  });
+}
