@@ -6,6 +6,7 @@ import { OPERATIONS, PLUGIN_FILE, REPLY, type Operation } from './abi.ts';
 import { BYTES_PER_MS, DEFAULT_LIMITS, type PluginLimits } from './limits.ts';
 import { SharedMemoryChannel } from './shared-memory-channel.ts';
 import type { LoadProblem } from './vm-context.ts';
+import { startWatchdog } from './watchdog.ts';
 import { WORKER_EXIT, type WorkerReply, type WorkerRequest, type WorkerSetup } from './worker-protocol.ts';
 
 /** The trusted code of the sandbox. When it comes from an installation, it is verified along with the plugins. */
@@ -15,12 +16,6 @@ export interface SandboxCode {
   /** The prelude, as the source text of a self-contained module. */
   readonly prelude: string;
 }
-
-/**
- * The number of ticks into which the watchdog divides a time limit. It counts ticks rather than time, so that a pause
- * of this process, during which no reply can be read, uses up only one of them.
- */
-const WATCHDOG_TICKS = 4;
 
 /** The operations that take many steps or a whole state, and so have the time limit of loading. */
 const LONG_OPERATIONS: ReadonlySet<Operation> = new Set(['create', 'rehearse', 'checkBuild', 'checkUpgrade']);
@@ -178,13 +173,10 @@ export class PluginWorker {
     const oldest = this.#waiting.values().next().value;
     if (oldest === undefined) return;
     const { what, limitMs } = oldest;
-    let ticks = 0;
-    const tick = (): void => {
-      if (++ticks < WATCHDOG_TICKS) return;
+    this.#watchdog = startWatchdog(this.#worker, limitMs, () => {
       const message = `${what} timed out after ${limitMs} ms.`;
       void this.terminate(new HyperSyncError(codes.pluginTimeout, message, { details: { limitMs } }));
-    };
-    this.#watchdog = setInterval(tick, Math.ceil(limitMs / WATCHDOG_TICKS));
+    });
   }
 
   #end(reason: HyperSyncError): void {
