@@ -94,6 +94,7 @@ export class SimulatedDataDirectory {
   readonly #simulation: Simulation;
   #ids: StoredIds;
   readonly #entries = new Map<number, EpochEntry>();
+  readonly #enteredAt = new Map<number, number>();
   readonly #votes = new Map<number, Uint8Array>();
   readonly #finalStates = new Map<number, ReadonlyMap<string, Uint8Array>>();
   readonly #logs = new Map<number, Log>();
@@ -172,6 +173,10 @@ export class SimulatedDataDirectory {
         isSet
           ? change('it marks a new log', null, () => this.#catchingUp.add(epoch))
           : change('it drops the mark of a new log', null, () => this.#catchingUp.delete(epoch)),
+      enteredAt: async (epoch, now) => {
+        if (!this.#enteredAt.has(epoch)) this.#enteredAt.set(epoch, now);
+        return this.#enteredAt.get(epoch)!;
+      },
       readVote: async (epoch) => this.#votes.get(epoch) ?? null,
       writeVote: (epoch, vote) =>
         change('it stores its vote', 'it stored its vote', () => this.#votes.set(epoch, vote)),

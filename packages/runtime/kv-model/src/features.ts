@@ -74,6 +74,8 @@ export const FEATURES = {
   keyRecords: 5,
   /** @internal An etcd lease gets an alternative store ID if another lease has its first. */
   alternativeStoreIds: 5,
+  /** @internal A member stores when it entered a governed epoch. */
+  storedEpochStart: 5,
 
   // Plugins cannot import this package, so the interface defines their rows.
   ...MECHANISM_FEATURES,

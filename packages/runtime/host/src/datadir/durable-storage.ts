@@ -52,6 +52,7 @@ interface StorageOptions {
  * epochs/<k>/length   a lower bound on the number of records in that log (see log-length.ts)
  * epochs/<k>/log/     the mechanism's write-ahead log and checkpoints (see storage/wal/log-format.ts)
  * epochs/<k>/behind   marker: the member that uses this log has yet to catch up (see member-log.ts)
+ * epochs/<k>/entered  when the member entered the epoch, if that is governed (see node/governor.ts)
  * epochs/<k>/vote     the member's vote on how the epoch ends (see continuation/votes.ts)
  * epochs/<k>/record/  the mechanism's recorded inputs, for replay; kept until the next epoch has ended too
  * epochs/<k>/keep     marker: a recovery replaces this epoch, so it is moved instead of deleted
@@ -103,6 +104,7 @@ export async function durableStorage(
     openDisk: (epoch) => storage.openDisk(epoch),
     isCatchingUp: (logEpoch) => storage.isCatchingUp(logEpoch),
     markCatchingUp: (logEpoch, isSet) => storage.markCatchingUp(logEpoch, isSet),
+    enteredAt: (epoch, now) => storage.enteredAt(epoch, now),
     readVote: (epoch) => storage.readVote(epoch),
     writeVote: (epoch, vote) => storage.writeVote(epoch, vote),
     readFinalState: (epoch, digest) => storage.readFinalState(epoch, digest),
@@ -207,6 +209,10 @@ class DirectoryStorage implements Omit<NodeStorage, 'readExclusion' | 'writeExcl
 
   markCatchingUp(logEpoch: number, isCatchingUp: boolean): Promise<void> {
     return this.#folderOf(logEpoch).markCatchingUp(isCatchingUp);
+  }
+
+  enteredAt(epoch: number, now: number): Promise<number> {
+    return this.#folderOf(epoch).enteredAt(now);
   }
 
   readVote(epoch: number): Promise<Uint8Array | null> {

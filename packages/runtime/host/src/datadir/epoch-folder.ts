@@ -100,6 +100,15 @@ export class EpochFolder {
     }
   }
 
+  /** @internal Returns the stored time. If that is missing or damaged, it stores `now`. */
+  async enteredAt(now: number): Promise<number> {
+    const path = join(this.#path, 'entered');
+    const stored = await readExpendable(path, 32);
+    if (typeof stored !== 'string') return Number(Buffer.from(stored).toString());
+    await writeDurably(path, Buffer.from(String(now)));
+    return now;
+  }
+
   /** @throws HS-2024 if it is corrupt. */
   async readVote(): Promise<Uint8Array | null> {
     const vote = await readDurable(this.#vote.path, LIMITS.messageBytes);

@@ -42,6 +42,12 @@ export interface NodeStorage {
   isCatchingUp?(logEpoch: number): Promise<boolean>;
   /** @internal Durably stores that. Both are absent without files. */
   markCatchingUp?(logEpoch: number, isCatchingUp: boolean): Promise<void>;
+  /**
+   * Returns the time, in Unix ms, of the first call for an epoch that the node has entered. That call stores `now`. It
+   * is absent without files.
+   * @internal
+   */
+  enteredAt?(epoch: number, now: number): Promise<number>;
   /** Returns the member's vote on the end of an epoch, or null if it has cast none. */
   readVote(epoch: number): Promise<Uint8Array | null>;
   /** Durably replaces that vote. Calls must not overlap. */

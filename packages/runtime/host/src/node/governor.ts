@@ -1,8 +1,10 @@
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import { WHOLE } from '@hypersync/governance';
 import type { NodeId } from '@hypersync/interface';
+import { hasFeature } from '@hypersync/kv-model';
 import type { PeerState } from '@hypersync/network';
 import { Store } from '@hypersync/state';
+import type { NodeStorage } from '../datadir/node-storage.ts';
 import { encodeEpoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
@@ -32,6 +34,10 @@ interface Round {
   readonly member: EpochMember;
   readonly intervalMs: number;
   readonly startedAt: number;
+  /** How long the epoch had lasted when the node restarted, or else 0. It is null until it has been read. */
+  earlierMs: number | null;
+  /** What the member had reported by then. It is read before the round's first report. */
+  earlierUptimes: readonly number[] | null;
   /** For each member, the number of samples in which it was reachable. */
   readonly reachable: Map<NodeId, number>;
   samples: number;
@@ -49,11 +55,13 @@ interface Round {
 export class Governor {
   readonly #node: GovernedNode;
   readonly #time: Time;
+  readonly #storage: Pick<NodeStorage, 'enteredAt'>;
   readonly #alarm: Alarm;
   readonly #onStepFailed = backgroundErrorHandler('A governance step');
   #round: Round | null = null;
 
-  constructor(node: GovernedNode, time: Time) {
+  constructor(node: GovernedNode, time: Time, storage: Pick<NodeStorage, 'enteredAt'>) {
+    this.#storage = storage;
     this.#node = node;
     this.#time = time;
     this.#alarm = new Alarm(time, () => this.#tick());
@@ -81,6 +89,8 @@ export class Governor {
       member,
       intervalMs: epoch.governance.epochSeconds * 1000,
       startedAt: this.#now,
+      earlierMs: null,
+      earlierUptimes: null,
       reachable: new Map(epoch.members.map(({ id }) => [id, 0])),
       samples: 0,
       reportedAt: Number.NEGATIVE_INFINITY,
@@ -115,9 +125,10 @@ export class Governor {
   }
 
   async #endEpochIfDue(round: Round): Promise<void> {
+    round.earlierMs ??= await this.#readEarlierMs(round);
     const now = this.#now;
     const yieldMs = this.#node.migration.phase === 'preparing' ? YIELD_MS : 0;
-    const isOver = round.hasProof || now - round.startedAt >= round.intervalMs + yieldMs;
+    const isOver = round.hasProof || now - round.startedAt >= this.#remainingMs(round) + yieldMs;
     const shouldRequest = isOver && now - round.requestedAt >= REPEAT_MS;
     const shouldReport = round.samples >= MIN_SAMPLES && now - round.reportedAt >= round.intervalMs / REPORTS_PER_EPOCH;
     // Committing a report first also gives the mechanism a decision in which to commit its evidence.
@@ -130,10 +141,45 @@ export class Governor {
     await driver.seal({ nextEpoch: next.number, metadata: encodeEpoch(next) }, []);
   }
 
+  /** A restarted member takes a few samples first, so that its last report counts the peers that restarted with it. */
+  #remainingMs({ intervalMs, earlierMs }: Round): number {
+    return Math.min(intervalMs, Math.max(intervalMs - (earlierMs ?? 0), MIN_SAMPLES * TICK_MS));
+  }
+
+  /** The wall clock is used only across a restart, so a step of it does not affect a member that keeps running. */
+  async #readEarlierMs({ member, startedAt, intervalMs }: Round): Promise<number> {
+    const { epoch } = member.genesis;
+    if (!hasFeature(epoch.featureVersion, 'storedEpochStart')) return 0;
+    const start = Math.round(this.#time.wall().at / 1000 - (this.#now - startedAt));
+    try {
+      const enteredAt = (await this.#storage.enteredAt?.(epoch.number, start)) ?? start;
+      return Math.min(Math.max(0, start - enteredAt), intervalMs);
+    } catch (thrown) {
+      // A full disk must not keep the epoch from ending.
+      this.#onStepFailed(thrown);
+      return 0;
+    }
+  }
+
+  /** Returns each member's uptime in the whole epoch. The time before a restart counts as this member reported it. */
+  async #uptimesOf(round: Round): Promise<readonly number[]> {
+    const { member, reachable } = round;
+    const { machine } = member.state;
+    if (round.earlierUptimes === null && round.earlierMs !== 0 && machine instanceof Store) {
+      await this.#node.readBarrier();
+      round.earlierUptimes = machine.state.uptimeReports.of(member.genesis.epoch.number).get(this.#node.id) ?? [];
+    }
+    return [...reachable.values()].map((count, index) => {
+      const earlier = round.earlierUptimes?.[index];
+      const earlierSamples = earlier === undefined ? 0 : Math.floor((round.earlierMs ?? 0) / TICK_MS);
+      return Math.floor((count * WHOLE + (earlier ?? 0) * earlierSamples) / (round.samples + earlierSamples));
+    });
+  }
+
   /** Reports go through the built-in store. With another state machine, only a read is committed. */
   async #report(round: Round): Promise<void> {
-    const { member, reachable, samples } = round;
-    const uptimes = [...reachable.values()].map((count) => Math.floor((count * WHOLE) / samples));
+    const { member } = round;
+    const uptimes = await this.#uptimesOf(round);
     const op = new CommandOp({ type: 'uptime', epoch: member.genesis.epoch.number, uptimes });
     await (member.state.machine instanceof Store ? this.#node.propose(op) : this.#node.readBarrier());
     round.reportedAt = this.#now;

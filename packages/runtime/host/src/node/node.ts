@@ -136,7 +136,7 @@ export class Node {
     this.#traces = deps.traces;
     this.#release = deps.release;
     this.#housekeeping = new StoreHousekeeping(this, deps.time);
-    this.#governor = new Governor(this, deps.time);
+    this.#governor = new Governor(this, deps.time, deps.storage);
     this.mechanism = new MechanismState(this, {
       context: this.#context,
       sessions: this.#sessions,

@@ -101,6 +101,20 @@ it('ends epochs on its own, and lowers the uptime and reputation of a member tha
   });
 });
 
+it('ends an epoch on time although its members restart, and counts the uptime from before the restart', async () => {
+  const options = { ...GOVERNED, featureVersion: 5, governance: { epochSeconds: 60 } };
+  await inWorld({ ...options, mechanisms: ['pbft'], nodes: FOUR }, async (world) => {
+    const start = performance.now();
+    const seconds = (): number => (performance.now() - start) / 1000;
+    await world.waitFor(() => seconds() >= 50, TIMEOUT, 'no time passes');
+    for (const id of FOUR) world.kill(id);
+    for (const id of ['a', 'b', 'c']) await world.restart(id);
+    await world.waitFor(() => world.node('a').epoch.number === 2, 20_000, 'the epoch does not end on time');
+    expect(seconds()).toBeGreaterThan(55);
+    expect(standing(world, 'a', 'd').uptime).toSatisfy((uptime: number) => uptime > 0.75 && uptime < 1);
+  });
+});
+
 it('keeps configured weights until governance is enabled, and keeps the stake ledger across a crash-tolerant epoch', async () => {
   const member = (id: NodeId) => ({ publicKey: id, weight: id === 'a' ? 100 : 1 });
   await inWorld({ featureVersion: 2, mechanisms: ['pbft', 'raft'], nodes: FOUR, member }, async (world) => {
