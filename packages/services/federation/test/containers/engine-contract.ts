@@ -127,6 +127,21 @@ export const CONTRACT: Readonly<Record<string, (rig: Rig, registry: string) => P
     expect([await rig.states(), await rig.records()]).toEqual([{ app: 'running', idle: 'exited' }, ['fence 2']]);
   },
 
+  async 'a drain is undone after the volumes were pruned, and a container that was stopped by hand stays so'(rig) {
+    const { engine, environment } = rig;
+    await rig.runApp({ RestartPolicy: { Name: 'always' } });
+    await engine.stop((await rig.run(`${environment}-idle`, { [LABELS.environment]: environment })).id, 0);
+    const a = await rig.leader('a', 1, { onDemotion: 'drain' });
+    a.role.setLeader(null);
+    await a.handover.close();
+    expect(await rig.states()).toEqual({ app: 'exited', idle: 'exited' });
+    for (const { name } of await engine.volumes({ [LABELS.environment]: environment })) await engine.removeVolume(name);
+    await rig.leader('b', 2);
+    expect(await rig.states()).toEqual({ app: 'running', idle: 'exited' });
+    expect((await rig.app()).host.RestartPolicy).toMatchObject({ Name: 'always' });
+    expect(await engine.containers({ [LABELS.recordOf]: environment })).toEqual([]);
+  },
+
   async 'a drain leaves the containers that a newer leader has adopted'(rig) {
     const [a, b] = [await rig.agent('a', { onDemotion: 'drain' }), await rig.agent('b')];
     await a.lead(1);

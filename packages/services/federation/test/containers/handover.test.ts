@@ -232,22 +232,6 @@ describe('a drain', () => {
     expect(standIn.find(containerId)).toMatchObject({ state: 'running', starts: 2 });
   });
 
-  it('is undone after the volumes were pruned, and a container that was stopped by hand stays stopped', async () => {
-    const { rig, standIn } = await standInRig();
-    await rig.runApp({ RestartPolicy: { Name: 'always' } });
-    const byHand = await rig.run(`${rig.environment}-idle`, { [LABELS.environment]: rig.environment });
-    await rig.engine.stop(byHand.id, 0);
-    const a = await rig.leader('a', 1, { onDemotion: 'drain' });
-    a.role.setLeader(null);
-    await a.handover.close();
-    expect(await rig.states()).toEqual({ app: 'exited', idle: 'exited' });
-    standIn.volumes.clear();
-    await rig.leader('b', 2);
-    expect(await rig.states()).toEqual({ app: 'running', idle: 'exited' });
-    expect((await rig.app()).host.RestartPolicy).toMatchObject({ Name: 'always' });
-    expect(standIn.containers.size).toBe(2);
-  });
-
   it('stops a container whose image is gone', async () => {
     const { rig, standIn } = await standInRig();
     const a = await rig.leader('a', 1, { onDemotion: 'drain' });

@@ -46,7 +46,7 @@ async function openRig(
   return rig;
 }
 
-/** The long run strikes at every change. Change 3 stops the previous container, 4 starts the new one, and 5 commits. */
+/** The long run strikes at every change. Change 4 stops the previous container, 5 starts the new one, and 6 commits. */
 const STRIKES = Object.entries(FAULTS).flatMap(([name, fault]) =>
   PREVIOUS_CONTAINERS.flatMap((previous) => {
     const all = Array.from({ length: previous.changes }, (_, index) => index);

@@ -109,14 +109,16 @@ export class Restore {
       return placeLease(etcdId, (id) => live.etcdIdOf(id) ?? this.leases.etcdIdOf(id));
     };
     // The first round can free the store ID that another saved lease has to take.
-    for (let round = 0; round < 2; round++)
-      for (const lease of [...this.leases.values()]) {
+    for (let round = 0; round < 2; round++) {
+      const saved = [...this.leases.values()];
+      for (const lease of saved) {
         const etcdId = BigInt(lease.wideId ?? lease.id);
         const id = placeOf(etcdId);
         if (id !== undefined && this.leases.find(id) === undefined)
           yield* this.#moveLease(keyspace, lease, id, wideIdFor(etcdId, id));
         yield;
       }
+    }
   }
 
   /** Moves each saved lease to another ID if a live lease of another owner, or with another wide ID, has its own. */

@@ -12,7 +12,7 @@ const NONCE_LABELS = {
   process: 'hypersync.federation.process',
 } as const;
 
-/** The nonce of a signed request. The times are Unix milliseconds by the agent's clock. */
+/** @internal The nonce of a signed request. The times are Unix milliseconds by the agent's clock. */
 export interface Nonce {
   readonly value: string;
   readonly receivedAt: number;
@@ -20,6 +20,7 @@ export interface Nonce {
   readonly expiresAt: number;
 }
 
+/** @internal */
 export class UsedNonces {
   readonly #labels: Labels;
   readonly #prefix: string;

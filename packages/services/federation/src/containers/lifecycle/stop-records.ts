@@ -68,7 +68,7 @@ export async function recordStop(claim: Claim, container: ContainerDetails, reas
   return parseRecord(volume);
 }
 
-/** Copies a drain's record into a container of the same name. Any `image` will do, since the container never runs. */
+/** @internal Copies a drain's record into a container of the same name. It never runs, so any `image` will do. */
 export async function preserveRecord({ engine, owner }: Claim, record: StopRecord, image: string): Promise<void> {
   const volume = await engine.inspectVolume(record.volume);
   if (volume === null) return;
@@ -116,6 +116,7 @@ export async function withdrawStop({ engine }: Pick<Claim, 'engine'>, record: St
   await removeRecord({ engine }, record);
 }
 
+/** @internal */
 export async function removeRecord({ engine }: Pick<Claim, 'engine'>, record: StopRecord): Promise<void> {
   if (record.reason === 'drain') await engine.removeWithVolumes(record.volume);
   await engine.removeVolume(record.volume);
