@@ -73,6 +73,13 @@ export function addBucketCommands(program: Command, { stdout, clock, env }: Comm
       const options = { keep: wholeNumber('--keep', flags.keep, 2, 1_000_000), dryRun: flags.dryRun === true };
       const report = await (await import('./prune.ts')).prune(await storeOf(flags), options);
       const what = `${report.files.length} old metadata files, and ${report.objects} objects with ${report.bytes} bytes`;
-      print(flags, report, `${options.dryRun ? 'Would remove' : 'Removed'} ${what}.`);
+      const lines = [`${options.dryRun ? 'Would remove' : 'Removed'} ${what}.`];
+      if (report.locked !== undefined)
+        lines.push(`A lock still protects ${report.locked} more objects. Prune again after it has ended.`);
+      if (report.versioned === true)
+        lines.push(
+          'The bucket has versioning, so it keeps the bytes until a lifecycle rule expires noncurrent versions.',
+        );
+      print(flags, report, lines.join('\n'));
     });
 }

@@ -7,7 +7,14 @@ import {
   parseInstallScript,
   type ReleaseFile,
 } from '@hypersync/manifest';
-import { commitChange, findGarbage, inParallel, readObject, readVersion } from '@hypersync/object-store';
+import {
+  commitChange,
+  deleteUnlessLocked,
+  findGarbage,
+  inParallel,
+  readObject,
+  readVersion,
+} from '@hypersync/object-store';
 import type { ObjectStore, TreeIndex } from '@hypersync/object-store';
 
 /** The result of {@link prune}. */
@@ -21,6 +28,10 @@ export interface PruneReport {
   /** The objects that are deleted. A dry run counts only those that are already unreferenced. */
   readonly objects: number;
   readonly bytes: number;
+  /** The unreferenced objects that stay because a lock protects them. It is absent if there are none. */
+  readonly locked?: number;
+  /** Present if the bucket keeps the deleted objects as older versions. */
+  readonly versioned?: true;
 }
 
 interface TargetsDocument {
@@ -63,10 +74,16 @@ export async function prune(store: ObjectStore, options: { keep: number; dryRun:
   const files = [...old, ...unlisted.map(([path]) => path)].sort();
   const { dryRun } = options;
   if (!dryRun && files.length > 0) await commitChange(store, version, { write: [], remove: files });
-  const garbage = await findGarbage(store);
-  if (!dryRun) await inParallel(garbage, ({ key }) => store.delete(key));
-  const bytes = garbage.reduce((sum, { size }) => sum + size, 0);
-  return { schemaVersion: 1, kind: 'tree-prune', tree: store.location, dryRun, files, objects: garbage.length, bytes };
+  const counts = { objects: 0, bytes: 0 };
+  let locked = 0;
+  await inParallel(await findGarbage(store), async ({ key, size }) => {
+    if (dryRun || (await deleteUnlessLocked(store, key))) {
+      counts.objects++;
+      counts.bytes += size;
+    } else locked++;
+  });
+  const staying = { ...(locked > 0 && { locked }), ...(version.isVersioned && { versioned: true as const }) };
+  return { schemaVersion: 1, kind: 'tree-prune', tree: store.location, dryRun, files, ...counts, ...staying };
 }
 
 /** Lists the digests of the indexes that a snapshot lists, and of the files of all their releases, retired ones too. */

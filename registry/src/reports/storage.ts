@@ -5,7 +5,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { codes, HyperSyncError, isHyperSyncError, toUtf8 } from '@hypersync/base';
 import { flush } from '@hypersync/base/durable-write';
 import { MAX_STORED_REPORT_BYTES, REPORTS_MARKER } from '@hypersync/base/host-report';
-import { openStore, type StoreOptions } from '@hypersync/object-store';
+import { deleteUnlessLocked, openStore, type StoreOptions } from '@hypersync/object-store';
 import { readFileOf } from '../tree/tree-files.ts';
 
 /** The files of reports, in a folder or an object store. Several servers may share them. */
@@ -55,7 +55,7 @@ async function bucketStorage(options: StoreOptions): Promise<ReportStorage> {
   return {
     read: async (name) => (await store.get(name, MAX_STORED_REPORT_BYTES))?.bytes ?? null,
     write: async (name, bytes) => void (await store.put(name, bytes)),
-    remove: (name) => store.delete(name),
+    remove: async (name) => void (await deleteUnlessLocked(store, name)),
     list: async (prefix) => (await store.list(prefix)).map(({ key }) => key),
   };
 }

@@ -96,5 +96,8 @@ function withBucket(command: Command): Command {
   return command
     .option('--endpoint <url>', "URL of the bucket's service")
     .option('--region <name>', 'region of an S3 bucket (default: us-east-1)')
-    .option('--credentials <file>', "the bucket's credentials as NAME=VALUE lines; - reads standard input");
+    .option(
+      '--credentials <file>',
+      "the bucket's keys as NAME=VALUE lines, unless an identity is used; - reads standard input",
+    );
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
 import { openStore } from '@hypersync/object-store';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { refuse, relay, startProxy } from '../../../delivery/object-store/test/proxy.ts';
 import { startAzurite, startSeaweed, type StoreServer } from '../../../delivery/object-store/test/servers.ts';
 import { pathOf } from '../../src/commands/backups/backup.ts';
 import { BucketDestination } from '../../src/commands/backups/bucket.ts';
@@ -94,6 +95,43 @@ describe.each([
       err: expect.stringContaining('is down'),
     });
     expect(await member.json('status')).toMatchObject({ backups: { failure: null } });
+  });
+
+  it('go on while a lock refuses deletions, and expire after it has ended', async () => {
+    let isLocked = true;
+    await using proxy = await startProxy(server.endpoint, async (exchange) => {
+      if (!isLocked || exchange.request.method !== 'DELETE') return relay(exchange);
+      refuse(exchange, 409, 'BlobImmutableDueToPolicy', 'It is immutable.');
+    });
+    const member = await startMember();
+    await member.succeed(scheduleIn(server.newLocation()).replace(server.endpoint, proxy.endpoint), credentials);
+    await member.succeed('backups run');
+    const second = await member.run('backups run');
+    expect(second).toMatchObject({ code: 0, err: expect.stringContaining('A lock still protects 1 of') });
+    expect(second.out).not.toContain('deleted');
+    const [oldest] = await member.backups();
+    const refused = await member.run(`backups delete ${oldest!.name}`);
+    expect(refused).toMatchObject({ code: 77, err: expect.stringContaining('It is immutable') });
+    await member.succeed(`backups verify ${oldest!.name}`);
+
+    isLocked = false;
+    await member.succeed('backups run');
+    expect(await member.numbers()).toEqual([3]);
+  });
+
+  it('are not deleted for room in a full bucket with versioning', async () => {
+    let isFull = false;
+    await using proxy = await startProxy(server.endpoint, async (exchange) => {
+      for (const name of ['x-amz-version-id', 'x-ms-version-id']) exchange.response.setHeader(name, '1');
+      return isFull && exchange.request.method === 'PUT' ? refuse(exchange, 403, 'QuotaExceeded') : relay(exchange);
+    });
+    const member = await startMember();
+    const schedule = scheduleIn(server.newLocation()).replace(server.endpoint, proxy.endpoint);
+    await member.succeed(schedule.replace('--keep 1', '--keep 5'), credentials);
+    for (const _ of [1, 2]) await member.succeed('backups run');
+    isFull = true;
+    expect((await member.run('backups run')).err).toContain('deleting a backup would free no space');
+    expect(await member.numbers()).toEqual([1, 2]);
   });
 
   it('refuse wrong credentials without a change, and never print or share the right ones', async () => {

@@ -1,32 +1,65 @@
-import { BlobSASPermissions, ContainerClient, RestError, StorageSharedKeyCredential } from '@azure/storage-blob';
+import {
+  BlobSASPermissions,
+  BlobServiceClient,
+  ContainerClient,
+  generateBlobSASQueryParameters,
+  RestError,
+  StorageSharedKeyCredential,
+  type StoragePipelineOptions,
+  type UserDelegationKey,
+} from '@azure/storage-blob';
+import { connectionOptions } from './azure-options.ts';
 import { refreshed, requiredCredential } from './credentials.ts';
+import { agentsFor } from './http.ts';
+import { azureIdentityOf } from './identity/source.ts';
 import { readBody, ServiceError } from './responses.ts';
 import type { Environment, StoreSettings } from './settings.ts';
 import { OBJECT_HEADERS, type Driver, type StoredObject, type WriteCondition } from './store.ts';
+
+const HOUR_MS = 3_600_000;
 
 const BLOB_HEADERS = {
   blobContentType: OBJECT_HEADERS['content-type'],
   blobCacheControl: OBJECT_HEADERS['cache-control'],
 };
 
-/** Creates the driver for Azure Blob Storage, which authenticates with the account's shared key. */
-export function createAzureDriver({ bucket, endpoint, publicEndpoint }: StoreSettings, env: Environment): Driver {
+/** Creates the driver for Azure Blob Storage, which authenticates with the account's shared key or with an identity. */
+export async function createAzureDriver(settings: StoreSettings, env: Environment): Promise<Driver> {
+  const { bucket, endpoint, publicEndpoint } = settings;
+  const agents = agentsFor(env);
+  const options: StoragePipelineOptions = { ...connectionOptions(agents, endpoint), retryOptions: { maxTries: 1 } };
+  const identity = azureIdentityOf(endpoint, env);
+  const tokens = identity && (await import('./identity/azure.ts')).azureIdentityCredential(identity, env, agents);
   const clients = refreshed(() => {
-    const account = requiredCredential(env, 'AZURE_STORAGE_ACCOUNT');
-    const credential = new StorageSharedKeyCredential(account, requiredCredential(env, 'AZURE_STORAGE_KEY'));
-    const container = (url: string): ContainerClient =>
-      new ContainerClient(`${url}/${bucket}`, credential, { retryOptions: { maxTries: 1 } });
-    return { own: container(endpoint), public: container(publicEndpoint) };
+    const credential = tokens ?? readSharedKey(env);
+    return { credential, own: new ContainerClient(`${endpoint}/${bucket}`, credential, options) };
   });
   const blob = (key: string) => clients().own.getBlockBlobClient(key);
+
+  // An identity has no key of its own, so it signs URLs with one that the service lends it.
+  let lent: UserDelegationKey | null = null;
+  const delegationKey = async (until: Date, abortSignal: AbortSignal): Promise<UserDelegationKey> => {
+    if (lent !== null && lent.signedExpiresOn >= until) return lent;
+    const service = new BlobServiceClient(endpoint, clients().credential, options);
+    // The key starts in the past, because the service's clock may be behind.
+    const [start, end] = [new Date(Date.now() - HOUR_MS), new Date(until.getTime() + HOUR_MS)];
+    lent = await call<UserDelegationKey>({}, () => service.getUserDelegationKey(start, end, { abortSignal }));
+    return lent;
+  };
+
   return {
     get: (key, maxBytes, abortSignal) =>
       call<StoredObject | null>({ BlobNotFound: null }, async () => {
-        const { readableStreamBody, etag = '' } = await blob(key).download(0, undefined, {
+        const {
+          readableStreamBody,
+          etag = '',
+          versionId,
+        } = await blob(key).download(0, undefined, {
           abortSignal,
           maxRetryRequests: 0,
         });
-        return { bytes: await readBody(readableStreamBody as AsyncIterable<Uint8Array>, maxBytes, key), etag };
+        const bytes = await readBody(readableStreamBody as AsyncIterable<Uint8Array>, maxBytes, key);
+        return { bytes, etag, isVersioned: versionId !== undefined };
       }),
     put: (key, bytes, condition, abortSignal) =>
       call({ BlobAlreadyExists: false, ConditionNotMet: false, BlobNotFound: false }, async () => {
@@ -48,14 +81,22 @@ export function createAzureDriver({ bucket, endpoint, publicEndpoint }: StoreSet
         }
         return { objects: [], next: null };
       }),
-    signedUrl: (key, seconds) =>
-      clients()
-        .public.getBlobClient(key)
-        .generateSasUrl({
-          permissions: BlobSASPermissions.parse('r'),
-          expiresOn: new Date(Date.now() + seconds * 1000),
-        }),
+    async signedUrl(blobName, seconds, signal) {
+      const { credential, own } = clients();
+      const expiresOn = new Date(Date.now() + seconds * 1000);
+      const grant = { containerName: bucket, blobName, permissions: BlobSASPermissions.parse('r'), expiresOn };
+      const query =
+        credential instanceof StorageSharedKeyCredential
+          ? generateBlobSASQueryParameters(grant, credential)
+          : generateBlobSASQueryParameters(grant, await delegationKey(expiresOn, signal), own.accountName);
+      return `${publicEndpoint}/${bucket}/${blobName}?${query.toString()}`;
+    },
   };
+}
+
+function readSharedKey(env: Environment): StorageSharedKeyCredential {
+  const account = requiredCredential(env, 'AZURE_STORAGE_ACCOUNT');
+  return new StorageSharedKeyCredential(account, requiredCredential(env, 'AZURE_STORAGE_KEY'));
 }
 
 function conditionsOf(condition: WriteCondition | undefined): { ifMatch?: string; ifNoneMatch?: string } {
@@ -71,6 +112,8 @@ async function call<T>(expected: Readonly<Record<string, NoInfer<T>>>, request: 
     if (!(thrown instanceof RestError) || thrown.statusCode === undefined) throw thrown;
     const code = thrown.response?.headers.get('x-ms-error-code') ?? thrown.code;
     if (code !== undefined && Object.hasOwn(expected, code)) return expected[code] as T;
-    throw new ServiceError(thrown.statusCode, code);
+    // Without a parsed reason, the library's message is the raw body.
+    const { message } = (thrown.details ?? {}) as { message?: unknown };
+    throw new ServiceError(thrown.statusCode, code, typeof message === 'string' ? message : '');
   }
 }

@@ -1,5 +1,6 @@
 /** @file One interface over S3-compatible and Azure Blob storage, and registry trees that are stored through it. */
-export { openStore, requireConditionalWrites } from './open-store.ts';
+export { identityOf } from './identity/source.ts';
+export { deleteUnlessLocked, isLocked, openStore, requireConditionalWrites } from './open-store.ts';
 export { isStoreLocation, storeSettings, type Environment, type StoreOptions } from './settings.ts';
 export type { ListedObject, ObjectStore, StoredObject, WriteCondition } from './store.ts';
 export { keyOf, type ObjectRef, type TreeIndex } from './tree/format.ts';

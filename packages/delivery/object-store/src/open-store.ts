@@ -20,7 +20,7 @@ export async function openStore(options: StoreOptions): Promise<ObjectStore> {
   const driver =
     settings.service === 's3'
       ? (await import('./s3.ts')).createS3Driver(settings, options.env)
-      : (await import('./azure.ts')).createAzureDriver(settings, options.env);
+      : await (await import('./azure.ts')).createAzureDriver(settings, options.env);
   const { attempts = 4, timeoutMs = 15_000 } = options;
   const retrying = async <T>(what: string, size: number, request: (signal: AbortSignal) => Promise<T>): Promise<T> => {
     for (let attempt = 1; ; attempt++) {
@@ -28,7 +28,7 @@ export async function openStore(options: StoreOptions): Promise<ObjectStore> {
       try {
         return await request(signal);
       } catch (thrown) {
-        if (isHyperSyncError(thrown)) throw thrown;
+        if (isHyperSyncError(thrown) && !isOfRoute(thrown)) throw thrown;
         if (thrown instanceof ServiceError && !thrown.isTransient)
           throw failure(codes.storeRefused, settings, what, thrown.message, thrown);
         if (attempt >= attempts)
@@ -54,8 +54,25 @@ export async function openStore(options: StoreOptions): Promise<ObjectStore> {
       }
       throw new HyperSyncError(codes.limitExceeded, `${location} lists more than ${LIMITS.storeListingPages} pages.`);
     },
-    signedUrl: (key, seconds) => driver.signedUrl(prefix + key, seconds),
+    signedUrl: (key, seconds) =>
+      retrying(`sign ${key}`, 0, (signal) => driver.signedUrl(prefix + key, seconds, signal)),
   };
+}
+
+/** Whether the store has refused a request because a retention period or a legal hold protects the object. */
+export function isLocked(thrown: unknown): boolean {
+  return isHyperSyncError(thrown) && thrown.details['isLocked'] === true;
+}
+
+/** Deletes an object that is no longer needed, and returns false if it must stay until its lock ends. */
+export async function deleteUnlessLocked(store: ObjectStore, key: string): Promise<boolean> {
+  try {
+    await store.delete(key);
+    return true;
+  } catch (thrown) {
+    if (isLocked(thrown)) return false;
+    throw thrown;
+  }
 }
 
 /**
@@ -73,7 +90,7 @@ export async function requireConditionalWrites(store: ObjectStore): Promise<void
       !(await store.put(key, toUtf8('fourth'), { etag }));
     if (isEnforced) return;
   } finally {
-    await store.delete(key);
+    await deleteUnlessLocked(store, key);
   }
   throw new HyperSyncError(codes.storeRefused, `${store.location} does not enforce conditional writes.`, {
     hint: 'Use a store that supports If-Match and If-None-Match on PUT. Without them, publications could be lost.',
@@ -86,16 +103,29 @@ function failure(
   { location, endpoint }: StoreSettings,
   what: string,
   reason: string,
-  { hint, isFull }: Partial<ServiceError> = {},
+  refusal: Partial<ServiceError> = {},
 ): HyperSyncError {
+  const { hint, isFull } = refusal;
   return new HyperSyncError(code, `Cannot ${what} in ${location} at ${endpoint}: ${reason}.`, {
-    details: { location, endpoint, ...(isFull === true && { isFull }) },
+    details: {
+      location,
+      endpoint,
+      ...(isFull === true && { isFull }),
+      ...(refusal.isLocked === true && { isLocked: true }),
+    },
     ...(hint === undefined ? {} : { hint }),
   });
 }
 
+/** Whether an agent could not connect. Azure's library passes on only the code and the message of such an error. */
+function isOfRoute(thrown: unknown): boolean {
+  const { code } = thrown as { code?: unknown };
+  return code === codes.proxyRejected || code === codes.registryTimeout;
+}
+
 function reasonOf(thrown: unknown): string {
   if (thrown instanceof ServiceError) return thrown.message;
-  const { code, cause } = thrown as { code?: unknown; cause?: { code?: unknown } };
+  const { code, cause, message } = thrown as Error & { code?: unknown; cause?: { code?: unknown } };
+  if (isOfRoute(thrown)) return message.replace(/\.$/, '');
   return [cause?.code, code].find((value) => typeof value === 'string') ?? 'the connection failed';
 }

@@ -1,21 +1,44 @@
 import { codes, concatBytes, HyperSyncError } from '@hypersync/base';
 
-/** An error response. It keeps only the service's error code, because the message may repeat signed headers. */
+const MAX_REASON_LENGTH = 400;
+/** How Amazon, MinIO, Google and Azure say that a retention period or a legal hold protects an object. */
+const LOCKED = /object.?lock|\bWORM\b|retention|legal.?hold|immutab/i;
+const LOCKED_HINT =
+  'Wait until the retention period has ended, or have the legal hold removed. ' +
+  'A registry tree needs locks that apply to versions, because its head is replaced.';
+
+/** An error response. It keeps only the service's code and reason, because the rest may repeat signed headers. */
 export class ServiceError extends Error {
   readonly isTransient: boolean;
   /** Whether the bucket's storage or quota is used up. */
   readonly isFull: boolean;
+  /** Whether a retention period or a legal hold keeps the object from being deleted or replaced. */
+  readonly isLocked: boolean;
   /** A remedy that is more specific than the general one for a refused request. */
   readonly hint: string | undefined;
 
-  constructor(status: number, code: string | undefined, hint?: string) {
-    super(code !== undefined && /^\w{1,64}$/.test(code) ? `HTTP ${status} ${code}` : `HTTP ${status}`);
-    this.hint = hint;
+  constructor(status: number, code: string | undefined, reason = '', hint?: string) {
+    const summary = code !== undefined && /^\w{1,64}$/.test(code) ? `HTTP ${status} ${code}` : `HTTP ${status}`;
+    const quoted = quotable(reason);
+    super(quoted === '' ? summary : `${summary} (${quoted})`);
     const isTransientCode = code === 'ConditionalRequestConflict' || code === 'RequestTimeout';
     const mayPass = isTransientCode || status === 408 || status === 429 || (status >= 500 && status !== 501);
     this.isFull = status === 507 || (!mayPass && code?.endsWith('QuotaExceeded') === true);
     this.isTransient = mayPass && !this.isFull;
+    // A denial by a policy names the bucket and the role, whose names may well contain one of those words.
+    this.isLocked = !mayPass && !reason.includes('arn:') && !reason.includes('MD5') && LOCKED.test(`${code} ${reason}`);
+    this.hint = this.isLocked ? LOCKED_HINT : hint;
   }
+}
+
+/** Returns the first line of a service's text, without control characters and without anything as long as a token. */
+export function quotable(text: string): string {
+  const [line = ''] = text.trim().split('\n', 1);
+  return line
+    .replaceAll(/\p{C}/gu, '')
+    .replaceAll(/[\w+/=%.-]{64,}/g, '...')
+    .slice(0, MAX_REASON_LENGTH)
+    .replace(/\.$/, '');
 }
 
 /**

@@ -1,6 +1,11 @@
+import { getFips, hash } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
 import { LIMITS, sha256Hex } from '@hypersync/base';
 import { AwsV4Signer } from 'aws4fetch';
 import { optionalCredential, refreshed, requiredCredential } from './credentials.ts';
+import { agentsFor, send } from './http.ts';
+import { awsIdentityKeys, type AwsKeys } from './identity/aws.ts';
+import { awsIdentityOf } from './identity/source.ts';
 import { readBody, ServiceError } from './responses.ts';
 import { bucketUrl } from './s3-address.ts';
 import type { Environment, StoreSettings } from './settings.ts';
@@ -21,60 +26,79 @@ const READ_DENIED =
 /** Creates the driver for the S3 API, with Signature Version 4. */
 export function createS3Driver({ bucket, endpoint, publicEndpoint, region }: StoreSettings, env: Environment): Driver {
   const [base, publicBase] = [bucketUrl(endpoint, bucket), bucketUrl(publicEndpoint, bucket)];
-  const signing = refreshed(() => {
-    const sessionToken = optionalCredential(env, 'AWS_SESSION_TOKEN');
-    return {
-      accessKeyId: requiredCredential(env, 'AWS_ACCESS_KEY_ID'),
-      secretAccessKey: requiredCredential(env, 'AWS_SECRET_ACCESS_KEY'),
-      ...(sessionToken === undefined ? {} : { sessionToken }),
-      service: 's3',
-      region,
-      cache: new Map<string, ArrayBuffer>(),
-    };
-  });
-  const send = async ({ method, path, signal, headers, body }: S3Request): Promise<Response> => {
+  const agents = agentsFor(env);
+  const identity = awsIdentityOf(endpoint, env);
+  const keys = identity === null ? refreshed(() => readKeys(env)) : awsIdentityKeys(identity, region, env, agents);
+  // The signer keeps a derived key for each day and secret, so each set of keys gets a cache that ends with it.
+  const caches = new WeakMap<AwsKeys, Map<string, ArrayBuffer>>();
+  const signing = async () => {
+    const current = await keys();
+    const cache = caches.get(current) ?? new Map<string, ArrayBuffer>();
+    caches.set(current, cache);
+    return { ...current, service: 's3', region, cache };
+  };
+  const request = async ({ method, path, signal, headers, body }: S3Request): Promise<IncomingMessage> => {
     // Signing the digest makes the store reject a body that was damaged on its way.
     const all = { ...headers, 'x-amz-content-sha256': sha256Hex(body ?? new Uint8Array()) };
-    const url = `${base}${path}`;
-    const signed = await new AwsV4Signer({ ...signing(), method, url, headers: all }).sign();
+    const signed = await new AwsV4Signer({ ...(await signing()), method, url: `${base}${path}`, headers: all }).sign();
     // A compressed response would have a weak ETag, which cannot be the condition of a write.
     signed.headers.set('accept-encoding', 'identity');
-    const content = (body ?? null) as Uint8Array<ArrayBuffer> | null;
-    return fetch(signed.url, { method, headers: signed.headers, body: content, signal, redirect: 'manual' });
+    return send(agents, signed.url, { method, headers: Object.fromEntries(signed.headers), body, signal });
   };
   return {
     async get(key, maxBytes, signal) {
-      const response = await send({ method: 'GET', path: `/${key}`, signal });
-      if (response.ok)
-        return { bytes: await readBody(response.body, maxBytes, key), etag: response.headers.get('etag') ?? '' };
-      await expectFailure(response, ['NoSuchKey'], READ_DENIED);
-      return null;
+      const response = await request({ method: 'GET', path: `/${key}`, signal });
+      if (!isOk(response)) return expectFailure(response, ['NoSuchKey'], READ_DENIED).then(() => null);
+      // An object that was written while versioning was off has the version "null".
+      const { etag = '', 'x-amz-version-id': version = 'null' } = response.headers;
+      return { bytes: await readBody(response, maxBytes, key), etag, isVersioned: version !== 'null' };
     },
     async put(key, body, condition, signal) {
-      const headers = { ...OBJECT_HEADERS, ...conditionHeaders(condition) };
-      const response = await send({ method: 'PUT', path: `/${key}`, signal, headers, body });
-      if (response.ok) await response.body?.cancel();
+      const headers = { ...OBJECT_HEADERS, ...checksumHeader(body), ...conditionHeaders(condition) };
+      const response = await request({ method: 'PUT', path: `/${key}`, signal, headers, body });
+      if (isOk(response)) await textOf(response);
       else await expectFailure(response, condition === undefined ? [] : ['PreconditionFailed', 'NoSuchKey']);
-      return response.ok;
+      return isOk(response);
     },
     async delete(key, signal) {
-      const response = await send({ method: 'DELETE', path: `/${key}`, signal });
-      if (response.ok) await response.body?.cancel();
+      const response = await request({ method: 'DELETE', path: `/${key}`, signal });
+      if (isOk(response)) await textOf(response);
       else await expectFailure(response, ['NoSuchKey']);
     },
     async list(prefix, cursor, signal) {
       const from = cursor === null ? '' : `&continuation-token=${encodeURIComponent(cursor)}`;
       const path = `?list-type=2&prefix=${encodeURIComponent(prefix)}${from}`;
-      const response = await send({ method: 'GET', path, signal });
-      if (!response.ok) await expectFailure(response, []);
+      const response = await request({ method: 'GET', path, signal });
+      if (!isOk(response)) await expectFailure(response, []);
       return parsePage(await textOf(response));
     },
     async signedUrl(key, seconds) {
       const url = `${publicBase}/${key}?X-Amz-Expires=${seconds}`;
-      return (await new AwsV4Signer({ ...signing(), url, signQuery: true }).sign()).url.href;
+      return (await new AwsV4Signer({ ...(await signing()), url, signQuery: true }).sign()).url.href;
     },
   };
 }
+
+function readKeys(env: Environment): AwsKeys {
+  const sessionToken = optionalCredential(env, 'AWS_SESSION_TOKEN');
+  return {
+    accessKeyId: requiredCredential(env, 'AWS_ACCESS_KEY_ID'),
+    secretAccessKey: requiredCredential(env, 'AWS_SECRET_ACCESS_KEY'),
+    ...(sessionToken === undefined ? {} : { sessionToken }),
+  };
+}
+
+/**
+ * A bucket with a default retention refuses a write without a checksum. Every S3-compatible store knows MD5, whereas
+ * some refuse the newer headers, so SHA-256 is sent only where FIPS mode forbids MD5.
+ */
+function checksumHeader(body: Uint8Array): Record<string, string> {
+  return getFips() === 1
+    ? { 'x-amz-sdk-checksum-algorithm': 'SHA256', 'x-amz-checksum-sha256': hash('sha256', body, 'base64') }
+    : { 'content-md5': hash('md5', body, 'base64') };
+}
+
+const isOk = ({ statusCode = 0 }: IncomingMessage): boolean => statusCode >= 200 && statusCode < 300;
 
 function conditionHeaders(condition: WriteCondition | undefined): Record<string, string> {
   if (condition === undefined) return {};
@@ -82,13 +106,19 @@ function conditionHeaders(condition: WriteCondition | undefined): Record<string,
 }
 
 /** Throws the error in a response, unless its code is one of `expected`. `deniedHint` explains `AccessDenied`. */
-async function expectFailure(response: Response, expected: readonly string[], deniedHint?: string): Promise<void> {
-  const [code] = elements(await textOf(response), 'Code');
-  if (code === undefined || !expected.includes(code))
-    throw new ServiceError(response.status, code, code === 'AccessDenied' ? deniedHint : undefined);
+async function expectFailure(
+  response: IncomingMessage,
+  expected: readonly string[],
+  deniedHint?: string,
+): Promise<void> {
+  const xml = await textOf(response);
+  const [code] = elements(xml, 'Code');
+  if (code !== undefined && expected.includes(code)) return;
+  const reason = unescapeXml(elements(xml, 'Message')[0] ?? '');
+  throw new ServiceError(response.statusCode ?? 0, code, reason, code === 'AccessDenied' ? deniedHint : undefined);
 }
 
-async function textOf({ body }: Response): Promise<string> {
+async function textOf(body: IncomingMessage): Promise<string> {
   return Buffer.from(await readBody(body, LIMITS.storeResponseBytes, 'A response of the object store')).toString();
 }
 

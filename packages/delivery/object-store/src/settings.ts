@@ -12,7 +12,7 @@ export interface StoreOptions {
   readonly publicEndpoint?: string | undefined;
   /** The S3 region. It defaults to `AWS_REGION`, and then to `us-east-1`. */
   readonly region?: string | undefined;
-  /** The environment variables, which include the credentials. */
+  /** The environment variables, which include the credentials and the proxy settings. */
   readonly env: Environment;
   /**
    * The timeout of one attempt, in ms. A transfer gets additional time for its size.
@@ -77,11 +77,17 @@ export function storeSettings(options: StoreOptions): StoreSettings {
   };
 }
 
-function parseEndpoint(text: string, name: string): string {
+export const isLoopback = ({ hostname }: URL): boolean => LOOPBACK.test(hostname);
+
+/**
+ * Returns the URL of a service without a trailing slash.
+ * @throws HS-1820 if it is malformed, or would carry credentials over the network in plain text.
+ */
+export function parseEndpoint(text: string, name: string): string {
   const url = URL.parse(text);
   if (url === null || !/^https?:$/.test(url.protocol) || url.search + url.hash + url.username + url.password !== '')
     throw invalidSettings(`${name} must be a URL such as https://s3.example, without credentials, query or fragment.`);
-  if (url.protocol === 'http:' && !LOOPBACK.test(url.hostname))
+  if (url.protocol === 'http:' && !isLoopback(url))
     throw invalidSettings(`${name} must use HTTPS, unless it is a loopback address.`);
   return url.href.replace(/\/+$/, '');
 }

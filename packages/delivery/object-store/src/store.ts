@@ -2,6 +2,8 @@
 export interface StoredObject {
   readonly bytes: Uint8Array;
   readonly etag: string;
+  /** Whether the bucket would keep it as an older version after a deletion. */
+  readonly isVersioned: boolean;
 }
 
 export interface ListedObject {
@@ -14,7 +16,7 @@ export type WriteCondition = { readonly absent: true } | { readonly etag: string
 
 /**
  * The objects below one prefix of a bucket or container. Keys are relative to that prefix. Requests fail with HS-1821
- * if the store cannot be reached, and with HS-1822 if it refuses them.
+ * if the store cannot be reached, with HS-1822 if it refuses them, and with HS-1827 if an identity gives no credentials.
  */
 export interface ObjectStore {
   /** The location, such as `s3://bucket/prefix`. */
@@ -29,11 +31,14 @@ export interface ObjectStore {
    * also returns false, so a caller that must know reads the object again.
    */
   put(key: string, bytes: Uint8Array, condition?: WriteCondition): Promise<boolean>;
-  /** Deletes an object. A missing object is not an error. */
+  /**
+   * Deletes an object. A missing object is not an error. Older versions are never removed, because a bucket has
+   * versioning so that a mistake or a stolen credential cannot destroy them.
+   */
   delete(key: string): Promise<void>;
   /** Lists the objects whose keys start with `prefix`. */
   list(prefix: string): Promise<readonly ListedObject[]>;
-  /** Returns a URL from which anyone can download the object for `seconds`. It sends no request. */
+  /** Returns a URL from which anyone can download the object for `seconds`. */
   signedUrl(key: string, seconds: number): Promise<string>;
 }
 
@@ -44,7 +49,7 @@ export interface Driver {
   delete(key: string, signal: AbortSignal): Promise<void>;
   /** Lists one page. `next` is the cursor of the following page, if there is one. */
   list(prefix: string, cursor: string | null, signal: AbortSignal): Promise<ObjectPage>;
-  signedUrl(key: string, seconds: number): Promise<string>;
+  signedUrl(key: string, seconds: number, signal: AbortSignal): Promise<string>;
 }
 
 export interface ObjectPage {

@@ -1,12 +1,20 @@
 import { once } from 'node:events';
-import { request as httpRequest, type IncomingMessage } from 'node:http';
-import { buffer } from 'node:stream/consumers';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { connect, type AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream';
+import { text as textOf } from 'node:stream/consumers';
+import { createServer as createTlsServer } from 'node:tls';
 import { toUtf8 } from '@hypersync/base';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { issueCertificates } from '../../../runtime/network/src/index.ts';
+import { serveProxy } from '../../registry-client/test/servers.ts';
+import { agentsFor, send } from '../src/http.ts';
 import { commitChange, findGarbage, openStore, readObject, readVersion, storeTree } from '../src/index.ts';
 import type { ObjectStore, StoreOptions } from '../src/index.ts';
-import { isHeadSwap, relay, startProxy, type Exchange } from './proxy.ts';
-import { S3_DOMAIN, startAzurite, startSeaweed, type StoreServer } from './servers.ts';
+import { isHeadSwap, refuse, relay, startProxy, type Exchange } from './proxy.ts';
+import { createLockedBucket, S3_DOMAIN, startAzurite, startSeaweed, type StoreServer } from './servers.ts';
 
 const file = (path: string, text: string) => ({ path, read: () => toUtf8(text) });
 
@@ -31,17 +39,23 @@ const STALLS: typeof FAULTS = {
   'a stalled body': ({ response }) => response.writeHead(200, { 'content-length': 4, etag: '"1"' }).write('te'),
 };
 
-/** Returns a `fetch` that sends every request to a test's store, under the host name in its URL. */
-function fetchFrom(endpoint: string) {
-  return async (url: URL | string, { method, headers, body }: RequestInit = {}): Promise<Response> => {
-    const { host, pathname, search } = new URL(url);
-    const all = { ...Object.fromEntries(new Headers(headers)), host };
-    const sent = httpRequest(`${endpoint}${pathname}${search}`, { method, headers: all }).end(body ?? undefined);
-    const [answer] = (await once(sent, 'response')) as [IncomingMessage];
-    const content = await buffer(answer);
-    const reply = { status: answer.statusCode ?? 0, headers: { etag: answer.headers.etag ?? '' } };
-    return new Response(content.length === 0 ? null : content, reply);
-  };
+/** Returns the variables with which `host` is reached at a test's store, through a proxy and TLS. */
+async function proxiedTo(endpoint: string, host: string) {
+  const { authority, nodes } = issueCertificates({ nodes: [{ id: 'store', hosts: [host] }] });
+  const { certificate: cert, key } = nodes.get('store')!;
+  const front = createTlsServer({ cert, key }, (socket) => {
+    pipeline(socket, connect(Number(new URL(endpoint).port), '127.0.0.1'), socket, () => {});
+  });
+  await once(front.listen(0, '127.0.0.1'), 'listening');
+  const proxy = await serveProxy((front.address() as AddressInfo).port);
+  const folder = mkdtempSync(join(tmpdir(), 'store-ca-'));
+  writeFileSync(join(folder, 'ca.crt'), authority.certificate);
+  onTestFinished(async () => {
+    front.close();
+    await proxy[Symbol.asyncDispose]();
+    rmSync(folder, { recursive: true });
+  });
+  return { HTTPS_PROXY: proxy.address, SSL_CERT_DIR: folder };
 }
 
 describe.each([
@@ -56,16 +70,48 @@ describe.each([
     openStore({ location: server.newLocation(), env: server.env, endpoint, ...options });
 
   if (start === startSeaweed) {
-    it('stores, lists and signs virtual-hosted URLs', async () => {
-      vi.stubGlobal('fetch', fetchFrom(server.endpoint));
-      onTestFinished(() => void vi.unstubAllGlobals());
-      const store = await openAt({ endpoint: `https://{bucket}.${S3_DOMAIN}` });
+    it('stores, lists and signs virtual-hosted URLs through a proxy', async () => {
+      const env = { ...server.env, ...(await proxiedTo(server.endpoint, `registry.${S3_DOMAIN}`)) };
+      const store = await openAt({ endpoint: `https://{bucket}.${S3_DOMAIN}` }, { env });
       await storeTree(store, [file('a', 'one')], { replace: false });
       expect(await contentOf(store)).toEqual({ a: 'one' });
       expect(await store.list('head')).toMatchObject([{ key: 'head.json' }]);
-      expect(await (await fetch(await store.signedUrl('head.json', 60))).text()).toContain('tree-head');
+      const url = new URL(await store.signedUrl('head.json', 60));
+      const request = { method: 'GET', headers: {}, signal: AbortSignal.timeout(20_000) };
+      expect(await textOf(await send(agentsFor(env), url, request))).toContain('tree-head');
+    });
+
+    it('commits and prunes a tree in a bucket with a default retention', async () => {
+      const store = await openAt(server, { location: await createLockedBucket(server) });
+      await storeTree(store, [file('a', 'old')], { replace: false });
+      const base = await readVersion(store);
+      await commitChange(store, base, { write: [file('a', 'new')] });
+      await expect(commitChange(store, base, { write: [file('a', 'late')] })).rejects.toMatchObject({
+        code: 'HS-1824',
+      });
+      for (const { key } of await findGarbage(store)) await store.delete(key);
+      expect([base.isVersioned, await findGarbage(store), await contentOf(store)]).toEqual([true, [], { a: 'new' }]);
     });
   }
+
+  it('names a proxy that refuses it, without the password', async () => {
+    await using proxy = await serveProxy({ refuse: 407 });
+    const env = { ...server.env, HTTPS_PROXY: `user:hush@127.0.0.1:${proxy.port}` };
+    const store = await openAt({ endpoint: `https://account.${S3_DOMAIN}` }, { env, attempts: 1 });
+    const message = expect.stringMatching(/^(?!.*hush).*\(from HTTPS_PROXY\) refused .* 407\.$/) as unknown;
+    await expect(store.get('a', 1)).rejects.toMatchObject({ code: 'HS-1821', message });
+  });
+
+  it("stores a tree although a lock refuses deletions, and reports the service's reason", async () => {
+    await using proxy = await startProxy(server.endpoint, async (exchange) => {
+      if (exchange.request.method !== 'DELETE') return relay(exchange);
+      refuse(exchange, 409, 'BlobImmutableDueToPolicy', 'It is immutable.\nRequestId:1');
+    });
+    const store = await openAt(proxy);
+    await storeTree(store, [file('a', 'one')], { replace: false });
+    await expect(store.delete('head.json')).rejects.toThrow('HTTP 409 BlobImmutableDueToPolicy (It is immutable).');
+    expect((await readVersion(store)).isVersioned).toBe(false);
+  });
 
   it('stores, lists, signs and deletes an object', async () => {
     const store = await open();

@@ -48,3 +48,9 @@ export async function relay(exchange: Exchange): Promise<void> {
 export function isHeadSwap({ request }: Exchange): boolean {
   return request.method === 'PUT' && request.url?.endsWith('/head.json') === true;
 }
+
+/** Answers with an error in the form that both S3 and Azure use. */
+export function refuse({ response }: Exchange, status: number, code: string, reason = ''): void {
+  response.writeHead(status, { 'content-type': 'application/xml', 'x-ms-error-code': code });
+  response.end(`<Error><Code>${code}</Code><Message>${reason}</Message></Error>`);
+}

@@ -1,9 +1,16 @@
-import { afterEach, describe, expect, it, vi } from 'vitest';
-import { openStore } from '../src/index.ts';
+import { hash } from 'node:crypto';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { deleteUnlessLocked, openStore, type ObjectStore } from '../src/index.ts';
+import { refuse, startProxy, type Exchange } from './proxy.ts';
 
 const env = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };
 
-afterEach(() => void vi.unstubAllGlobals());
+/** Opens a store whose every request is answered by `answer`. */
+async function storeWith(answer: (exchange: Exchange) => unknown): Promise<ObjectStore> {
+  const server = await startProxy('http://127.0.0.1:1', async (exchange) => void answer(exchange));
+  onTestFinished(async () => server[Symbol.asyncDispose]());
+  return openStore({ location: 's3://acme', endpoint: server.endpoint, env, attempts: 1 });
+}
 
 describe('the URL of an object', () => {
   it.each([
@@ -28,8 +35,7 @@ it.each([
   ['AccessDenied', true],
   ['SignatureDoesNotMatch', false],
 ])('a read that fails with %s names s3:ListBucket: %s', async (code, isNamed) => {
-  vi.stubGlobal('fetch', async () => new Response(`<Error><Code>${code}</Code></Error>`, { status: 403 }));
-  const store = await openStore({ location: 's3://acme', endpoint: 'http://127.0.0.1:1', env });
+  const store = await storeWith((exchange) => refuse(exchange, 403, code));
   const error: unknown = await store.get('head.json', 1).catch((thrown: unknown) => thrown);
   expect(error).toMatchObject({ code: 'HS-1822' });
   expect((error as { hint: string }).hint.includes('s3:ListBucket')).toBe(isNamed);
@@ -41,8 +47,35 @@ it.each([
   [429, 'QuotaExceeded', undefined],
   [403, 'AccessDenied', undefined],
 ])('a write that fails with %i %s says that the bucket is full: %s', async (status, code, isFull) => {
-  vi.stubGlobal('fetch', async () => new Response(`<Error><Code>${code}</Code></Error>`, { status }));
-  const store = await openStore({ location: 's3://acme', endpoint: 'http://127.0.0.1:1', env, attempts: 1 });
+  const store = await storeWith((exchange) => refuse(exchange, status, code));
   const error: unknown = await store.put('a', new Uint8Array(1)).catch((thrown: unknown) => thrown);
   expect((error as { details: { isFull?: true } }).details.isFull).toBe(isFull);
+});
+
+it('sends the checksum that a bucket with a default retention demands, and the length', async () => {
+  const bytes = new Uint8Array([1, 2, 3]);
+  let headers: unknown;
+  const store = await storeWith(({ request, response }) => {
+    headers = request.headers;
+    response.end();
+  });
+  await store.put('a', bytes);
+  expect(headers).toMatchObject({ 'content-md5': hash('md5', bytes, 'base64'), 'content-length': '3' });
+});
+
+it("quotes the service's reason without a token or a control character in it", async () => {
+  const reason = `The token ${'t0+/'.repeat(50)} is \u001b[0mnot valid &amp; old.\nRequestId:1`;
+  const store = await storeWith((exchange) => refuse(exchange, 400, 'InvalidToken', reason));
+  await expect(store.get('a', 1)).rejects.toThrow('HTTP 400 InvalidToken (The token ... is [0mnot valid & old).');
+});
+
+it.each([
+  [403, 'AccessDenied', 'Access Denied because object protected by object lock.', false],
+  [400, 'InvalidRequest', 'Object is WORM protected and cannot be overwritten', false],
+  [403, 'RetentionPolicyNotMet', '', false],
+  [403, 'AccessDenied', 'Access Denied', 'HS-1822'],
+  [403, 'AccessDenied', 'User: arn:aws:iam::1:role/immutable-backups is not authorized', 'HS-1822'],
+])('tells a lock from another refusal of a deletion: %i %s %s', async (status, code, reason, outcome) => {
+  const store = await storeWith((exchange) => refuse(exchange, status, code, reason));
+  expect(await deleteUnlessLocked(store, 'a').catch((error: { code: string }) => error.code)).toBe(outcome);
 });

@@ -19,6 +19,26 @@ export interface StoreServer extends AsyncDisposable {
   newLocation(): string;
 }
 
+/** Creates a bucket in SeaweedFS in which every object is locked for a day, and returns its location. */
+export async function createLockedBucket({ endpoint, env }: StoreServer): Promise<string> {
+  const { AwsClient } = await import('aws4fetch');
+  const keys = { accessKeyId: env['AWS_ACCESS_KEY_ID']!, secretAccessKey: env['AWS_SECRET_ACCESS_KEY']! };
+  const client = new AwsClient({ ...keys, service: 's3', retries: 0 });
+  const requests = [
+    ['', { headers: { 'x-amz-bucket-object-lock-enabled': 'true' } }],
+    ['?object-lock', { body: DEFAULT_RETENTION }],
+  ] as const;
+  for (const [query, request] of requests) {
+    const response = await client.fetch(`${endpoint}/locked${query}`, { method: 'PUT', ...request });
+    if (!response.ok) throw new Error(await response.text());
+  }
+  return 's3://locked';
+}
+
+export const DEFAULT_RETENTION =
+  '<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>' +
+  '<Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>';
+
 const BUCKET = 'registry';
 /** The domain below which SeaweedFS takes a bucket from the Host header. It is never resolved. */
 export const S3_DOMAIN = 's3.invalid';
@@ -53,14 +73,12 @@ export async function startSeaweed(): Promise<StoreServer> {
   return run({ scheme: 's3', command: ['weed', ...args], variables, directory, endpoint, env, createBucket });
 }
 
-/** Starts Azurite's Blob service, which is installed on first use. */
-export async function startAzurite(): Promise<StoreServer> {
+/** Returns the command that runs Azurite's Blob service, which is installed on first use. */
+export function azuriteCommand(port: number, directory: string): string[] {
   const home = installedOnDemand(
     TOOL_CACHE,
     toUtf8(JSON.stringify({ private: true, dependencies: { azurite: '3.37.0' } })),
   );
-  const directory = mkdtempSync(join(tmpdir(), 'azurite-'));
-  const [account, key, port] = ['testaccount', randomBytes(32).toString('base64'), await freePort()];
   const command = [
     process.execPath,
     `--import=${SAVE_COMPILE_CACHE}`,
@@ -68,6 +86,13 @@ export async function startAzurite(): Promise<StoreServer> {
   ];
   command.push('--blobHost', HOST, '--blobPort', String(port), '--location', directory);
   command.push('--disableTelemetry', '--skipApiVersionCheck', '--silent');
+  return command;
+}
+
+export async function startAzurite(): Promise<StoreServer> {
+  const directory = mkdtempSync(join(tmpdir(), 'azurite-'));
+  const [account, key, port] = ['testaccount', randomBytes(32).toString('base64'), await freePort()];
+  const command = azuriteCommand(port, directory);
   const endpoint = `http://${HOST}:${port}/${account}`;
   const { ContainerClient, StorageSharedKeyCredential } = await import('@azure/storage-blob');
   const credential = new StorageSharedKeyCredential(account, key);

@@ -12,13 +12,14 @@ export const OBJECT_STORE_ERRORS = {
   'HS-1821': {
     title: 'Object store unreachable',
     cause: 'Several attempts at a request to the object store timed out, lost their connection or got a server error.',
-    hint: 'Check the endpoint and the network, and run the command again. It keeps what was already uploaded.',
+    hint: 'Check the endpoint, the network and HTTPS_PROXY, and run the command again. It keeps what was already uploaded.',
     exit: 69,
     http: 503,
   },
   'HS-1822': {
     title: 'Object store refused the request',
-    cause: 'The credentials are wrong or lack a permission, the bucket does not exist, or the region is wrong.',
+    cause:
+      'The credentials are wrong or lack a permission, the bucket does not exist, the region is wrong, or the object is locked.',
     hint: 'Create the bucket, and check the credentials, their permissions, --region and the clock of this machine.',
     exit: 77,
     http: 503,
@@ -52,6 +53,14 @@ export const OBJECT_STORE_ERRORS = {
     exit: 73,
     http: 409,
   },
+  'HS-1827': {
+    title: 'No credentials from the platform',
+    cause:
+      'No keys are set for the object store, and the role or identity of this machine or pod is missing, refused or unreachable.',
+    hint: 'Attach a role or an identity to this machine or service account, or set the keys of the store.',
+    exit: 77,
+    http: 503,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -63,4 +72,5 @@ export const OBJECT_STORE_CODES = {
   storedTreeConflict: 'HS-1824',
   storedTreeMissing: 'HS-1825',
   storedTreeExists: 'HS-1826',
+  storeIdentityFailed: 'HS-1827',
 } as const satisfies Record<string, keyof typeof OBJECT_STORE_ERRORS>;

@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { appendFile, mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codes, HyperSyncError, LIMITS, systemClock, toUtf8 } from '@hypersync/base';
-import type { ObjectStore } from '@hypersync/object-store';
+import { deleteUnlessLocked, type ObjectStore } from '@hypersync/object-store';
 import { parsePath, pathOf, prefixOf, type Backup, type Series } from './backup.ts';
 import type { Destination } from './destination.ts';
 import { requireRoom, writing } from './local-files.ts';
@@ -39,7 +39,7 @@ export class BucketDestination implements Destination {
     const key = `probe-${randomUUID()}`;
     await this.#store.list(key);
     await this.#putAndCompare(key, toUtf8('probe'));
-    await this.#store.delete(key);
+    await deleteUnlessLocked(this.#store, key);
   }
 
   async list(series?: Series): Promise<readonly Backup[]> {
@@ -57,7 +57,7 @@ export class BucketDestination implements Destination {
     const keys = new Set((await this.#store.list(prefixOf(series))).map(({ key }) => key));
     for (const key of keys) {
       const path = PART.exec(key)?.[1] ?? '';
-      if (parsePath(path, 0) !== null && !keys.has(path + COMPLETE)) await this.#store.delete(key);
+      if (parsePath(path, 0) !== null && !keys.has(path + COMPLETE)) await deleteUnlessLocked(this.#store, key);
     }
     const file = join(this.#options.spool, 'outgoing.partial');
     await writing(file, () => rm(file, { force: true }));
@@ -103,9 +103,14 @@ export class BucketDestination implements Destination {
     return Infinity;
   }
 
+  async keepsRemoved(backup: Backup): Promise<boolean> {
+    return (await this.#store.get(pathOf(backup) + COMPLETE, LIMITS.backupPartBytes))?.isVersioned === true;
+  }
+
+  /** A part that is locked for longer than its backup is removed by a later `begin`. */
   async remove(backup: Backup): Promise<void> {
     await this.#store.delete(pathOf(backup) + COMPLETE);
-    for (const key of await this.#partsOf(backup)) await this.#store.delete(key);
+    for (const key of await this.#partsOf(backup)) await deleteUnlessLocked(this.#store, key);
   }
 
   async #partsOf(backup: Backup): Promise<readonly string[]> {

@@ -1,4 +1,7 @@
+import { accessSync, constants } from 'node:fs';
+import { join } from 'node:path';
 import { decodeUserText, LIMITS, readUserText } from '@hypersync/base';
+import { identityOf, type Environment } from '@hypersync/object-store';
 import { absolute, usageError, type Context } from '../../context.ts';
 import { allOf } from '../../remote/read-stream.ts';
 
@@ -11,11 +14,45 @@ const REQUIRED = {
 } as const;
 const OPTIONAL = { s3: ['AWS_SESSION_TOKEN'], azure: [] } as const;
 
-type Service = keyof typeof REQUIRED;
+const KEY_VARIABLES: ReadonlySet<string> = new Set(
+  [REQUIRED, OPTIONAL].flatMap((names) => Object.values(names).flat()).flatMap((name) => [name, `${name}_FILE`]),
+);
+
+/** The variables of `hypersync-backup@.service`. */
+const SERVICE_VARIABLES = 'etc/hypersync/backup.env';
+const ASSIGNMENT = /^(?:export +)?(\w+) *= *(["']?)(.*)\2$/;
+
+interface Service {
+  readonly service: keyof typeof REQUIRED;
+  readonly endpoint: string;
+}
+
+/**
+ * Returns the variables with which a bucket is opened: its own keys and no others, the proxy, and those of an identity.
+ * The variables of the backup service are defaults, so that a command under sudo reaches the bucket as the timer does.
+ */
+export function bucketEnvironment({ environment }: Context, credentials: BucketCredentials): Environment {
+  const all = { ...readServiceVariables(join(environment.systemRoot ?? '/', SERVICE_VARIABLES)), ...environment.env };
+  return { ...Object.fromEntries(Object.entries(all).filter(([name]) => !KEY_VARIABLES.has(name))), ...credentials };
+}
+
+/** Like systemd, it skips the lines that are no assignment. */
+function readServiceVariables(file: string): Environment {
+  try {
+    accessSync(file, constants.R_OK);
+  } catch (thrown) {
+    // Most hosts have no such file, and a user other than root may have a bucket of their own.
+    if (['ENOENT', 'EACCES'].includes((thrown as NodeJS.ErrnoException).code ?? '')) return {};
+    throw thrown;
+  }
+  const lines = readUserText(file, LIMITS.configBytes).split('\n');
+  const assignments = lines.map((line) => ASSIGNMENT.exec(line.trim())).filter((match) => match !== null);
+  return Object.fromEntries(assignments.map(([, name, , value]) => [name!, value]));
+}
 
 /**
  * Returns the credentials in a file, or else the stored ones, or else those of the environment. The stored ones come
- * first, because a shell may hold credentials for another purpose.
+ * first, because a shell may hold credentials for another purpose. There need be none where the platform has an identity.
  *
  * @param file `-` for standard input.
  * @throws HS-1002 if they are incomplete. No message quotes them.
@@ -23,7 +60,7 @@ type Service = keyof typeof REQUIRED;
 export async function readCredentials(
   context: Context,
   file: string | undefined,
-  service: Service,
+  { service, endpoint }: Service,
   stored: BucketCredentials | null,
 ): Promise<BucketCredentials> {
   const { environment } = context;
@@ -36,7 +73,8 @@ export async function readCredentials(
   }
 
   const missing = REQUIRED[service].filter((name) => !(name in found) && !(`${name}_FILE` in found));
-  if (missing.length === 0) return found;
+  if (missing.length === 0 || identityOf({ service, endpoint }, bucketEnvironment(context, found)) !== null)
+    return found;
   throw usageError(
     `The credentials of the bucket lack ${missing.join(' and ')}.`,
     'Write them to a file, one NAME=VALUE in each line, and pass it to --credentials.',
@@ -53,7 +91,7 @@ function parseVariables(text: string): BucketCredentials {
   const assignments = text.split('\n').flatMap((raw, index) => {
     const line = raw.trim();
     if (line === '' || line.startsWith('#')) return [];
-    const [, name, , value] = /^(?:export +)?(\w+) *= *(["']?)(.*)\2$/.exec(line) ?? [];
+    const [, name, , value] = ASSIGNMENT.exec(line) ?? [];
     if (name === undefined || value === undefined)
       throw usageError(`Line ${index + 1} of the credentials is not of the form NAME=VALUE.`);
     return [[name, value] as const];

@@ -18,5 +18,8 @@ export interface Destination {
   isFull(error: HyperSyncError): boolean;
   /** Returns how many more bytes it takes; infinite if it cannot tell. */
   room(): Promise<number>;
+  /** Whether it keeps the bytes of a backup after its removal, as a bucket with versioning does. */
+  keepsRemoved(backup: Backup): Promise<boolean>;
+  /** @throws An error that `isLocked` recognizes, if a lock protects the backup. It then stays complete. */
   remove(backup: Backup): Promise<void>;
 }

@@ -84,6 +84,10 @@ export class FolderDestination implements Destination {
     return roomIn(this.location);
   }
 
+  async keepsRemoved(): Promise<boolean> {
+    return false;
+  }
+
   remove(backup: Backup): Promise<void> {
     const path = join(this.location, pathOf(backup));
     return writing(path, () => rm(path, { force: true }));

@@ -52,6 +52,14 @@ export async function makeRoom(
     throw new HyperSyncError(codes.noRoomForBackup, message);
   }
 
+  // The backups would be out of reach, and the destination as full as before.
+  if (await destination.keepsRemoved(doomed[0]!))
+    throw new HyperSyncError(
+      codes.noRoomForBackup,
+      `${destination.location} is full, and has versioning, so deleting a backup would free no space.`,
+      { hint: 'Raise the quota of the bucket, or add a lifecycle rule that expires its noncurrent versions.' },
+    );
+
   for (const backup of doomed) {
     context.report.note(
       `Warning: ${destination.location} is short of space, so backup ${nameOf(backup)} is deleted first.`,

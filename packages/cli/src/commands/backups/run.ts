@@ -10,6 +10,7 @@ import { lockHome, statusUnder, writeStatus } from './home.ts';
 import { authorityOf, requireBackupPaths } from './local-member.ts';
 import { openDestination } from './open-destination.ts';
 import type { BackupPaths } from './paths.ts';
+import { removeBackups } from './removal.ts';
 import { readSettings, TICK_SECONDS } from './settings.ts';
 import { awaitSeries } from './source.ts';
 import { DATA_KEYS_TEXT } from './status-text.ts';
@@ -108,8 +109,12 @@ async function attempt(context: Context, flags: RunFlags, paths: BackupPaths, wa
   await recordSuccess(Date.parse(backup.at), lacksDataKeys);
 
   const remaining = earlier.filter((one) => !displaced.some((gone) => gone.number === one.number));
-  const deleted = expiredAmong([...remaining, backup], settings.keep);
-  for (const expired of deleted) await destination.remove(expired);
+  const expired = expiredAmong([...remaining, backup], settings.keep);
+  const { deleted, refusals } = await removeBackups(context, destination, expired);
+  if (refusals.length > 0)
+    context.report.note(
+      `A lock still protects ${refusals.length} of the expired backups. The first run after its end deletes them.`,
+    );
   return { backup, deleted: [...displaced, ...deleted] };
 }
 

@@ -143,7 +143,7 @@ export async function targetOf(
   const { endpoint, region, ...checked } = storeSettings({ ...options, env });
   // Stored credentials are sent only to the service for which they were given.
   const stored = before?.endpoint === endpoint ? before.credentials : null;
-  const credentials = await readCredentials(context, flags.credentials, checked.service, stored);
+  const credentials = await readCredentials(context, flags.credentials, { ...checked, endpoint }, stored);
   return { kind: 'bucket', location: checked.location, endpoint, region, credentials };
 }
 

@@ -13,6 +13,7 @@ import { authorityOf, requireBackupPaths } from './local-member.ts';
 import { findLastGood } from './make-room.ts';
 import { openDestination } from './open-destination.ts';
 import { findBackupPaths } from './paths.ts';
+import { removeBackups } from './removal.ts';
 import { readSettings, targetOf, type BucketFlags } from './settings.ts';
 import { awaitSeries } from './source.ts';
 
@@ -95,12 +96,18 @@ export async function deleteBackups(context: Context, flags: DeleteFlags, names:
       );
   }
 
-  for (const backup of doomed) await source.remove(backup);
-  await forgetDeleted(context, flags, location, [...doomed], backups);
-  const deleted = [...doomed].map(nameOf);
+  const removal = await removeBackups(context, source, [...doomed]);
+  await forgetDeleted(context, flags, location, removal.deleted, backups);
+  const deleted = removal.deleted.map(nameOf);
+  const lines = deleted.map((name) => `Backup ${name} was deleted.`);
+  const [refusal] = removal.refusals;
+  if (refusal !== undefined) {
+    for (const line of lines) context.report.note(line);
+    throw refusal;
+  }
   context.report.result(
     { schemaVersion: 1, kind: 'backup-deletion', destination: location, deleted },
-    deleted.map((name) => `Backup ${name} was deleted.`).join('\n'),
+    lines.join('\n'),
   );
   return 0;
 }

@@ -27,25 +27,26 @@ interface AgentOptions {
   readonly connectMs: number;
   readonly signal: AbortSignal | undefined;
   readonly lookup?: LookupFunction | undefined;
+  /** The number of connections to one origin, beyond which requests wait. @default LIMITS.downloadParallel */
+  readonly maxSockets?: number;
 }
-
-const POOL = { keepAlive: true, maxSockets: LIMITS.downloadParallel, scheduling: 'lifo' } as const;
 
 /** Node.js abandons each address of a host after 250 ms by default, which is too soon on satellite and VPN links. */
 const DIALING = { autoSelectFamilyAttemptTimeout: 2000 };
 
-export function createAgents({ ca, environment, connectMs, signal, lookup }: AgentOptions): Agents {
+export function createAgents({ ca, environment, connectMs, signal, lookup, maxSockets }: AgentOptions): Agents {
+  const pool = { keepAlive: true, maxSockets: maxSockets ?? LIMITS.downloadParallel, scheduling: 'lifo' } as const;
   const dialing = { ...DIALING, ...(lookup && { lookup }) };
   const agents = new Map<string, Agent>();
   const closed = new AbortController();
   const ended = signal === undefined ? closed.signal : AbortSignal.any([signal, closed.signal]);
 
   const create = (url: URL): Agent => {
-    if (url.protocol === 'http:') return limitConnecting(new http.Agent({ ...POOL, ...dialing }), url, connectMs);
+    if (url.protocol === 'http:') return limitConnecting(new http.Agent({ ...pool, ...dialing }), url, connectMs);
     const proxy = proxyFor(url, environment);
     // The connection carries the license, so NODE_TLS_REJECT_UNAUTHORIZED must not turn verification off.
     const socket = { ...dialing, rejectUnauthorized: true, secureContext: trustedContext(ca, environment) };
-    const agent = new (https().Agent)({ ...POOL, ...socket });
+    const agent = new (https().Agent)({ ...pool, ...socket });
     return proxy === null ? limitConnecting(agent, url, connectMs) : throughProxy(agent, url, proxy, socket);
   };
 

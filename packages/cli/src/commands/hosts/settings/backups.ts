@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { isHyperSyncError, toUtf8 } from '@hypersync/base';
 import { anyText, count, decode, isObject, nullable, optional, record } from '@hypersync/base/shape';
 import { isStoreLocation } from '@hypersync/object-store';
-import type { Context } from '../../../context.ts';
+import { usageError, type Context } from '../../../context.ts';
 import { mountPoints } from '../../../service/mounts.ts';
 import { shellCommand } from '../../../shell-command.ts';
 import type { BucketCredentials } from '../../backups/credentials.ts';
@@ -125,11 +125,13 @@ export async function applyBackups(
 
 async function targetFor(context: Context, to: string, saved: SavedBackups, secrets: string | null): Promise<Target> {
   const given = decode(toUtf8(secrets ?? ''), SECRETS);
-  const env = given !== null && given.endpoint === saved.endpoint ? given.credentials : {};
+  const env = given !== null && given.endpoint === saved.endpoint ? given.credentials : null;
+  // A host that used its identity has saved an empty set. Lost keys must not be taken for that.
+  if (env === null && isStoreLocation(to)) throw usageError('The credentials of the bucket were not carried over.');
   const { endpoint, region } = saved;
   const flags = { ...(endpoint !== undefined && { endpoint }), ...(region !== undefined && { region }) };
   const target = await targetOf(
-    { ...context, environment: { ...context.environment, env, cwd: '/' } },
+    { ...context, environment: { ...context.environment, env: env ?? {}, cwd: '/' } },
     to,
     flags,
     null,
