@@ -40,18 +40,24 @@ export interface MemoryBudget {
   readonly deletion: number;
 }
 
-/** Divides a limit. What the shares leave is room for garbage. */
-export function budgetFor(limit: number): MemoryBudget {
+/**
+ * Divides a limit. What the shares leave is room for garbage.
+ *
+ * @param heapLimit What V8 gives the main thread: about half of the memory, and at most 4 GiB. It bounds the shares that
+ * can become objects and strings there. The others are buffers, or belong to a plugin's own heap.
+ */
+export function budgetFor(limit: number, heapLimit = Infinity): MemoryBudget {
   const sixteenth = Math.floor(Math.max(MIN_BUDGET_BYTES, limit - FIXED_BYTES) / 16);
+  const onHeap = Math.min(sixteenth, Math.floor(heapLimit / 16));
   return {
     limit,
-    requests: (4 * sixteenth) / COPIES_OF_REQUEST,
-    responses: 2 * sixteenth,
-    connections: 4 * sixteenth,
+    requests: (4 * onHeap) / COPIES_OF_REQUEST,
+    responses: 2 * onHeap,
+    connections: 4 * onHeap,
     replication: 3 * sixteenth,
     caches: sixteenth,
     state: 2 * sixteenth,
-    deletion: 8 * sixteenth,
+    deletion: 8 * onHeap,
   };
 }
 
@@ -62,7 +68,8 @@ let ownBudget: MemoryBudget | null = null;
  * @throws The errors of `memoryLimit`.
  */
 export function memoryBudget(): MemoryBudget {
-  ownBudget ??= budgetFor(memoryLimit());
+  // Every command imports this file, and most would load the module for nothing.
+  ownBudget ??= budgetFor(memoryLimit(), process.getBuiltinModule('node:v8').getHeapStatistics().heap_size_limit);
   return ownBudget;
 }
 
@@ -81,12 +88,15 @@ export function memoryLimit(variable = process.env['HYPERSYNC_MEMORY_LIMIT'], al
   );
 }
 
-/** Returns the machine's memory, or the limit of this process's control groups if that is lower. */
-export function allowedMemory(): number {
-  return Math.min(totalmem(), process.constrainedMemory() || Infinity, controlGroupLimit());
+/**
+ * Returns the machine's memory, or the limit of this process's control groups if that is lower.
+ * `process.constrainedMemory()` is not used, because under cgroup v1 it takes a reservation for a limit.
+ */
+export function allowedMemory(systemRoot = '/'): number {
+  return Math.min(totalmem(), controlGroupLimit(systemRoot));
 }
 
-/** Returns the lowest limit of this process's group and those above it, of which Node.js reads only the first. */
+/** Returns the lowest limit of this process's group and those above it. */
 export function controlGroupLimit(systemRoot = '/'): number {
   const groups = readIfPresent(join(systemRoot, 'proc/self/cgroup'));
   const inVersion1 = /^\d+:memory:(\/.*)$/m.exec(groups)?.[1];

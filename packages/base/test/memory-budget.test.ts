@@ -1,8 +1,10 @@
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { budgetFor, controlGroupLimit, memoryLimit } from '../src/memory-budget.ts';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { allowedMemory, budgetFor, controlGroupLimit, memoryLimit, type MemoryBudget } from '../src/memory-budget.ts';
 
 const MIB = 2 ** 20;
 
@@ -28,6 +30,12 @@ describe('the limit of the control groups', () => {
     expect(controlGroupLimit(system(groups, limits))).toBe(300);
   });
 
+  it('is not the reservation of a container under cgroup v1, which Node.js reports as a limit', () => {
+    using _ = vi.spyOn(process, 'constrainedMemory').mockReturnValue(256 * MIB);
+    const limits = { 'memory/memory.soft_limit_in_bytes': 256 * MIB, 'memory/memory.limit_in_bytes': 512 * MIB };
+    expect(allowedMemory(system('4:memory:/docker/1', limits))).toBe(512 * MIB);
+  });
+
   it('is infinite if no group has one', () => {
     expect(controlGroupLimit(system('0::/a', { 'a/memory.max': 'max' }))).toBe(Infinity);
   });
@@ -47,4 +55,21 @@ describe('HYPERSYNC_MEMORY_LIMIT', () => {
 
 it('leaves every share of the budget some memory below the minimum limit', () => {
   expect(Math.min(...Object.values(budgetFor(100 * MIB)))).toBeGreaterThan(MIB);
+});
+
+describe("the shares that can fill the main thread's heap", () => {
+  const onHeap = ({ requests, responses, connections, deletion }: MemoryBudget): number =>
+    requests + responses + connections + deletion;
+
+  it("fit into V8's largest heap on a host with 256 GiB, where a plugin's state may still be larger", () => {
+    const budget = budgetFor(256 * 1024 * MIB, 4096 * MIB);
+    expect(onHeap(budget)).toBeLessThan(4096 * MIB);
+    expect(budget.state).toBe(budgetFor(256 * 1024 * MIB).state);
+  });
+
+  it('fit into the heap that this process really has', () => {
+    const program = fileURLToPath(new URL('print-budget.ts', import.meta.url));
+    const printed = execFileSync(process.execPath, ['--max-heap-size=128', program], { encoding: 'utf8', env: {} });
+    expect(onHeap(JSON.parse(printed) as MemoryBudget)).toBeLessThan(128 * MIB);
+  });
 });

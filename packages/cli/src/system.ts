@@ -4,8 +4,10 @@ import { addAbortSignal } from 'node:stream';
 import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
 import { errorFrom, systemClock, systemRandom } from '@hypersync/base';
+import { allowedMemory } from '@hypersync/base/memory-budget';
 import { findSite, useSite } from '@hypersync/base/steps';
 import { anchor } from './anchor.ts';
+import { confineHeapFlags } from './heap-flags.ts';
 import { findConfiguration } from './host-nodes.ts';
 import { offer } from './offer.ts';
 import type { CommandLine } from './program.ts';
@@ -21,6 +23,7 @@ const EXIT_GRACE_MS = 3000;
  * @param hasHungUp Whether SIGHUP arrived while the program was loading.
  */
 export async function runOnThisMachine(line: CommandLine, hasHungUp = (): boolean => false): Promise<number> {
+  confineHeapFlags();
   const isService = SERVICES.has(line.name);
   const interrupted = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => interrupted.abort());
@@ -56,7 +59,7 @@ export async function runOnThisMachine(line: CommandLine, hasHungUp = (): boolea
       node: process.version,
       platform: `${process.platform} ${process.arch} ${os.release()}`,
       cores: os.availableParallelism(),
-      memoryBytes: Math.min(os.totalmem(), process.constrainedMemory() || Infinity),
+      memoryBytes: allowedMemory(),
     },
     catalog: offer,
     paceCollection: async () => (await import('./service/main-thread-pacer.ts')).paceMainThread(),

@@ -3,6 +3,7 @@ import { codes, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { memoryBudget } from '@hypersync/base/memory-budget';
 import { AbiReader } from '@hypersync/interface';
 import { OPERATIONS, PLUGIN_FILE, REPLY, type Operation } from './abi.ts';
+import { warnIfOverridden } from './heap-limit.ts';
 import { BYTES_PER_MS, DEFAULT_LIMITS, type PluginLimits } from './limits.ts';
 import { SharedMemoryChannel } from './shared-memory-channel.ts';
 import type { LoadProblem } from './vm-context.ts';
@@ -90,6 +91,7 @@ export class PluginWorker {
       const message = `Plugin "${name}" cannot be loaded: ${PROBLEMS[reply.problem]}${output}`;
       throw placed(codes.pluginLoadFailed, message, { plugin: name, problem: reply.problem }, reply.place);
     }
+    if (reply.t === 'done' && reply.heapLimit !== undefined) warnIfOverridden(this.#limits, reply.heapLimit);
     return {
       call: (operation, request, transfer = false) => this.#call(name, slot, operation, request, transfer),
       release: async () => this.#close(slot),

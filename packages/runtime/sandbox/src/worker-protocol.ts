@@ -32,7 +32,8 @@ export type WorkerRequest =
   | { readonly t: 'close'; readonly id: number; readonly slot: number };
 
 export type WorkerReply =
-  | { readonly t: 'done'; readonly id: number }
+  /** After an `open`, `heapLimit` is what V8 really gives the worker, in bytes. */
+  | { readonly t: 'done'; readonly id: number; readonly heapLimit?: number }
   | { readonly t: 'bytes'; readonly id: number; readonly bytes: Uint8Array }
   /** The realm failed without producing an error reply. */
   | { readonly t: 'mute'; readonly id: number }

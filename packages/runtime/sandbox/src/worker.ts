@@ -57,7 +57,7 @@ function manage(request: Parameters<WorkerHandlers['manage']>[0]): WorkerReply {
       const opened = open(request.plugin, request.previous);
       if (opened.problem !== null) return { t: 'refused', id, ...opened };
       realms.set(slot, opened.sandbox);
-      return { t: 'done', id };
+      return { t: 'done', id, heapLimit: getHeapStatistics().heap_size_limit };
     }
     case 'close':
       realms.delete(slot);

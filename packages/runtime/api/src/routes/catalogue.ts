@@ -1,4 +1,5 @@
-import { availableParallelism, totalmem } from 'node:os';
+import { availableParallelism } from 'node:os';
+import { allowedMemory } from '@hypersync/base/memory-budget';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { validateMechanismConfig, type Host } from '@hypersync/host';
 import {
@@ -121,7 +122,7 @@ const rangeOf = ({ minNodes, maxNodes }: MechanismSource['profile']): string =>
  * runs, but slower.
  */
 function shortages({ title, profile }: MechanismSource): readonly string[] {
-  const [cores, memory] = [availableParallelism(), Math.min(totalmem(), process.constrainedMemory() || Infinity)];
+  const [cores, memory] = [availableParallelism(), allowedMemory()];
   return [
     ...(cores < profile.cpuCores
       ? [`${title} is designed for ${profile.cpuCores} cores; this machine has ${cores}`]
