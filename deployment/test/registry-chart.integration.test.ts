@@ -29,6 +29,14 @@ describe("the registry's chart", () => {
     ]);
   });
 
+  it('gives the pods the service account and the label of an identity', () => {
+    const podLabels = { 'azure.workload.identity/use': 'true' };
+    const objects = parseAllDocuments(render({ serviceAccountName: 'reader', podLabels }).stdout);
+    const { spec } = objects.map((document) => document.toJS()).find(({ kind }) => kind === 'Deployment');
+    expect(spec.template.metadata.labels).toEqual({ ...spec.selector.matchLabels, ...podLabels });
+    expect(spec.template.spec.serviceAccountName).toBe('reader');
+  });
+
   it.each([
     [{ tree: '/srv/tree' }, 'tree'],
     [{ storeSecret: '' }, 'storeSecret'],

@@ -6,6 +6,7 @@ import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { keyOf, openStore, readVersion } from '@hypersync/object-store';
 import { writeVendorTree } from '@hypersync/testkit';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { refuse, relay, startProxy } from '../../packages/delivery/object-store/test/proxy.ts';
 import { startAzurite, startSeaweed, type StoreServer } from '../../packages/delivery/object-store/test/servers.ts';
 import { IS_LONG } from '../../test/strict.ts';
 import { createRegistryServer, runProgram } from '../src/index.ts';
@@ -127,6 +128,17 @@ describe.each([
     expect((await paths()).filter((path) => path.endsWith('.snapshot.json'))).toHaveLength(2);
     expect((await run('fsck')).code).toBe(0);
     expect((await run('prune', '--keep', '2')).json).toMatchObject({ files: [], objects: 0 });
+  });
+
+  it('is pruned as far as a lock allows, and completely after the lock has ended', async () => {
+    const { run, publish } = await uploaded();
+    await publish();
+    await using locking = await startProxy(service.endpoint, async (exchange) =>
+      exchange.request.method === 'DELETE' ? refuse(exchange, 409, 'BlobImmutableDueToLegalHold') : relay(exchange),
+    );
+    const { code, json } = await run('prune', '--endpoint', locking.endpoint);
+    expect([code, json.objects, json.locked > 0]).toEqual([0, 0, true]);
+    expect((await run('prune')).json.objects).toBe(json.locked);
   });
 
   it('keeps serving the last release while the store has no readable tree', async () => {

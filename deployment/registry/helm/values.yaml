@@ -1,7 +1,11 @@
 # The tree, as s3://bucket/prefix or azure://container/prefix. Required.
 tree: ""
-# The Secret whose keys are the environment variables with the store's endpoint and read-only credentials. Required.
+# The Secret whose keys are the environment variables with the store's endpoint, read-only keys and proxy. Required.
 storeSecret: ""
+# An existing ServiceAccount whose role or identity takes the place of the keys.
+serviceAccountName: ""
+# Further labels of the pods, such as azure.workload.identity/use: "true".
+podLabels: {}
 # The public URL to use in packuments. The default is the one in the tree.
 origin: ""
 

@@ -76,7 +76,7 @@ export function addBucketCommands(program: Command, { stdout, clock, env }: Comm
       const lines = [`${options.dryRun ? 'Would remove' : 'Removed'} ${what}.`];
       if (report.locked !== undefined)
         lines.push(`A lock still protects ${report.locked} more objects. Prune again after it has ended.`);
-      if (report.versioned === true)
+      if (report.versioned === true && report.objects > 0)
         lines.push(
           'The bucket has versioning, so it keeps the bytes until a lifecycle rule expires noncurrent versions.',
         );

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { issueCertificates } from '@hypersync/network';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { azuriteCommand, DEFAULT_RETENTION } from '../../../packages/delivery/object-store/test/servers.ts';
+import gossip from '../../../packages/mechanisms/gossip/package.json' with { type: 'json' };
 import { CAN_ISOLATE, Sandbox } from '../cloud/sandbox.ts';
 import { linkInstallation } from '../harness/installation.ts';
 import { Vendor, type Run } from '../harness/vendor.ts';
@@ -29,7 +30,7 @@ const AZURE = `--endpoint ${AZURITE}`;
 const NETWORK: Variables = {
   HTTPS_PROXY: `127.0.0.1:${PORTS.proxy}`,
   SSL_CERT_FILE: 'ca.crt',
-  HYPERSYNC_CONFIG: 'cluster/a/node.yaml',
+  CONSENSUS_CONFIG: 'cluster/a/node.yaml',
   AWS_ACCESS_KEY_ID: '',
   AWS_SECRET_ACCESS_KEY: '',
   AWS_EC2_METADATA_DISABLED: '',
@@ -107,7 +108,7 @@ describe.runIf(CAN_ISOLATE)('behind a proxy, with a locked S3 bucket and an Azur
     const { stdout, stderr } = await succeed(`hypersync backups schedule --to s3://locked/kept ${S3} --keep 1
       hypersync backups run; hypersync backups run; curl -fsS '${MOTO}/locked?versions&prefix=kept/'`);
     expect(stdout).toMatch(/Backup \w+\/a\/1 was deleted/);
-    expect(stdout).toMatch(/<Version><Key>kept\/\w+\/a\/0*1-[^<]+part-000001/);
+    expect(stdout).toMatch(/<\/StorageClass><Key>kept\/\w+\/a\/0*1-[^<]+part-000001/);
     expect(stderr).toContain('s3://locked/kept has versioning');
   });
 
@@ -133,7 +134,7 @@ describe.runIf(CAN_ISOLATE)('behind a proxy, with a locked S3 bucket and an Azur
     const workspace = `-w '${vendor.path('vendor')}'`;
     const { stdout } = await succeed(
       `hyper-publish tree move --to ${tree} ${workspace}
-      hyper-publish publish --renew ${workspace} --passphrase-file '${vendor.path('pass')}'
+      hyper-publish yank gossip@${gossip.version} --level warn --reason old ${workspace} --passphrase-file '${vendor.path('pass')}'
       hyper-registry prune --tree ${tree}`,
       env,
     );

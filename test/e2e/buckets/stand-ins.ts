@@ -42,7 +42,7 @@ function serveMetadata({ url = '', headers }: IncomingMessage, response: ServerR
   else if (hasSession && pathname.endsWith('/security-credentials/')) answer(response, 'backups');
   else if (hasSession && pathname.endsWith('/backups')) answer(response, awsKeys('INSTANCE'));
   else if (pathname === '/v1/credentials' && headers.authorization === PLATFORM_TOKEN) answer(response, awsKeys('POD'));
-  else if (pathname === '/metadata/identity/oauth2/token' && searchParams.get('client_id') === 'client') {
+  else if (pathname.startsWith('/metadata/identity/oauth2/token') && searchParams.get('client_id') === 'client') {
     log('managed identity');
     answer(response, azureToken());
   } else answer(response, { error: 'invalid_request', error_description: 'Identity not found' }, 400);

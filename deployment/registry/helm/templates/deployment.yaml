@@ -14,8 +14,12 @@ spec:
     matchLabels: {{ include "registry.labels" . }}
   template:
     metadata:
-      labels: {{ include "registry.labels" . }}
+      labels: {{ merge (include "registry.labels" . | fromYaml) (.Values.podLabels | default dict) | toJson }}
     spec:
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
+      {{- /* The platform mounts a token of its own for an identity, so the pods need none for the API server. */}}
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{- with .Values.image.pullSecret }}

@@ -95,6 +95,17 @@ it('gives a replacement the settings of the old host, with its own address and k
   expect(captureSettings(context, fresh)).toEqual(first);
 });
 
+it.each([
+  ['keeps a bucket that is reached with an identity', true, 'bucket'],
+  ['does not take lost keys for an identity', false, 'folder'],
+])('a replacement %s', async (_, hasSecrets, kind) => {
+  const [old, fresh] = [hostOf('a', 'old.example:7000'), hostOf('a', 'new.example:7000')];
+  schedule(old, { ...BUCKET, endpoint: 'https://s3.eu-west-1.amazonaws.com', credentials: {} });
+  const saved = captureSettings(context, old);
+  await applySettings(context, fresh, hasSecrets ? saved : { ...saved, secrets: null }, 'replacement');
+  expect(scheduleOf(fresh)).toMatchObject({ target: { kind } });
+});
+
 it('gives a newcomer only the set-up of multi-signatures', async () => {
   const fresh = hostOf('b', 'new.example:7000');
   expect(multisigKeyOf(fresh)).toBeNull();
