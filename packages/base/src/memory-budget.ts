@@ -43,8 +43,8 @@ export interface MemoryBudget {
 /**
  * Divides a limit. What the shares leave is room for garbage.
  *
- * @param heapLimit What V8 gives the main thread: about half of the memory, and at most 4 GiB. It bounds the shares that
- * can become objects and strings there. The others are buffers, or belong to a plugin's own heap.
+ * @param heapLimit What V8 gives the main thread: about half of the memory, and at most 4 GiB. It bounds the shares
+ * that can become objects and strings there. The others are buffers, or belong to a plugin's own heap.
  */
 export function budgetFor(limit: number, heapLimit = Infinity): MemoryBudget {
   const sixteenth = Math.floor(Math.max(MIN_BUDGET_BYTES, limit - FIXED_BYTES) / 16);

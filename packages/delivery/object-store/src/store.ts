@@ -16,7 +16,8 @@ export type WriteCondition = { readonly absent: true } | { readonly etag: string
 
 /**
  * The objects below one prefix of a bucket or container. Keys are relative to that prefix. Requests fail with HS-1821
- * if the store cannot be reached, with HS-1822 if it refuses them, and with HS-1827 if an identity gives no credentials.
+ * if the store cannot be reached, with HS-1822 if it refuses them, and with HS-1827 if an identity gives no
+ * credentials.
  */
 export interface ObjectStore {
   /** The location, such as `s3://bucket/prefix`. */

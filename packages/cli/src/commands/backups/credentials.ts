@@ -52,7 +52,7 @@ function readServiceVariables(file: string): Environment {
 
 /**
  * Returns the credentials in a file, or else the stored ones, or else those of the environment. The stored ones come
- * first, because a shell may hold credentials for another purpose. There need be none where the platform has an identity.
+ * first, because a shell may hold credentials for another purpose. A platform's identity needs no keys.
  *
  * @param file `-` for standard input.
  * @throws HS-1002 if they are incomplete. No message quotes them.

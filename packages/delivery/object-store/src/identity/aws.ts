@@ -1,7 +1,7 @@
 /** @file Gets temporary keys from AWS. Each source loads only its own library. */
 import { LIMITS } from '@hypersync/base';
 import { send, type Agents } from '../http.ts';
-import { parseEndpoint, type Environment } from '../settings.ts';
+import { invalidSettings, parseEndpoint, type Environment } from '../settings.ts';
 import { renewing } from './renewing.ts';
 import type { AwsIdentity } from './source.ts';
 
@@ -50,7 +50,7 @@ export function awsIdentityKeys(
 
 async function fromWebIdentity(region: string, env: Environment, agents: Agents): Promise<TemporaryKeys> {
   const { AWS_ROLE_ARN: roleArn, AWS_ENDPOINT_URL_STS: endpoint } = env;
-  if (!roleArn) throw new Error('AWS_ROLE_ARN is not set');
+  if (!roleArn) throw invalidSettings('AWS_ROLE_ARN is not set.');
   const handle = async ({ method, protocol, hostname, port, path, headers, body }: StsRequest) => {
     const url = new URL(`${protocol}//${hostname}:${port ?? ''}${path}`);
     const signal = AbortSignal.timeout(LIMITS.downloadConnectMs);

@@ -3,7 +3,7 @@ import { ManagedIdentityCredential, WorkloadIdentityCredential } from '@azure/id
 import type { AccessToken, TokenCredential } from '@azure/identity';
 import { connectionOptions } from '../azure-options.ts';
 import type { Agents } from '../http.ts';
-import { parseEndpoint, type Environment } from '../settings.ts';
+import { invalidSettings, parseEndpoint, type Environment } from '../settings.ts';
 import { renewing } from './renewing.ts';
 import type { AzureIdentity } from './source.ts';
 
@@ -14,19 +14,18 @@ const PUBLIC_AUTHORITY = 'https://login.microsoftonline.com';
 const METADATA_SERVICE = 'http://metadata.invalid';
 
 export function azureIdentityCredential(identity: AzureIdentity, env: Environment, agents: Agents): TokenCredential {
-  let credential: TokenCredential | undefined;
+  let credential: WorkloadIdentityCredential | ManagedIdentityCredential | undefined;
   const getToken = renewing<AccessToken>(identity, async () => {
     credential ??= identity === 'workload identity' ? ofWorkload(env, agents) : ofMachine(env, agents);
     const value = await credential.getToken(SCOPE);
-    if (value === null) throw new Error('the response has no token');
     return { value, expiresAt: value.expiresOnTimestamp };
   });
   return { getToken };
 }
 
-function ofWorkload(env: Environment, agents: Agents): TokenCredential {
+function ofWorkload(env: Environment, agents: Agents): WorkloadIdentityCredential {
   const { AZURE_CLIENT_ID: clientId, AZURE_TENANT_ID: tenantId, AZURE_FEDERATED_TOKEN_FILE: tokenFilePath = '' } = env;
-  if (!clientId || !tenantId) throw new Error('AZURE_CLIENT_ID and AZURE_TENANT_ID must both be set');
+  if (!clientId || !tenantId) throw invalidSettings('AZURE_CLIENT_ID and AZURE_TENANT_ID must both be set.');
   const authorityHost = parseEndpoint(env['AZURE_AUTHORITY_HOST'] || PUBLIC_AUTHORITY, 'AZURE_AUTHORITY_HOST');
   return new WorkloadIdentityCredential({
     ...connectionOptions(agents, authorityHost),
@@ -40,7 +39,7 @@ function ofWorkload(env: Environment, agents: Agents): TokenCredential {
   });
 }
 
-function ofMachine({ AZURE_CLIENT_ID: clientId }: Environment, agents: Agents): TokenCredential {
+function ofMachine({ AZURE_CLIENT_ID: clientId }: Environment, agents: Agents): ManagedIdentityCredential {
   return new ManagedIdentityCredential({
     ...connectionOptions(agents, METADATA_SERVICE),
     ...(clientId && { clientId }),

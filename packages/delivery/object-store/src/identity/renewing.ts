@@ -60,6 +60,9 @@ function unavailable(identity: string, thrown: unknown): HyperSyncError {
   return new HyperSyncError(
     codes.storeIdentityFailed,
     `No keys are set for the object store, and the ${identity} gave no credentials: ${reason}.`,
-    { details: { identity }, ...(isHyperSyncError(thrown) && { hint: thrown.hint }) },
+    {
+      details: { identity },
+      ...(isHyperSyncError(thrown) && thrown.code === codes.proxyRejected && { hint: thrown.hint }),
+    },
   );
 }
