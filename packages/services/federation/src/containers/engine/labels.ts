@@ -13,9 +13,9 @@ export const LABELS = {
   token: 'hypersync.federation.token',
   /** Marks a volume or a container as a record, and gives its kind. */
   record: 'hypersync.federation.record',
-  /** @internal The environment of a record that is not itself one of the environment's containers or volumes. */
+  /** The environment of a record that is not itself one of the environment's containers or volumes. */
   recordOf: 'hypersync.federation.record-of',
-  /** @internal The ID under which the deploy request is listed. */
+  /** The ID under which the deploy request is listed. */
   deploy: 'hypersync.federation.deploy',
   /** Orders the deploys of one name across engines. */
   version: 'hypersync.federation.version',
