@@ -47,7 +47,7 @@ async function unpack(archive: string, source: string): Promise<string> {
     if (folder !== undefined) rmSync(folder, { recursive: true, force: true });
     throw new HyperSyncError(codes.noSpace, `Cannot unpack ${archive} in ${tmpdir()}: ${(cause as Error).message}`, {
       cause,
-      hint: 'Set TMPDIR to a writable directory with 100 MB free. If the archive is damaged, install the package again.',
+      hint: 'Set TMPDIR to a writable directory with 150 MB free. If the archive is damaged, install the package again.',
     });
   }
 }
