@@ -1,8 +1,9 @@
 /** @file Describes an upgrade to its operator. */
+import { mayStop } from '@hypersync/base/may-stop';
 import type { NodeId } from '@hypersync/interface';
 import type { UpgradeProgress, UpgradeStep } from './api.ts';
 import type { Part } from './part.ts';
-import { canSpare, quoted, stepOf, unsettled, type Situation } from './turn.ts';
+import { quoted, stepOf, unsettled, type Situation } from './turn.ts';
 
 /** The steps of a member that a stop leaves on, or takes back to, what it ran before. */
 const FALLING_BACK: ReadonlySet<UpgradeStep> = new Set(['preparing', 'prepared', 'unchanged', 'reverting', 'reverted']);
@@ -60,7 +61,7 @@ export function waitingFor(part: Part, situation: Situation): string {
   if (next !== self && !cluster.connected.includes(next)) return `Node "${next}" has yet to come back.`;
   if (step(next) === 'soaking') return `Node "${next}" has to stay healthy for ${part.upgrade.soakSeconds} s.`;
   const down = cluster.members.filter((id) => id !== next && !cluster.up.includes(id));
-  if (down.length > 0 && !canSpare(next, part, cluster))
+  if (down.length > 0 && !mayStop(next, cluster, part.upgrade))
     return `Node "${next}" cannot restart without losing the quorum, because these members are not up: ${quoted(down)}.`;
   return `The updater of node "${next}" has yet to ${part.stop === null ? 'restart it' : 'take it back'}.`;
 }

@@ -3,6 +3,7 @@
  * order, and each waits for a step of its neighbour that is stored and never taken back. So a late or lost report only
  * delays a turn.
  */
+import { mayStop } from '@hypersync/base/may-stop';
 import type { JobStatus } from '@hypersync/base/updater';
 import type { NodeId } from '@hypersync/interface';
 import type { UpgradeOutcome, UpgradeStep } from './api.ts';
@@ -63,13 +64,6 @@ export function stepOf(id: NodeId, part: Part, { self, steps }: Situation): Upgr
   return id === self ? part.step : steps.get(id);
 }
 
-/** Whether the cluster keeps its quorum, or has accepted to lose it, while a member restarts. */
-export function canSpare(member: NodeId, { upgrade }: Part, { members, up, isQuorum }: ClusterView): boolean {
-  const others = members.filter((id) => id !== member);
-  const healthy = others.filter((id) => up.includes(id));
-  return isQuorum(healthy) || (upgrade.allowDowntime && healthy.length === others.length);
-}
-
 /** Whether this member may restart with the new release now. */
 export function mayAdvance(part: Part, situation: Situation): boolean {
   const { self, cluster, job, generation } = situation;
@@ -80,7 +74,7 @@ export function mayAdvance(part: Part, situation: Situation): boolean {
     earlier.length === 0
       ? order.slice(1).every((id) => stepOf(id, part, situation) === 'prepared')
       : earlier.every((id) => stepOf(id, part, situation) === 'upgraded' && cluster.up.includes(id));
-  return isTurn && (job.generation === generation || canSpare(self, part, cluster));
+  return isTurn && (job.generation === generation || mayStop(self, cluster, part.upgrade));
 }
 
 /** Returns those of the members that may still be restarted. None after an unchanged member ever had its turn. */
@@ -100,7 +94,7 @@ export function mayRevert(part: Part, situation: Situation): boolean {
   const { self, cluster, unreadyMs } = situation;
   if (cluster.fault !== null) return true;
   const isTurn = part.end !== null || isTurnToRevert(part, situation);
-  return isTurn && (canSpare(self, part, cluster) || unreadyMs >= UNREADY_MS);
+  return isTurn && (mayStop(self, cluster, part.upgrade) || unreadyMs >= UNREADY_MS);
 }
 
 /** Returns how the upgrade has ended, as far as this member can tell; null if it has not. */

@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { get } from 'node:https';
 import { join } from 'node:path';
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
+import { checkHostOrAddress } from '@hypersync/base/server-identity';
 import { formatAddress } from '../primitives/address.ts';
 import type { DiscoveredPeer, PeerSource } from './source.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
@@ -61,7 +62,10 @@ export function kubernetesSource(
     const path = `/apis/discovery.k8s.io/v1/namespaces/${namespace.trim()}/endpointslices?labelSelector=${selector}${query}`;
     const headers = { authorization: `Bearer ${token.trim()}` };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      get(new URL(path, api.address), { ca, headers, signal }, resolve).once('error', reject);
+      get(new URL(path, api.address), { ca, headers, signal, checkServerIdentity: checkHostOrAddress }, resolve).once(
+        'error',
+        reject,
+      );
     });
     if (response.statusCode === 200) return response;
     response.destroy();

@@ -1,4 +1,4 @@
-import { generateKeyPairSync, X509Certificate, type KeyObject } from 'node:crypto';
+import { createPublicKey, generateKeyPairSync, X509Certificate, type KeyObject } from 'node:crypto';
 import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
 import { systemClock, systemRandom, type Clock, type Random } from '@hypersync/base';
@@ -28,7 +28,9 @@ export interface IssuedCertificates {
 const DAY_MS = 86_400_000;
 /** A certificate starts this long before it is issued, to allow for clock skew. */
 export const BACKDATING_MS = 3_600_000;
-const AUTHORITY = 'HyperSync cluster authority';
+/** The name and the lifetime of a generated CA. */
+export const AUTHORITY = 'HyperSync cluster authority';
+export const AUTHORITY_MS: number = 3650 * DAY_MS;
 
 /**
  * Issues ECDSA P-256 certificates for nodes and clients, for development and for clusters without their own PKI.
@@ -107,12 +109,20 @@ export function clientSubject(client: ClientIdentity): Subject {
 
 /** Creates a CA that is valid for ten years. */
 export function createAuthority(commonName: string, now: number, random: Random): KeyPair {
-  const { privateKey, publicKey } = newTlsKeys();
+  const key = newTlsKeys().privateKey;
+  return { certificate: signAuthority(commonName, { key, certificate: null }, now, random), key: pemOf(key) };
+}
+
+/**
+ * Signs a CA's own certificate for the next ten years. If the signer has an earlier one, the new one can take its
+ * place in every chain.
+ */
+export function signAuthority(commonName: string, signer: Signer, now: number, random: Random): string {
   const from = now - BACKDATING_MS;
+  const publicKey = createPublicKey(signer.key);
   const request = { commonName, publicKey, extensions: authorityExtensions(), serial: newSerial(random) };
-  const dates = { notBefore: wholeSeconds(from), notAfter: wholeSeconds(from + 3650 * DAY_MS) };
-  const certificate = signCertificate({ ...request, ...dates }, { key: privateKey, certificate: null });
-  return { certificate, key: pemOf(privateKey) };
+  const dates = { notBefore: wholeSeconds(from), notAfter: wholeSeconds(from + AUTHORITY_MS) };
+  return signCertificate({ ...request, ...dates }, signer);
 }
 
 /** Signs a public key, and returns the certificate with any intermediates. It ends no later than the CA's. */

@@ -1,5 +1,7 @@
 /** @file The parts from which a CA that signs other hosts' public keys is built. */
 export {
+  AUTHORITY,
+  AUTHORITY_MS,
   BACKDATING_MS,
   clientSubject,
   createAuthority,
@@ -7,6 +9,7 @@ export {
   nodeSubject,
   openAuthority,
   pemOf,
+  signAuthority,
   signLeaf,
   type Authority,
   type Subject,

@@ -3,7 +3,7 @@ import type { Extension } from '@peculiar/x509';
 import { invalidCredentials } from './credential-file.ts';
 import { loadX509 } from './x509-library.cjs';
 
-/** A CA's private key and certificate. The certificate is null while a CA signs its own. */
+/** A CA's private key and certificate. The certificate is null while a CA signs its first. */
 export interface Signer {
   readonly key: KeyObject;
   readonly certificate: X509Certificate | null;
@@ -53,9 +53,11 @@ export function signCertificate(request: CertificateRequest, signer: Signer): st
   const issuer = signer.certificate === null ? null : new x509.X509Certificate(signer.certificate.raw);
   // Verifiers find the issuer by its own key identifier, which CAs compute in different ways.
   const issuerKeyId = issuer?.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
+  // A CA that renews its own certificate keeps its identifier, which the certificates that it has issued name.
+  const keptKeyId = signer.certificate?.publicKey.equals(request.publicKey) === true ? issuerKeyId : undefined;
   const extensions = [
     ...request.extensions,
-    new x509.SubjectKeyIdentifierExtension(createHash('sha1').update(publicKey).digest('hex')),
+    new x509.SubjectKeyIdentifierExtension(keptKeyId ?? createHash('sha1').update(publicKey).digest('hex')),
     ...(issuerKeyId === undefined ? [] : [new x509.AuthorityKeyIdentifierExtension(issuerKeyId)]),
   ];
   const tbsCertificate = new asn1.TBSCertificate({
