@@ -1,9 +1,13 @@
 /** @file What backups need of the local file system. */
-import { statfs } from 'node:fs/promises';
+import { readdir, stat, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
 import { cannotWrite, codes, formatSize, HyperSyncError } from '@hypersync/base';
 
 /** A backup leaves a tenth of its disk free, or this much if that is less, because a node may use the same disk. */
 const MAX_RESERVE_BYTES = 512 * 1024 * 1024;
+
+/** The rest of a pod's ephemeral storage is for its logs and temporary files. */
+const EPHEMERAL_SHARE = 0.8;
 
 const FREE_SPACE = 'Free space on that volume, for example with hypersync backups delete, or choose another folder.';
 const HINTS: Readonly<Record<string, string>> = {
@@ -22,12 +26,41 @@ export async function roomIn(folder: string): Promise<number> {
 
 /** @throws HS-2942 unless the folder's disk can take this many bytes beside its reserve. */
 export async function requireRoom(folder: string, bytes: number, hint?: string): Promise<void> {
+  await requireEphemeralStorage(folder, bytes);
   if (bytes <= (await roomIn(folder))) return;
   throw new HyperSyncError(
     codes.noRoomForBackup,
     `The backup does not fit into ${folder}, where it must leave a tenth of the disk or ${formatSize(MAX_RESERVE_BYTES)} free.`,
     hint === undefined ? {} : { hint },
   );
+}
+
+/**
+ * The kubelet evicts a pod, and with it the member, if the pod exceeds its limit of ephemeral storage or if less than a
+ * tenth of the machine's disk is free. The chart passes that limit, which is 0 if the kubelet enforces none.
+ */
+async function requireEphemeralStorage(folder: string, bytes: number): Promise<void> {
+  const limit = Number(process.env['HYPERSYNC_EPHEMERAL_STORAGE']);
+  if (!(limit > 0)) return;
+  const { bavail, blocks, bsize } = await writing(folder, () => statfs(folder));
+  const staged = await writing(folder, () => bytesIn(folder));
+  const usable = EPHEMERAL_SHARE * limit;
+  const problem =
+    staged + bytes > usable
+      ? `is larger than ${formatSize(Math.floor(usable))}, which is its share of the pod's ephemeral storage`
+      : bytes > (bavail - blocks / 10) * bsize - MAX_RESERVE_BYTES
+        ? 'would leave so little of the disk free that Kubernetes evicts pods'
+        : null;
+  if (problem === null) return;
+  throw new HyperSyncError(codes.noRoomForBackup, `The backup in ${folder} ${problem}.`, {
+    hint: "In the chart's values, raise the ephemeral-storage of the backups, or give the pods an extra volume named backup-staging.",
+  });
+}
+
+async function bytesIn(folder: string): Promise<number> {
+  const partial = (await readdir(folder)).filter((name) => name.endsWith('.partial'));
+  const files = await Promise.all(partial.map((name) => stat(join(folder, name))));
+  return files.reduce((sum, { size }) => sum + size, 0);
 }
 
 /** Gives the system's error of a write its code. */
