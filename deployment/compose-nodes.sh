@@ -18,46 +18,35 @@ in_node() (
   output=$("$engine" exec --interactive "$container" "$@" 2>/dev/null) && printf '%s\n' "$output"
 )
 
-# Prints "SERVICE ID READY MAY_STILL_FAIL MECHANISM MEMBERS_THAT_ARE_UP..." for each of these nodes that answers.
+# probe NODE ARGUMENT...: runs the rollout package's program for Compose in the node's container.
+probe() (
+  node=$1
+  shift
+  in_node "$node" node --input-type=module - "$@" <"$here/generated/compose-probe.mjs"
+)
+
+# Prints "SERVICE READY MECHANISM VIEW" for each of these nodes that answers.
 views_of() (
-  for node; do
-    in_node "$node" node --input-type=module-typescript <"$here/compose-probe.ts" | sed "s/^/$node /" &
-  done
+  for node; do probe "$node" view | sed "s/^/$node /" & done
   wait
 )
 
-# shellcheck disable=SC2086
-survey() { views=$(views_of $nodes); }
-is_ready() { [ "$(views_of "$1" | cut -d ' ' -f 3)" = true ]; }
+# Sets $views, and $roles to lines of "SERVICE ROLE". Any node that has answered can compute those.
+survey() {
+  # shellcheck disable=SC2086
+  views=$(views_of $nodes)
+  roles=
+  for judge in $(printf '%s\n' "$views" | cut -d ' ' -f 1); do
+    if roles=$(probe "$judge" roles "$nodes" "$views"); then break; fi
+  done
+}
+
+is_ready() { [ "$(views_of "$1" | cut -d ' ' -f 2)" = true ]; }
 
 # Prints what the node is to the quorum in the last survey: down, spare, or needed, which is also the answer in doubt.
 role_of() {
   [ "$(inspect "$1" '{{.State.Status}}')" = running ] || { echo down; return; }
-  printf '%s\n' "$views" | awk -v service="$1" -v total="$(printf '%s\n' "$nodes" | wc -l)" '
-    NF == 0 { next }
-    NF == 3 { $2 = $1; denied++ }
-    { ready[$2] = ($3 == "true"); serving += ready[$2] }
-    $1 == service { id = $2; next }
-    NF == 3 { next }
-    {
-      others++
-      if ($1 != $2) renamed = 1
-      for (i = 6; i <= NF; i++) up[$i] = 1
-      if (ready[$2] && (!judges++ || $4 < spare)) spare = $4
-    }
-    END {
-      if (id == "" && !renamed) id = service
-      # An access policy keeps the others from reporting, so their readiness is all that is known.
-      if (denied && !others) {
-        if (ready[id]) print (serving == total && total > 2 ? "spare" : "needed")
-        else print (serving == total - 1 && total > 2 ? "down" : "needed")
-        exit
-      }
-      if (id != "" && others && !ready[id] && !(id in up)) { print "down"; exit }
-      # The others take a moment to notice that a member has failed.
-      for (member in up) if (member != id && !ready[member]) spare--
-      print (spare >= 1 ? "spare" : "needed")
-    }'
+  printf '%s\n' "$roles" | grep -xF -e "$1 down" -e "$1 spare" | cut -d ' ' -f 2 | grep . || echo needed
 }
 
 # Prints the combination that the node has started with. A compose.yaml of release 0.3.0 or older has it in labels.

@@ -185,7 +185,7 @@ switch_to() {
 
 check_startable() {
   # The installers of release 0.3.0 and older do not check this.
-  for mechanism in $(printf '%s\n' "$views" | cut -d ' ' -f 5 | sort -u); do
+  for mechanism in $(printf '%s\n' "$views" | cut -d ' ' -f 3 | grep -vx -e - | sort -u); do
     run_once --no-deps install test -e "/var/lib/hypersync/current/plugins/$mechanism" ||
       die 78 "the cluster runs $mechanism, which $wanted lacks." "migrate first, with hypersync migrate start --to MECHANISM"
   done

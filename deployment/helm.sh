@@ -86,7 +86,7 @@ roll_out() {
   say "every pod of $release is current and ready"
 }
 
-# Describes the state of the chart's rollout in $progress, and succeeds when it is done; see helm/files/record.ts.
+# Describes the state of the chart's rollout in $progress, and succeeds when it is done; see record.ts in the rollout package.
 follow_rollout() {
   progress="waiting for deployment/$name-rollout"
   read -r version observed state message <<EOF

@@ -7,7 +7,7 @@ image: { repository: hypersync, tag: "0.5.0", pullPolicy: IfNotPresent, pullSecr
 # named after it, so it cannot change later.
 fullnameOverride: ""
 
-# The number of members. The cluster follows it up and down.
+# The number of members. The rollout scales the cluster and the StatefulSet to it.
 replicas: 3
 
 # The tier to install on each node. A new revision number starts a rolling upgrade to the newest release.
@@ -54,7 +54,7 @@ etcd: { enabled: false }
 # Each client gets a certificate and a token in the Secret <name>-client-<client>. The roles are read, write and admin,
 # and none revokes the client.
 clients: { admin: admin }
-# The generated certificates. dnsNames are further names for the nodes, such as that of a load balancer.
+# The generated certificates. dnsNames are further DNS names or IP addresses of the nodes, such as a load balancer's.
 certificates: { lifetime: 365d, dnsNames: [] }
 # The default is cluster.local.
 clusterDomain: ""
@@ -88,11 +88,13 @@ backups:
   to: ""
   every: 1d
   keep: 7
-  # For a bucket. The Secret has AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AZURE_STORAGE_ACCOUNT and
-  # AZURE_STORAGE_KEY.
+  # A bucket needs an https:// endpoint. The Secret has AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or
+  # AZURE_STORAGE_ACCOUNT and AZURE_STORAGE_KEY. Without a Secret, the pods use the identity of their service account.
   endpoint: ""
   region: ""
   credentialsSecret: ""
+  # A backup for a bucket is first written to the pod's ephemeral storage, and fails if it exceeds a limit that is set
+  # here. To write it to another volume, give that the name backup-staging in extraVolumes.
   resources:
     requests: { cpu: 10m, memory: 32Mi }
     limits: { cpu: "1", memory: 512Mi }
@@ -152,7 +154,7 @@ podLabels: {}
 podAnnotations: {}
 # With a name, the members use that existing account.
 serviceAccount: { name: "", annotations: {} }
-# After replicas is lowered, a pod waits at most this long to be removed from the cluster.
+# After kubectl scale lowers the number, a pod waits at most this long to be removed from the cluster.
 terminationGracePeriodSeconds: 300
 
 # These apply to every object of the chart.

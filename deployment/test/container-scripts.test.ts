@@ -21,7 +21,7 @@ it('does not take an error that Docker prints to stdout for the answer of a node
     docker() {
       case $* in
         ps*=n1*) echo running ;;
-        exec*running*) echo n1 true 0 raft n1 ;;
+        exec*running*) echo true raft view ;;
         exec*) echo 'OCI runtime exec failed: cannot exec in a stopped container'; return 126 ;;
         inspect*) echo CORE ;;
       esac
@@ -31,5 +31,5 @@ it('does not take an error that Docker prints to stdout for the answer of a node
     views_of n1 n2
     combination_of n2`;
   const { stdout } = spawnSync('sh', ['-c', script], { cwd: PACKAGE_DIR, encoding: 'utf8' });
-  expect(stdout).toBe('n1 n1 true 0 raft n1\nCORE\n');
+  expect(stdout).toBe('n1 true raft view\nCORE\n');
 });

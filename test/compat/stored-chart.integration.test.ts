@@ -7,8 +7,14 @@ import { isSince040, RELEASES } from './releases.ts';
 /** Returns the fields that Kubernetes does not let an upgrade change. */
 function immutableFields(objects: Objects): object {
   const { selector, serviceName, podManagementPolicy, volumeClaimTemplates } = objects[`statefulsets/${NAME}`].spec;
+  // The API server gives every claim the same apiVersion and kind.
+  const claims = volumeClaimTemplates.map((claim: object) => ({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    ...claim,
+  }));
   return {
-    statefulSet: { selector, serviceName, podManagementPolicy, volumeClaimTemplates },
+    statefulSet: { selector, serviceName, podManagementPolicy, claims },
     rollout: objects[`deployments/${NAME}-rollout`].spec.selector,
     peers: objects[`services/${NAME}-peers`].spec.clusterIP,
   };

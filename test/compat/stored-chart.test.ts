@@ -1,7 +1,8 @@
+import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { recordIn } from '../../deployment/helm/files/record.ts';
+import { recordIn } from '../../packages/services/rollout/src/record.ts';
 import { CURRENT, readJson } from './harness/checkout.ts';
 import { fixture } from './harness/fixture.ts';
 import { CLUSTER_ID, NAME, podsIn, runRolloutStep, type Objects } from './harness/kubernetes.ts';
@@ -52,5 +53,19 @@ describe.for(RELEASES.filter(isSince040))('the objects that the chart of $versio
       );
     expect(changed).toContain(`secrets/${NAME}-members/${NAME}-0.node.crt`);
     expect(changed.filter((file) => !/\.node\.crt$|-client-.*\/tls\.crt$/.test(file))).toEqual([]);
+  });
+
+  it('the current rollout renews the CA so that the old and the new certificate vouch for the same clients', async () => {
+    const stored = await open(release, 4 * YEAR_MS);
+    const objects = structuredClone(stored);
+    await runRolloutStep(CURRENT, objects);
+    const certificates = (secret: string) =>
+      [stored, objects].map(
+        (one) => new X509Certificate(Buffer.from(one[`secrets/${NAME}-${secret}`].data['tls.crt'], 'base64')),
+      );
+    const authorities = certificates('authority');
+    expect(authorities[1]!.validToDate.getTime()).toBeGreaterThan(authorities[0]!.validToDate.getTime());
+    for (const client of certificates('client-admin'))
+      for (const ca of authorities) expect(client.checkIssued(ca) && client.verify(ca.publicKey)).toBe(true);
   });
 });

@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -6,14 +5,15 @@ import { ALL_VALUES } from '../../deployment/test/chart/values.ts';
 import { blocksOf } from '../e2e/harness/manual.ts';
 import { printedCommands } from '../harness/printed-commands.ts';
 import { checkDiscoveryFollowsPods } from './discovery.ts';
+import { checkHandover, GitOps, unpackChart } from './gitops.ts';
 import { Cluster } from './harness/cluster.ts';
 import { IMAGE } from './harness/image.ts';
-import { CHECKOUT } from './harness/programs.ts';
 import { SLOW_RAFT, Workload } from './harness/workload.ts';
 import { manual, Release } from './release.ts';
 import { checkChartIsValid, checkKustomizeOverlay, checkRegistryChart } from './validation.ts';
 
 const UPGRADE = 'helm upgrade hypersync deployment/helm --reuse-values';
+const RELEASE_040 = '48e880eb5fe7';
 const image = { repository: 'registry.example/hypersync', tag: IMAGE.split(':')[1] };
 /** Far above an election on a busy machine, and below the time that it takes to bring a lost quorum back. */
 const LONGEST_GAP_SECONDS = 25;
@@ -54,6 +54,10 @@ scenario('a release that follows the manual', () => {
     expect(await release.run(manual('Install', 1))).toContain('Every pod is current and ready.');
     expect(JSON.parse(await release.run(manual('Connect')))).toMatchObject({ mayStillFail: 1 });
     expect(await release.run(`${ask()}; ${ask('--oauth2-bearer "$(cat token)"')}`)).toBe('401200');
+    // The other pods were created when the first had installed, and were told its release.
+    const created = (await release.pods('.metadata.creationTimestamp')).map(Date.parse);
+    const [installedAt] = await release.pods('.status.initContainerStatuses[1].state.terminated.finishedAt');
+    expect(Math.min(...created.slice(1))).toBeGreaterThanOrEqual(Date.parse(installedAt!));
     await release.inPod(0, 'propose color blue');
     const files = { ca: 'ca.crt', certificate: 'tls.crt', key: 'tls.key' };
     workload = await Workload.start(cluster, { addresses: ['hypersync-client:7100'], ...files });
@@ -98,7 +102,6 @@ scenario('a release that follows the manual', () => {
     const asRemoved = ask('--cert removed.crt --key removed.key');
     expect(await release.run(`${save('crt')}; ${save('key')}; ${asRemoved}`)).toBe('200');
     await scale(1, 1);
-    // Had the pods stopped too early, the rollout would have brought them back and kept all three members.
     expect(await release.members()).toHaveLength(1);
 
     // One pod returns to a damaged installation. The other is blank, and must not install the channel's newer release.
@@ -182,6 +185,7 @@ scenario('a single member under Kustomize', () => {
   const apply = async (changes: object = {}) => {
     cluster.write('mine.yaml', JSON.stringify({ ...values, restore, ...changes }));
     await release.run(manual('Without a Helm release'));
+    await release.untilRolledOut();
   };
 
   step('founds no second cluster on a blank volume, but a new StatefulSet starts from a backup', async () => {
@@ -239,14 +243,76 @@ scenario('a single member under Kustomize', () => {
   });
 });
 
+scenario('a release whose manifests a GitOps tool keeps applying', () => {
+  let release: Release;
+  let gitOps: GitOps;
+  const first = { image, replicas: 4, mechanism: 'simple-bft', rollout: { minReadySeconds: 1 } };
+  // Nothing listens on that port of the pods, and the Secret does not exist yet.
+  const backups = { to: 's3://backups/shop', endpoint: 'https://127.0.0.1:9', credentialsSecret: 'bucket' };
+  const commit = (replicas: number) => gitOps.commit('deployment/helm', { ...first, backups, replicas });
+  const epoch = async () => JSON.parse(await release.inPod(0, 'members --output json')).epoch;
+  afterAll(() => gitOps?.stop());
+
+  step(
+    'upgrades in place from 0.4.0, although Kubernetes resets the replicas that the chart stops declaring',
+    async () => {
+      release = await Release.prepare(cluster, 'gitops');
+      gitOps = new GitOps(cluster, release);
+      await unpackChart(cluster, RELEASE_040, 'gitops-chart');
+      await gitOps.commit('gitops-chart', first);
+      await release.untilRolloutSays('Every pod is current');
+      await release.inPod(0, 'propose color blue');
+      const [pods, before] = [await release.pods(), await epoch()];
+
+      await commit(4);
+      await release.untilRolledOut();
+      expect((await release.pods()).filter((uid) => pods.includes(uid))).toEqual([]);
+      expect([await epoch(), await release.inPod(3, 'read color')]).toEqual([before, 'blue']);
+      await gitOps.checkInSync();
+    },
+  );
+
+  step('keeps its pods and stays in sync while the cluster cannot shrink', async () => {
+    const [pods, generation] = [await release.pods(), await release.statefulSet('.metadata.generation')];
+    await commit(3);
+    await release.untilRolloutSays('keeps 4 pods instead of 3');
+    expect(await gitOps.generationAfterTwoRounds()).toBe(generation);
+    expect(await release.pods()).toEqual(pods);
+    await gitOps.checkInSync();
+  });
+
+  step('grows and shrinks through the manifests, without restarting a pod', async () => {
+    const pods = await release.pods();
+    for (const replicas of [5, 4]) {
+      await commit(replicas);
+      await release.untilRolledOut();
+      expect(await release.members()).toHaveLength(replicas);
+      const generation = await release.statefulSet('.metadata.generation');
+      expect(await gitOps.generationAfterTwoRounds()).toBe(generation);
+    }
+    expect(await release.pods()).toEqual(pods);
+  });
+
+  step('has kept every member in service while its backups failed, and reports the failure', async () => {
+    await release.until('{ kubectl exec hypersync-0 -- hypersync status 2>&1 || true; } | grep /bucket/AWS_');
+    await release.run(
+      'kubectl create secret generic bucket --from-literal AWS_ACCESS_KEY_ID=a --from-literal AWS_SECRET_ACCESS_KEY=b',
+    );
+    await release.until(
+      '{ kubectl exec hypersync-0 -c backups -- hypersync backups run 2>&1 || true; } | grep HS-1821',
+    );
+    expect(new Set(await release.pods('.status.containerStatuses[*].restartCount'))).toEqual(new Set(['0']));
+    await release.untilReady(0, 1, 2, 3);
+    await gitOps.stop();
+    await release.run('kubectl delete namespace gitops --wait=false');
+  });
+});
+
 scenario('a release of an earlier chart', () => {
   /** It installs one member with the Secret of the manual. */
   async function installFrom(commit: string, options: string): Promise<Release> {
     const release = await Release.prepare(cluster, `from-${commit}`);
-    const input = execFileSync('git', ['archive', `--prefix=${commit}/`, `${commit}:deployment/helm`], {
-      cwd: CHECKOUT,
-    });
-    await cluster.run('tar --extract', { input });
+    await unpackChart(cluster, commit);
     const [identities] = blocksOf('packages/docs/operations/helm-chart.md', 'Your own identities');
     await release.run(`
       kubectl create secret generic license --from-file=license.jwt
@@ -280,6 +346,15 @@ scenario('a release of an earlier chart', () => {
     await release.run('helm uninstall hypersync');
   });
 
+  step('upgrades in place from 0.4.0, keeps declaring the replicas, and rolls back', async () => {
+    const release = await installFrom(RELEASE_040, '--set rollout.allowDowntime=true');
+    await upgrade(release);
+    expect(await release.run('helm get manifest hypersync')).toMatch(/serviceName: hypersync-peers\n +replicas: 1/);
+    await release.run('deployment/rollback.sh --helm hypersync --to 1');
+    expect(await release.inPod(0, 'read color')).toBe('blue');
+    await release.run('helm uninstall hypersync');
+  });
+
   // Helm 3 patches on the client.
   step('upgrades in place from 0.3.0, and runs without the rollout pod', async () => {
     const release = await installFrom('4ba95012bafd', '--server-side=false');
@@ -296,6 +371,11 @@ it.concurrent('the API server accepts both charts with every part switched on', 
   await checkChartIsValid(cluster, 'deployment/helm', ALL_VALUES);
   await checkKustomizeOverlay(cluster);
   await checkRegistryChart(cluster);
+});
+
+it.concurrent('the manifests of 0.4.0 hand their replicas over to the rollout', async () => {
+  await unpackChart(cluster, RELEASE_040, 'handover-chart');
+  await checkHandover(await Release.prepare(cluster, 'handover'), 'handover-chart');
 });
 
 it('discovers peers through EndpointSlices', () => checkDiscoveryFollowsPods(cluster));

@@ -1,4 +1,5 @@
 import { blocksOf } from '../e2e/harness/manual.ts';
+import { quote } from '../hosts/harness/host.ts';
 import type { Cluster } from './harness/cluster.ts';
 
 interface Member {
@@ -59,10 +60,14 @@ export class Release {
     return (await this.pods('.status.initContainerStatuses[1].state.terminated.message')).map(Number);
   }
 
+  statefulSet(field: string): Promise<string> {
+    return this.run(`kubectl get statefulset/hypersync --output 'jsonpath={${field}}'`);
+  }
+
+  /** Waits as the manual says. */
   async untilRolledOut(): Promise<void> {
-    await this.run(`
-      generation=$(kubectl get statefulset/hypersync --output 'jsonpath={.metadata.generation}')
-      kubectl wait configmap/hypersync-cluster --for "jsonpath={.data.completed}=$generation" --timeout 5m`);
+    const script = manual('Without a Helm release', 1).replaceAll('--namespace ours ', '');
+    await this.run(`timeout 600 bash -c ${quote(script)}`);
   }
 
   async untilRolloutSays(text: string): Promise<void> {

@@ -9,23 +9,32 @@ run() {
   wait "$!"
 }
 
-# The Secret is read at each use, so its keys can be rotated.
-for name in AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY AWS_SESSION_TOKEN AZURE_STORAGE_ACCOUNT AZURE_STORAGE_KEY; do
-  [ ! -e "/bucket/$name" ] || export "${name}_FILE=/bucket/$name"
+# The Secret is read at each use, so its keys can be rotated. While it is missing, the backups fail and report that.
+for name in AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY AZURE_STORAGE_ACCOUNT AZURE_STORAGE_KEY; do
+  if [ -e "/bucket/$name" ] || { [ -d /bucket ] && [ -z "$(ls /bucket)" ]; }; then export "${name}_FILE=/bucket/$name"; fi
 done
+[ ! -e /bucket/AWS_SESSION_TOKEN ] || export AWS_SESSION_TOKEN_FILE=/bucket/AWS_SESSION_TOKEN
 until [ -e /run/hypersync/pid ]; do run sleep 1; done
 is_restore_pending() { [ "$(cat /record/restore 2>/dev/null)" = pending ]; }
 
+# A pod is ready only while all of its containers run, so this branch never exits.
 if [ "$1" = schedule ]; then
-  # An unusable destination must show in the node's status and metrics, and must not take the pod out of service.
   # The notes of a success are advice for hosts.
-  hypersync backups "$@" --unchecked 2>/tmp/schedule.log || { cat /tmp/schedule.log >&2; exit 78; }
+  until run hypersync backups "$@" --unchecked 2>/tmp/schedule.log; do
+    cat /tmp/schedule.log >&2 || true
+    run sleep 60
+  done
   while is_restore_pending; do run sleep 1; done
+  # If a backup has had this container killed, as for its memory, another one at once would make it crash in a loop.
+  # The kubelet restarts a container without delay if that has run for ten minutes.
+  [ ! -e /tmp/backup-running ] || run sleep 660
   folder=${2#--to=}
   while :; do
     # The marker tells a disk from its empty mount point, and a pod does not start without its volumes.
     case $folder in /*) { mkdir -p "$folder" && touch "$folder/.hypersync-backups"; } || true ;; esac
+    touch /tmp/backup-running || true
     run hypersync backups run --if-due --wait 60 || true
+    rm -f /tmp/backup-running
     run sleep 300
   done
 fi

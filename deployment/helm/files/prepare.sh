@@ -38,7 +38,7 @@ else
   for file in node.yaml /license/license.jwt; do [ ! -e "$file" ] || cat "$file"; done | sha256sum | cut -c 1-64 >digest
 fi
 
-# configure.ts writes a node.yaml if the Secret has none.
+# configure.mjs writes a node.yaml if the Secret has none.
 ln -sf /run/hypersync/node.yaml /etc/hypersync/
 for file in /settings/node.yaml /settings/files/*; do [ ! -e "$file" ] || ln -sf "$file" /etc/hypersync/; done
 

@@ -6,7 +6,7 @@ home=/run/hypersync
 
 if [ -d /record ]; then
   # A shell handles a signal at once only while it is in wait.
-  node /settings/configure.ts >"$home/role" &
+  node /settings/configure.mjs >"$home/role" &
   wait "$!"
   [ "$(cat "$home/role")" = founds ] || export CONSENSUS_JOIN=true
   # Only a generated node.yaml gets this default. It is a variable, because an older runtime refuses an unknown key.

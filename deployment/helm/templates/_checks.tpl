@@ -11,6 +11,11 @@
 {{- $isMounted := false }}
 {{- range $.Values.extraVolumeMounts }}{{ if hasPrefix (print (clean .mountPath) "/") (print $place "/") }}{{ $isMounted = true }}{{ end }}{{ end }}
 {{- if and (hasPrefix "/" $place) (not $isMounted) }}{{ fail (printf "The folder %s of the backups is in none of extraVolumeMounts." $place) }}{{ end }}
+{{- $isEncrypted := regexMatch "^(https://.|http://(localhost|127\\.[0-9.]+|\\[::1\\])([:/]|$))" ($.Values.backups.endpoint | default "") }}
+{{- if not (or (hasPrefix "/" $place) $isEncrypted) }}{{ fail (printf "The bucket %s needs an https:// URL in backups.endpoint." $place) }}{{ end }}
+{{- $mayHaveKeys := or $.Values.backups.credentialsSecret $.Values.extraEnv $.Values.extraEnvFrom $.Values.serviceAccount.name $.Values.serviceAccount.annotations }}
+{{- $mayHaveIdentity := regexMatch "[.]amazonaws[.]|[.]blob[.]" ($.Values.backups.endpoint | default "") }}
+{{- if not (or (hasPrefix "/" $place) $mayHaveKeys $mayHaveIdentity) }}{{ fail (printf "The bucket %s needs backups.credentialsSecret." $place) }}{{ end }}
 {{- end }}
 {{- if not (include "hypersync.mayGenerate" .) }}
 {{- if or .Values.config .Values.mechanism }}{{ fail "With your own identitiesSecret, config and mechanism belong in its node.yaml files." }}{{ end }}
@@ -23,7 +28,7 @@
 {{- $reason := get $refusals (toString $replicas) }}
 {{- $rollout := lookup "apps/v1" "Deployment" .Release.Namespace (print $name "-rollout") }}
 {{- if not (dig "status" "readyReplicas" 0 $rollout) }}{{ $reason = printf "The pod of deployment/%s-rollout is not running." $name }}{{ end }}
-{{- if not (dig "metadata" "annotations" "hypersync/rollout" "" $installed) }}{{ $reason = "Its pods run an earlier chart. Upgrade that first." }}{{ end }}
+{{- if not (include "hypersync.installedSettings" . | fromJson) }}{{ $reason = "Its pods run an earlier chart. Upgrade that first." }}{{ end }}
 {{- with $reason }}{{ fail (printf "The cluster cannot shrink to %d replicas now. %s" $replicas .) }}{{ end }}
 {{- end }}
 {{- end }}

@@ -95,6 +95,17 @@ envFrom: {{ toJson . }}
 {{- end }}
 {{- end }}
 
+{{- define "hypersync.bucketEnv" -}}
+{{- with .Values.install.noProxy }}
+# An HTTPS_PROXY in extraEnv applies to the bucket too.
+- { name: NO_PROXY, value: {{ toJson . }} }
+{{- end }}
+{{- if not (include "hypersync.hasOwnStaging" .) }}
+# The kubelet would evict the whole pod for a backup that is staged beyond this limit, so the backup fails instead.
+- { name: HYPERSYNC_EPHEMERAL_STORAGE, valueFrom: { resourceFieldRef: { resource: limits.ephemeral-storage, divisor: "1" } } }
+{{- end }}
+{{- end }}
+
 {{/*
 The fields of a container that runs files/backups.sh, ending with its mounts. Takes a list: the root, the destination,
 and the script's arguments.
@@ -102,13 +113,15 @@ and the script's arguments.
 {{- define "hypersync.backupContainer" -}}
 {{- $ := index . 0 }}
 {{- $arguments := index . 2 }}
+{{- $env := include "hypersync.nodeEnv" $ }}
 {{- if not (hasPrefix "/" (index . 1)) }}
+{{- $env = print $env (include "hypersync.bucketEnv" $) }}
 {{- with $.Values.backups.endpoint }}{{ $arguments = append $arguments (print "--endpoint=" .) }}{{ end }}
 {{- with $.Values.backups.region }}{{ $arguments = append $arguments (print "--region=" .) }}{{ end }}
 {{- end -}}
 {{ include "hypersync.container" $ }}
 command: {{ concat (list "sh" "/settings/backups.sh") $arguments | toJson }}
-{{ include "hypersync.env" (list $ (include "hypersync.nodeEnv" $)) }}
+{{ include "hypersync.env" (list $ $env) }}
 resources: {{ toJson $.Values.backups.resources }}
 volumeMounts:
   - { name: installation, mountPath: /var/lib/hypersync, readOnly: true }

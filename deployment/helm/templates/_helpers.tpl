@@ -32,7 +32,7 @@
 {{- toJson $files }}
 {{- end }}
 
-{{/* NodeValues of files/configure.ts. */}}
+{{/* NodeValues of configure.ts in the rollout package. */}}
 {{- define "hypersync.nodeValues" -}}
 {{- $name := include "hypersync.name" . }}
 {{- $domain := printf "%s-peers.%s.svc.%s" $name .Release.Namespace (include "hypersync.clusterDomain" .) }}
@@ -41,32 +41,21 @@
 {{- dict "name" $name "tier" .Values.tier "mechanism" $mechanism "domain" $domain "config" $config | toJson }}
 {{- end }}
 
-{{- define "hypersync.scriptsDigest" -}}{{ (.Files.Glob "files/*").AsConfig | sha256sum }}{{- end }}
+{{/* The scripts and programs that run in the members' pods and in the Job, as the data of a ConfigMap. */}}
+{{- define "hypersync.scripts" -}}{{ (.Files.Glob "{files/*.sh,generated/pod/*}").AsConfig }}{{- end }}
 
-{{/* Changes with the chart and with any of its values. */}}
-{{- define "hypersync.change" -}}
-{{- list .Chart.Version .Values (include "hypersync.scriptsDigest" .) | toJson | sha256sum | trunc 8 }}
+{{- define "hypersync.scriptsDigest" -}}{{ include "hypersync.scripts" . | sha256sum }}{{- end }}
+
+{{- define "hypersync.controllerDigest" -}}{{ (.Files.Glob "generated/controller/*").AsConfig | sha256sum }}{{- end }}
+
+{{/* Takes a list: the root, and the path of one of the controller's files. */}}
+{{- define "hypersync.controllerMap" -}}
+{{- include "hypersync.name" (index . 0) }}-rollout-{{ index . 1 | base | regexFind "^[a-z0-9]+" }}
 {{- end }}
 
-{{/*
-A Job runs once and cannot be changed, so each change gives it a new name. Helm leaves the Job of a failed upgrade
-behind, and would take its result for that of another attempt with the same values. An upgrade that undoes
-`kubectl scale` is a change too, although its values are the same.
-*/}}
-{{- define "hypersync.job" -}}
-{{- $name := include "hypersync.name" . }}
-{{- $change := include "hypersync.change" . }}
-{{- $prefix := print (trunc 46 $name) "-rollout-" }}
-{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- $annotations := dig "metadata" "annotations" dict $installed }}
-{{- $isSameSize := eq (dig "spec" "replicas" 0 $installed | int) (int .Values.replicas) }}
-{{- if and $isSameSize (eq (get $annotations "hypersync/change") $change) }}
-{{- (get $annotations "hypersync/rollout" | fromJson).job }}
-{{- else if lookup "batch/v1" "Job" .Release.Namespace (print $prefix $change) }}
-{{- print $prefix (print $change .Release.Revision | sha256sum | trunc 8) }}
-{{- else }}
-{{- print $prefix $change }}
-{{- end }}
+{{/* Not empty if extraVolumes has the volume on which backups are staged. */}}
+{{- define "hypersync.hasOwnStaging" -}}
+{{- range .Values.extraVolumes }}{{ if eq .name "backup-staging" }}true{{ end }}{{ end }}
 {{- end }}
 
 {{/* Takes a list: the root, and the application's name. */}}

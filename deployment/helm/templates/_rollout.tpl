@@ -1,7 +1,53 @@
-{{/* Settings of files/record.ts. */}}
+{{/*
+Not empty if the manifests declare spec.replicas. Normally the rollout sets that field, and its settings are in the
+annotation hypersync/desired. But Kubernetes resets a field that a release stops declaring, here to 1, so a Helm release
+of an earlier chart keeps the field and the annotation hypersync/rollout. The names differ because the rollout of
+release 0.4.0 would take that reset for a request, and remove members.
+*/}}
+{{- define "hypersync.declaresReplicas" -}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "hypersync.name" .) }}
+{{- $isEarlier := and $installed (not (dig "metadata" "annotations" "hypersync/desired" "" $installed)) }}
+{{- if or $isEarlier (not .Values.rollout.job) }}true{{ end }}
+{{- end }}
+
+{{/* The settings in the installed StatefulSet, as JSON. They are empty without a cluster to ask. */}}
+{{- define "hypersync.installedSettings" -}}
+{{- $annotations := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "hypersync.name" .) | dig "metadata" "annotations" dict }}
+{{- get $annotations "hypersync/desired" | default (get $annotations "hypersync/rollout") | default "{}" }}
+{{- end }}
+
+{{/* Changes with the chart and with any of its values. */}}
+{{- define "hypersync.valuesDigest" -}}
+{{- list .Chart.Version .Values (include "hypersync.scriptsDigest" .) (include "hypersync.controllerDigest" .) | toJson | sha256sum | trunc 8 }}
+{{- end }}
+
+{{/*
+Identifies one change of the release. A Job runs once and cannot be changed, so its name ends with this. Helm leaves the
+Job of a failed upgrade behind, and would take its result for that of another attempt with the same values. An upgrade
+that undoes `kubectl scale` is a change too, although its values are the same.
+*/}}
+{{- define "hypersync.change" -}}
+{{- $digest := include "hypersync.valuesDigest" . }}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "hypersync.name" .) }}
+{{- $isSameValues := eq (include "hypersync.installedSettings" . | fromJson | dig "values" "") $digest }}
+{{- if and $isSameValues (eq (int $installed.spec.replicas) (int .Values.replicas)) }}
+{{- get $installed.metadata.annotations "hypersync/change" }}
+{{- else if or $isSameValues (lookup "batch/v1" "Job" .Release.Namespace (print (include "hypersync.jobPrefix" .) $digest)) }}
+{{- print $digest .Release.Revision | sha256sum | trunc 8 }}
+{{- else }}
+{{- $digest }}
+{{- end }}
+{{- end }}
+
+{{- define "hypersync.jobPrefix" -}}{{ include "hypersync.name" . | trunc 46 }}-rollout-{{- end }}
+
+{{- define "hypersync.job" -}}{{ include "hypersync.jobPrefix" . }}{{ include "hypersync.change" . }}{{- end }}
+
+{{/* Settings of record.ts in the rollout package. Only hypersync.change reads the entry values. */}}
 {{- define "hypersync.rolloutSettings" -}}
 name: {{ include "hypersync.name" . | quote }}
 replicas: {{ .Values.replicas }}
+values: {{ include "hypersync.valuesDigest" . | quote }}
 job: {{ include "hypersync.job" . }}
 allowDowntime: {{ .Values.rollout.allowDowntime }}
 minReadySeconds: {{ .Values.rollout.minReadySeconds }}
@@ -15,7 +61,7 @@ clients: {{ include "hypersync.clients" . }}
 restores: {{ .Values.restore.backup | empty | not }}
 {{- end }}
 
-{{/* The spec of a pod that runs one of the chart's programs. Takes a list: the root, the program and the account. */}}
+{{/* A pod that runs a program from its volume chart. Takes a list: the root, the program and the account. */}}
 {{- define "hypersync.rolloutPod" -}}
 {{- $ := index . 0 }}
 {{- $name := include "hypersync.name" $ -}}
@@ -32,6 +78,4 @@ containers:
     resources: {{ toJson $.Values.rollout.resources }}
     volumeMounts:
       - { name: chart, mountPath: /chart, readOnly: true }
-volumes:
-  - { name: chart, configMap: { name: {{ $name }}-rollout } }
 {{- end }}

@@ -20,9 +20,15 @@ spec:
     - {{ $host }}.{{ $.Release.Namespace }}.svc
     - {{ $host }}.{{ $.Release.Namespace }}.svc.{{ include "hypersync.clusterDomain" $ }}
     {{- end }}
+    {{- $addresses := list }}
     {{- range $.Values.certificates.dnsNames }}
+    {{- if regexMatch "^[0-9.]+$|:" . }}{{ $addresses = append $addresses . }}{{ else }}
     - {{ quote . }}
     {{- end }}
+    {{- end }}
+  {{- with $addresses }}
+  ipAddresses: {{ toJson . }}
+  {{- end }}
   {{- if $.Values.certManager.uri }}
   uris: ["urn:hypersync:node:{{ $pod }}"]
   {{- end }}

@@ -13,9 +13,16 @@ spec:
   selector:
     matchLabels: {{ include "hypersync.selector" (list . "hypersync-controller") }}
   template:
-    metadata: {{- include "hypersync.metadata" (dict "root" . "app" "hypersync-controller" "annotations" (dict "hypersync/scripts" (include "hypersync.scriptsDigest" .))) }}
+    metadata: {{- include "hypersync.metadata" (dict "root" . "app" "hypersync-controller" "annotations" (dict "hypersync/scripts" (include "hypersync.controllerDigest" .))) }}
     spec:
-      {{- include "hypersync.rolloutPod" (list . "main.ts" $name) | nindent 6 }}
+      {{- include "hypersync.rolloutPod" (list . "main.mjs" $name) | nindent 6 }}
+      volumes:
+        - name: chart
+          projected:
+            sources:
+              {{- range $path, $_ := .Files.Glob "generated/controller/*" }}
+              - configMap: { name: {{ include "hypersync.controllerMap" (list $ $path) }} }
+              {{- end }}
 ---
 # Changes nothing. It ends when the rollout does, so that Helm and Argo CD can wait for that.
 apiVersion: batch/v1
@@ -24,8 +31,13 @@ metadata: {{- include "hypersync.metadata" (dict "root" . "name" (include "hyper
 spec:
   backoffLimit: 2
   template:
-    metadata: {{- include "hypersync.metadata" (dict "root" . "app" "hypersync-rollout") }}
+    # A service mesh's sidecar would keep the Job running. The Job talks only to the Kubernetes API, and needs none.
+    {{- $labels := dict "sidecar.istio.io/inject" "false" "kuma.io/sidecar-injection" "disabled" }}
+    {{- $annotations := dict "linkerd.io/inject" "disabled" "consul.hashicorp.com/connect-inject" "false" }}
+    metadata: {{- include "hypersync.metadata" (dict "root" . "app" "hypersync-rollout" "labels" $labels "annotations" $annotations) }}
     spec:
       restartPolicy: Never
-      {{- include "hypersync.rolloutPod" (list . "wait.ts" (include "hypersync.account" .)) | nindent 6 }}
+      {{- include "hypersync.rolloutPod" (list . "wait.mjs" (include "hypersync.account" .)) | nindent 6 }}
+      volumes:
+        - { name: chart, configMap: { name: {{ $name }} } }
 {{- end }}

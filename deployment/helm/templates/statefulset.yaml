@@ -5,9 +5,11 @@
 {{- $license := include "hypersync.licenseSecret" . }}
 {{- $certificates := ternary "" "/certificates" (empty .Values.certManager.issuer.name) }}
 {{- $hasBackups := or .Values.backups.to .Values.restore.backup }}
+{{- $declaresReplicas := include "hypersync.declaresReplicas" . }}
 {{- $annotations := dict }}
 {{- if .Values.rollout.job }}
-{{- $annotations = dict "hypersync/change" (include "hypersync.change" .) "hypersync/rollout" (include "hypersync.rolloutSettings" . | fromYaml | toJson) }}
+{{- $key := ternary "hypersync/desired" "hypersync/rollout" (empty $declaresReplicas) }}
+{{- $annotations = dict "hypersync/change" (include "hypersync.change" .) $key (include "hypersync.rolloutSettings" . | fromYaml | toJson) }}
 {{- end }}
 {{- $settings := print (include "hypersync.scriptsDigest" .) (include "hypersync.nodeValues" .) (include "hypersync.files" .) | sha256sum }}
 {{- $podAnnotations := merge (dict "kubectl.kubernetes.io/default-container" "node" "hypersync/settings" $settings) (.Values.podAnnotations | default dict) }}
@@ -16,7 +18,11 @@ kind: StatefulSet
 metadata: {{- include "hypersync.metadata" (dict "root" . "name" $name "annotations" $annotations) }}
 spec:
   serviceName: {{ $name }}-peers
+  {{- if $declaresReplicas }}
   replicas: {{ .Values.replicas }}
+  {{- else }}
+  # The rollout sets replicas, because it must remove a member before Kubernetes deletes its pod.
+  {{- end }}
   # Start pods in parallel, because none is ready without a quorum.
   podManagementPolicy: Parallel
   # With that policy, a RollingUpdate deletes a ready pod even while another is down. rollout.yaml replaces pods instead.
@@ -101,7 +107,7 @@ spec:
             {{- end }}
           {{- if .Values.rollout.job }}
           lifecycle:
-            preStop: { exec: { command: [node, /settings/pre-stop.ts, {{ quote $name }}] } }
+            preStop: { exec: { command: [node, /settings/pre-stop.mjs, {{ quote $name }}] } }
           {{- end }}
           # Allows 30 minutes, because a node that joins a running cluster waits until it is added as a member.
           startupProbe:
@@ -184,7 +190,7 @@ spec:
                     - { key: ca.crt, path: {{ $pod }}.ca.crt }
               {{- end }}
         {{- end }}
-        {{- range $volume, $secret := dict "license" $license "mirror" .Values.install.tokenSecret "bucket" (and $hasBackups .Values.backups.credentialsSecret) }}
+        {{- range $volume, $secret := dict "license" $license "mirror" .Values.install.tokenSecret }}
         {{- if $secret }}
         - { name: {{ $volume }}, secret: { secretName: {{ quote $secret }}, defaultMode: 288 } }
         {{- end }}
@@ -201,7 +207,11 @@ spec:
               - downwardAPI:
                   items: [{ path: digest, fieldRef: { fieldPath: "metadata.annotations['hypersync/record']" } }]
         {{- end }}
-        {{- if $hasBackups }}
+        {{- if and $hasBackups .Values.backups.credentialsSecret }}
+        # A missing Secret must fail the backups, and not keep the node from starting.
+        - { name: bucket, secret: { secretName: {{ quote .Values.backups.credentialsSecret }}, defaultMode: 288, optional: true } }
+        {{- end }}
+        {{- if and $hasBackups (not (include "hypersync.hasOwnStaging" .)) }}
         - { name: backup-staging, emptyDir: {} }
         {{- end }}
         {{- range .Values.extraVolumes }}
@@ -209,7 +219,10 @@ spec:
         {{- end }}
   volumeClaimTemplates:
     {{- range $claim := list "installation" "data" }}
-    - metadata: { name: {{ $claim }} }
+    # The API server adds apiVersion and kind, and Argo CD would report that as a difference.
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: { name: {{ $claim }} }
       spec:
         accessModes: [ReadWriteOnce]
         {{- with $.Values.storage.className }}

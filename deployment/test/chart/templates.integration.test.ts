@@ -198,7 +198,7 @@ describe('the Helm chart', () => {
       join(folder, 'values.yaml'),
       JSON.stringify(Object.fromEntries(all.filter(([key]) => required.includes(key)))),
     );
-    const withoutChange = (text: string) => text.replaceAll(/(rollout-|change: )"?[0-9a-f]{8}"?/g, '');
+    const withoutChange = (text: string) => text.replaceAll(/(rollout-|change: |"values":)"?[0-9a-f]{8}"?/g, '');
     for (const values of [{}, EVERYTHING]) {
       const reused = outputOf(
         ['helm', 'template', 'hs', folder, '--namespace=ours', '--values=-'],
@@ -252,7 +252,7 @@ describe('the Helm chart', () => {
 
   it('issues nothing for a client with the role none', () => {
     const { annotations } = render({ clients: { admin: 'none', shop: 'read' } }).get('StatefulSet').metadata;
-    expect(JSON.parse(annotations['hypersync/rollout']).clients).toEqual({ shop: 'read' });
+    expect(JSON.parse(annotations['hypersync/desired']).clients).toEqual({ shop: 'read' });
   });
 
   it('admits nobody through an empty list of clients', () => {
@@ -264,6 +264,10 @@ describe('the Helm chart', () => {
     [{ license: 'a', licenseSecret: 'b' }, 'either license'],
     [{ backups: { to: '/tmp/backups' } }, 'extraVolumeMounts'],
     [{ restore: { backup: 'a' } }, 'restore.from'],
+    [{ backups: { to: 's3://backups/shop' } }, 'backups.endpoint'],
+    [{ backups: { endpoint: 'http://minio:9000' }, restore: { backup: 'a', from: 'azure://old' } }, 'backups.endpoint'],
+    [{ backups: { to: 's3://backups/shop', endpoint: 'https://minio.example' } }, 'credentialsSecret'],
+    [{ certificates: { dnsNames: ['lb.example:443'] } }, 'dnsNames'],
     [{ identitiesSecret: 'own', mechanism: 'raft' }, 'node.yaml'],
   ])('refuses %j', (values, message) => expect(() => template(values)).toThrow(message));
 
@@ -277,6 +281,39 @@ describe('the Helm chart', () => {
     });
     const volume = podOf(rendered).volumes.find(({ name }) => name === 'certificates');
     expect(volume).toHaveProperty('projected.sources.0.secret.name', spec.secretName);
+  });
+
+  it('asks cert-manager for IP addresses apart from DNS names', () => {
+    const certificates = { dnsNames: ['10.0.0.5', 'fd00::5', 'lb.example'] };
+    const { spec } = render({ certificates, certManager: { issuer: { name: 'ca' } } }).get('Certificate');
+    expect(spec.ipAddresses).toEqual(['10.0.0.5', 'fd00::5']);
+    expect(spec.dnsNames.filter((name: string) => certificates.dnsNames.includes(name))).toEqual(['lb.example']);
+  });
+
+  it('leaves the number of replicas to the rollout, if there is one', () => {
+    const { metadata, spec } = render({ replicas: 5 }).get('StatefulSet');
+    expect(spec).not.toHaveProperty('replicas');
+    expect(JSON.parse(metadata.annotations['hypersync/desired']).replicas).toBe(5);
+    // The rollout of release 0.4.0 would remove members if it found its settings beside a default of one replica.
+    expect(metadata.annotations).not.toHaveProperty('hypersync/rollout');
+    expect(render({ replicas: 5, rollout: { job: false } }).get('StatefulSet').spec.replicas).toBe(5);
+  });
+
+  it("keeps a service mesh's sidecar out of the Job, also if the common labels ask for one", () => {
+    const rendered = render({ commonLabels: { 'sidecar.istio.io/inject': true } });
+    const [job, members] = ['Job', 'StatefulSet'].map((kind) => rendered.get(kind).spec.template.metadata);
+    expect([job, members].map(({ labels }) => labels['sidecar.istio.io/inject'])).toEqual(['false', 'true']);
+    expect(job.annotations['linkerd.io/inject']).toBe('disabled');
+  });
+
+  it('tells a backup its limit of ephemeral storage, unless it is staged on another volume', () => {
+    const podWith = (extraVolumes: object[]) => podOf(render({ backups: ALL_VALUES.backups, extraVolumes }));
+    const variables = (pod: ReturnType<typeof podOf>) => pod.containers.at(-1)!.env.map(({ name }) => name);
+    expect(variables(podWith([]))).toContain('HYPERSYNC_EPHEMERAL_STORAGE');
+    const own = { name: 'backup-staging', ephemeral: {} };
+    const pod = podWith([own]);
+    expect(variables(pod)).not.toContain('HYPERSYNC_EPHEMERAL_STORAGE');
+    expect(pod.volumes.filter(({ name }) => name === own.name)).toEqual([own]);
   });
 
   it('starts a new rollout Job for every change', () => {

@@ -1,14 +1,14 @@
 /** @file A stand-in for the Kubernetes API and for healthy members, against which a chart's rollout program runs. */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import type { RequestOptions } from 'node:https';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseAllDocuments } from 'yaml';
-import type * as Https from '../../../deployment/helm/files/https.ts';
-import type { Step } from '../../../deployment/helm/files/plan.ts';
-import { recordIn } from '../../../deployment/helm/files/record.ts';
-import type * as Program from '../../../deployment/helm/files/rollout.ts';
+import type * as Https from '../../../packages/services/rollout/src/https.ts';
+import type { Step } from '../../../packages/services/rollout/src/plan.ts';
+import { recordIn } from '../../../packages/services/rollout/src/record.ts';
+import type * as Program from '../../../packages/services/rollout/src/rollout.ts';
 import type { Run } from '../../e2e/harness/vendor.ts';
 import type { Checkout } from './checkout.ts';
 import { Scratch } from './fixture.ts';
@@ -31,8 +31,11 @@ export function renderChart({ root }: Checkout): Objects {
 /** Runs one step of a checkout's rollout, which changes `objects`. */
 export async function runRolloutStep({ root }: Checkout, objects: Objects): Promise<Step> {
   // In a copy of the program, the files of the service account and the function that sends requests are replaced.
-  using copy = new Scratch(join(root, 'deployment/helm/files'));
+  // Release 0.4.0 has the sources in the chart.
+  const sources = ['packages/services/rollout/src', 'deployment/helm/files'].map((folder) => join(root, folder));
+  using copy = new Scratch(sources.find((folder) => existsSync(folder))!);
   const path = (name: string): string => join(copy.path, name);
+  symlinkSync(join(root, 'node_modules'), path('node_modules'));
   writeFileSync(path('package.json'), '{ "type": "module" }');
   for (const name of ['namespace', 'token', 'ca.crt']) writeFileSync(path(name), 'default');
   writeFileSync(path('kubernetes.ts'), readFileSync(path('kubernetes.ts'), 'utf8').replace(ACCOUNT, copy.path));

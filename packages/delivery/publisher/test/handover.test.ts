@@ -56,12 +56,12 @@ describe('the deployment files for customers', () => {
         'container/.gitignore',
         'monitoring/alerts.yaml',
         'helm/templates/statefulset.yaml',
-        'helm/files/main.ts',
-        'compose-probe.ts',
+        'helm/generated/controller/main.mjs',
+        'generated/compose-probe.mjs',
       ]),
     );
     // These programs run in the customer's containers.
-    const programs = /^(compose-probe|helm\/files\/[\w-]+)\.ts$/;
+    const programs = /^(helm\/)?generated\/.+\.mjs$/;
     expect(paths.filter((path) => /\.(ts|mjs)$|(^|\/)test(\/|$)/.test(path) && !programs.test(path))).toEqual([]);
     for (const script of ['deploy.sh', 'validate.sh', 'rollback.sh'])
       expect(spawnSync(at('deployment', script), ['--help']).status).toBe(0);

@@ -1,0 +1,157 @@
+/** @file Reads the pods' identities from their Secrets, and keeps the generated ones up to date. */
+import { codes, HyperSyncError } from '@hypersync/base';
+import { accessList, Issuer, publicKeyInfo, renewAuthority, revokedIn, withoutMembers } from './issuer.ts';
+import { decodeSecret, ensure, find, namespace, update, type DataObject, type Entries } from './kubernetes.ts';
+import { labelsOf, sha256, type Member, type Settings } from './record.ts';
+
+export interface Credentials {
+  readonly ca: string;
+  readonly cert: string;
+  readonly key: string;
+}
+
+export interface Identity {
+  readonly member: Member;
+  readonly credentials: Credentials;
+  /** Covers the files that take effect only in a new pod. prepare.sh computes it too. */
+  readonly startDigest: string;
+}
+
+export interface Identities {
+  readonly byPod: ReadonlyMap<string, Identity>;
+  /** Changes whenever one of their files does. */
+  readonly version: string;
+  /** The pods that have generated keys, including those that are gone. */
+  readonly generated: readonly string[];
+  /** The record of credentials. The ConfigMap keeps a copy, because a Secret may be restored from a backup. */
+  readonly access: Entries;
+}
+
+export interface IdentityRequest {
+  /** The pods that the StatefulSet asks for. Only they get new keys. */
+  readonly wanted: readonly string[];
+  /** Those, and the pods that are still stopping. */
+  readonly pods: readonly string[];
+  /** Whether the members have keys already, for which new ones would be no substitute. */
+  readonly isFounded: boolean;
+  /** The copies of the record of credentials outside the Secret. */
+  readonly copies: readonly Entries[];
+}
+
+const ED25519_KEY_BYTES = 32;
+
+const findSecret = (name: string): Promise<DataObject | null> => find('secrets', name);
+
+export async function syncIdentities(settings: Settings, request: IdentityRequest): Promise<Identities> {
+  const { pods } = request;
+  const { name, identitiesSecret, licenseSecret } = settings;
+  const provided = await findSecret(identitiesSecret);
+  const license = licenseSecret === '' ? null : await findSecret(licenseSecret);
+  const issued = settings.usesCertManager ? await readIssued(pods) : {};
+  const isProvided = !settings.mayGenerate || provided?.data?.[`${name}-0.node.yaml`] !== undefined;
+  const { secret = {}, access = {} } = (isProvided ? null : await generate(settings, request, issued)) ?? {};
+  const files = { ...(isProvided ? decodeSecret(provided) : secret), ...issued };
+
+  const byPod = new Map<string, Identity>();
+  for (const id of pods) {
+    const [ca, cert, key, signing] = ['ca.crt', 'node.crt', 'node.key', 'signing.key'].map(
+      (one) => files[`${id}.${one}`],
+    );
+    if (!ca || !cert || !key || !signing) continue;
+    const readAtStart = [isProvided ? provided?.data?.[`${id}.node.yaml`] : '', license?.data?.['license.jwt']];
+    byPod.set(id, {
+      member: { id, address: `${id}.${name}-peers:7000`, weight: 1, publicKey: publicKeyOf(id, signing) },
+      credentials: { ca, cert, key },
+      startDigest: sha256(Buffer.concat(readAtStart.map((file = '') => Buffer.from(file, 'base64')))),
+    });
+  }
+  const generated = Object.keys(secret).flatMap((file) => /^(.+)\.signing\.key$/.exec(file)?.[1] ?? []);
+  return { byPod, version: sha256(JSON.stringify(files)), generated, access };
+}
+
+/** Revokes and deletes the generated keys of these pods. */
+export async function revokeMembers(name: string, pods: readonly string[]): Promise<void> {
+  const members = await openSecret(name, 'members');
+  await members.write(withoutMembers(members.present, pods));
+}
+
+function publicKeyOf(pod: string, signingKey: string): string {
+  try {
+    return publicKeyInfo(signingKey).subarray(-ED25519_KEY_BYTES).toString('hex');
+  } catch (cause) {
+    throw new HyperSyncError(
+      codes.invalidConfiguration,
+      `${pod}.signing.key in the identities Secret is not a private key in PEM format.`,
+      { cause },
+    );
+  }
+}
+
+/** Returns what cert-manager has issued, under the keys of an identities Secret. */
+async function readIssued(pods: readonly string[]): Promise<Entries> {
+  const files: Record<string, string> = {};
+  for (const pod of pods) {
+    const secret = decodeSecret(await findSecret(`${pod}-tls`));
+    for (const key of ['ca.crt', 'tls.crt', 'tls.key'])
+      if (secret[key]) files[`${pod}.${key.replace('tls', 'node')}`] = secret[key];
+  }
+  return files;
+}
+
+/** Returns null if the members' Secret is lost. */
+async function generate(
+  settings: Settings,
+  { wanted, pods, isFounded, copies }: IdentityRequest,
+  issued: Entries,
+): Promise<{ readonly secret: Entries; readonly access: Entries } | null> {
+  const { name } = settings;
+  if (isFounded && (await findSecret(`${name}-members`)) === null) return null;
+  const now = Date.now();
+  const stored = await openSecret(name, 'authority');
+  const authority = { ...stored.present, ...renewAuthority(stored.present, now) };
+  await stored.write(authority);
+  const issuer = new Issuer(authority, settings, now);
+  const ca = issued[`${name}-0.ca.crt`] ?? authority['tls.crt']!;
+
+  const members = await openSecret(name, 'members');
+  const revoked = revokedIn(members.present, ...copies);
+  const [secrets, clients] = [new Map<string, OpenSecret>(), new Map<string, Entries>()];
+  for (const [client, role] of Object.entries(settings.clients)) {
+    const own = await openSecret(name, `client-${client}`);
+    secrets.set(client, own);
+    clients.set(client, issuer.client(client, role, own.present, revoked));
+  }
+  const access = accessList(clients, members.present, ...copies);
+  for (const [client, { present, write }] of secrets) await write({ ...present, ...clients.get(client), 'ca.crt': ca });
+
+  const secret = { ...members.present, ...access };
+  for (const pod of pods)
+    if (wanted.includes(pod) || `${pod}.signing.key` in secret)
+      Object.assign(secret, issuer.member(pod, namespace(), secret));
+  await members.write(secret);
+  return { secret, access };
+}
+
+interface OpenSecret {
+  readonly present: Entries;
+  /** Replaces the content. A concurrent change makes it fail. */
+  readonly write: (wanted: Entries) => Promise<void>;
+}
+
+/** Reads the Secret `<name>-<suffix>`, which it creates if necessary. */
+async function openSecret(name: string, suffix: string): Promise<OpenSecret> {
+  const secret = await ensure('secrets', `${name}-${suffix}`, labelsOf(name));
+  if (secret.metadata.labels?.['app.kubernetes.io/name'] !== 'hypersync')
+    throw new HyperSyncError(
+      codes.invalidConfiguration,
+      `The Secret ${name}-${suffix} belongs to another application. Set fullnameOverride.`,
+    );
+  const present = decodeSecret(secret);
+  const write = async (wanted: Entries): Promise<void> => {
+    const changes = Object.keys({ ...present, ...wanted })
+      .filter((key) => present[key] !== wanted[key])
+      .map((key) => [key, wanted[key] === undefined ? null : Buffer.from(wanted[key]).toString('base64')]);
+    if (changes.length > 0) await update('secrets', secret.metadata, { data: Object.fromEntries(changes) });
+  };
+  return { present, write };
+}

@@ -1,0 +1,135 @@
+/** @file The parts of the Kubernetes API that the chart's programs use, with the service account of their pod. */
+import { readFileSync } from 'node:fs';
+import { checkHostOrAddress } from '@hypersync/base/server-identity';
+import { HttpError, requestJson } from './https.ts';
+
+export type Entries = Readonly<Record<string, string>>;
+
+/** An entry of `managedFields`: the fields that one client has written last. */
+interface FieldOwner {
+  readonly manager: string;
+  readonly operation: 'Apply' | 'Update';
+  readonly fieldsV1?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+}
+
+export interface Metadata {
+  readonly name: string;
+  readonly uid: string;
+  readonly resourceVersion: string;
+  readonly generation?: number;
+  readonly deletionTimestamp?: string;
+  readonly labels?: Entries;
+  readonly annotations?: Entries;
+  readonly managedFields?: readonly FieldOwner[];
+  readonly ownerReferences?: readonly { readonly uid: string }[];
+}
+
+export interface StatefulSet {
+  readonly metadata: Metadata;
+  readonly spec: { readonly replicas: number; readonly updateStrategy: { readonly type: string } };
+  readonly status: { readonly observedGeneration?: number; readonly updateRevision?: string };
+}
+
+/** A ConfigMap or a Secret. */
+export interface DataObject {
+  readonly metadata: Metadata;
+  readonly data?: Entries;
+}
+
+const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
+const MANAGER = 'hypersync-rollout';
+const TIMEOUT_MS = 10_000;
+const GROUPS = {
+  configmaps: 'api/v1',
+  deployments: 'apis/apps/v1',
+  events: 'api/v1',
+  jobs: 'apis/batch/v1',
+  poddisruptionbudgets: 'apis/policy/v1',
+  pods: 'api/v1',
+  secrets: 'api/v1',
+  statefulsets: 'apis/apps/v1',
+} as const;
+/** Argo CD takes an object with a release's labels for its own, and would delete one that the chart lacks. */
+const NOT_PRUNED = {
+  'argocd.argoproj.io/compare-options': 'IgnoreExtraneous',
+  'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',
+};
+
+type Changes = Partial<Record<'metadata' | 'spec' | 'data', object>>;
+type Resource = keyof typeof GROUPS;
+
+/** The kubelet rotates the token, so the files are read for every request. */
+const accountFile = (name: string): string => readFileSync(`${ACCOUNT}/${name}`, 'utf8').trim();
+
+export const namespace = (): string => accountFile('namespace');
+
+/** @param rest What follows the resource in the URL, such as `/NAME` or a query. */
+export function call<T>(method: string, resource: Resource, rest: string, body?: unknown, type = 'json'): Promise<T> {
+  const options = {
+    method,
+    host: process.env['KUBERNETES_SERVICE_HOST'],
+    port: process.env['KUBERNETES_SERVICE_PORT'],
+    path: `/${GROUPS[resource]}/namespaces/${namespace()}/${resource}${rest}`,
+    ca: accountFile('ca.crt'),
+    checkServerIdentity: checkHostOrAddress,
+    headers: {
+      authorization: `Bearer ${accountFile('token')}`,
+      'content-type': `application/${type}`,
+      // Node.js does not frame the body of a DELETE by itself.
+      'content-length': Buffer.byteLength(JSON.stringify(body) ?? ''),
+    },
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+  };
+  return requestJson(options, body);
+}
+
+/** Returns null if the object does not exist. */
+export async function find<T>(resource: Resource, name: string): Promise<T | null> {
+  try {
+    return await call<T>('GET', resource, `/${name}`);
+  } catch (thrown) {
+    if (thrown instanceof HttpError && thrown.status === 404) return null;
+    throw thrown;
+  }
+}
+
+export function patch<T>(resource: Resource, name: string, changes: object): Promise<T> {
+  return call('PATCH', resource, `/${name}?fieldManager=${MANAGER}`, changes, 'merge-patch+json');
+}
+
+/** Changes an object, unless it has changed since it was read. */
+export function update<T>(resource: Resource, { name, resourceVersion }: Metadata, changes: Changes): Promise<T> {
+  return patch(resource, name, { ...changes, metadata: { ...changes.metadata, resourceVersion } });
+}
+
+/**
+ * Removes the rollout from the owners of an object's fields, because a Helm release that declares one of them, as
+ * after a rollback, would fail with a conflict. The values stay.
+ */
+export async function disown(resource: Resource, { metadata }: { readonly metadata: Metadata }): Promise<void> {
+  const { name, resourceVersion, managedFields = [] } = metadata;
+  const kept = managedFields.filter(({ manager }) => manager !== MANAGER);
+  if (kept.length === managedFields.length) return;
+  try {
+    await patch(resource, name, { metadata: { resourceVersion, managedFields: kept.length > 0 ? kept : [{}] } });
+  } catch (thrown) {
+    if (!(thrown instanceof HttpError && thrown.status === 409)) throw thrown;
+    await disown(resource, await call<DataObject>('GET', resource, `/${name}`));
+  }
+}
+
+/** Returns an object, which is empty if it did not exist. Unlike a POST, this needs no right to other names. */
+export async function ensure(resource: 'configmaps' | 'secrets', name: string, labels: Entries): Promise<DataObject> {
+  const empty = {
+    apiVersion: 'v1',
+    kind: resource === 'secrets' ? 'Secret' : 'ConfigMap',
+    metadata: { name, labels, annotations: NOT_PRUNED },
+  };
+  const found = await find<DataObject>(resource, name);
+  return found ?? call('PATCH', resource, `/${name}?fieldManager=${MANAGER}`, empty, 'apply-patch+yaml');
+}
+
+export function decodeSecret(secret: DataObject | null): Entries {
+  const entries = Object.entries(secret?.data ?? {});
+  return Object.fromEntries(entries.map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]));
+}

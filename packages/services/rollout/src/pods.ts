@@ -1,0 +1,151 @@
+/** @file Reduces a pod to what the rollout needs to know. */
+import type { Metadata } from './kubernetes.ts';
+import type { Answer } from './members.ts';
+
+interface ContainerState {
+  readonly running?: object;
+  readonly waiting?: { readonly reason?: string; readonly message?: string };
+  readonly terminated?: { readonly exitCode: number; readonly reason?: string; readonly message?: string };
+}
+
+interface ContainerStatus {
+  readonly name: string;
+  readonly ready: boolean;
+  readonly restartCount: number;
+  readonly state: ContainerState;
+  readonly lastState?: ContainerState;
+}
+
+interface Condition {
+  readonly type: string;
+  readonly status: string;
+  readonly lastTransitionTime: string;
+  readonly message?: string;
+}
+
+interface Variable {
+  readonly name: string;
+  readonly valueFrom?: { readonly configMapKeyRef?: { readonly key: string } };
+}
+
+export interface PodObject {
+  readonly metadata: Metadata;
+  readonly spec: {
+    readonly initContainers: readonly { readonly env?: readonly Variable[] }[];
+    readonly containers: readonly { readonly name: string; readonly lifecycle?: object }[];
+  };
+  readonly status: {
+    readonly podIP?: string;
+    readonly conditions?: readonly Condition[];
+    readonly initContainerStatuses?: readonly ContainerStatus[];
+    readonly containerStatuses?: readonly ContainerStatus[];
+  };
+}
+
+export interface Pod {
+  readonly name: string;
+  readonly uid: string;
+  /** The ID of its node. */
+  readonly id: string;
+  readonly answer: Answer;
+  readonly isCurrent: boolean;
+  readonly isTerminating: boolean;
+  readonly isReady: boolean;
+  /** How long it has been ready, or not ready. */
+  readonly steadySeconds: number;
+  readonly wasReady: boolean;
+  /** Whether its data volume was empty when it started. */
+  readonly wasBlank: boolean;
+  /** Whether its node waits to be removed before it stops, which those of earlier charts do not. */
+  readonly isGuarded: boolean;
+  readonly node: 'not-started' | 'running' | 'stopped' | 'crashing';
+  readonly restarts: number;
+  /** Why a container keeps failing; otherwise null. */
+  readonly failure: string | null;
+  /** Why it is not scheduled or not ready, in the words of Kubernetes. */
+  readonly delay: string | null;
+}
+
+interface Wanted {
+  readonly revision: string | undefined;
+  readonly startDigest: string | undefined;
+}
+
+const CRASHES = 2;
+
+export function describePod(pod: PodObject, answer: Answer, wanted: Wanted, now: number): Pod {
+  const { name, uid, labels, deletionTimestamp } = pod.metadata;
+  const condition = (type: string): Condition | undefined => pod.status.conditions?.find((one) => one.type === type);
+  const changedAt = (type: string): number => Date.parse(condition(type)?.lastTransitionTime ?? '') || now;
+  const [volume, digest] = resultOf(pod, 'identity').split(' ');
+  const hasOldFiles = digest !== undefined && wanted.startDigest !== undefined && digest !== wanted.startDigest;
+  return {
+    name,
+    uid,
+    answer,
+    id: answer.kind === 'report' ? answer.report.node : name,
+    isCurrent: labels?.['controller-revision-hash'] === wanted.revision && !hasOldFiles,
+    isTerminating: deletionTimestamp !== undefined,
+    isReady: condition('Ready')?.status === 'True',
+    steadySeconds: (now - changedAt('Ready')) / 1000,
+    wasReady: changedAt('Ready') > changedAt('Initialized'),
+    wasBlank: volume === 'blank',
+    isGuarded: pod.spec.containers.some((one) => one.name === 'node' && one.lifecycle !== undefined),
+    node: nodeStateOf(pod),
+    restarts: containerOf(pod, 'node')?.restartCount ?? 0,
+    failure:
+      containersOf(pod)
+        .map(failureOf)
+        .find((text) => text !== null) ?? null,
+    delay: ['PodScheduled', 'Initialized', 'Ready'].map((type) => condition(type)?.message).find(Boolean) ?? null,
+  };
+}
+
+/** Whether the pod's init containers, which install the release, have succeeded. */
+export const hasInstalled = ({ node }: Pod): boolean => node !== 'not-started';
+
+export function containerOf(pod: PodObject, name: string): ContainerStatus | undefined {
+  return containersOf(pod).find((container) => container.name === name);
+}
+
+export function nodeStateOf(pod: PodObject): Pod['node'] {
+  const node = containerOf(pod, 'node');
+  if (node?.state.running !== undefined) return 'running';
+  if (node === undefined || lastExitOf(node) === undefined) return 'not-started';
+  return node.restartCount >= CRASHES ? 'crashing' : 'stopped';
+}
+
+/** Returns the release of a pod, and its key in templates/releases.yaml. An older image reports none. */
+export function releaseOf(pod: PodObject): { readonly key: string; readonly release: string } | null {
+  const variables = pod.spec.initContainers.flatMap(({ env = [] }) => env);
+  const key = variables.find(({ name }) => name === 'HYPERSYNC_REVISION_RELEASE')?.valueFrom?.configMapKeyRef?.key;
+  const release = resultOf(pod, 'install');
+  return key !== undefined && /^\d+$/.test(release) ? { key, release } : null;
+}
+
+function containersOf({ status }: PodObject): readonly ContainerStatus[] {
+  return [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
+}
+
+/** Returns the termination message of an init container that has succeeded. */
+function resultOf(pod: PodObject, container: string): string {
+  const { exitCode, message = '' } = containerOf(pod, container)?.state.terminated ?? {};
+  return exitCode === 0 ? message.trim() : '';
+}
+
+const lastExitOf = ({ state, lastState }: ContainerStatus): ContainerState['terminated'] =>
+  state.terminated ?? lastState?.terminated;
+
+function failureOf(container: ContainerStatus): string | null {
+  const { name, state, restartCount, ready } = container;
+  const { reason = '', message = reason } = state.waiting ?? {};
+  if (/Image|Error/.test(reason)) return `its container ${name} cannot start: ${message}`;
+  const exit = lastExitOf(container);
+  if (ready || restartCount < CRASHES || exit === undefined || exit.exitCode === 0) return null;
+  // The message is the end of the container's log.
+  const error = /^error\b[^]*/im
+    .exec(exit.message ?? '')?.[0]
+    .replaceAll(/\s+/g, ' ')
+    .trim();
+  return `its container ${name} exits with ${exit.exitCode}: ${error?.slice(0, 600) ?? exit.reason}`;
+}
