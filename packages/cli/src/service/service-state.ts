@@ -16,7 +16,11 @@ const PATIENCE_MS = { starting: 300_000, running: 60_000 } as const;
  */
 export class ServiceState {
   readonly #notifier: Notifier;
-  readonly #isMainProcess: boolean;
+  /**
+   * False below a script, which is not to be killed when this process ends. Also false before systemd 248, which does
+   * not name the main process: versions before 246 lose heartbeats whose sender has exited, and would kill a healthy node.
+   */
+  readonly #mayArm: boolean;
   /** The operator's `WatchdogSec`; null if there is none. */
   readonly #watchdogMs: number | null;
   readonly #timer = setInterval(() => this.#report(), TICK_MS).unref();
@@ -25,10 +29,9 @@ export class ServiceState {
   #isReady = false;
   #last = { text: '', at: 0 };
 
-  /** @param isMainProcess False below a script, which is not to be killed when this process ends. */
-  constructor(notifier: Notifier, env: Environment['env'], isMainProcess: boolean) {
+  constructor(notifier: Notifier, env: Environment['env']) {
     this.#notifier = notifier;
-    this.#isMainProcess = isMainProcess;
+    this.#mayArm = env['SYSTEMD_EXEC_PID'] === `${process.pid}`;
     this.#watchdogMs = Number(env['WATCHDOG_USEC']) / 1000 || null;
   }
 
@@ -68,7 +71,7 @@ export class ServiceState {
     if (phase === 'stopping') return ['STOPPING=1'];
     const patience = 1000 * PATIENCE_MS[phase];
     if (!this.#isReady) return [`EXTEND_TIMEOUT_USEC=${patience}`];
-    const arms = this.#isMainProcess && this.#watchdogMs === null;
+    const arms = this.#mayArm && this.#watchdogMs === null;
     return ['READY=1', 'WATCHDOG=1', ...(arms ? [`WATCHDOG_USEC=${patience}`] : [])];
   }
 }

@@ -83,7 +83,7 @@ export class Service implements AsyncDisposable {
     this.#signal = interrupted;
     this.#pace = pace;
     this.#systemRoot = environment.systemRoot;
-    this.#state = hasManager ? new ServiceState(notifier ?? new SystemdNotifier(env), env, this.isManaged) : null;
+    this.#state = hasManager ? new ServiceState(notifier ?? new SystemdNotifier(env), env) : null;
   }
 
   /** Reports a step of the start, such as "loading the data", and its progress for as long as it lasts. */

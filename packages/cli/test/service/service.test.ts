@@ -136,7 +136,7 @@ describe('the reports to systemd', () => {
 
   it('arm the watchdog, feed it every 10 s, and follow a change within a second', () => {
     let status = 'raft';
-    const { notices } = during((service) => service.running(() => status));
+    const { notices } = during((service) => service.running(() => status), { SYSTEMD_EXEC_PID: `${process.pid}` });
     vi.advanceTimersByTime(60_000);
     expect(notices).toHaveLength(7);
     status = 'gossip';
@@ -148,6 +148,11 @@ describe('the reports to systemd', () => {
     const { notices } = during((service) => service.running(() => 'raft'), { WATCHDOG_USEC: '8000000' });
     vi.advanceTimersByTime(8000);
     expect(notices.map(({ fields }) => fields.join(' '))).toEqual(Array(5).fill('READY=1 WATCHDOG=1'));
+  });
+
+  it('do not arm the watchdog of a systemd that is old enough to lose them', () => {
+    const { notices } = during((service) => service.running(() => 'raft'));
+    expect(notices[0]?.fields).toEqual(['READY=1', 'WATCHDOG=1']);
   });
 
   it('do not arm the watchdog of a script, which may outlive the process', () => {
