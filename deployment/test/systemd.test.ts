@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 
@@ -24,3 +24,12 @@ describe('the systemd unit', () => {
     expect(text).toMatch(/^NotifyAccess=all$/m);
   });
 });
+
+it.each(globSync('{systemd,registry}/*.service', { cwd: new URL('..', import.meta.url) }))(
+  '%s leaves no core dump, and needs no user namespace',
+  (path) => {
+    const unit = readFileSync(new URL(`../${path}`, import.meta.url), 'utf8');
+    expect(unit).toMatch(/^LimitCORE=0$/m);
+    expect(unit).not.toMatch(/^PrivateUsers=/m);
+  },
+);

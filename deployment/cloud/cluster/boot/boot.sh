@@ -33,6 +33,8 @@ mount_data_disk() {
   for name in hypersync hypersync-nodes; do
     mkdir -p "/srv/hypersync/$name" "/var/lib/$name"
     mountpoint -q "/var/lib/$name" || mount --bind "/srv/hypersync/$name" "/var/lib/$name"
+    # A new disk has no SELinux labels. What is created in these folders inherits theirs.
+    if command -v restorecon >/dev/null; then restorecon "/var/lib/$name"; fi
   done
 }
 
@@ -133,6 +135,9 @@ Environment=CONSENSUS_API_ADDRESS=$address:8443
 Environment=CONSENSUS_API_TOKENS=$config/api.tokens
 # This unit has no use for the instance's cloud credentials.
 IPAddressDeny=link-local
+# The units of releases up to 0.4.0 allow core dumps, and need user namespaces.
+LimitCORE=0
+PrivateUsers=no
 TEXT
   done
   systemctl daemon-reload
