@@ -68,7 +68,8 @@ it.each([
 });
 
 it.each([
-  ['musl', { ldd: 'echo "musl libc (x86_64)" >&2; exit 1' }, 'needs glibc'],
+  ['musl', { getconf: 'exit 1', ldd: 'echo "musl libc (x86_64)" >&2; exit 1' }, 'but this host has musl'],
+  ['an old glibc', { getconf: 'echo glibc 2.26' }, 'needs glibc 2.28 or newer, but this host has glibc 2.26'],
   ['another architecture', { uname: '[ "$1" = -s ] && echo Linux || echo riscv64' }, 'this is Linux on riscv64'],
   [
     'a platform that is not published',
@@ -79,6 +80,24 @@ it.each([
   for (const [name, text] of Object.entries(programs)) writeFile(join(vendor.box, 'bin', name), `#!/bin/sh\n${text}\n`);
   const run = await piped([], { PATH: `${vendor.box}/bin:/usr/bin:/bin` });
   expect([run.code, run.stderr]).toEqual([78, expect.stringContaining(message)]);
+});
+
+it('accepts the glibc of RHEL 8', async () => {
+  writeFile(join(vendor.box, 'bin/getconf'), '#!/bin/sh\necho glibc 2.28\n');
+  expect((await piped([], { PATH: `${vendor.box}/bin:/usr/bin:/bin` })).code).toBe(77);
+});
+
+it('names everything that the host lacks at once, before it writes anything', async () => {
+  const PATH = join(vendor.box, 'bin');
+  writeFile(join(PATH, 'getconf'), '#!/bin/sh\necho glibc 2.17\n');
+  for (const name of 'uname sed dirname sha512sum sha256sum mktemp touch chmod rm cat mkdir tail mv'.split(' '))
+    symlinkSync(`/usr/bin/${name}`, join(PATH, name));
+  const run = await piped([], { PATH });
+  expect([run.code, run.stderr, leftOver()]).toEqual([
+    78,
+    expect.stringMatching(/glibc 2.17.*: curl, tar, gzip\./),
+    [],
+  ]);
 });
 
 it('does not print credentials in the address of the registry', async () => {

@@ -8,6 +8,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -111,6 +112,17 @@ describe('the single-executable installer', { tags: ['linux'] }, () => {
     });
     expect(result.status).toBe(78);
     expect(result.stderr).toContain('XDG_CACHE_HOME');
+  });
+
+  it('names an old glibc and the missing programs at once, before it writes anything', async () => {
+    const PATH = join(box, 'bin');
+    mkdirSync(PATH);
+    writeFileSync(join(PATH, 'getconf'), '#!/bin/sh\necho glibc 2.27\n', { mode: 0o755 });
+    for (const name of ['sha256sum', 'tail', 'mktemp', 'mkdir', 'chmod', 'mv', 'rm'])
+      symlinkSync(`/usr/bin/${name}`, join(PATH, name));
+    const result = spawnSync(await make(), [], { encoding: 'utf8', env: { PATH, XDG_CACHE_HOME: join(box, 'cache') } });
+    expect(result).toMatchObject({ status: 78, stderr: expect.stringMatching(/has glibc 2.27.*: tar, gzip\./) });
+    expect(existsSync(join(box, 'cache'))).toBe(false);
   });
 
   it('is not built for a platform whose Node.js binary is missing', async () => {

@@ -1,4 +1,7 @@
 import { MIRROR_LINE, type InstallerDownload } from '@hypersync/manifest';
+import { hostCheck, UNPACKING_PROGRAMS } from './host-check.ts';
+
+const DOWNLOADING_PROGRAMS: readonly string[] = ['curl|wget', 'sha512sum', 'sed', 'dirname', 'cat', 'touch'];
 
 /**
  * Defines `setting KEY`, which reads the installer's YAML file as editors save it. The first `sed` undoes UTF-16 and
@@ -34,7 +37,6 @@ case $registry in
   http://* | https://*) ;;
   *) fail 64 'the address of the registry must start with https://.' 'correct --registry or HYPERSYNC_REGISTRY.' ;;
 esac
-has sha512sum || fail 78 'sha512sum is missing, so the download cannot be checked.' 'install coreutils.'
 
 # The installer unpacks Node.js in the same directory, so it must allow programs to run.
 work=
@@ -57,10 +59,8 @@ url=\${registry%/}/-/hypersync/tuf/targets/$digest.hyper-install-$platform
 printf 'Downloading hyper-install for %s from %s\\n' "$platform" "$registry" >&2
 if has curl; then
   curl -fsSL --retry 2 --connect-timeout 30 -y 60 -Y 1 \${ca:+--cacert "$work/ca.pem"} -o "$work/installer" "$url"
-elif has wget; then
-  wget -nv -t 3 -T 60 \${ca:+--ca-certificate "$work/ca.pem"} -O "$work/installer" "$url"
 else
-  fail 78 'neither curl nor wget is installed.' 'install one of them.'
+  wget -nv -t 3 -T 60 \${ca:+--ca-certificate "$work/ca.pem"} -O "$work/installer" "$url"
 fi </dev/null || fail 69 "cannot download the installer from $registry to $work." \\
   'fetch install.sh again and repeat the command. Pass --ca FILE for a private CA. An npm mirror has no installer.'
 [ "$(sha512sum <"$work/installer")" = "$digest  -" ] ||
@@ -88,7 +88,6 @@ set -eu
 ${vendorLine(registry)}
 ${MIRROR_LINE}
 fail() { printf 'install.sh: %s\\nnext: %s\\n' "$2" "$3" >&2; exit "$1"; }
-has() { command -v "$1" >/dev/null 2>&1; }
 
 # The shell has the option s if it reads this script from standard input.
 for word in "$@"; do
@@ -104,9 +103,7 @@ case $(uname -s)-$(uname -m) in
   Darwin-*) fail 78 'This script sets up Linux hosts.' 'to develop on macOS, ask your vendor for the hyper-install directory.' ;;
   *) fail 78 "HyperSync needs Linux on x64 or arm64, but this is $(uname -s) on $(uname -m)." 'use another host.' ;;
 esac
-case $(ldd --version 2>&1 || true) in
-  *musl*) fail 78 'HyperSync needs glibc, but this host has musl.' 'use another distribution, or the container image.' ;;
-esac
+${hostCheck([...DOWNLOADING_PROGRAMS, ...UNPACKING_PROGRAMS])}
 case $platform in
 ${digests.join('\n')}
   *) fail 78 "the vendor publishes no installer for $platform, only for ${platforms}." 'ask your vendor for one.' ;;

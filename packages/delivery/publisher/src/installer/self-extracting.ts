@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { codes, HyperSyncError, sha256Hex, toUtf8 } from '@hypersync/base';
 import { writeFiles } from '../build/write-files.ts';
+import { hostCheck, UNPACKING_PROGRAMS } from './host-check.ts';
 import type { InstallerFiles } from './installer-bundle.ts';
 
 /** The platforms that have a Node.js binary in the lock file and a POSIX shell. */
@@ -99,10 +100,11 @@ function stub(payload: Uint8Array, platform: OneFilePlatform): string {
 # hyper-install for ${platform}: Node and the installer in one file.
 set -eu
 # A service may start with no PATH at all.
-command -v tar >/dev/null 2>&1 || PATH=\${PATH:+$PATH:}/usr/bin:/bin
+command -v mkdir >/dev/null 2>&1 || PATH=\${PATH:+$PATH:}/usr/bin:/bin
 digest=${digest}
 offset=${offset}
 fail() { printf 'hyper-install: %s\\nnext: %s\\n' "$2" "$3" >&2; exit "$1"; }
+${hostCheck(UNPACKING_PROGRAMS)}
 advice='set XDG_CACHE_HOME to a directory of this user that has 200 MB free and is not mounted noexec.'
 passed_over=
 # Selects the directory $1 if it is this user's own, and if this user can write programs there and run them.
@@ -128,9 +130,7 @@ if [ ! -x "$home/node" ]; then
   trap 'rm -rf "$stage"' EXIT
   trap 'exit 130' INT TERM
   tail -c +"$offset" "$0" > "$stage/payload" || fail 73 "cannot unpack to $cache." 'free 200 MB there, or set XDG_CACHE_HOME.'
-  if command -v sha256sum >/dev/null 2>&1; then found=$(sha256sum < "$stage/payload")
-  elif command -v openssl >/dev/null 2>&1; then found=$(openssl dgst -sha256 -r < "$stage/payload")
-  else fail 78 'neither sha256sum nor openssl is available to verify this file.' 'install coreutils or openssl.'; fi
+  if has sha256sum; then found=$(sha256sum < "$stage/payload"); else found=$(openssl dgst -sha256 -r < "$stage/payload"); fi
   [ "\${found%% *}" = "$digest" ] || fail 80 'this file is damaged or was modified.' 'download it from your vendor again.'
   mkdir "$stage/home"
   tar -xzf "$stage/payload" -C "$stage/home" || fail 73 "cannot unpack to $cache." 'free 200 MB there, or set XDG_CACHE_HOME.'
