@@ -113,7 +113,9 @@ export interface InstallerEnvironment {
   readonly runningDataDirs?: (root: string) => Promise<readonly string[]>;
   /** Returns how long each of those nodes has been running, in ms. */
   readonly nodeUptimes?: (root: string) => Promise<readonly number[]>;
-  /** Runs one of systemd's programs. Without it, the installer leaves the host's services alone. */
+  /** Checks whether a program is on the PATH. The default assumes so. */
+  readonly hasProgram?: (name: string) => boolean;
+  /** Runs a program of systemd or SELinux. Without it, the installer leaves the host's services alone. */
   readonly runProgram?: (program: string, args: readonly string[]) => Promise<ProgramOutcome>;
   /** `--init` and `--join` need these two. */
   readonly runRuntime?: (request: RuntimeRequest) => Promise<RuntimeOutcome>;

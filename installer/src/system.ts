@@ -53,6 +53,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
       spawnSelfTest: async (request) => (await import('./activation/spawn-self-test.ts')).spawnSelfTest(request),
       nodeUptimes: async (root) => (await import('./nodes/processes.ts')).nodeUptimes(root),
       runningDataDirs: async (root) => (await import('./nodes/processes.ts')).runningDataDirs(root),
+      hasProgram,
       runProgram: async (program, args) => (await import('./services/run-program.ts')).runProgram(program, args),
       runRuntime: async (request) => (await import('./setup/run-runtime.ts')).runRuntime(request),
       readStdin: async (maxBytes) => (await import('./setup/run-runtime.ts')).readStdin(maxBytes, interrupted.signal),
@@ -76,6 +77,11 @@ function nodeLink(): string | null {
   const { argv0, env, execPath } = process;
   const paths = isAbsolute(argv0) ? [argv0] : (env['PATH'] ?? '').split(delimiter).map((folder) => join(folder, argv0));
   return paths.find((path) => isAbsolute(path) && path !== execPath && realPath(path) === execPath) ?? null;
+}
+
+/** Without a PATH, it searches the folders that `execFile` does. */
+function hasProgram(name: string): boolean {
+  return (process.env['PATH'] ?? '/usr/bin:/bin').split(delimiter).some((folder) => canExecute(join(folder, name)));
 }
 
 function canExecute(path: string): boolean {

@@ -8,7 +8,8 @@ import { addLinks } from '../services/links.ts';
 import { instancesOf, UNIT_FOLDER, UPDATER_UNIT, USERS_FILE } from '../services/paths.ts';
 import { hasServices, hasUnitsOf, readRecord } from '../services/record.ts';
 import { releaseUnits, type ReleaseUnits } from '../services/release-units.ts';
-import { refuseUnusableRoot, servicesRoot } from '../services/root.ts';
+import { findLacks, refuseLacks } from '../services/requirements.ts';
+import { labelLaunchers } from '../services/selinux.ts';
 import { isSystemdRunning, runningUnits, systemctl } from '../services/systemd.ts';
 import { refuseDuringUpgrade } from '../updater/journal.ts';
 import { generationNumber } from './verify.ts';
@@ -90,10 +91,9 @@ function describeMismatch(context: Context, { generation }: ReleaseUnits): strin
 }
 
 async function install(context: Context, replaceEdited: boolean): Promise<Outcome> {
-  const { environment, store, report } = context;
+  const { store, report } = context;
   refuseWithoutInstallation(context);
-  if (!environment.machine.isAdministrator) throw needsRoot();
-  refuseUnusableRoot(servicesRoot(context));
+  refuseLacks(codes.servicesRefused, await findLacks(context));
   refuseOtherOwner(context);
   const isReplaced = ({ edits }: HandCopy): boolean => replaceEdited || edits.kind !== 'other';
   let units = await releaseUnits(context, null);
@@ -109,7 +109,7 @@ async function install(context: Context, replaceEdited: boolean): Promise<Outcom
     await store.write('services', (session) => write(session.state.current), { waitMs: waitOf(context) });
     await restartUpdaters(context);
   }
-  const additions = [await addLinks(context), await addUnitLoader(context)];
+  const additions = [await addLinks(context), await addUnitLoader(context), await labelLaunchers(context)];
   if (!isSystemdRunning(context))
     report.progress({ event: 'note', message: 'note: systemd is not running, and will load the units at boot' });
   const text = isOutdated
@@ -139,7 +139,7 @@ async function remove(context: Context): Promise<Outcome> {
   // Taking the lock would create an installation that has been deleted again.
   if (store.isInstallation()) await store.write('services', () => removeServices(context), { waitMs: waitOf(context) });
   else await removeServices(context);
-  const text = 'Removed the units and the links in /usr/local/bin. Drop-ins, configuration and data were kept.';
+  const text = 'Removed the units and the links on the PATH. Drop-ins, configuration and data were kept.';
   return { text, changed: true, current: false };
 }
 

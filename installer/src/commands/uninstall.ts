@@ -18,7 +18,7 @@ export async function uninstall(context: Context, { yes }: { readonly yes: boole
   const removeUnits = async (): Promise<void> => {
     if (!hasServices(context)) return;
     await removeServices(context);
-    report.progress({ event: 'note', message: 'Removed the systemd units and the links in /usr/local/bin.' });
+    report.progress({ event: 'note', message: 'Removed the systemd units and the links on the PATH.' });
   };
   const beforeRemoval = async (): Promise<void> => {
     await removeUnits();

@@ -21,7 +21,8 @@ import {
 import { readRecord, RECORD_PATH, writeRecord, type InstalledFile, type ServicesRecord } from './record.ts';
 import type { ReleaseUnits } from './release-units.ts';
 import { servicesRoot } from './root.ts';
-import { enablementLinks, runningUnits, runSystemdProgram, systemctl } from './systemd.ts';
+import { unlabelLaunchers } from './selinux.ts';
+import { enablementLinks, runningUnits, runSystemProgram, systemctl } from './systemd.ts';
 
 const digestOf = (text: string): string => sha256Hex(toUtf8(text));
 const namesOf = (files: readonly InstalledFile[]): readonly string[] => [...new Set(files.map(({ name }) => name))];
@@ -51,7 +52,7 @@ export async function applyUnits(context: Context, units: ReleaseUnits, copies: 
       await writeText(fs, installedPath(name), text);
     }
     for (const copy of copies) await adoptCopy(context, copy);
-    if (units.files.has(USERS_FILE)) await runSystemdProgram(context, 'systemd-sysusers', INSTALLED_USERS_FILE);
+    if (units.files.has(USERS_FILE)) await runSystemProgram(context, 'systemd-sysusers', INSTALLED_USERS_FILE);
     const dropped = namesOf(old).filter((name) => !units.files.has(name));
     // Only an upgrade's turn may stop a node, and the updater may be the one that asks for this change.
     await stopUnits(
@@ -92,7 +93,7 @@ function enabledUnits(fs: FileSystem, name: string): readonly string[] {
 }
 
 /**
- * Stops the units and removes their files and the links on the PATH. Everything in /etc stays.
+ * Stops the units and removes their files, the links on the PATH and the SELinux label. The operator's files stay.
  * @throws HS-1660 if a node is running, in which case nothing is removed.
  */
 export async function removeServices(context: Context): Promise<void> {
@@ -120,6 +121,7 @@ export async function removeServices(context: Context): Promise<void> {
     await removeUnitLoader(context);
     await systemctl(context, 'daemon-reload');
     await removeLinks(context);
+    await unlabelLaunchers(context);
     await removeFile(fs, RECORD_PATH);
     if (namesIn(fs, RECORD_FOLDER).length === 0) fs.removeDirectory(RECORD_FOLDER);
   } catch (thrown) {

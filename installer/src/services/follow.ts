@@ -3,8 +3,10 @@ import { codes, errorFrom } from '@hypersync/base';
 import type { Context } from '../context.ts';
 import { describeShadow, findHandCopies } from './adopt.ts';
 import { applyUnits, needsRoot } from './apply.ts';
+import { addLinks } from './links.ts';
 import { hasServices, hasUnitsOf } from './record.ts';
 import { releaseUnits } from './release-units.ts';
+import { labelLaunchers } from './selinux.ts';
 import { completeCommands, suggest } from '../suggest.ts';
 
 /** The updaters of several nodes may share an installation, and each holds its lock for a download and a self-test. */
@@ -18,6 +20,9 @@ export function followGeneration(context: Context, generation: number | null, wa
     if (target === null || !hasServices(context) || hasUnitsOf(context, target)) return false;
     if (!environment.machine.isAdministrator) throw needsRoot();
     const units = await releaseUnits(context, target);
+    // An earlier installer may have set up the services without these.
+    await labelLaunchers(context);
+    await addLinks(context);
     await applyUnits(context, units, []);
     for (const copy of findHandCopies(context, units))
       report.progress({ event: 'warning', message: completeCommands(context, describeShadow(copy)) });

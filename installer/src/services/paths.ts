@@ -7,6 +7,8 @@
 export const UNIT_FOLDER = '/usr/local/lib/systemd/system';
 export const OPERATOR_UNIT_FOLDER = '/etc/systemd/system';
 export const LINK_FOLDER = '/usr/local/bin';
+/** It gets links too if sudo does not search {@link LINK_FOLDER}. */
+export const SUDO_LINK_FOLDER = '/usr/bin';
 export const RECORD_FOLDER = '/usr/local/lib/hypersync';
 
 /** The one shipped file that is not a unit, and the name under which it is installed. */

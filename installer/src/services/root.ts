@@ -1,5 +1,4 @@
 /** @file The path by which the services know an installation. */
-import { codes, HyperSyncError } from '@hypersync/base';
 import type { Context } from '../context.ts';
 
 /** The root that the shipped units name. */
@@ -17,16 +16,14 @@ export function withRoot(text: string, root: string): string {
   return text.replaceAll(new RegExp(`${DEFAULT_ROOT}(?![\\w.-])`, 'g'), () => root);
 }
 
-/** @throws HS-1660 if the path would need quoting in a unit, or if the units' sandbox hides it. */
-export function refuseUnusableRoot(root: string): void {
-  const hint = `Install into another directory, such as ${DEFAULT_ROOT} or /opt/hypersync.`;
+/** Describes the problem if the path would need quoting in a unit, or if the units' sandbox hides it. */
+export function rootProblem(root: string): { readonly problem: string; readonly remedy: string } | null {
+  const remedy = `Install into another directory, such as ${DEFAULT_ROOT} or /opt/hypersync.`;
   if (!/^(\/[\w.+-]+)+$/.test(root)) {
-    const message = `Services cannot use ${JSON.stringify(root)}: the path may contain only letters, digits and . _ + -`;
-    throw new HyperSyncError(codes.servicesRefused, message, { hint });
+    const problem = `Services cannot use ${JSON.stringify(root)}: the path may contain only letters, digits and "._+-".`;
+    return { problem, remedy };
   }
   const hidden = /^\/(home|root|tmp|var\/tmp|run\/user|dev)(?=\/|$)/.exec(root)?.[0];
-  if (hidden === undefined) return;
-  throw new HyperSyncError(codes.servicesRefused, `Services cannot use ${root}, because they cannot see ${hidden}.`, {
-    hint,
-  });
+  if (hidden === undefined) return null;
+  return { problem: `Services cannot use ${root}, because they cannot see ${hidden}.`, remedy };
 }

@@ -10,10 +10,10 @@ type Host = Pick<Context, 'environment'>;
 export const isSystemdRunning = ({ environment }: Host): boolean => environment.fs.stat('/run/systemd/system') !== null;
 
 /**
- * Runs one of systemd's programs and returns its output.
+ * Runs a program of systemd or SELinux, and returns its output.
  * @throws HS-1661.
  */
-export async function runSystemdProgram({ environment }: Host, program: string, ...args: string[]): Promise<string> {
+export async function runSystemProgram({ environment }: Host, program: string, ...args: string[]): Promise<string> {
   const outcome = (await environment.runProgram?.(program, args)) ?? { ok: false, output: 'It is not available.' };
   if (outcome.ok) return outcome.output;
   const command = [program, ...args].join(' ');
@@ -22,7 +22,7 @@ export async function runSystemdProgram({ environment }: Host, program: string, 
 
 /** Runs systemctl, unless systemd is not running. It then reads the files when it starts. */
 export async function systemctl(host: Host, ...args: string[]): Promise<string> {
-  return isSystemdRunning(host) ? runSystemdProgram(host, 'systemctl', ...args) : '';
+  return isSystemdRunning(host) ? runSystemProgram(host, 'systemctl', ...args) : '';
 }
 
 /** Lists the units that match a pattern and are running or starting. */

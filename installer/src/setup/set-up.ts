@@ -17,7 +17,8 @@ import type { Context } from '../context.ts';
 import { readInputText } from '../input-file.ts';
 import { installedTier } from '../installed.ts';
 import type { Result } from '../report.ts';
-import { refuseUnusableRoot, servicesRoot } from '../services/root.ts';
+import { findLacks, refuseLacks } from '../services/requirements.ts';
+import { rootProblem, servicesRoot } from '../services/root.ts';
 import { isSystemdRunning } from '../services/systemd.ts';
 import { CONFIG_FOLDER, keepSources } from './keep-sources.ts';
 
@@ -26,7 +27,7 @@ const RESULT = record<{ kind: string }>({ kind: text });
 export async function setUp(context: Context, flags: InstallFlags, setup: Setup): Promise<number> {
   const { environment, report, store } = context;
   const invitation = setup.kind === 'join' ? await readInvitation(context, setup.file) : null;
-  refuseUnsuitableHost(context, `--${setup.kind}`);
+  await refuseUnsuitableHost(context, `--${setup.kind}`);
 
   // The cluster decides when a member's host is upgraded, so a repeated command installs nothing.
   if (isEnrolled(context) && installedTier(context) !== null) {
@@ -67,14 +68,16 @@ async function readInvitation({ environment }: Context, file: string): Promise<I
   return parseInvitation(decodeUserText(await environment.readStdin!(LIMITS.keyFileBytes), source), source);
 }
 
-function refuseUnsuitableHost(context: Context, flag: string): void {
-  if (!context.environment.machine.isAdministrator)
-    throw new HyperSyncError(codes.hostNotReady, `${flag} needs root.`, { hint: 'Run the command with sudo.' });
+async function refuseUnsuitableHost(context: Context, flag: string): Promise<void> {
+  // The runtime looks up the services' users with getent.
+  const lacks = [...(await findLacks(context, ['getent']))];
   if (!isSystemdRunning(context))
-    throw new HyperSyncError(codes.hostNotReady, `${flag} needs systemd, which does not run on this host.`, {
-      hint: `Install without ${flag}, and use hypersync certs and hypersync serve.`,
+    lacks.push({
+      problem: `${flag} needs systemd, which does not run on this host.`,
+      remedy: `Without systemd, install without ${flag}, and use hypersync certs and hypersync serve.`,
     });
-  refuseUnusableRoot(servicesRoot(context));
+  // Scripts know an unusable root by the code that `services install` has for it.
+  refuseLacks(rootProblem(servicesRoot(context)) === null ? codes.hostNotReady : codes.servicesRefused, lacks);
 }
 
 function isEnrolled({ environment: { fs } }: Context): boolean {

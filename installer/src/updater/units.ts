@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type { Context } from '../context.ts';
 import { followGeneration, LOCK_WAIT_MS } from '../services/follow.ts';
 import { hasServices, hasUnitsOf } from '../services/record.ts';
-import { isSystemdRunning, runSystemdProgram } from '../services/systemd.ts';
+import { isSystemdRunning, runSystemProgram } from '../services/systemd.ts';
 
 /**
  * Makes the units those of a generation, by default the active one. It does nothing on a host whose services do not
@@ -24,7 +24,7 @@ export async function ensureUnits(context: Context, generation: number | null = 
   const options = ['--quiet', '--collect', '--service-type=oneshot', '--property=SyslogIdentifier=hypersync-services'];
   const command = [`${root}/bin/hyper-install`, 'services', 'install', '--root', root];
   const follow = ['--follow', String(generation ?? 'active')];
-  await runSystemdProgram(context, 'systemd-run', ...unit, ...options, '/bin/sh', ...command, ...follow);
+  await runSystemProgram(context, 'systemd-run', ...unit, ...options, '/bin/sh', ...command, ...follow);
 }
 
 /** Returns a generation, by default the active one, if its units have yet to be installed. Otherwise returns null. */

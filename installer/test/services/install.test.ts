@@ -28,7 +28,7 @@ it('installs the units, the user and the links without a network, and changes no
   expect(host.read(`${UNITS}/${NODE}`)).toBe(nodeUnit('2.0.0'));
   expect(host.read('/usr/local/lib/sysusers.d/hypersync.conf')).toBe('u hypersync\n');
   expect(host.disk.readLink('/usr/local/bin/hypersync')).toBe(`${ROOT}/bin/hypersync`);
-  expect(host.commands.slice(0, 2)).toEqual(['systemd-sysusers hypersync.conf', 'systemctl daemon-reload']);
+  expect(host.commands.slice(1, 3)).toEqual(['systemd-sysusers hypersync.conf', 'systemctl daemon-reload']);
   expect(host.opened).toEqual([]);
   host.commands = [];
   expect((await host.json('services', 'install')).json).toMatchObject({ changed: false });

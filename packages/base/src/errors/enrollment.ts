@@ -48,7 +48,7 @@ export const ENROLLMENT_ERRORS = {
   'HS-2906': {
     title: 'Host not ready',
     cause:
-      'The command needs root and systemd, and a host that has no other node. Or the host was not set up with hypersync init or join.',
+      'The command needs root, systemd with its programs, and a host that has no other node. Or the host was not set up with hypersync init or join.',
     hint: 'Run it with sudo on a host with systemd. Elsewhere, use hypersync certs and hypersync serve.',
     exit: 78,
     http: 409,

@@ -116,7 +116,7 @@ export const INSTALLER_ERRORS = {
   'HS-1620': {
     title: 'Unsupported platform',
     cause:
-      'HyperSync runs on Linux with glibc, on x64 or arm64. On macOS it runs for development, without services and guarded commands.',
+      'HyperSync runs on Linux with glibc 2.28 or newer, on x64 or arm64. On macOS it runs for development, without services and guarded commands.',
     hint: 'Install on a supported host, or in a container or virtual machine with a distribution such as Debian.',
     exit: 78,
     http: 500,

@@ -103,16 +103,17 @@ const FAILURE = record<{ error: Record<'code' | 'message' | 'hint', string> }>({
 });
 
 /**
- * Runs the installation's own installer.
+ * Runs the installation's own installer, and passes on its warnings.
  * @throws Its error.
  */
 export async function runInstaller(
-  { environment, root }: Context,
+  { environment, root, report }: Context,
   args: readonly string[],
   variables: NodeJS.ProcessEnv = {},
 ): Promise<void> {
   const all = [...args, '--root', root!, '--output', 'json'];
   const { isOk, stdout, stderr } = await run(`${root}/bin/hyper-install`, all, { ...environment.env, ...variables });
+  for (const warning of stderr.match(/^warning .*/gm) ?? []) report.note(warning);
   if (isOk) return;
   const error = decode(Buffer.from(stdout), FAILURE)?.error;
   if (error !== undefined && describeError(error.code) !== null)
