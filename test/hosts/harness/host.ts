@@ -16,6 +16,11 @@ export interface ScriptOptions {
 export interface HostOptions {
   /** A folder of this machine that the host has at `/volume`. */
   readonly volume?: string;
+  /**
+   * Gives the host the traits of a minimal, hardened RHEL: sudo does not search /usr/local/bin, no user namespace can
+   * be created, and `tar` has been moved to /opt. `put` and `get` work only once it is back.
+   */
+  readonly likeRhel?: boolean;
 }
 
 /** Quotes a word for the shell. */
@@ -32,14 +37,16 @@ export class Host {
   readonly #site: string;
   readonly #image: string;
   readonly #volume: string;
+  readonly #variant: 'debian' | 'rhel';
 
-  constructor(site: string, image: string, number: number, { volume = '' }: HostOptions = {}) {
+  constructor(site: string, image: string, number: number, { volume = '', likeRhel = false }: HostOptions = {}) {
     this.name = `h${number}`;
     this.address = `10.0.0.${number}`;
     this.#number = String(number);
     this.#site = site;
     this.#image = image;
     this.#volume = volume;
+    this.#variant = likeRhel ? 'rhel' : 'debian';
   }
 
   /** Runs a Bash script in the user's home, with `set -e -o pipefail`. Resolves whatever its exit code is. */
@@ -105,7 +112,7 @@ export class Host {
 
   /** Boots the host, and resolves when systemd takes commands. Enabled services may still be starting. */
   async start(): Promise<void> {
-    await this.#control('start', this.#image, this.#volume);
+    await this.#control('start', this.#image, this.#volume, this.#variant);
     try {
       await repeat(() => this.run('systemctl is-active basic.target'), 90);
     } catch (cause) {

@@ -65,8 +65,8 @@ do_on_bridge() {
   exec nsenter --target "$(bridge_pid)" --net "$@"
 }
 
-# start N IMAGE [VOLUME]: boots a host in the background. Its disk is an overlay on the image, and outlasts a reboot.
-# The folder VOLUME of this machine is mounted at /volume.
+# start N IMAGE VOLUME VARIANT: boots a host in the background. Its disk is an overlay on the image, and outlasts a reboot.
+# The folder VOLUME of this machine, unless it is empty, is mounted at /volume. VARIANT is debian or rhel.
 do_start() {
   do_cut "$1"
   umask 022
@@ -79,16 +79,13 @@ do_connect() {
   nsenter --target "$(bridge_pid)" --net ip link set "h$1" master br0 up
   ip address add "10.0.0.$1/24" dev eth0
   ip link set eth0 up
-  exec unshare --mount --pid --uts --ipc --fork "$SELF" "$SITE" enter_group "$@"
+  ip link set lo up
+  exec unshare --mount "$SELF" "$SITE" prepare "$@"
 }
 
-do_enter_group() {
-  echo 0 >"$(cgroup)/h$1/cgroup.procs"
-  exec unshare --cgroup "$SELF" "$SITE" init "$@"
-}
-
-# Runs as PID 1 of the new namespaces, and becomes systemd.
-do_init() {
+# Mounts the host's disk and devices, which needs this machine's root, and then enters the host's other namespaces.
+do_prepare() {
+  local enter=()
   cd "$SITE/h$1"
   mount -t overlay overlay -o "lowerdir=$2,upperdir=$PWD/disk,workdir=$PWD/work" root
   cd root
@@ -113,11 +110,47 @@ do_init() {
   mkdir dev/pts
   ln -s pts/ptmx dev/ptmx
   mount -t devpts -o newinstance,ptmxmode=666,gid=5 devpts dev/pts
+  mount -t sysfs -o ro sysfs sys
+
+  if [ "${4:-}" = rhel ]; then
+    if [ ! -e opt/like-rhel ]; then
+      touch opt/like-rhel
+      mv usr/bin/tar opt
+      sed -i 's|secure_path=.*|secure_path = /sbin:/bin:/usr/sbin:/usr/bin|' etc/sudoers
+    fi
+    open_last_user_namespace
+    enter=(nsenter --user=/proc/self/fd/8)
+  fi
+  exec "${enter[@]}" unshare --mount --pid --uts --ipc --fork "$SELF" "$SITE" enter_group "$@"
+}
+
+# Opens, as descriptor 8, a user namespace that has this machine's users and in which no further one can be created.
+# Each user namespace has its own user.max_user_namespaces, so that of this machine stays as it is.
+open_last_user_namespace() {
+  local holder
+  exec 7< <(exec unshare --user sh -c 'echo $$; exec sleep 60')
+  read -r holder <&7
+  exec 7<&- 8<"/proc/$holder/ns/user"
+  echo '0 0 65536' >"/proc/$holder/uid_map"
+  echo '0 0 65536' >"/proc/$holder/gid_map"
+  kill "$holder"
+  nsenter --user=/proc/self/fd/8 sh -c 'echo 0 >/proc/sys/user/max_user_namespaces'
+}
+
+do_enter_group() {
+  echo 0 >"$(cgroup)/h$1/cgroup.procs"
+  exec unshare --cgroup "$SELF" "$SITE" init "$@" 8<&-
+}
+
+# Runs as PID 1 of the new namespaces, and becomes systemd.
+do_init() {
+  # pivot_root refuses a mount that a user namespace has inherited.
+  mount --rbind "$SITE/h$1/root" "$SITE/h$1/root"
+  cd "$SITE/h$1/root"
   mount -t proc proc proc
   mount -o bind,ro proc/sys proc/sys
   cat proc/sys/kernel/random/uuid >run/boot_id
   mount -o bind,ro run/boot_id proc/sys/kernel/random/boot_id
-  mount -t sysfs -o ro sysfs sys
   mount -t cgroup2 cgroup2 sys/fs/cgroup
 
   pivot_root . mnt
@@ -138,7 +171,7 @@ do_run() {
   if [ "$2" = root ]; then home=/root; fi
   echo $$ >"$(cgroup)/h$1/init.scope/cgroup.procs"
   umask 022
-  exec nsenter --target "$pid" --mount --uts --ipc --net --pid --cgroup \
+  exec nsenter --target "$pid" --all \
     /usr/bin/setpriv --bounding-set "$DROPPED" --reuid "$2" --regid "$2" --init-groups \
     /usr/bin/env -i -C "$home" HOME="$home" USER="$2" LANG=C.UTF-8 PATH=/usr/local/bin:/usr/sbin:/usr/bin \
     NODE_COMPILE_CACHE="$COMPILE_CACHE" NODE_OPTIONS="--import=$SHORT_SELF_TEST" bash -e -o pipefail -c "$3"
