@@ -17,7 +17,7 @@ const PROGRAMS = {
   'hyper-registry': 'registry/src/main.ts',
 };
 
-/** Names that belong to curl, Node.js, npm, Verdaccio and openssl. */
+/** Names that belong to curl, Node.js, npm, Verdaccio, openssl and SELinux. */
 const FOREIGN = new Set([
   'NODE_PATH',
   'node_modules',
@@ -25,6 +25,7 @@ const FOREIGN = new Set([
   '--ignore-scripts',
   'VERDACCIO_PUBLIC_URL',
   'print_certs',
+  'bin_t',
 ]);
 
 const SOURCES = ['packages', 'installer', 'registry'].flatMap((folder) =>

@@ -1,9 +1,10 @@
 /**
- * @file The SELinux label of the launchers. The policy of RHEL and Fedora labels /var/lib as data, which systemd may not
- * run. A policy module labels `<root>/bin` as programs. Unlike `chcon`, a module outlasts a relabeling of the disk, and
- * unlike `semanage`, its tools are part of a minimal installation.
+ * @file The SELinux label of the launchers. The policy of RHEL and Fedora labels /var/lib as data, which systemd may
+ * not run. A policy module labels `<root>/bin` as programs. Unlike `chcon`, a module outlasts a relabeling of the disk,
+ * and unlike `semanage`, its tools are part of a minimal installation.
  */
 import { codes, fromUtf8, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { SELINUX_MODE_FILE } from '@hypersync/base/platform';
 import type { Context } from '../context.ts';
 import { removeFile, writeText } from './files.ts';
 import { RECORD_FOLDER } from './paths.ts';
@@ -13,16 +14,15 @@ import { runSystemProgram } from './systemd.ts';
 const MODULE = 'hypersync_launchers';
 /** semodule names a module after its file. The file stays, as the record that the module is the installer's. */
 const MODULE_PATH = `${RECORD_FOLDER}/${MODULE}.cil`;
-const MODE_PATH = '/sys/fs/selinux/enforce';
 /** The types that systemd starts as a service. Those that end in `_exec_t` come from an operator's own policy. */
 const PROGRAM_LABEL = /:(bin_t|usr_t|\w+_exec_t)\b/;
 
 export const LABELING_PROGRAMS: readonly string[] = ['semodule', 'restorecon'];
 
 export function selinuxMode({ environment: { fs, readUserFile } }: Context): 'off' | 'permissive' | 'enforcing' {
-  if (fs.stat(MODE_PATH) === null) return 'off';
+  if (fs.stat(SELINUX_MODE_FILE) === null) return 'off';
   // The kernel reports a size of 0 for this file, which `fs.readFile` would believe.
-  const bytes = readUserFile?.(MODE_PATH, 16) ?? fs.readFile(MODE_PATH, 16);
+  const bytes = readUserFile?.(SELINUX_MODE_FILE, 16) ?? fs.readFile(SELINUX_MODE_FILE, 16);
   return fromUtf8(bytes).startsWith('1') ? 'enforcing' : 'permissive';
 }
 
@@ -38,6 +38,7 @@ export async function labelLaunchers(context: Context): Promise<boolean> {
   let reason = 'A local rule or a mount option gives it another label.';
   try {
     if (await hasProgramLabel(context, folder)) return false;
+    context.report.progress({ event: 'note', message: `Labeling ${folder} for SELinux, which can take a minute.` });
     const pattern = `${folder.replaceAll(/[.+]/g, '[$&]')}(/.*)?`;
     await writeText(
       context.environment.fs,

@@ -5,7 +5,15 @@
 /** @internal */
 export { machineId } from './machine-id.ts';
 export { HAS_DURABLE_DSYNC, renameEntry } from './files.ts';
-export { anonymousBytes, bytesRead, mountTable, openFileLimit, routeTable, tcpTable } from './kernel.ts';
+export {
+  anonymousBytes,
+  bytesRead,
+  mountTable,
+  openFileLimit,
+  routeTable,
+  SELINUX_MODE_FILE,
+  tcpTable,
+} from './kernel.ts';
 export { interpreter, listProcesses, openFilesOf, uptimeOf } from './processes.ts';
 export { reserveName, unixSocketAddress, type SocketAddress } from './sockets.ts';
 export { describePlatform, IS_LINUX, requireLinux } from './support.ts';

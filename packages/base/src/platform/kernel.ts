@@ -33,3 +33,9 @@ export async function tcpTable(): Promise<string> {
   const tables = ['tcp', 'tcp6'].map((name) => readFile(`/proc/self/net/${name}`, 'latin1').catch(() => ''));
   return (await Promise.all(tables)).join('');
 }
+
+/**
+ * The file that holds 1 while SELinux is enforcing, and 0 while it is permissive. Other systems do not have it.
+ * @internal
+ */
+export const SELINUX_MODE_FILE = '/sys/fs/selinux/enforce';

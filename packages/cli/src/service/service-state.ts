@@ -18,7 +18,7 @@ export class ServiceState {
   readonly #notifier: Notifier;
   /**
    * False below a script, which is not to be killed when this process ends. Also false before systemd 248, which does
-   * not name the main process: versions before 246 lose heartbeats whose sender has exited, and would kill a healthy node.
+   * not name the main process. Versions before 246 lose heartbeats, and would kill a healthy node.
    */
   readonly #mayArm: boolean;
   /** The operator's `WatchdogSec`; null if there is none. */
