@@ -21,7 +21,7 @@ import {
 import { readRecord, RECORD_PATH, writeRecord, type InstalledFile, type ServicesRecord } from './record.ts';
 import type { ReleaseUnits } from './release-units.ts';
 import { servicesRoot } from './root.ts';
-import { unlabelLaunchers } from './selinux.ts';
+import { labelUnits, unlabelLaunchers } from './selinux.ts';
 import { enablementLinks, runningUnits, runSystemProgram, systemctl } from './systemd.ts';
 
 const digestOf = (text: string): string => sha256Hex(toUtf8(text));
@@ -60,6 +60,7 @@ export async function applyUnits(context: Context, units: ReleaseUnits, copies: 
       dropped.filter((name) => name !== NODE_UNIT && name !== UPDATER_UNIT),
     );
     await removeFiles(context, dropped, old);
+    await labelUnits(context);
     await systemctl(context, 'daemon-reload');
     // A unit cannot start before its generation is active, so it stays listed until then.
     const isActive = context.store.state().current === units.generation;

@@ -7,7 +7,7 @@ import { codes, fromUtf8, HyperSyncError, isHyperSyncError } from '@hypersync/ba
 import { SELINUX_MODE_FILE } from '@hypersync/base/platform';
 import type { Context } from '../context.ts';
 import { removeFile, writeText } from './files.ts';
-import { RECORD_FOLDER } from './paths.ts';
+import { RECORD_FOLDER, UNIT_FOLDER } from './paths.ts';
 import { servicesRoot } from './root.ts';
 import { runSystemProgram } from './systemd.ts';
 
@@ -59,6 +59,15 @@ export async function labelLaunchers(context: Context): Promise<boolean> {
     });
   context.report.progress({ event: 'warning', message });
   return false;
+}
+
+/**
+ * Gives the units the policy's label for them. New files inherit that of /usr/local/lib, with which a policy may refuse
+ * to let systemctl show or start them.
+ */
+export async function labelUnits(context: Context): Promise<void> {
+  if (selinuxMode(context) === 'off' || context.environment.hasProgram?.('restorecon') === false) return;
+  await runSystemProgram(context, 'restorecon', '-R', '-i', UNIT_FOLDER);
 }
 
 /** Removes the installer's module, and gives the launchers the policy's own label again. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ROOT } from '../fixture.ts';
-import { ServiceHost } from './service-host.ts';
+import { ServiceHost, UNITS } from './service-host.ts';
 
 const RHEL_SUDOERS = 'Defaults    secure_path = /sbin:/bin:/usr/sbin:/usr/bin\n';
 const MODULE = '/usr/local/lib/hypersync/hypersync_launchers.cil';
@@ -70,12 +70,14 @@ describe('under SELinux', () => {
     },
   );
 
-  it.each(['bin_t', 'usr_t', 'site_exec_t'])('launchers of the type %s are left alone', async (type) => {
+  it.each(['bin_t', 'usr_t', 'site_exec_t'])('launchers of the type %s are left alone, and only the units are labeled', async (type) => {
     const host = await installedHost();
     await enableSelinux(host, { type });
     await host.run('services', 'install');
     await host.run('services', 'remove');
-    expect(host.commands.filter((command) => /^(semodule|restorecon)/.test(command))).toEqual([]);
+    expect(host.commands.filter((command) => /^(semodule|restorecon)/.test(command))).toEqual([
+      `restorecon -R -i ${UNITS}`,
+    ]);
   });
 
   it.each([
