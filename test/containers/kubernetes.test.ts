@@ -294,7 +294,7 @@ scenario('a release whose manifests a GitOps tool keeps applying', () => {
   });
 
   step('has kept every member in service while its backups failed, and reports the failure', async () => {
-    await release.until('{ kubectl exec hypersync-0 -- hypersync status 2>&1 || true; } | grep /bucket/AWS_');
+    await release.until('{ kubectl exec hypersync-0 -- hypersync status 2>&1 || true; } | grep HS-1820');
     await release.run(
       'kubectl create secret generic bucket --from-literal AWS_ACCESS_KEY_ID=a --from-literal AWS_SECRET_ACCESS_KEY=b',
     );
