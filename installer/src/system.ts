@@ -3,6 +3,7 @@ import os from 'node:os';
 import { delimiter, isAbsolute, join } from 'node:path';
 import tty from 'node:tty';
 import { readUserFile, systemClock } from '@hypersync/base';
+import { allowedMemory } from '@hypersync/base/memory-budget';
 import { describePlatform, machineId } from '@hypersync/base/platform';
 import { findSite, useSite } from '@hypersync/base/steps';
 import { nodeFileSystem } from '@hypersync/store';
@@ -33,7 +34,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
         node: process.version,
         cores: os.availableParallelism(),
         // In a container or service, the cgroup's limit is what a node can use. It is 0 if there is none.
-        memoryBytes: Math.min(os.totalmem(), process.constrainedMemory() || Infinity),
+        memoryBytes: allowedMemory(),
         home: homeDirectory(),
         unsupportedPlatform: platform.support === 'none' ? platform.name : null,
         isForDevelopment: platform.support === 'development',
