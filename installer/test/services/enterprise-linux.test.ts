@@ -70,15 +70,18 @@ describe('under SELinux', () => {
     },
   );
 
-  it.each(['bin_t', 'usr_t', 'site_exec_t'])('launchers of the type %s are left alone, and only the units are labeled', async (type) => {
-    const host = await installedHost();
-    await enableSelinux(host, { type });
-    await host.run('services', 'install');
-    await host.run('services', 'remove');
-    expect(host.commands.filter((command) => /^(semodule|restorecon)/.test(command))).toEqual([
-      `restorecon -R -i ${UNITS}`,
-    ]);
-  });
+  it.each(['bin_t', 'usr_t', 'site_exec_t'])(
+    'launchers of the type %s are left alone, and only the units are labeled',
+    async (type) => {
+      const host = await installedHost();
+      await enableSelinux(host, { type });
+      await host.run('services', 'install');
+      await host.run('services', 'remove');
+      expect(host.commands.filter((command) => /^(semodule|restorecon)/.test(command))).toEqual([
+        `restorecon -R -i ${UNITS}`,
+      ]);
+    },
+  );
 
   it.each([
     ['1', 78],
