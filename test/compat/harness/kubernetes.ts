@@ -33,7 +33,7 @@ export async function runRolloutStep({ root }: Checkout, objects: Objects): Prom
   // In a copy of the program, the files of the service account and the function that sends requests are replaced.
   // Release 0.4.0 has the sources in the chart.
   const sources = ['packages/services/rollout/src', 'deployment/helm/files'].map((folder) => join(root, folder));
-  using copy = new Scratch(sources.find((folder) => existsSync(folder))!);
+  using copy = new Scratch(sources.find((folder) => existsSync(folder)));
   const path = (name: string): string => join(copy.path, name);
   symlinkSync(join(root, 'node_modules'), path('node_modules'));
   writeFileSync(path('package.json'), '{ "type": "module" }');
