@@ -143,7 +143,9 @@ export function createServer(deps: ServerDeps): ApiServer {
       // Authenticate before the body is read.
       onRequest: async (request, reply) => {
         const { name } = pipeline.admit(request, reply, operation);
-        if (operation.role !== null && !limiter.admitAs(request.socket, name)) await refuseConnection(request, reply);
+        const { socket } = request;
+        if (operation.role === null) reply.raw.once('finish', () => limiter.noteAnswer(socket));
+        else if (!limiter.admitAs(socket, name)) await refuseConnection(request, reply);
         checkBodyLength(request, operation, context);
       },
       handler: async (request, reply) => {

@@ -48,6 +48,18 @@ it('answers every connection of a burst at the lowest memory limit, if only with
   expect(statuses.filter((status) => !['200', '400', '429'].includes(status))).toEqual([]);
 });
 
+it.each(['/v1/cluster', '/readyz'])('answers a burst for %s whose requests come slowly but steadily', async (path) => {
+  const sockets = await open(400);
+  const statuses: string[] = [];
+  for (const socket of sockets) {
+    // All of them take eight seconds.
+    vi.advanceTimersByTime(20);
+    statuses.push(await statusOf(socket, GET.replace('/v1/cluster', path)));
+  }
+  // By the advanced clock, the node may not be ready.
+  expect(statuses.filter((status) => !['200', '429', '503'].includes(status))).toEqual([]);
+});
+
 it('serves a client although silent connections have taken all places', async () => {
   await open(200);
   const [socket] = await open(1);

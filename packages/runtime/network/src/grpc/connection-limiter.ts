@@ -33,7 +33,8 @@ export class ConnectionLimiter {
   readonly #unauthenticated = new Map<string, Socket>();
   readonly #memory: ClientMemory | undefined;
   readonly #limit: number;
-  readonly #trackedAt = new WeakMap<Socket, number>();
+  readonly #unansweredSince = new WeakMap<Socket, number>();
+  #lastArrival = -Infinity;
 
   /** @param refused Called for each evicted connection and each failed handshake. */
   constructor(
@@ -68,14 +69,25 @@ export class ConnectionLimiter {
     });
   }
 
-  /** @internal Whether another connection would evict one that was opened less than `ageMs` ago. */
-  wouldEvictWithin(ageMs: number): boolean {
+  /** @internal When a new connection has last sent its first request. */
+  get lastArrival(): number {
+    return this.#lastArrival;
+  }
+
+  /** @internal Returns when the unanswered connection that another would evict was opened; null if there is none. */
+  nextVictimSince(): number | null {
     const hasMemory =
       this.#unauthenticated.size < MIN_UNAUTHENTICATED ||
       this.#memory?.connections.hasRoom(ANONYMOUS.connections, COSTS.connection, 'anonymous') !== false;
-    if (this.#all.size < this.#limit && hasMemory) return false;
+    if (this.#all.size < this.#limit && hasMemory) return null;
     const [oldest] = this.#unauthenticated.values();
-    return oldest !== undefined && performance.now() - this.#trackedAt.get(oldest)! < ageMs;
+    return (oldest && this.#unansweredSince.get(oldest)) ?? null;
+  }
+
+  /** @internal Notes the answer to a request that needs no credential. Evicting its connection then loses nothing. */
+  noteAnswer(socket: Socket): void {
+    const tracked = this.#unauthenticated.get(peerOf(socket));
+    if (tracked !== undefined && this.#unansweredSince.delete(tracked)) this.#lastArrival = performance.now();
   }
 
   /** Marks a connection as authenticated, which exempts it from eviction. */
@@ -88,6 +100,7 @@ export class ConnectionLimiter {
     const peer = peerOf(socket);
     const tracked = this.#unauthenticated.get(peer);
     if (tracked === undefined) return true;
+    this.#lastArrival = performance.now();
     if (this.#memory?.connections.take(client, COSTS.connection, 'lasting') === false) return false;
     this.#memory?.connections.free(ANONYMOUS.connections, COSTS.connection);
     this.#memory?.sendQueues.add(tracked, client);
@@ -114,7 +127,7 @@ export class ConnectionLimiter {
 
   #track(socket: Socket): void {
     const peer = peerOf(socket);
-    this.#trackedAt.set(socket, performance.now());
+    this.#unansweredSince.set(socket, performance.now());
     this.#all.set(socket, ANONYMOUS.connections);
     this.#memory?.connections.add(ANONYMOUS.connections, COSTS.connection);
     // An earlier connection with the same key (to another local address) would lose its entry and never be evicted.

@@ -1,8 +1,13 @@
 import type { Server, Socket } from 'node:net';
 import type { ConnectionLimiter } from './connection-limiter.ts';
 
-/** How long a connection may wait for room, and how long it then has for its first request before it can be evicted. */
+/**
+ * How long a connection may wait for room, and how long it then has for its first request before it can be evicted. The
+ * time counts from the last first request of any connection, because a slow client's burst is no flood while it moves.
+ */
 const PATIENCE_MS = 3000;
+/** A flood that lets a request through now and then must not hold the others for longer than this. */
+const MAX_WAIT_MS = 10_000;
 const POLL_MS = 5;
 
 /**
@@ -24,12 +29,15 @@ export function queueConnections(server: Server, limiter: ConnectionLimiter, lim
     for (const listener of listeners) listener.call(server, socket);
     Object.assign(server, { pauseOnConnect: true });
   };
+  const isOverdue = (since: number): boolean =>
+    performance.now() >= Math.min(Math.max(since, limiter.lastArrival) + PATIENCE_MS, since + MAX_WAIT_MS);
   const serveThoseDue = (): void => {
     clearTimeout(timer);
     if (!server.listening) for (const { socket } of waiting.splice(0)) socket.destroy();
     while (waiting.length > 0) {
-      const isDue = waiting.length > limit || performance.now() - waiting[0]!.since >= PATIENCE_MS;
-      if (!isDue && limiter.wouldEvictWithin(PATIENCE_MS)) break;
+      const victimSince = limiter.nextVictimSince();
+      if (victimSince !== null && waiting.length <= limit && !isOverdue(Math.min(victimSince, waiting[0]!.since)))
+        break;
       serve(waiting.shift()!.socket);
     }
     if (waiting.length > 0) timer = setTimeout(serveThoseDue, POLL_MS);
