@@ -59,6 +59,14 @@ it('follows an upgrade and a rollback, and stops and restarts a unit that only o
   expect(host.commands.at(-1)).toBe('systemctl start --no-block -- hypersync-backup@n1.timer');
 });
 
+it('starts a timer that is still enabled when the services are installed again', async () => {
+  const host = await ServiceHost.withServices();
+  await host.link(`${ETC}/timers.target.wants/hypersync-backup@n1.timer`, `${UNITS}/${TIMER}`);
+  await host.run('services', 'remove');
+  await host.run('services', 'install');
+  expect(host.commands).toContain('systemctl start --no-block -- hypersync-backup@n1.timer');
+});
+
 it('leaves the units alone if the new release fails its self-test', async () => {
   const host = await ServiceHost.withServices();
   await host.publishUnits('2.1.0');
