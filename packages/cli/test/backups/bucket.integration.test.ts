@@ -119,6 +119,18 @@ describe.each([
     expect(await member.numbers()).toEqual([3]);
   });
 
+  it('say that the new backup is complete if the identity may not delete the expired ones', async () => {
+    await using proxy = await startProxy(server.endpoint, async (exchange) =>
+      exchange.request.method === 'DELETE' ? refuse(exchange, 403, 'AccessDenied') : relay(exchange),
+    );
+    const member = await startMember();
+    await member.succeed(scheduleIn(server.newLocation()).replace(server.endpoint, proxy.endpoint), credentials);
+    await member.succeed('backups run');
+    const second = await member.run('backups run');
+    expect(second).toMatchObject({ code: 77, err: expect.stringContaining('/2 was saved and verified, but') });
+    expect(await member.numbers()).toEqual([1, 2]);
+  });
+
   it('are not deleted for room in a full bucket with versioning', async () => {
     let isFull = false;
     await using proxy = await startProxy(server.endpoint, async (exchange) => {

@@ -69,6 +69,11 @@ it("quotes the service's reason without a token or a control character in it", a
   await expect(store.get('a', 1)).rejects.toThrow('HTTP 400 InvalidToken (The token ... is [0mnot valid & old).');
 });
 
+it("reads the service's reason from a CDATA section", async () => {
+  const store = await storeWith((exchange) => refuse(exchange, 400, 'InvalidRequest', '<![CDATA[Not &amp; valid]]>'));
+  await expect(store.get('a', 1)).rejects.toThrow('HTTP 400 InvalidRequest (Not &amp; valid).');
+});
+
 it.each([
   [403, 'AccessDenied', 'Access Denied because object protected by object lock.', false],
   [400, 'InvalidRequest', 'Object is WORM protected and cannot be overwritten', false],

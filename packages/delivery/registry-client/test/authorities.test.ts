@@ -28,6 +28,7 @@ async function fetchWith(options: Partial<RegistryOptions>): Promise<Uint8Array 
 test.each([
   ['SSL_CERT_FILE', join(folder, 'ca.pem')],
   ['CURL_CA_BUNDLE', join(folder, 'ca.pem')],
+  ['NODE_EXTRA_CA_CERTS', join(folder, 'ca.pem')],
   ['SSL_CERT_DIR', `${join(folder, 'missing')}:${join(folder, 'certs')}`],
 ])('a CA in %s is trusted', async (variable, value) => {
   expect(await fetchWith({ environment: { [variable]: value } })).toEqual(toUtf8('{}'));

@@ -110,7 +110,10 @@ async function attempt(context: Context, flags: RunFlags, paths: BackupPaths, wa
 
   const remaining = earlier.filter((one) => !displaced.some((gone) => gone.number === one.number));
   const expired = expiredAmong([...remaining, backup], settings.keep);
-  const { deleted, refusals } = await removeBackups(context, destination, expired);
+  const { deleted, refusals } = await removeBackups(context, destination, expired).catch((thrown: unknown) => {
+    context.report.note(`Backup ${nameOf(backup)} was saved and verified, but the expired ones could not be deleted.`);
+    throw thrown;
+  });
   if (refusals.length > 0)
     context.report.note(
       `A lock still protects ${refusals.length} of the expired backups. The first run after its end deletes them.`,

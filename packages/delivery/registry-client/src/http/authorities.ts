@@ -71,7 +71,9 @@ function withSystemCertificates(own: readonly string[]): string[] {
 /** Reads the files and directories in the variables of OpenSSL and curl. Like OpenSSL, it skips unreadable ones. */
 function certificatesNamedIn(environment: Environment): readonly string[] {
   const directories = environment['SSL_CERT_DIR']?.split(delimiter) ?? [];
-  const files = [environment['SSL_CERT_FILE'], environment['CURL_CA_BUNDLE'], ...directories.flatMap(filesIn)];
+  // Node.js reads its own variable only at its start, and so misses one from a service's file of variables.
+  const named = ['SSL_CERT_FILE', 'CURL_CA_BUNDLE', 'NODE_EXTRA_CA_CERTS'].map((name) => environment[name]);
+  const files = [...named, ...directories.flatMap(filesIn)];
   return files.flatMap((path) => (path === undefined ? [] : certificatesIn(path)));
 }
 

@@ -106,7 +106,7 @@ function proxyFailure(proxy: HttpProxy, thrown: unknown): Error {
   if (thrown instanceof HyperSyncError) return thrown;
   const reason = reasonOf(thrown);
   const insecure = isTlsFailure(reason);
-  const hint = `Check ${proxy.variable}. Most proxies need http:// even for HTTPS sites. If this one uses TLS, pass its CA with --ca or SSL_CERT_FILE.`;
+  const hint = `Check ${proxy.variable}. Most proxies need http:// even for HTTPS sites. If this one uses TLS, set SSL_CERT_FILE to a readable file with its CA.`;
   return new HyperSyncError(codes.proxyRejected, `Cannot connect to the proxy ${describeProxy(proxy)}: ${reason}.`, {
     ...(insecure ? { hint } : {}),
     cause: thrown,
