@@ -3,7 +3,7 @@ export interface StoredObject {
   readonly bytes: Uint8Array;
   readonly etag: string;
   /** Whether the bucket would keep it as an older version after a deletion. */
-  readonly isVersioned: boolean;
+  readonly isVersioned?: boolean;
 }
 
 export interface ListedObject {

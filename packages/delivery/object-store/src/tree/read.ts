@@ -10,7 +10,7 @@ export interface TreeVersion {
   readonly index: ObjectRef;
   readonly files: TreeIndex;
   /** Whether the bucket keeps deleted objects as older versions. */
-  readonly isVersioned: boolean;
+  readonly isVersioned?: boolean;
 }
 
 /**
@@ -29,7 +29,7 @@ export async function findVersion(store: ObjectStore, known?: TreeVersion): Prom
     const index = parseHead(head.bytes, `${store.location}/${HEAD_KEY}`);
     try {
       const files = parseIndex(await readObject(store, index, 'the index'), `The index of ${store.location}`);
-      return { etag, index, files, isVersioned: head.isVersioned };
+      return { etag, index, files, isVersioned: head.isVersioned === true };
     } catch (error) {
       // The index may have been replaced and pruned since the head was read.
       if (!isDamage(error)) throw error;
