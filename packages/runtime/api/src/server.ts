@@ -122,6 +122,8 @@ export function createServer(deps: ServerDeps): ApiServer {
   limitPipelining(app, authenticator.refusals);
   app.addHook('onRequest', async (request, reply) => {
     void reply.headers(HEADERS);
+    const { socket } = request;
+    reply.raw.once('finish', () => limiter.noteAnswer(socket));
     // Reject here, because Fastify would first read the body of an unauthenticated request.
     if (request.is404) throw routeError(request, reply);
   });
@@ -143,9 +145,7 @@ export function createServer(deps: ServerDeps): ApiServer {
       // Authenticate before the body is read.
       onRequest: async (request, reply) => {
         const { name } = pipeline.admit(request, reply, operation);
-        const { socket } = request;
-        if (operation.role === null) reply.raw.once('finish', () => limiter.noteAnswer(socket));
-        else if (!limiter.admitAs(socket, name)) await refuseConnection(request, reply);
+        if (operation.role !== null && !limiter.admitAs(request.socket, name)) await refuseConnection(request, reply);
         checkBodyLength(request, operation, context);
       },
       handler: async (request, reply) => {

@@ -5,17 +5,17 @@ import { setImmediate } from 'node:timers/promises';
 import { budgetFor } from '@hypersync/base/memory-budget';
 import { ClientMemory } from '@hypersync/network/server';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { startRunning } from './running.ts';
+import { startRunning, tokenFor } from './running.ts';
 
 const GET = 'GET /v1/cluster HTTP/1.1\r\nHost: localhost\r\n\r\n';
 const POST =
   'POST /v1/leases HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 17\r\n\r\n{"unknownKey":60}';
 
+const smallMemory = () => new ClientMemory(budgetFor(256 * 1024 * 1024));
 let port: number;
 
 beforeEach(async () => {
-  const memory = new ClientMemory(budgetFor(256 * 1024 * 1024));
-  const running = await startRunning({ nodes: 1, api: { memory } });
+  const running = await startRunning({ nodes: 1, api: { memory: smallMemory() } });
   onTestFinished(() => running[Symbol.asyncDispose]());
   port = Number(new URL(running.apis[0]!.address).port);
   // The patience of the queue must not run out merely because this machine is busy.
@@ -58,6 +58,17 @@ it.each(['/v1/cluster', '/readyz'])('answers a burst for %s whose requests come 
   }
   // By the advanced clock, the node may not be ready.
   expect(statuses.filter((status) => !['200', '429', '503'].includes(status))).toEqual([]);
+});
+
+it.each([
+  ['/v1/cluster', '401'],
+  ['/absent', '404'],
+])('answers a burst for %s without a credential, whose connections stay open', async (path, status) => {
+  const running = await startRunning({ nodes: 1, api: { memory: smallMemory(), tokens: [tokenFor('read')] } });
+  onTestFinished(() => running[Symbol.asyncDispose]());
+  port = Number(new URL(running.apis[0]!.address).port);
+  const statuses = await Promise.all((await open(400)).map((one) => statusOf(one, GET.replace('/v1/cluster', path))));
+  expect(statuses.filter((one) => ![status, '429'].includes(one))).toEqual([]);
 });
 
 it('serves a client although silent connections have taken all places', async () => {

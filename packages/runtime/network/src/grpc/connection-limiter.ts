@@ -84,7 +84,7 @@ export class ConnectionLimiter {
     return (oldest && this.#unansweredSince.get(oldest)) ?? null;
   }
 
-  /** @internal Notes the answer to a request that needs no credential. Evicting its connection then loses nothing. */
+  /** @internal Notes that a request has been answered. If its connection is unauthenticated, eviction loses nothing. */
   noteAnswer(socket: Socket): void {
     const tracked = this.#unauthenticated.get(peerOf(socket));
     if (tracked !== undefined && this.#unansweredSince.delete(tracked)) this.#lastArrival = performance.now();
