@@ -82,8 +82,8 @@ export async function applyUnits(context: Context, units: ReleaseUnits, copies: 
  * are started. Otherwise a rollback and an upgrade would leave a timer, such as that of the backups, off until a boot.
  */
 function addedNames(before: ServicesRecord | null, { files }: ReleaseUnits): readonly string[] {
-  // A removal of the services has stopped the timers, and left them enabled.
-  if (before === null) return [...files.keys()].filter((name) => name.endsWith('.timer'));
+  // A removal of the services has stopped these units, and left them enabled. Only the operator starts the others.
+  if (before === null) return [...files.keys()].filter((name) => name.endsWith('.timer') || name === UPDATER_UNIT);
   const known = namesOf(before.files);
   return [...files.keys()].filter((name) => !known.includes(name) || before.added.includes(name));
 }

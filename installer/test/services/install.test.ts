@@ -59,12 +59,18 @@ it('follows an upgrade and a rollback, and stops and restarts a unit that only o
   expect(host.commands.at(-1)).toBe('systemctl start --no-block -- hypersync-backup@n1.timer');
 });
 
-it('starts a timer that is still enabled when the services are installed again', async () => {
+it('starts the timers and updaters that are still enabled when the services are installed again', async () => {
   const host = await ServiceHost.withServices();
-  await host.link(`${ETC}/timers.target.wants/hypersync-backup@n1.timer`, `${UNITS}/${TIMER}`);
+  await host.publishUnits('2.1.0', { [TIMER]: '[Timer]\n', 'hypersync-updater@.service': '[Service]\n' });
+  await host.run('upgrade');
+  for (const name of [TIMER, NODE, 'hypersync-updater@.service'])
+    await host.link(`${ETC}/multi-user.target.wants/${name.replace('@', '@n1')}`, `${UNITS}/${name}`);
   await host.run('services', 'remove');
+  host.commands = [];
   await host.run('services', 'install');
-  expect(host.commands).toContain('systemctl start --no-block -- hypersync-backup@n1.timer');
+  expect(host.commands.filter((command) => command.startsWith('systemctl start'))).toEqual([
+    'systemctl start --no-block -- hypersync-backup@n1.timer hypersync-updater@n1.service',
+  ]);
 });
 
 it('leaves the units alone if the new release fails its self-test', async () => {
