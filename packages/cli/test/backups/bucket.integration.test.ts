@@ -119,12 +119,19 @@ describe.each([
     expect(await member.numbers()).toEqual([3]);
   });
 
-  it('say that the new backup is complete if the identity may not delete the expired ones', async () => {
-    await using proxy = await startProxy(server.endpoint, async (exchange) =>
-      exchange.request.method === 'DELETE' ? refuse(exchange, 403, 'AccessDenied') : relay(exchange),
-    );
+  it('go on if the identity may delete neither expired backups nor the parts of a failed one', async () => {
+    let denied: RegExp | null = null;
+    await using proxy = await startProxy(server.endpoint, async (exchange) => {
+      const { method, url } = exchange.request;
+      return denied?.test(`${method} ${url}`) ? refuse(exchange, 403, 'AccessDenied') : relay(exchange);
+    });
     const member = await startMember();
     await member.succeed(scheduleIn(server.newLocation()).replace(server.endpoint, proxy.endpoint), credentials);
+    denied = /^DELETE|^PUT.*complete/;
+    expect(await member.run('backups run')).toMatchObject({ code: 77 });
+    denied = /^DELETE/;
+    // A backup that is taken in the same second would replace the parts.
+    member.clockOffsetMs = 5000;
     await member.succeed('backups run');
     const second = await member.run('backups run');
     expect(second).toMatchObject({ code: 77, err: expect.stringContaining('/2 was saved and verified, but') });

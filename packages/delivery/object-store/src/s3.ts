@@ -63,7 +63,7 @@ export function createS3Driver({ bucket, endpoint, publicEndpoint, region }: Sto
     async delete(key, signal) {
       const response = await request({ method: 'DELETE', path: `/${key}`, signal });
       if (isOk(response)) await textOf(response);
-      else await expectFailure(response, ['NoSuchKey']);
+      else await expectFailure(response, ['NoSuchKey'], 'Allow s3:DeleteObject on the objects.');
     },
     async list(prefix, cursor, signal) {
       const from = cursor === null ? '' : `&continuation-token=${encodeURIComponent(cursor)}`;
@@ -112,7 +112,7 @@ async function expectFailure(
   deniedHint?: string,
 ): Promise<void> {
   const xml = await textOf(response);
-  const [code] = elements(xml, 'Code');
+  const [code] = elements(xml, 'Code').map(unescapeXml);
   if (code !== undefined && expected.includes(code)) return;
   const reason = unescapeXml(elements(xml, 'Message')[0] ?? '');
   throw new ServiceError(response.statusCode ?? 0, code, reason, code === 'AccessDenied' ? deniedHint : undefined);
@@ -143,6 +143,9 @@ function elements(xml: string, name: string): readonly string[] {
 const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
 
 function unescapeXml(text: string): string {
-  const literal = /^<!\[CDATA\[(.*)]]>$/s.exec(text)?.[1];
-  return literal ?? text.replaceAll(/&(amp|lt|gt|quot|apos);/g, (_, name: string) => ENTITIES[name] ?? '');
+  return text.replaceAll(
+    /<!\[CDATA\[(.*?)(?:]]>|$)|&(amp|lt|gt|quot|apos);|&#(\d{1,6}|x[\dA-Fa-f]{1,5});/gs,
+    (_, literal?: string, name?: string, number?: string) =>
+      literal ?? ENTITIES[name ?? ''] ?? String.fromCodePoint(Number(`0${number}`)),
+  );
 }

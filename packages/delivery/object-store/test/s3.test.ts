@@ -69,9 +69,10 @@ it("quotes the service's reason without a token or a control character in it", a
   await expect(store.get('a', 1)).rejects.toThrow('HTTP 400 InvalidToken (The token ... is [0mnot valid & old).');
 });
 
-it("reads the service's reason from a CDATA section", async () => {
-  const store = await storeWith((exchange) => refuse(exchange, 400, 'InvalidRequest', '<![CDATA[Not &amp; valid]]>'));
-  await expect(store.get('a', 1)).rejects.toThrow('HTTP 400 InvalidRequest (Not &amp; valid).');
+it("reads CDATA sections and character references in the service's error", async () => {
+  const reason = '\n <![CDATA[Not &amp;]]> &#39;valid&#x27;';
+  const store = await storeWith((exchange) => refuse(exchange, 400, '<![CDATA[InvalidRequest]]>', reason));
+  await expect(store.get('a', 1)).rejects.toThrow("HTTP 400 InvalidRequest (Not &amp; 'valid').");
 });
 
 it.each([

@@ -12,7 +12,7 @@ export const OBJECT_STORE_ERRORS = {
   'HS-1821': {
     title: 'Object store unreachable',
     cause: 'Several attempts at a request to the object store timed out, lost their connection or got a server error.',
-    hint: 'Check the endpoint, the network and HTTPS_PROXY, and run the command again. It keeps what was already uploaded.',
+    hint: 'Check the endpoint, the network, HTTPS_PROXY and, for a private CA, SSL_CERT_FILE. A repeated command keeps what was already uploaded.',
     exit: 69,
     http: 503,
   },

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { appendFile, mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { codes, HyperSyncError, LIMITS, systemClock, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, LIMITS, systemClock, toUtf8 } from '@hypersync/base';
 import { deleteUnlessLocked, type ObjectStore } from '@hypersync/object-store';
 import { parsePath, pathOf, prefixOf, type Backup, type Series } from './backup.ts';
 import type { Destination } from './destination.ts';
@@ -54,11 +54,7 @@ export class BucketDestination implements Destination {
   }
 
   async begin(series: Series): Promise<string> {
-    const keys = new Set((await this.#store.list(prefixOf(series))).map(({ key }) => key));
-    for (const key of keys) {
-      const path = PART.exec(key)?.[1] ?? '';
-      if (parsePath(path, 0) !== null && !keys.has(path + COMPLETE)) await deleteUnlessLocked(this.#store, key);
-    }
+    await this.#removeRemains(series);
     const file = join(this.#options.spool, 'outgoing.partial');
     await writing(file, () => rm(file, { force: true }));
     await writing(file, () => removeAbandonedDownloads(this.#options.spool));
@@ -111,6 +107,20 @@ export class BucketDestination implements Destination {
   async remove(backup: Backup): Promise<void> {
     await this.#store.delete(pathOf(backup) + COMPLETE);
     for (const key of await this.#partsOf(backup)) await deleteUnlessLocked(this.#store, key);
+  }
+
+  /** Removes the parts of incomplete backups. They only take room, so a denial must not prevent the next backup. */
+  async #removeRemains(series: Series): Promise<void> {
+    const keys = new Set((await this.#store.list(prefixOf(series))).map(({ key }) => key));
+    try {
+      for (const key of keys) {
+        const path = PART.exec(key)?.[1] ?? '';
+        if (parsePath(path, 0) !== null && !keys.has(path + COMPLETE)) await deleteUnlessLocked(this.#store, key);
+      }
+    } catch (thrown) {
+      // The deletion of the next expired backup reports the same denial.
+      if (!isHyperSyncError(thrown) || thrown.code !== codes.storeRefused) throw thrown;
+    }
   }
 
   async #partsOf(backup: Backup): Promise<readonly string[]> {
