@@ -23,7 +23,6 @@ export function signedDeployTarget(environment: string, nodeId: string, name?: s
   return `${path}?${new URLSearchParams({ environment, node: nodeId }).toString()}`;
 }
 
-/** @internal */
 export interface ReceivedRequest {
   readonly method: string;
   readonly target: string;

@@ -12,7 +12,7 @@ const NONCE_LABELS = {
   process: 'hypersync.federation.process',
 } as const;
 
-/** @internal The nonce of a signed request. The times are Unix milliseconds by the agent's clock. */
+/** The nonce of a signed request. The times are Unix milliseconds by the agent's clock. */
 export interface Nonce {
   readonly value: string;
   readonly receivedAt: number;
