@@ -22,7 +22,7 @@ export const UNPACKING_PROGRAMS: readonly string[] = [
  */
 export function hostCheck(programs: readonly string[]): string {
   return `has() { command -v "$1" >/dev/null 2>&1; }
-libc= absent=
+libc='' absent=''
 case $(getconf GNU_LIBC_VERSION 2>/dev/null || ldd --version 2>&1 || true) in
   *musl*) libc=musl ;;
   'glibc 2.'*)
