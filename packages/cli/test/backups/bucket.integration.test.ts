@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, statSync, utimesSync, writeFileSync
 import { join } from 'node:path';
 import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
 import { openStore } from '@hypersync/object-store';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { refuse, relay, startProxy } from '../../../delivery/object-store/test/proxy.ts';
 import { startAzurite, startSeaweed, type StoreServer } from '../../../delivery/object-store/test/servers.ts';
 import { pathOf } from '../../src/commands/backups/backup.ts';
@@ -136,6 +136,17 @@ describe.each([
     const second = await member.run('backups run');
     expect(second).toMatchObject({ code: 77, err: expect.stringContaining('/2 was saved and verified, but') });
     expect(await member.numbers()).toEqual([1, 2]);
+  });
+
+  it("are not downloaded beside a staged one if both exceed a pod's ephemeral storage", async () => {
+    const member = await startMember();
+    await member.succeed(scheduleIn(server.newLocation()), credentials);
+    await member.succeed('backups run');
+    const [{ bytes }] = await member.backups();
+    vi.stubEnv('HYPERSYNC_EPHEMERAL_STORAGE', String(2 * bytes));
+    onTestFinished(() => void vi.unstubAllEnvs());
+    writeFileSync(join(member.folder, 'backups', 'outgoing.partial'), Buffer.alloc(bytes));
+    expect((await member.run('backups verify latest')).err).toContain("its share of the pod's ephemeral storage");
   });
 
   it('are not deleted for room in a full bucket with versioning', async () => {

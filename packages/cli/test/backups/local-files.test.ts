@@ -10,7 +10,8 @@ it("fails a backup before it exceeds a pod's ephemeral storage, counting what is
     vi.unstubAllEnvs();
     rmSync(folder, { recursive: true });
   });
-  writeFileSync(join(folder, 'outgoing.partial'), Buffer.alloc(700));
+  writeFileSync(join(folder, 'outgoing.partial'), Buffer.alloc(400));
+  writeFileSync(join(mkdtempSync(join(folder, 'download-')), 'backup.snapshot'), Buffer.alloc(300));
   vi.stubEnv('HYPERSYNC_EPHEMERAL_STORAGE', '1000');
   await expect(requireRoom(folder, 101)).rejects.toMatchObject({
     code: 'HS-2942',

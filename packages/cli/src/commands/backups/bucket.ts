@@ -6,11 +6,10 @@ import { codes, HyperSyncError, isHyperSyncError, LIMITS, systemClock, toUtf8 } 
 import { deleteUnlessLocked, type ObjectStore } from '@hypersync/object-store';
 import { parsePath, pathOf, prefixOf, type Backup, type Series } from './backup.ts';
 import type { Destination } from './destination.ts';
-import { requireRoom, writing } from './local-files.ts';
+import { DOWNLOAD, requireRoom, writing } from './local-files.ts';
 
 const PART = /^(.+)\.part-\d{6}$/;
 const COMPLETE = '.complete';
-const DOWNLOAD = 'download-';
 /** A download that is this old belongs to a restore that was killed. */
 const ABANDONED_MS = 24 * 60 * 60 * 1000;
 
@@ -76,11 +75,12 @@ export class BucketDestination implements Destination {
     const { spool, interrupted } = this.#options;
     const folder = await writing(spool, () => mkdtemp(join(spool, DOWNLOAD)));
     try {
-      await requireRoom(folder, backup.bytes);
       const file = join(folder, 'backup.snapshot');
       await writing(file, () => appendFile(file, '', { mode: 0o600 }));
       for (const key of await this.#partsOf(backup)) {
         interrupted.throwIfAborted();
+        // Another command may stage a backup meanwhile.
+        await requireRoom(spool, backup.bytes - (await stat(file)).size);
         const part = await this.#store.get(key, LIMITS.backupPartBytes);
         await writing(file, () => appendFile(file, part?.bytes ?? ''));
       }

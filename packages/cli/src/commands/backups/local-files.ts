@@ -1,7 +1,11 @@
 /** @file What backups need of the local file system. */
-import { readdir, stat, statfs } from 'node:fs/promises';
+import { globSync, statSync } from 'node:fs';
+import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { cannotWrite, codes, formatSize, HyperSyncError } from '@hypersync/base';
+
+/** @internal The start of the name of a folder in which a command downloads a backup. */
+export const DOWNLOAD = 'download-';
 
 /** A backup leaves a tenth of its disk free, or this much if that is less, because a node may use the same disk. */
 const MAX_RESERVE_BYTES = 512 * 1024 * 1024;
@@ -43,7 +47,7 @@ async function requireEphemeralStorage(folder: string, bytes: number): Promise<v
   const limit = Number(process.env['HYPERSYNC_EPHEMERAL_STORAGE']);
   if (!(limit > 0)) return;
   const { bavail, blocks, bsize } = await writing(folder, () => statfs(folder));
-  const staged = await writing(folder, () => bytesIn(folder));
+  const staged = await writing(folder, async () => bytesIn(folder));
   const usable = EPHEMERAL_SHARE * limit;
   const problem =
     staged + bytes > usable
@@ -57,10 +61,10 @@ async function requireEphemeralStorage(folder: string, bytes: number): Promise<v
   });
 }
 
-async function bytesIn(folder: string): Promise<number> {
-  const partial = (await readdir(folder)).filter((name) => name.endsWith('.partial'));
-  const files = await Promise.all(partial.map((name) => stat(join(folder, name))));
-  return files.reduce((sum, { size }) => sum + size, 0);
+/** Counts a backup on its way to a bucket, and the downloads of other commands, which may end at any time. */
+function bytesIn(folder: string): number {
+  const staged = globSync(['*.partial', `${DOWNLOAD}*/*`], { cwd: folder });
+  return staged.reduce((sum, name) => sum + (statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0), 0);
 }
 
 /** Gives the system's error of a write its code. */
