@@ -268,6 +268,8 @@ describe('the Helm chart', () => {
     [{ backups: { endpoint: 'http://minio:9000' }, restore: { backup: 'a', from: 'azure://old' } }, 'backups.endpoint'],
     [{ backups: { to: 's3://backups/shop', endpoint: 'https://minio.example' } }, 'credentialsSecret'],
     [{ certificates: { dnsNames: ['lb.example:443'] } }, 'dnsNames'],
+    [{ certificates: { dnsNames: ['10.0.0.300'] } }, 'dnsNames'],
+    [{ certificates: { dnsNames: ['lb..example'] } }, 'dnsNames'],
     [{ identitiesSecret: 'own', mechanism: 'raft' }, 'node.yaml'],
   ])('refuses %j', (values, message) => expect(() => template(values)).toThrow(message));
 

@@ -21,7 +21,10 @@ export function addNodes(add: Add): void {
   )
     .option('--nodes <list>', 'comma-separated name=host:port of each node')
     .option('--clients <list>', 'comma-separated name=role of each client; roles are read, write and admin')
-    .option('--dns-names <list>', 'comma-separated further names for every node, such as that of a load balancer')
+    .option(
+      '--dns-names <list>',
+      "comma-separated further names or IP addresses for every node, such as a load balancer's",
+    )
     .option('--closed-api', "require credentials on each node's REST API (default: open to the users of its host)")
     .option('--out <dir>', 'output directory', 'cluster')
     .option('--mechanism <id>', 'initial mechanism (default: the recommended one for the cluster size)')

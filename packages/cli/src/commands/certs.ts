@@ -1,4 +1,5 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { isIPv6 } from 'node:net';
 import { dirname, join } from 'node:path';
 import { cannotWrite, LIMITS, readUserText } from '@hypersync/base';
 import { GUARANTEE_NAMES, offeredMechanism } from '@hypersync/manifest';
@@ -177,10 +178,10 @@ function dnsNamesOf({ dnsNames, nodes }: CertsFlags): readonly string[] {
   if (dnsNames === undefined) return [];
   if (nodes === undefined) throw usageError('--dns-names needs --nodes, because it applies to their certificates.');
   const names = dnsNames.split(',').map((name) => name.trim());
-  const wrong = names.find((name) => name.length > 253 || !/^(\*\.)?[\w-]{1,63}(\.[\w-]{1,63})*$/.test(name));
+  const wrong = names.find((name) => !isIPv6(name) && !/^(?=.{1,253}$)(\*\.)?[\w-]{1,63}(\.[\w-]{1,63})*$/.test(name));
   if (wrong === undefined) return names;
   throw usageError(
-    `--dns-names: ${JSON.stringify(wrong.slice(0, 80))} is not a DNS name.`,
+    `--dns-names: ${JSON.stringify(wrong.slice(0, 80))} is not a DNS name or an IP address.`,
     'For example: --dns-names db.example,*.db.example',
   );
 }

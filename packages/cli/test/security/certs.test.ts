@@ -150,7 +150,10 @@ it.each([
 it('adds further DNS names to every node, and refuses a malformed one', async () => {
   expect((await certs(THREE, '--dns-names', 'db.example:7100')).code).toBe(64);
   expect(readdirSync(folder)).toEqual([]);
-  await certs(THREE, '--dns-names', 'db.example, *.db.example');
-  for (const id of ['a', 'b', 'c'])
-    expect(new X509Certificate(read(`${id}/node.crt`)).subjectAltName).toContain('DNS:db.example, DNS:*.db.example');
+  await certs(THREE, '--dns-names', 'db.example, *.db.example,fd00::1');
+  for (const id of ['a', 'b', 'c']) {
+    const certificate = new X509Certificate(read(`${id}/node.crt`));
+    expect(certificate.subjectAltName).toContain('DNS:db.example, DNS:*.db.example');
+    expect(certificate.checkIP('fd00::1')).toBe('fd00::1');
+  }
 });
