@@ -1,4 +1,4 @@
-import { LIMITS, readUserText } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, readUserText } from '@hypersync/base';
 import { invalidSettings, type Environment } from './settings.ts';
 
 const REREAD_MS = 60_000;
@@ -26,7 +26,9 @@ function readCredentialFile(file: string, name: string): string {
     return readUserText(file, LIMITS.keyFileBytes);
   } catch {
     // The path is not quoted, because it may be the credential itself.
-    throw invalidSettings(`${name}_FILE does not name a readable text file of at most ${LIMITS.keyFileBytes} bytes.`);
+    const message = `${name}_FILE does not name a readable text file of at most ${LIMITS.keyFileBytes} bytes.`;
+    const hint = `Create that file. With a Helm chart, it is the key ${name} of the Secret that the values name for the bucket.`;
+    throw new HyperSyncError(codes.storeSettingsInvalid, message, { hint });
   }
 }
 
