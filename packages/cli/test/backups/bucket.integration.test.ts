@@ -142,7 +142,7 @@ describe.each([
     const member = await startMember();
     await member.succeed(scheduleIn(server.newLocation()), credentials);
     await member.succeed('backups run');
-    const [{ bytes }] = await member.backups();
+    const { bytes } = (await member.backups())[0]!;
     vi.stubEnv('HYPERSYNC_EPHEMERAL_STORAGE', String(2 * bytes));
     onTestFinished(() => void vi.unstubAllEnvs());
     writeFileSync(join(member.folder, 'backups', 'outgoing.partial'), Buffer.alloc(bytes));
