@@ -267,6 +267,8 @@ describe('the Helm chart', () => {
     [{ backups: { to: 's3://backups/shop' } }, 'backups.endpoint'],
     [{ backups: { endpoint: 'http://minio:9000' }, restore: { backup: 'a', from: 'azure://old' } }, 'backups.endpoint'],
     [{ backups: { to: 's3://backups/shop', endpoint: 'https://minio.example' } }, 'credentialsSecret'],
+    [{ backups: { ...ALL_VALUES.backups, to: 's3://b/shop' } }, '/backups/to'],
+    [{ backups: { ...ALL_VALUES.backups, region: 'us east' } }, '/backups/region'],
     [{ certificates: { dnsNames: ['lb.example:443'] } }, 'dnsNames'],
     [{ certificates: { dnsNames: ['10.0.0.300'] } }, 'dnsNames'],
     [{ certificates: { dnsNames: ['lb..example'] } }, 'dnsNames'],

@@ -1,5 +1,5 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
-import { isIPv6 } from 'node:net';
+import { isIP } from 'node:net';
 import { dirname, join } from 'node:path';
 import { cannotWrite, LIMITS, readUserText } from '@hypersync/base';
 import { GUARANTEE_NAMES, offeredMechanism } from '@hypersync/manifest';
@@ -173,12 +173,18 @@ function textOf({ folder, configurations, clients, kept }: Made, addCommands: re
 const quoted = (path: string): string => (/^[\w./-]+$/.test(path) ? path : JSON.stringify(path));
 const indented = (line: string): string => `  ${line}`;
 
+/** A name that ends in a number is a mistyped IPv4 address. A certificate cannot hold the zone of an IPv6 address. */
+function isHost(name: string): boolean {
+  if (isIP(name) !== 0) return !name.includes('%');
+  return name.length <= 253 && /^(\*\.)?[\w-]{1,63}(\.[\w-]{1,63})*$/.test(name) && !/\.\d+$/.test(name);
+}
+
 /** @throws HS-1002 if a name is malformed, or there is no node to give it to. */
 function dnsNamesOf({ dnsNames, nodes }: CertsFlags): readonly string[] {
   if (dnsNames === undefined) return [];
   if (nodes === undefined) throw usageError('--dns-names needs --nodes, because it applies to their certificates.');
   const names = dnsNames.split(',').map((name) => name.trim());
-  const wrong = names.find((name) => !isIPv6(name) && !/^(?=.{1,253}$)(\*\.)?[\w-]{1,63}(\.[\w-]{1,63})*$/.test(name));
+  const wrong = names.find((name) => !isHost(name));
   if (wrong === undefined) return names;
   throw usageError(
     `--dns-names: ${JSON.stringify(wrong.slice(0, 80))} is not a DNS name or an IP address.`,

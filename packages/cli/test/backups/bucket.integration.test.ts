@@ -146,7 +146,7 @@ describe.each([
     vi.stubEnv('HYPERSYNC_EPHEMERAL_STORAGE', String(2 * bytes));
     onTestFinished(() => void vi.unstubAllEnvs());
     writeFileSync(join(member.folder, 'backups', 'outgoing.partial'), Buffer.alloc(bytes));
-    expect((await member.run('backups verify latest')).err).toContain("its share of the pod's ephemeral storage");
+    expect((await member.run('backups verify latest')).err).toContain("of the pod's ephemeral storage");
   });
 
   it('are not deleted for room in a full bucket with versioning', async () => {

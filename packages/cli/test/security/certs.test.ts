@@ -148,7 +148,8 @@ it.each([
 });
 
 it('adds further DNS names to every node, and refuses a malformed one', async () => {
-  expect((await certs(THREE, '--dns-names', 'db.example:7100')).code).toBe(64);
+  for (const name of ['db.example:7100', '10.0.0.300', 'fe80::1%eth0'])
+    expect((await certs(THREE, '--dns-names', name)).code, name).toBe(64);
   expect(readdirSync(folder)).toEqual([]);
   await certs(THREE, '--dns-names', 'db.example, *.db.example,fd00::1');
   for (const id of ['a', 'b', 'c']) {

@@ -56,6 +56,7 @@ export function storeSettings(options: StoreOptions): StoreSettings {
   if (bucket === undefined) {
     throw invalidSettings(
       'The location must be s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX. ' +
+        'The name has 3 to 63 lowercase letters, digits, dots and hyphens. ' +
         'The prefix has up to 8 parts of letters, digits, dots, hyphens and underscores.',
     );
   }

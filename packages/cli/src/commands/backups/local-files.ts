@@ -51,7 +51,7 @@ async function requireEphemeralStorage(folder: string, bytes: number): Promise<v
   const usable = EPHEMERAL_SHARE * limit;
   const problem =
     staged + bytes > usable
-      ? `is larger than ${formatSize(Math.floor(usable))}, which is its share of the pod's ephemeral storage`
+      ? `does not fit into the ${formatSize(Math.floor(usable))} of the pod's ephemeral storage that all running backup commands share`
       : bytes > (bavail - blocks / 10) * bsize - MAX_RESERVE_BYTES
         ? 'would leave so little of the disk free that Kubernetes evicts pods'
         : null;
