@@ -79,3 +79,14 @@ it('serves a client although silent connections have taken all places', async ()
   onTestFinished(() => clearInterval(clock));
   expect(await answered).toBe('200');
 });
+
+it('serves a client after 10 seconds although the connections before it send a request now and then', async () => {
+  const flood = await open(200);
+  const [socket] = await open(1);
+  const answered = statusOf(socket!, GET);
+  for (const one of flood.slice(0, 6)) {
+    await statusOf(one, GET);
+    vi.advanceTimersByTime(2000);
+  }
+  expect(await answered).toBe('200');
+});
