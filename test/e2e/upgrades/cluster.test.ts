@@ -96,8 +96,8 @@ describe('three Raft members under load', () => {
     expect(stderr).toMatch(new RegExp(`HS-2802.*Node "${second!.id}" failed with release ${after}`, 's'));
     expect(code).toBe(82);
     expect(first!.updaterLog).toMatch(/confirmed.*reverted/s);
-    const { json } = await first!.hypersync('upgrade', 'status');
-    expect(json).toMatchObject({ upgrade: { state: 'rolled-back' }, members: allRun(hosts, before) });
+    // The rollback ends once the first host is in a quorum again, which can be before it has reached every member.
+    await untilUpgrade(first!, { state: 'rolled-back' }, allRun(hosts, before));
     for (const host of hosts) await vi.waitUntil(() => host.updaterLog.endsWith('has ended.\n'), SOON);
     expect((await second!.install('generations')).json.generations).toHaveLength(1);
     const again = await first!.hypersync(...UPGRADE);
