@@ -1,5 +1,4 @@
 import { getHeapStatistics, type HeapInfo } from 'node:v8';
-import { measureMemory } from 'node:vm';
 import { anonymousBytes } from './platform/kernel.ts';
 
 const MIB = 1024 * 1024;
@@ -11,6 +10,8 @@ const PRESSURE_SHARE = 0.7;
 /** Beyond that share, a thread may grow by this part of the memory that is left, and by no less than the minimum. */
 const PART_OF_REST = 1 / 6;
 const MIN_GROWTH_UNDER_PRESSURE = 4 * MIB;
+/** V8 starts a collection when a thread's buffers have grown by this much since the last one. */
+const V8_BUFFER_ALLOWANCE = 64 * MIB;
 
 export interface PacerOptions {
   /** The memory limit of the process. */
@@ -24,8 +25,22 @@ export interface PacerOptions {
   readonly residentBytes?: () => number;
 }
 
-/** Unlike `gc`, this neither blocks nor needs a flag for the whole process. */
-const collectIncrementally = (): Promise<unknown> => measureMemory({ execution: 'eager' });
+/** Only a full collection clears weak references, so this registry reports the end of one. */
+const collections = new FinalizationRegistry<() => void>((resolve) => resolve());
+
+/**
+ * Makes V8 start an incremental collection, by allocating more in one buffer than it tolerates. The buffer is never
+ * written, so it takes no memory. Resolves when the next full collection has ended.
+ *
+ * `gc` would block the thread and needs a flag for the whole process. `vm.measureMemory` marks each context separately,
+ * and V8 can loop for ever if the thread ends during that. Then no thread of the process can end any more.
+ */
+function collectIncrementally(): Promise<void> {
+  return new Promise((resolve) => {
+    collections.register({}, resolve);
+    new ArrayBuffer(V8_BUFFER_ALLOWANCE + MIB).transfer(0);
+  });
+}
 
 const usedBytes = (heap: HeapInfo): number => heap.used_heap_size + heap.external_memory;
 
