@@ -23,8 +23,8 @@ const definitionOf = (table: Table): string => `CREATE TABLE ${table} (id INTEGE
 /** How long a connection waits for the lock of another one. */
 const BUSY_TIMEOUT_MS = 10_000;
 
-/** The thread takes about 10 MiB, and is needed only for a moment after each batch. */
-const CHECKPOINTER_IDLE_MS = 1000;
+/** The thread takes about 10 MiB, and 50 ms of CPU time to start. A busy node keeps it from one batch to the next. */
+const CHECKPOINTER_IDLE_MS = 20_000;
 
 const JOURNAL_BYTES = 64 * 1024 * 1024;
 
