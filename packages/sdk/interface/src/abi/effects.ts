@@ -92,10 +92,11 @@ export function encodeEffects(writer: AbiWriter, reply: StepReply): void {
   if (membership !== null) writeMembership(writer, membership);
 }
 
-/** Estimates the effects that can hold a whole state, as when a member has merged that of a peer. */
-function estimatedBytes({ persist, deliver, sealed }: Effects): number {
+/** Estimates the effects that can hold large values, or a whole state, as when a member has merged that of a peer. */
+function estimatedBytes({ persist, send, deliver, sealed }: Effects): number {
   let bytes = sealed === null ? 0 : lengthOf(sealed.state) + lengthOf(sealed.sign.metadata);
   for (const { writes } of persist) for (const write of writes) if (write.op === 'put') bytes += lengthOf(write.value);
+  for (const message of send) bytes += lengthOf(message.bytes);
   for (const { value } of deliver) bytes += lengthOf(value);
   return Math.ceil(bytes * FRAMING_FACTOR);
 }
