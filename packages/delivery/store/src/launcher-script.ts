@@ -80,7 +80,7 @@ unset ${RUNTIME_VARIABLE}
 ${CHOOSE_DEFAULT}
 case \${HYPERSYNC_OPTIMIZE:-$optimize} in
 memory) buffers=2 mapped=131072 heap='--max-semi-space-size=2' ;;
-balanced) buffers=8 mapped=1048576 heap='${BALANCED_HEAP}' ;;
+balanced) buffers=8 mapped=8388608 heap='${BALANCED_HEAP}' ;;
 throughput) buffers=8 mapped=8388608 heap='--max-semi-space-size=8 --initial-old-space-size=128 --no-memory-reducer' ;;
 *)
   printf 'hypersync: HYPERSYNC_OPTIMIZE is invalid.\\nnext: set it to balanced, memory or throughput, or unset it.\\n' >&2
@@ -95,6 +95,8 @@ young='--no-parallel-scavenge --no-concurrent-array-buffer-sweeping'
 young="$young --scavenger-max-new-space-capacity-mb=$buffers"
 # Code that runs only at the start then gets neither type feedback nor machine code.
 compiler='--invocation-count-for-feedback-allocation=64'
+# By default, V8 discards the code that six full collections have seen unused. Large values cause as many in seconds.
+compiler="$compiler --flush-code-based-on-time"
 flags="$heap $young $compiler --heap-growing-percent=50 --v8-pool-size=2"
 ${KEEP_KNOWN_FLAGS}
 exec "$node" $known "$program" "$@"

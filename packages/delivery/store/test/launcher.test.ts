@@ -112,7 +112,7 @@ it('gives the node a larger heap if asked to, and refuses an unknown choice', as
   writeFileSync(join(root, 'current/runtime/runtime.mjs'), script);
   const start = (choice: string) => spawnSync(launcher(), { env: { HYPERSYNC_OPTIMIZE: choice }, encoding: 'utf8' });
   expect(start('').stdout).toBe('131072 --max-semi-space-size=2\n');
-  expect(start('balanced').stdout).toBe('1048576 --max-semi-space-size=8\n');
+  expect(start('balanced').stdout).toBe('8388608 --max-semi-space-size=8\n');
   expect(start('throughput').stdout).toBe('8388608 --max-semi-space-size=8\n');
   expect(start('fast')).toMatchObject({ status: 78, stderr: expect.stringContaining('memory or throughput') });
 });
