@@ -1,12 +1,12 @@
 import type { NodeId } from '@hypersync/interface';
 import { sendSync, startSync } from './adoption.ts';
+import { noteAccepted } from './backlog.ts';
 import type { Ballot } from './ballot.ts';
 import { sizeOfEntry, type Entry } from './entry.ts';
 import { progressOf } from './leader-log.ts';
 import type { AcceptedMessage, PromiseMessage } from './messages.ts';
 import type { AcceptorProgress, LeaderState } from './node-types.ts';
 import { decide, isAcceptorDurable, promiseTo, send, type PaxosNode } from './node.ts';
-import { keepLogFor } from './transfer.ts';
 
 function newProgress(): AcceptorProgress {
   return {
@@ -19,6 +19,7 @@ function newProgress(): AcceptorProgress {
     rewound: null,
     told: 0,
     round: 0,
+    backlog: null,
   };
 }
 
@@ -65,6 +66,7 @@ export function onAccepted(node: PaxosNode, from: NodeId, m: AcceptedMessage): v
     progress.sent = m.length;
     progress.inflightBytes = 0;
   }
+  noteAccepted(node, progress, m.length);
   progress.acked = Math.max(progress.acked, m.length);
   progress.sent = Math.max(progress.sent, progress.acked);
   if (progress.sent === progress.acked) progress.inflightBytes = 0;
@@ -158,7 +160,6 @@ export function leaderTick(node: PaxosNode): void {
     else {
       if (progress.sent > progress.acked && progress.acked === progress.ackedAtTick)
         sendAccept(node, peer, progress, []);
-      keepLogFor(node, progress);
       progress.ackedAtTick = progress.acked;
       sendDecide(node, leading, peer, progress);
     }

@@ -81,6 +81,13 @@ export class SequenceLog {
     return this.#entries.slice(start, end);
   }
 
+  /** Returns the memory that the entries in (`from`, `to`] take. None of them may have been trimmed. */
+  memoryBetween(from: number, to: number): number {
+    let bytes = 0;
+    for (let index = from + 1; index <= to; index++) bytes += memoryOfEntry(this.at(index)!);
+    return bytes;
+  }
+
   /** Discards the entries up to `index`, except for the newest `retainedBytes` of them. */
   trim(index: number, retainedBytes: number): void {
     let base = index;

@@ -101,6 +101,18 @@ export interface AcceptorProgress {
   told: number;
   /** Latest read confirmation round that the acceptor acknowledged in this ballot. */
   round: number;
+  /** Set from when it fetches a snapshot until it has caught up. */
+  backlog: Backlog | null;
+}
+
+/** The log that the leader keeps for an acceptor, so that the acceptor can continue from the snapshot that it fetched. */
+export interface Backlog {
+  /** The index of that snapshot. */
+  readonly from: number;
+  /** The memory that this log may take, in bytes. */
+  readonly limit: number;
+  /** Number of snapshots that the acceptor has installed without catching up. */
+  readonly installs: number;
 }
 
 /** The state of a leader in its ballot. It adopts a log in the prepare phase and extends it in the accept phase. */
@@ -155,4 +167,10 @@ export interface Pull {
   readonly startedAt: Micros;
   progressAt: Micros;
   askedAt: Micros;
+}
+
+/** The snapshot that peers are fetching. It is served until `until`, even if a newer one exists. */
+export interface ServedSnapshot {
+  readonly snapshot: Snapshot;
+  readonly until: Micros;
 }

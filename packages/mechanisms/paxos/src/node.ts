@@ -14,7 +14,7 @@ import { compareBallots, sameBallot, type Ballot } from './ballot.ts';
 import { readSettings, type Settings } from './config.ts';
 import type { SequenceLog } from './log.ts';
 import { encodeMessage, type Message } from './messages.ts';
-import type { Election, Handover, LeaderState, PendingRead, Proposal, Pull } from './node-types.ts';
+import type { Election, Handover, LeaderState, PendingRead, Proposal, Pull, ServedSnapshot } from './node-types.ts';
 import { putAcceptor, putNumber, putSnapshot, restore, type Snapshot } from './storage.ts';
 
 /**
@@ -61,10 +61,7 @@ export interface PaxosNode {
   leading: LeaderState | null;
   handover: Handover | null;
   pull: Pull | null;
-  /** The snapshot that peers are fetching. It is served until `until`, even if a newer one exists. */
-  served: { readonly snapshot: Snapshot; readonly until: Micros } | null;
-  /** Until this time, a peer may still need the entries after the snapshot that it fetched. */
-  keepsLogUntil: Micros;
+  served: ServedSnapshot | null;
   tickAt: Micros;
 
   nextSerial: number;
@@ -121,7 +118,6 @@ export function createNode(init: MechanismInit, image: DurableImage): PaxosNode 
     handover: null,
     pull: null,
     served: null,
-    keepsLogUntil: init.now,
     tickAt: init.now,
     nextSerial: 1,
     proposals: new Map(),

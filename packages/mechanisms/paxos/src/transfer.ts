@@ -1,11 +1,13 @@
 import { ByteWriter, invariant } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { adopt } from './adoption.ts';
+import { bytesToRetain, noteChunk } from './backlog.ts';
 import { compareBallots, sameBallot, type Ballot } from './ballot.ts';
 import { yieldIfBehind } from './behind.ts';
 import type { Entry } from './entry.ts';
+import { progressOf } from './leader-log.ts';
 import type { FetchMessage, Message, SnapshotPart } from './messages.ts';
-import type { AcceptorProgress, Pull } from './node-types.ts';
+import type { Pull, ServedSnapshot } from './node-types.ts';
 import {
   assertPromised,
   decide,
@@ -73,47 +75,44 @@ export function retryPull(node: PaxosNode): void {
   }
 }
 
-/**
- * Number of election timeouts for which the log is retained for a peer that is fetching a snapshot, or the entries
- * after it, and makes no progress.
- */
-const RETENTION_TIMEOUTS = 10;
+/** Number of election timeouts for which an older snapshot is kept after the last request for one of its chunks. */
+const PIN_TIMEOUTS = 10;
 
 /** Serves a fetch in the promised ballot only, because within that ballot the local log only grows. */
 export function onFetch(node: PaxosNode, from: NodeId, m: FetchMessage): void {
   const { log, settings, promise } = node;
   if (!sameBallot(m.ballot, promise)) return;
-  node.keepsLogUntil = node.now + RETENTION_TIMEOUTS * settings.electionTimeout;
   if (m.from >= log.base) {
     if (m.from > log.length) return;
     const entries = log.slice(m.from, m.to, settings.maxAcceptBytes);
     send(node, from, { type: 'fetched', ballot: promise, from: m.from, entries }, 'none', 'bulk');
     return;
   }
-  const { index, payload } = pinSnapshot(node, m);
+  const snapshot = pinSnapshot(node, m);
+  const { index, payload } = snapshot;
   const offset = m.snapshot === index && m.offset <= payload.length ? m.offset : 0;
+  const progress = progressOf(node, from, promise);
+  if (progress !== null) noteChunk(node, progress, snapshot, offset);
   const bytes = payload.slice(offset, offset + settings.snapshotChunkBytes);
   send(node, from, { type: 'snapshot', ballot: promise, index, total: payload.length, offset, bytes }, 'none', 'bulk');
 }
 
 /**
- * Chooses the snapshot to serve. It stays the same during a download, which would otherwise restart at every
- * compaction.
+ * Chooses the snapshot to serve. One of several chunks stays the same during a download, which would otherwise restart
+ * at every compaction.
  */
 function pinSnapshot(node: PaxosNode, asked: FetchMessage): Snapshot {
-  const { served, log, now, settings } = node;
-  const index = served?.snapshot.index ?? 0;
-  if (served === null || index <= asked.from) node.served = { snapshot: node.snapshot, until: now };
-  else if (asked.snapshot === index)
-    node.served = { ...served, until: now + RETENTION_TIMEOUTS * settings.electionTimeout };
-  else if (now >= served.until || index < log.base) node.served = { snapshot: node.snapshot, until: now };
-  return node.served!.snapshot;
+  const { served, now, settings } = node;
+  const snapshot = served !== null && isWorthServing(node, served, asked) ? served.snapshot : node.snapshot;
+  const hasChunks = snapshot.payload.length > settings.snapshotChunkBytes;
+  node.served = hasChunks ? { snapshot, until: now + PIN_TIMEOUTS * settings.electionTimeout } : null;
+  return snapshot;
 }
 
-/** Extends log retention while an acceptor that installed a snapshot keeps making progress, however slowly. */
-export function keepLogFor(node: PaxosNode, { acked, ackedAtTick }: AcceptorProgress): void {
-  if (node.now >= node.keepsLogUntil || acked <= ackedAtTick || acked >= node.snapshot.index) return;
-  node.keepsLogUntil = node.now + RETENTION_TIMEOUTS * node.settings.electionTimeout;
+/** A new download shares the snapshot of another one only if the log still continues from it. */
+function isWorthServing({ log, now }: PaxosNode, { snapshot, until }: ServedSnapshot, asked: FetchMessage): boolean {
+  if (snapshot.index <= asked.from) return false;
+  return asked.snapshot === snapshot.index || (now < until && snapshot.index >= log.base);
 }
 
 export function onFetched(node: PaxosNode, from: NodeId, m: Extract<Message, { type: 'fetched' }>): void {
@@ -209,10 +208,8 @@ export function compact(node: PaxosNode, index: number, state: Uint8Array): void
   if (node.stateTooLarge) return;
   node.snapshot = { index, payload };
   node.snapshotDirty = true;
-  const { retainedBytes, maxSnapshotBytes } = node.settings;
-  const isNeeded = node.now < node.keepsLogUntil;
-  if (!isNeeded) node.served = null;
-  node.log.trim(index, isNeeded ? Math.max(retainedBytes, maxSnapshotBytes) : retainedBytes);
+  if (node.served !== null && node.now >= node.served.until) node.served = null;
+  node.log.trim(index, bytesToRetain(node));
 }
 
 function joined(chunks: readonly Uint8Array[], total: number): Uint8Array {

@@ -82,3 +82,30 @@ test('a slow acceptor receives one snapshot and then the entries written meanwhi
   expect(cluster.site(slow).installed).toHaveLength(1);
   expect(cluster.site(slow).applied).toBeGreaterThan(cluster.site(leader).applied - 5);
 });
+
+test('the log that is kept for an acceptor doubles with each snapshot that it installs, up to the limit', () => {
+  const { cluster, leader, slow } = started({ snapshotChunkBytes: 1000, maxSnapshotBytes: 32_000 });
+  const status = () => cluster.site(leader).mechanism.status().detail;
+  /** Returns the most entries that outlast a compaction. Each takes 1,000 bytes of memory. */
+  function writeAndCompact(): number {
+    const kept = Array.from({ length: 40 }, () => {
+      cluster.propose(leader, append('x'.repeat(670)));
+      cluster.run(5000);
+      cluster.step(leader, [{ t: 'compact', index: cluster.site(leader).applied, state: new Uint8Array(10) }]);
+      return Number(status()['length']) - Number(status()['base']);
+    });
+    return Math.max(...kept);
+  }
+  cluster.passes = ({ to }) => to !== slow;
+  writeAndCompact();
+  cluster.heal();
+
+  // The acceptor is slow to make each snapshot durable, as when its host fetches a checkpoint.
+  cluster.site(slow).slowDisk = true;
+  const kept = [1, 2, 3, 4, 5, 6].map((installs) => {
+    cluster.sync(slow);
+    cluster.until(() => cluster.site(slow).installed.length === installs);
+    return writeAndCompact();
+  });
+  expect(kept).toEqual([0, 4, 8, 16, 32, 32]);
+});

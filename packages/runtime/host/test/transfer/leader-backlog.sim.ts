@@ -14,23 +14,27 @@ const USUAL_ENTRIES = 2 * ENTRIES_PER_CHECKPOINT;
 
 async function logLength(world: World, id: string): Promise<number> {
   const { detail } = await world.node(id).status();
-  return Number(detail['lastIndex']) - Number(detail['baseIndex']);
+  return Number(detail['lastIndex'] ?? detail['length']) - Number(detail['baseIndex'] ?? detail['base']);
 }
 
 const revisionOf = (world: World, id: string): number => world.node(id).store.status?.revision ?? 0;
 
-it('raft: the leader keeps no log for a member that fetches a large checkpoint, and the member catches up', () => {
+it.each([
+  { mechanism: 'raft', leader: 'a', slow: 'c' },
+  { mechanism: 'paxos', leader: 'c', slow: 'a' },
+])('$mechanism: a member fetches a large checkpoint and catches up, and the leader keeps no log for that', (roles) => {
+  const { mechanism, leader, slow } = roles;
   const geometry = { bytes: ENTRIES_PER_CHECKPOINT * VALUE.length, records: 512 };
-  return inCluster('raft', 'abc', { shortLogs: true, realDurations: true, geometry }, async (world) => {
+  return inCluster(mechanism, 'abc', { shortLogs: true, realDurations: true, geometry }, async (world) => {
     await ready(world, 'abc');
-    const write = (key: string) => world.node('a').propose({ key, value: VALUE });
-    world.kill('c');
+    const write = (key: string) => world.node(leader).propose({ key, value: VALUE });
+    world.kill(slow);
     for (let i = 0; i < STATE_KEYS; i += 50)
       await Promise.all(Array.from({ length: 50 }, (_, j) => write(`k${i + j}`)));
     await world.simulation.pass(3000);
-    const initial = revisionOf(world, 'c');
-    world.throttle('c', BYTES_PER_MS);
-    await world.restart('c');
+    const initial = revisionOf(world, slow);
+    world.throttle(slow, BYTES_PER_MS);
+    await world.restart(slow);
 
     /** The length of the leader's log after each write, before and after the member has its first checkpoint. */
     const [first, later]: [number[], number[]] = [[], []];
@@ -38,10 +42,11 @@ it('raft: the leader keeps no log for a member that fetches a large checkpoint, 
       expect(writes, 'the member does not catch up').toBeLessThan(10_000);
       await write(`later${writes}`);
       await world.simulation.pass(WRITE_EVERY_MS);
-      (revisionOf(world, 'c') <= initial ? first : later).push(await logLength(world, 'a'));
-      followed = revisionOf(world, 'a') - revisionOf(world, 'c') <= 2 ? followed + 1 : 0;
+      (revisionOf(world, slow) <= initial ? first : later).push(await logLength(world, leader));
+      followed = revisionOf(world, leader) - revisionOf(world, slow) <= 2 ? followed + 1 : 0;
     }
 
+    expect(world.node(leader).leader).toBe(leader);
     expect(first.length).toBeGreaterThan(10 * USUAL_ENTRIES);
     expect(Math.max(...first)).toBeLessThan(USUAL_ENTRIES);
     expect(later.at(-1)).toBeLessThan(USUAL_ENTRIES);
