@@ -6,15 +6,52 @@ import type { ElectionMessage, NackMessage } from './messages.ts';
 import type { Election } from './node-types.ts';
 import { send, stepDown, type PaxosNode } from './node.ts';
 
-export function endRound(node: PaxosNode): void {
-  const { election } = node;
+/** A node with up to this many peers polls all of them in every round. */
+const FEW_PEERS = 6;
+
+export function onElectionTimer(node: PaxosNode): void {
+  if (node.election.polls === 'leader') continueRound(node, 'all');
+  else endRound(node);
+}
+
+function endRound(node: PaxosNode): void {
+  const { election, settings } = node;
   [election.enough, election.hurried] = [null, false];
-  if (election.round > 0) evaluate(node);
+  if (election.round > 0 && election.polls === 'all') evaluate(node);
   if (sameBallot(election.leader, NO_BALLOT)) election.enough = expectedReplies(node);
+  const pollsAll = node.peers.length <= FEW_PEERS || !isSettled(node);
   election.round++;
   election.replies = new Map();
-  election.endsAt = node.now + node.settings.electionTimeout;
-  send(node, 'all', { type: 'heartbeat', round: election.round }, 'none');
+  election.polls = pollsAll ? 'all' : 'leader';
+  election.endsAt = node.now + (pollsAll ? settings.electionTimeout : settings.heartbeatInterval);
+  send(node, pollsAll ? 'all' : election.leader.pid, { type: 'heartbeat', round: election.round }, 'none');
+}
+
+/**
+ * Returns whether this node follows a quorum-connected leader, knows no higher ballot and could take over. It then has
+ * no use for the ballots of the other peers, because one that elects a higher ballot sends a Prepare.
+ */
+function isSettled(node: PaxosNode): boolean {
+  const { election, promise } = node;
+  const isHighest = sameBallot(election.leader, promise) && compareBallots(election.leader, election.ballot) > 0;
+  return isHighest && hasLeaderConfirmed(election) && formsQuorum(node, election.alive.length);
+}
+
+function hasLeaderConfirmed({ leader, replies }: Election): boolean {
+  const reply = replies.get(leader.pid);
+  return reply !== undefined && reply.connected && sameBallot(reply.ballot, leader);
+}
+
+function formsQuorum({ settings }: PaxosNode, peers: number): boolean {
+  return peers + 1 >= Math.max(settings.readQuorum, settings.writeQuorum);
+}
+
+/** Ends the wait for the leader. The round keeps its usual length, so a failure is detected no later. */
+function continueRound(node: PaxosNode, polls: 'all' | 'nobody'): void {
+  const { election, settings } = node;
+  election.polls = polls;
+  election.endsAt = Math.max(election.endsAt, node.now) + settings.electionTimeout - settings.heartbeatInterval;
+  resendHeartbeats(node);
 }
 
 /** Until the first leader is elected, a round ends once a quorum has replied, including every peer that is present. */
@@ -33,8 +70,7 @@ function setAbsent(node: PaxosNode, peer: NodeId, isAbsent: boolean): void {
 
 function evaluate(node: PaxosNode): void {
   const { election } = node;
-  const { readQuorum, writeQuorum } = node.settings;
-  election.connected = election.replies.size + 1 >= Math.max(readQuorum, writeQuorum);
+  election.connected = formsQuorum(node, election.replies.size);
   election.alive = node.peers.filter((peer) => election.replies.has(peer));
   election.candidates = node.peers.filter((peer) => election.replies.get(peer)?.connected === true);
   if (election.connected) checkLeader(node);
@@ -72,11 +108,15 @@ export function onSuspicion(node: PaxosNode, suspect: NodeId, phi: number): void
   const { election } = node;
   // The members of the first epoch start at different times, so a suspicion says little there.
   if (node.epoch > 1 && sameBallot(election.leader, NO_BALLOT)) return setAbsent(node, suspect, phi >= SUSPECT_PHI);
-  if (phi < SUSPECT_PHI || suspect !== election.leader.pid || election.hurried) return;
+  if (phi < SUSPECT_PHI) return;
+  // A node that polls only its leader has no other way to learn that it is losing its quorum.
+  if (election.polls !== 'all') election.alive = election.alive.filter((peer) => peer !== suspect);
+  if (suspect !== election.leader.pid || election.hurried) return;
   election.hurried = true;
   election.replies.delete(suspect);
   election.endsAt = node.now + Math.ceil(node.settings.electionTimeout / 4);
-  send(node, suspect, { type: 'heartbeat', round: election.round }, 'none');
+  send(node, election.polls === 'all' ? suspect : 'all', { type: 'heartbeat', round: election.round }, 'none');
+  election.polls = 'all';
 }
 
 /**
@@ -122,7 +162,8 @@ function elect(node: PaxosNode, ballot: Ballot): void {
 
 /** Resends unanswered heartbeats within the round, so that a lossy link is not mistaken for a failed one. */
 export function resendHeartbeats(node: PaxosNode): void {
-  const { round, replies } = node.election;
+  const { round, polls, replies } = node.election;
+  if (polls !== 'all') return;
   for (const peer of node.peers) if (!replies.has(peer)) send(node, peer, { type: 'heartbeat', round }, 'none');
 }
 
@@ -133,6 +174,7 @@ export function onElectionMessage(node: PaxosNode, from: NodeId, m: ElectionMess
     send(node, from, { type: 'heartbeat-reply', round: m.round, ballot, connected: isCandidate(election) }, 'none');
   } else if (m.round === election.round && m.ballot.pid === from) {
     election.replies.set(from, { ballot: m.ballot, connected: m.connected });
+    if (election.polls === 'leader' && hasLeaderConfirmed(election)) continueRound(node, 'nobody');
     if (election.enough !== null && election.replies.size >= election.enough) election.endsAt = node.now;
   }
 }

@@ -65,13 +65,20 @@ export interface Election {
   connected: boolean;
   /** Whether this node is eligible to lead. False after it failed to fetch the log, until it next synchronizes. */
   fit: boolean;
-  /** Peers that replied in the last complete round. */
+  /** Peers that replied in the last complete round, except those that were suspected in incomplete rounds since. */
   alive: readonly NodeId[];
   /** Those of them that were able to lead. */
   candidates: readonly NodeId[];
   /** Peers that promised this node a more recent log than its own, until it next synchronizes. */
   ahead: readonly NodeId[];
   round: number;
+  /**
+   * Whom this round polls. In a large cluster, a follower polls only the `leader` at first. It polls `nobody` else if
+   * the leader confirms within a heartbeat interval that it is quorum-connected, and otherwise `all` peers. Only a
+   * round that polls all peers is complete.
+   */
+  polls: 'all' | 'leader' | 'nobody';
+  /** When the round ends, or the wait for the leader if only the leader is polled. */
   endsAt: Micros;
   replies: Map<NodeId, { readonly ballot: Ballot; readonly connected: boolean }>;
   /** Number of replies that ends the round early; null if the round runs to its timeout. */
@@ -105,7 +112,7 @@ export interface AcceptorProgress {
   backlog: Backlog | null;
 }
 
-/** The log that the leader keeps for an acceptor, so that the acceptor can continue from the snapshot that it fetched. */
+/** The log that the leader keeps so that an acceptor can continue from the snapshot that it fetched. */
 export interface Backlog {
   /** The index of that snapshot. */
   readonly from: number;
@@ -173,4 +180,6 @@ export interface Pull {
 export interface ServedSnapshot {
   readonly snapshot: Snapshot;
   readonly until: Micros;
+  /** Whether a peer has asked for more than its first chunk. */
+  readonly isUnderWay: boolean;
 }

@@ -226,6 +226,7 @@ export function initialElection(self: NodeId, promise: Ballot, now: Micros): Ele
     candidates: [],
     ahead: [],
     round: 0,
+    polls: 'all',
     endsAt: now,
     replies: new Map(),
     enough: null,

@@ -15,7 +15,7 @@ import { yieldIfBehind } from './behind.ts';
 import { cloneNode, writeNode } from './copy.ts';
 import { decisionsOf, deliver } from './delivery.ts';
 import { descriptor } from './descriptor.ts';
-import { endRound, onElectionMessage, onNack, onSuspicion, resendHeartbeats } from './election.ts';
+import { onElectionMessage, onElectionTimer, onNack, onSuspicion, resendHeartbeats } from './election.ts';
 import type { Entry } from './entry.ts';
 import { askSuccessor, completeHandover, onTakeOver, onTransfer } from './handover.ts';
 import { advanceDecided, isServing, leaderTick, onAccepted, onPromise, replicate } from './leader.ts';
@@ -241,7 +241,7 @@ function onBallotMessage(node: PaxosNode, from: NodeId, m: Exclude<BallotMessage
 }
 
 function fireTimers(node: PaxosNode): void {
-  if (node.now >= node.election.endsAt) endRound(node);
+  if (node.now >= node.election.endsAt) onElectionTimer(node);
   expireProposals(node);
   expireReads(node);
   if (node.now < node.tickAt) return;
@@ -258,7 +258,8 @@ function fireTimers(node: PaxosNode): void {
 
 function needsTick(node: PaxosNode): boolean {
   const { election, peers, leading, pull, following } = node;
-  if (leading !== null || pull !== null || election.replies.size < peers.length) return true;
+  if (leading !== null || pull !== null) return true;
+  if (election.polls === 'all' && election.replies.size < peers.length) return true;
   return following !== null && (node.unacked.size > 0 || hasUnconfirmed(node));
 }
 

@@ -98,21 +98,23 @@ export function onFetch(node: PaxosNode, from: NodeId, m: FetchMessage): void {
 }
 
 /**
- * Chooses the snapshot to serve. One of several chunks stays the same during a download, which would otherwise restart
- * at every compaction.
+ * Chooses the snapshot to serve. It stays the same during a download, which would otherwise restart at every
+ * compaction.
  */
 function pinSnapshot(node: PaxosNode, asked: FetchMessage): Snapshot {
   const { served, now, settings } = node;
-  const snapshot = served !== null && isWorthServing(node, served, asked) ? served.snapshot : node.snapshot;
-  const hasChunks = snapshot.payload.length > settings.snapshotChunkBytes;
-  node.served = hasChunks ? { snapshot, until: now + PIN_TIMEOUTS * settings.electionTimeout } : null;
-  return snapshot;
+  const until = now + PIN_TIMEOUTS * settings.electionTimeout;
+  if (served === null || !isWorthServing(node, served, asked))
+    node.served = { snapshot: node.snapshot, until, isUnderWay: false };
+  else if (asked.snapshot === served.snapshot.index) node.served = { ...served, until, isUnderWay: true };
+  return node.served!.snapshot;
 }
 
-/** A new download shares the snapshot of another one only if the log still continues from it. */
-function isWorthServing({ log, now }: PaxosNode, { snapshot, until }: ServedSnapshot, asked: FetchMessage): boolean {
-  if (snapshot.index <= asked.from) return false;
-  return asked.snapshot === snapshot.index || (now < until && snapshot.index >= log.base);
+/** A new download shares the snapshot of one that is under way, if the log still continues from that snapshot. */
+function isWorthServing({ log, now }: PaxosNode, served: ServedSnapshot, asked: FetchMessage): boolean {
+  const { index } = served.snapshot;
+  if (index <= asked.from) return false;
+  return asked.snapshot === index || (served.isUnderWay && now < served.until && index >= log.base);
 }
 
 export function onFetched(node: PaxosNode, from: NodeId, m: Extract<Message, { type: 'fetched' }>): void {
