@@ -62,7 +62,7 @@ const RULES: { readonly [K in NumberKey]: Rule } = {
     byDefault: 2000,
     min: 10,
     max: 600_000,
-    reason: 'idle replicas exchange their status at this interval to detect that they are behind',
+    reason: 'idle replicas check at this interval whether they are behind, or less often in a large cluster',
   },
   checkpointInterval: {
     byDefault: 128,

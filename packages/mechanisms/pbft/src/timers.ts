@@ -1,4 +1,5 @@
 import type { SignedBatch } from '@hypersync/consensus-kit';
+import { runHeartbeat } from '@hypersync/consensus-kit/heartbeat';
 import type { Micros, NodeId } from '@hypersync/interface';
 import { mayPropose } from './normal-case.ts';
 import { IN_FLIGHT, stopTimer } from './request-timers.ts';
@@ -27,7 +28,7 @@ export function runTimers(s: State): void {
       forward(s, s.pool.origins.length);
     }
   }
-  if (s.now >= s.heartbeatAt) sendStatus(s);
+  runHeartbeat(s, sendStatus);
 }
 
 /**

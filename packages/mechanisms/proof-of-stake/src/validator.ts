@@ -9,6 +9,7 @@ import type {
   Token,
 } from '@hypersync/interface';
 import type { SignedBatch } from '@hypersync/consensus-kit';
+import { runHeartbeat } from '@hypersync/consensus-kit/heartbeat';
 import { emitSealed } from '@hypersync/governance';
 import { compact, installDownload, snapshotSigned } from './compacting.ts';
 import { DESCRIPTOR } from './descriptor.ts';
@@ -50,7 +51,7 @@ export class Validator implements ConsensusMechanism<'total-order'> {
     s.requestTracker.expire(s.fx, s.now);
     tick(s);
     fetchWanted(s);
-    if (s.now >= s.heartbeatAt) sendStatus(s);
+    runHeartbeat(s, sendStatus);
     emitSealed(s);
     for (const report of s.guard.takeReports()) s.fx.evidence(report);
     s.requestTracker.flush(s.fx, s.authenticator);

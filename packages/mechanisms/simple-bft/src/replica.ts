@@ -9,6 +9,7 @@ import type {
   Token,
 } from '@hypersync/interface';
 import type { SignedBatch } from '@hypersync/consensus-kit';
+import { runHeartbeat } from '@hypersync/consensus-kit/heartbeat';
 import { reportMisbehaviour, emitSealed } from '@hypersync/governance';
 import { fetchMissing } from './catch-up.ts';
 import { compact, installDownload, snapshotSigned } from './checkpointing.ts';
@@ -47,7 +48,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     runTimers(s);
     relayCertificate(s);
     fetchMissing(s);
-    if (s.now >= s.heartbeatAt) sendStatus(s);
+    runHeartbeat(s, sendStatus);
     emitSealed(s);
     s.reads.advance(s);
     // The next block is at least an iteration away, so further operations lose little by sharing the next bundle.

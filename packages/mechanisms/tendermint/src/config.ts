@@ -61,7 +61,7 @@ const RULES: { readonly [K in keyof Config]: Rule } = {
     byDefault: 2000,
     min: 10,
     max: 600_000,
-    reason: 'idle nodes exchange their status at this interval to detect that they are behind',
+    reason: 'idle nodes check at this interval whether they are behind, or less often in a large cluster',
   },
   maxValueBytes: { byDefault: 1_048_576, min: 1, max: 1_048_576, reason: 'this limits the size of a proposed value' },
   maxBlockBytes: {

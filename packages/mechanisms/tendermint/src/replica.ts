@@ -10,6 +10,7 @@ import type {
   Token,
 } from '@hypersync/interface';
 import { hashKey, type SignedBatch } from '@hypersync/consensus-kit';
+import { runHeartbeat } from '@hypersync/consensus-kit/heartbeat';
 import { emitSealed, type AuditEntry } from '@hypersync/governance';
 import { countOwnVotes, voteSigned } from './rounds/voting.ts';
 import { fetchMissing } from './catch-up.ts';
@@ -58,7 +59,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     s.requestTracker.expire(s.fx, s.now);
     this.#decideOn();
     fetchMissing(s);
-    if (s.now >= s.heartbeatAt) sendStatus(s);
+    runHeartbeat(s, sendStatus);
     emitSealed(s);
     s.guard.tick(s.now);
     for (const suspicion of s.guard.takeReports()) s.fx.evidence(suspicion);

@@ -143,6 +143,12 @@ export class EffectsBuilder<G extends Guarantee = Guarantee> {
     this.#membership = now;
   }
 
+  /** @internal Whether no request is open, and this step has sent, stored, signed, verified and decided nothing. */
+  get isIdle(): boolean {
+    const effects = this.#send.length + this.#persist.length + this.#crypto.length + this.#deliver.length;
+    return effects === 0 && this.#open.size === 0;
+  }
+
   /** Returns the effects collected since the last call and clears them. */
   take(): Effects<G> {
     const effects: Effects<G> = {

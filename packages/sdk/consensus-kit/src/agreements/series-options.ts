@@ -50,7 +50,7 @@ export const SERIES_SETTINGS = {
     min: 10,
     max: 600_000,
     default: 1000,
-    reason: 'idle members exchange their status at this interval to detect that they are behind',
+    reason: 'idle members check at this interval whether they are behind, or less often in a large cluster',
   },
   pauseMs: {
     min: 0,

@@ -74,7 +74,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     this.#claims = new PeerClaims(committee.n, committee.f, committee.self);
     this.#stop = new EpochStop(options.epoch);
     this.#restored = new RestoredResult(committee.f, known.restore);
-    this.#statusTimer = new StatusTimer(settings.retransmitMs * 1000, settings.heartbeatMs * 1000, now);
+    this.#statusTimer = new StatusTimer(settings.retransmitMs * 1000, settings.heartbeatMs * 1000, committee.n, now);
     this.#contradictions = Array.from({ length: committee.n }, () => 0);
     this.#peers = new PeerExchange(options, this.#parts);
     this.#recover(known);

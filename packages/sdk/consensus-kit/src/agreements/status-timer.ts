@@ -1,4 +1,5 @@
 import type { Micros } from '@hypersync/interface';
+import { idleInterval } from '../heartbeat.ts';
 import type { StateWriter } from '../state-writer.ts';
 
 /** Without progress, the interval between status messages doubles up to this factor. */
@@ -8,6 +9,7 @@ const MAX_BACKOFF = 8;
 export class StatusTimer {
   readonly #retransmit: Micros;
   readonly #heartbeat: Micros;
+  readonly #members: number;
   #at: Micros;
   /**
    * The latest time for a busy member's next status, so that a peer cannot postpone it forever by sending statements.
@@ -17,9 +19,10 @@ export class StatusTimer {
   #busy = false;
   #progressed = false;
 
-  constructor(retransmit: Micros, heartbeat: Micros, now: Micros) {
+  constructor(retransmit: Micros, heartbeat: Micros, members: number, now: Micros) {
     this.#retransmit = retransmit;
     this.#heartbeat = heartbeat;
+    this.#members = members;
     this.#at = now;
   }
 
@@ -40,7 +43,10 @@ export class StatusTimer {
 
   /** Returns true if a status message is due, and then schedules the next one. */
   poll(now: Micros, busy: boolean): boolean {
-    if (busy && !this.#busy) this.#limit = now + MAX_BACKOFF * this.#retransmit;
+    if (busy && !this.#busy) {
+      this.#limit = now + MAX_BACKOFF * this.#retransmit;
+      this.#at = Math.min(this.#at, now + this.#heartbeat);
+    }
     this.#busy = busy;
     if (this.#progressed) {
       this.#progressed = false;
@@ -48,14 +54,19 @@ export class StatusTimer {
       this.#at = busy ? Math.min(now + this.#retransmit, this.#limit) : now + this.#heartbeat;
     }
     if (now < this.#at) return false;
-    this.#at = now + (busy ? this.#retransmit * this.#backoff : this.#heartbeat);
+    this.#at = now + (busy ? this.#retransmit * this.#backoff : this.#idleWait);
     this.#limit = now + MAX_BACKOFF * this.#retransmit;
     this.#backoff = Math.min(MAX_BACKOFF, this.#backoff * 2);
     return true;
   }
 
+  /** The first status after a start or after progress is repeated at the configured interval, in case it is lost. */
+  get #idleWait(): Micros {
+    return this.#backoff === 1 ? this.#heartbeat : idleInterval(this.#heartbeat, this.#members);
+  }
+
   clone(): StatusTimer {
-    const copy = new StatusTimer(this.#retransmit, this.#heartbeat, this.#at);
+    const copy = new StatusTimer(this.#retransmit, this.#heartbeat, this.#members, this.#at);
     copy.#limit = this.#limit;
     copy.#backoff = this.#backoff;
     copy.#busy = this.#busy;
