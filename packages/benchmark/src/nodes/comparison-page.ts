@@ -68,8 +68,8 @@ one, and otherwise to the first member.
 
 Only rows with the same operation do the same work. Values have 256 bytes, and puts go to 256 keys.
 
-- An **ordered put** is answered once a quorum has decided its place in the log. Under proof-of-stake, it waits several
-  epochs for finality, so that rate shows the delay and the number in flight, and not a limit.
+- An **ordered put** is answered once a quorum has decided its place in the log. Under proof-of-stake, that takes
+  two further epochs, after which its block is final.
 - A **quorum put** is answered once a quorum has stored it. Different keys have no common order.
 - A **local put** is answered once one member has it on disk. Replication follows, and may merge puts to the same key.
 - A **local publication** is an event of gossip, which is also answered before it has spread.

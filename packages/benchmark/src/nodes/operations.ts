@@ -34,12 +34,10 @@ export async function operationOf(cluster: RunningCluster, mechanism: MechanismS
   return put(cluster.client(hasStableLeader ? await cluster.store.leader() : 0), clients, mechanism);
 }
 
-function put({ kv }: Client, clients: readonly Client[], { guarantee, capabilities }: MechanismSource): Operation {
+function put({ kv }: Client, clients: readonly Client[], { guarantee }: MechanismSource): Operation {
   const unordered = guarantee === 'register' ? 'Quorum put' : 'Local put';
   return {
     ...WRITES,
-    // With economic finality, each write waits for several epochs.
-    ...(capabilities.finality === 'economic' && { depth: WRITES.lightCount / 2 }),
     kind: guarantee === 'total-order' ? 'Ordered put' : unordered,
     run: () => kv.put(keyAt(randomInt(FEW_KEYS)), VALUE),
     async check() {
