@@ -151,6 +151,16 @@ it('forgets messages after two minutes, or once 8 MiB have followed', () => {
   expect(aged.find(digests).size).toBe(digests.size);
 
   aged.expire(RETENTION_MICROS);
-  displaced.add(new Uint8Array(8 * 1024 * 1024).subarray(0, 20_000), () => 0);
+  displaced.add(new Uint8Array(8 * 1024 * 1024).subarray(0, 200_000), () => 0);
   expect([aged.find(digests).size, displaced.find(digests).size]).toEqual([0, 0]);
+});
+
+it('keeps a message of less than 128 KiB only for two minutes after an offer', () => {
+  const isKept = (offeredAt: number | null, now: number): boolean => {
+    const [recent, message] = [new RecentMessages(8 * 1024 * 1024), VALUE.slice(0, 100_000)];
+    if (offeredAt !== null) recent.noteOffer(offeredAt);
+    recent.add(message, () => now);
+    return recent.find(new Set(splitIntoChunks(message).map(({ digest }) => digest))).size > 0;
+  };
+  expect([isKept(null, SECOND), isKept(0, SECOND), isKept(0, RETENTION_MICROS)]).toEqual([false, true, false]);
 });

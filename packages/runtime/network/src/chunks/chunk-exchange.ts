@@ -45,7 +45,10 @@ export class ChunkExchange {
         if (!this.#offers.isEmpty) this.#offers.answerDue(this.#now());
       },
       makeOffer: (bytes, offset, bytesPerSecond) => this.#makeOffer(lane, bytes, offset, bytesPerSecond),
-      takeOffer: (offer) => this.#offers.add(`${lane} ${peer}`, offer, this.#now()),
+      takeOffer: (offer) => {
+        this.#recent.noteOffer(this.#now());
+        this.#offers.add(`${lane} ${peer}`, offer, this.#now());
+      },
     };
   }
 
@@ -57,6 +60,7 @@ export class ChunkExchange {
 
   #makeOffer(lane: Lane, bytes: Uint8Array, offset: number, bytesPerSecond: number): Offer | null {
     if (!this.#mayOffer()) return null;
+    this.#recent.noteOffer(this.#now());
     // The last chunk is always sent, so that a fragment completes the message.
     const unsent = this.#recent.chunksOf(bytes).filter(({ start, end }) => start >= offset && end < bytes.length);
     if (unsent.length === 0) return null;

@@ -2,7 +2,11 @@ import { splitIntoChunks, type Chunk } from './chunking.ts';
 
 /** A smaller message has hardly a chunk that another message would share. */
 const MIN_BYTES = 16 * 1024;
-/** Two messages of the largest size. */
+/**
+ * A smaller message is kept only while a link is slow. Batches of small writes have such sizes, and keeping each of
+ * them would double the full garbage collections of a busy leader.
+ */
+const LARGE_BYTES = 128 * 1024;
 const FAST_BYTES_PER_SECOND = 8 * 1024 * 1024;
 export const RETENTION_MICROS = 120_000_000;
 
@@ -22,6 +26,7 @@ export class RecentMessages {
   readonly #entries = new Map<Uint8Array, Entry>();
   readonly #limit: number;
   #cost = 0;
+  #slowUntil = Number.NEGATIVE_INFINITY;
   #traffic = { second: 0, bytes: 0, previousBytes: 0 };
 
   constructor(limit: number) {
@@ -30,12 +35,18 @@ export class RecentMessages {
 
   add(bytes: Uint8Array, now: () => number): void {
     if (bytes.length < MIN_BYTES || this.#entries.has(bytes)) return;
+    if (bytes.length < LARGE_BYTES && now() >= this.#slowUntil) return;
     if (this.#isTrafficFast(bytes.length, now())) return;
     const cost = bytes.buffer.byteLength;
     if (cost > this.#limit) return;
     this.#entries.set(bytes, { addedAt: now(), cost, chunks: null });
     this.#cost += cost;
     this.#evictWhile(() => this.#cost > this.#limit);
+  }
+
+  /** Call for each offer of chunks, which only a slow link carries. */
+  noteOffer(now: number): void {
+    this.#slowUntil = now + RETENTION_MICROS;
   }
 
   expire(now: number): void {
