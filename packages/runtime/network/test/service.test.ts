@@ -371,7 +371,7 @@ describe('the service', () => {
     const frame = new Uint8Array(Buffer.concat([small, encodeRequest(2, { case: 'watch', value: {} }), unknown]));
     const [propose] = decodeRequests(frame);
     if (propose?.ask.case !== 'propose') throw new Error('no proposal');
-    expect(proposeRequest(propose.ask.value).value.buffer.byteLength).toBe(1);
+    expect(proposeRequest(propose.ask.value).value.buffer).not.toBe(frame.buffer);
     const inside = Buffer.concat([Buffer.from([0x0a, 0xee, 0x07, 0x08, 0x01]), unknown]); // a request that has it
     expect(decodeRequests(new Uint8Array(inside))).toEqual([
       expect.not.objectContaining({ $unknown: expect.anything() }),

@@ -17,7 +17,7 @@ import { PATIENCE } from '../health/outage.ts';
 import type { Node } from '../node/node.ts';
 import type { StoreOptions } from '../node/node-store.ts';
 import { reportOf } from '../node/report.ts';
-import type { Committed, ReadAnswer, ReadOptions } from '../requests/calls.ts';
+import type { Committed, ProposeOptions, ReadAnswer, ReadOptions } from '../requests/calls.ts';
 import { describeEvent } from '../telemetry/event-texts.ts';
 import { checksumOf, type WatchItem } from '../telemetry/watch-buffer.ts';
 import { readAdminRequest } from './admin-request.ts';
@@ -55,9 +55,9 @@ export function clientHandler(
   const sessions = new SessionBinder(node);
   return {
     propose(request, { name }, readmit, room) {
-      const { kind, key, value, expected } = request;
+      const { kind, key, value, expected, repeats, after } = request;
       const session = request.session && sessions.bind(name, request.session, { kind, key, value, expected });
-      const options = session === undefined ? { ...request, readmit } : { ...request, session, readmit };
+      const options = { session, repeats, after, readmit } as ProposeOptions;
       return withRoomFor(node, key, room, () => {
         const call = watchdog.call(committedAnswer);
         node.proposeFor(call, proposalOf(request), options);

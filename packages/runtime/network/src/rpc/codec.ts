@@ -23,6 +23,7 @@ import type {
   ResumePosition,
   ValuesAnswer,
 } from './messages.ts';
+import { plainView } from '../grpc/frame-writer.ts';
 import { decodeFrequentAnswer, decodeFrequentRequest } from './fast-decoder.ts';
 import { isStoreRefusal } from './store-refusal.ts';
 import {
@@ -139,7 +140,7 @@ export function proposeRequest(request: Propose): ProposeRequest {
       'Invalid proposal: `session` or `sequence` is out of range, or `kind` is unknown.',
     );
   }
-  const read: { -readonly [Key in keyof ProposeRequest]: ProposeRequest[Key] } = { value: ownBytes(value) };
+  const read: { -readonly [Key in keyof ProposeRequest]: ProposeRequest[Key] } = { value: pooledBytes(value) };
   if (key !== undefined) read.key = key;
   if (id !== 0) read.session = { id, sequence: number };
   if (kind !== '') read.kind = kind as ProposalKind;
@@ -153,6 +154,16 @@ export function proposeRequest(request: Propose): ProposeRequest {
 /** Copies a small view of a frame, which would otherwise pin the frame while the request is in flight. */
 export function ownBytes(bytes: Uint8Array): Uint8Array {
   return 2 * bytes.length < bytes.buffer.byteLength ? bytes.slice() : bytes;
+}
+
+const MAX_POOLED_BYTES = 2048;
+
+/**
+ * Like `ownBytes`, but a small copy is in the Node.js buffer pool, which saves an allocation outside the heap. The
+ * encoded command is there too, and is kept for as long.
+ */
+export function pooledBytes(bytes: Uint8Array): Uint8Array {
+  return bytes.length <= MAX_POOLED_BYTES ? plainView(Buffer.from(bytes)) : ownBytes(bytes);
 }
 
 /** @throws HS-2207 for a malformed session token. */

@@ -14,14 +14,11 @@ import {
   type RangeRequest,
   type StoreRequest,
 } from '@hypersync/kv-model';
-import { plainView } from '../grpc/frame-writer.ts';
-import { ownBytes, sessionToken, type Ask } from './codec.ts';
+import { ownBytes, pooledBytes, sessionToken, type Ask } from './codec.ts';
 import type { ExecuteOptions } from './messages.ts';
 
 type RequestInit = NonNullable<MessageInitShape<typeof pb.ExecuteSchema>['request']>;
 type KeyRequestInit = NonNullable<MessageInitShape<typeof pb.KeyRequestSchema>['request']>;
-
-const MAX_POOLED_BYTES = 2048;
 
 export function executeAsk(request: StoreRequest, { session, repeats = 0, level = '', after }: ExecuteOptions): Ask {
   const operation = { session: BigInt(session?.id ?? 0), sequence: BigInt(session?.sequence ?? 0), repeats };
@@ -229,14 +226,6 @@ export function decodeKeyWatch(request: pb.WatchKeys): KeyWatchRequest {
 
 function rangeOf({ key, end }: KeyRange): { readonly key: Uint8Array; readonly end?: Uint8Array } {
   return { key: ownBytes(key), ...(end !== undefined && { end: ownBytes(end) }) };
-}
-
-/**
- * Like `ownBytes`, but a small copy is in the Node.js buffer pool, which saves an allocation outside the heap. The
- * encoded command is there too, and is kept for as long.
- */
-function pooledBytes(bytes: Uint8Array): Uint8Array {
-  return bytes.length <= MAX_POOLED_BYTES ? plainView(Buffer.from(bytes)) : ownBytes(bytes);
 }
 
 const invalid = (message: string): HyperSyncError => new HyperSyncError(codes.invalidStoreRequest, message);
