@@ -9,7 +9,7 @@ type Visitor = (sequence: number, answer: OperationResult, stamp: number) => voi
 
 /**
  * A session's latest operations, sorted by sequence number, and its links in the LRU list. Parallel arrays avoid one
- * long-lived object per operation.
+ * long-lived object per operation. They are rings, so that the next operation of a full session moves no other.
  */
 export class Session {
   readonly id: number;
@@ -21,6 +21,8 @@ export class Session {
   readonly #indexes: number[] = [];
   /** For each operation, the value of the table's operation counter when it was recorded. */
   readonly #stamps: number[] = [];
+  /** The slot of the oldest operation. It is 0 unless the session is full. */
+  #first = 0;
   /** Operations up to this sequence number may have been dropped. */
   floor = -1;
   /** The time of last use (`performance.now()`). It is local and not part of the replicated state. */
@@ -65,33 +67,44 @@ export class Session {
 
   /** Visits the operations in the order of their sequence numbers. */
   forEach(visit: Visitor): void {
-    for (let at = 0; at < this.size; at++) visit(this.#sequences[at]!, this.#answers[at]!, this.#stamps[at]!);
+    for (let rank = 0; rank < this.size; rank++) {
+      const at = this.#slot(rank);
+      visit(this.#sequences[at]!, this.#answers[at]!, this.#stamps[at]!);
+    }
   }
 
   /** Whether the nearest sequence number on either side of `sequence` matches it. */
   hasNeighbor(sequence: number, matches: (sequence: number, neighbor: number) => boolean): boolean {
-    const at = this.#placeAtOrBefore(sequence);
-    if (at >= 0 && matches(sequence, this.#sequences[at]!)) return true;
-    return at + 1 < this.size && matches(sequence, this.#sequences[at + 1]!);
+    const rank = this.#rankAtOrBefore(sequence);
+    if (rank >= 0 && matches(sequence, this.#sequenceAt(rank))) return true;
+    return rank + 1 < this.size && matches(sequence, this.#sequenceAt(rank + 1));
   }
 
   /** Whether the session is full of later operations. */
   isFullAbove(sequence: number): boolean {
-    return this.isFull && sequence < this.#sequences[0]!;
+    return this.isFull && sequence < this.#sequenceAt(0);
   }
 
-  /** Returns where an operation is in the arrays, or -1. */
+  /** Returns the slot of the operation with this rank in the order of sequence numbers. */
+  #slot(rank: number): number {
+    return (this.#first + rank) % SESSION_DEPTH;
+  }
+
+  #sequenceAt(rank: number): number {
+    return this.#sequences[this.#slot(rank)]!;
+  }
+
+  /** Returns the slot of an operation, or -1. */
   #placeOf(sequence: number): number {
-    const at = this.#placeAtOrBefore(sequence);
-    return at >= 0 && this.#sequences[at] === sequence ? at : -1;
+    const rank = this.#rankAtOrBefore(sequence);
+    return rank >= 0 && this.#sequenceAt(rank) === sequence ? this.#slot(rank) : -1;
   }
 
-  /** Returns the place of the last operation with at most this sequence number, or -1. It is usually the latest. */
-  #placeAtOrBefore(sequence: number): number {
-    const sequences = this.#sequences;
-    let at = sequences.length - 1;
-    while (at >= 0 && sequences[at]! > sequence) at--;
-    return at;
+  /** Returns the rank of the last operation with at most this sequence number, or -1. It is usually the latest. */
+  #rankAtOrBefore(sequence: number): number {
+    let rank = this.size - 1;
+    while (rank >= 0 && this.#sequenceAt(rank) > sequence) rank--;
+    return rank;
   }
 
   /** Whether an operation is so old that the session would no longer hold it if it had been decided. */
@@ -104,16 +117,17 @@ export class Session {
    * @returns The result of the operation that it replaces, if any.
    */
   add(sequence: number, answer: OperationResult, stamp: number): OperationResult | undefined {
-    const replaced = this.isFull ? this.#answers[0] : undefined;
-    const sequences = this.#sequences;
-    let at = sequences.length;
-    if (at < SESSION_DEPTH) for (; at > 0 && sequences[at - 1]! > sequence; at--) this.#move(at - 1, at);
-    else {
-      this.floor = Math.max(this.floor, sequences[0]!);
-      // Moving in place avoids `shift`, after which the arrays would have to grow again.
-      for (at = 0; at + 1 < SESSION_DEPTH && sequences[at + 1]! <= sequence; at++) this.#move(at + 1, at);
+    const replaced = this.isFull ? this.#answers[this.#first] : undefined;
+    let rank = this.size;
+    if (this.isFull) {
+      this.floor = Math.max(this.floor, this.#sequenceAt(0));
+      this.#first = this.#slot(1);
+      rank--;
     }
-    sequences[at] = sequence;
+    for (; rank > 0 && this.#sequenceAt(rank - 1) > sequence; rank--)
+      this.#move(this.#slot(rank - 1), this.#slot(rank));
+    const at = this.#slot(rank);
+    this.#sequences[at] = sequence;
     this.#answers[at] = answer;
     this.#indexes[at] = 0;
     this.#stamps[at] = stamp;
@@ -123,25 +137,31 @@ export class Session {
   /** Removes the operations with at most this stamp, and returns their results. */
   removeUpTo(stamp: number): OperationResult[] {
     const removed: OperationResult[] = [];
-    for (let at = this.size - 1; at >= 0; at--) {
+    for (let rank = this.size - 1; rank >= 0; rank--) {
+      const at = this.#slot(rank);
       if (this.#stamps[at]! > stamp) continue;
       removed.push(this.#answers[at]!);
-      this.#removeAt(at);
+      this.#remove(rank);
     }
     return removed;
   }
 
   writeIndexes(writer: AbiWriter): void {
-    for (const index of this.#indexes) writer.uint(index);
+    for (let rank = 0; rank < this.size; rank++) writer.uint(this.#indexes[this.#slot(rank)]!);
   }
 
   readIndexes(reader: AbiReader): void {
-    for (const at of this.#indexes.keys()) this.#indexes[at] = reader.uint();
+    for (let rank = 0; rank < this.size; rank++) this.#indexes[this.#slot(rank)] = reader.uint();
   }
 
-  #removeAt(at: number): void {
-    this.floor = Math.max(this.floor, this.#sequences[at]!);
-    for (const column of [this.#sequences, this.#answers, this.#indexes, this.#stamps]) column.splice(at, 1);
+  #remove(rank: number): void {
+    this.floor = Math.max(this.floor, this.#sequenceAt(rank));
+    const columns: unknown[][] = [this.#sequences, this.#answers, this.#indexes, this.#stamps];
+    for (const column of columns) {
+      if (this.#first > 0) column.push(...column.splice(0, this.#first));
+      column.splice(rank, 1);
+    }
+    this.#first = 0;
   }
 
   #move(from: number, to: number): void {
