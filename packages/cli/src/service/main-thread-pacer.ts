@@ -28,7 +28,8 @@ export function paceMainThread(): void {
   }, POLL_MS).unref();
   // Only a node that allocates collects its young generation, so an idle one is not polled.
   new PerformanceObserver(() => {
-    if (process.memoryUsage.rss() < limit / 2) return;
+    // The peak takes one system call, and the present size takes reading a file.
+    if (1024 * process.resourceUsage().maxRSS < limit / 2 || process.memoryUsage.rss() < limit / 2) return;
     if (pollsLeft <= 0) timer.refresh();
     pollsLeft = POLLS;
   }).observe({ type: 'gc' });
