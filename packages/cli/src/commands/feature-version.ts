@@ -52,7 +52,7 @@ const ADDITIONS: ReadonlyMap<number, string> = new Map([
   [4, 'adds cluster IDs, lets members rejoin after losing their data, and revokes certificates'],
   [
     5,
-    "follows the vendor's changed defaults, lets a mechanism raise its own format, and applies the cap of proof-of-stake to changes of the cluster, snapshots and certificates",
+    "follows the vendor's changed defaults, lets a mechanism raise its own format, ends the wait of proof-of-stake for its slots, and applies its cap to changes of the cluster, snapshots and certificates",
   ],
 ]);
 

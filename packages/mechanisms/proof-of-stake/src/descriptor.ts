@@ -4,8 +4,6 @@ export const DESCRIPTOR: Descriptor<'total-order'> = {
   id: 'proof-of-stake',
   version: '1.0.4',
   interfaceVersion: '1.0.0',
-  // In format 2, slots follow messages.
-  formats: { min: 1, max: 2 },
   guarantee: 'total-order',
   operations: ['append'],
   reads: ['linearizable', 'sequential'],

@@ -342,8 +342,9 @@ export class State {
 }
 
 /** The inactivity leak and the age of a trusted checkpoint measure time in epochs, so they need the clock. */
-function paceOf({ format = 1 }: MechanismInit, { leakAfterEpochs, weakSubjectivityEpochs }: Config): Setup['pace'] {
-  return format >= 2 && leakAfterEpochs === 0 && weakSubjectivityEpochs === 0 ? 'messages' : 'clock';
+function paceOf({ featureVersion = 0 }: MechanismInit, config: Config): Setup['pace'] {
+  const needsClock = config.leakAfterEpochs > 0 || config.weakSubjectivityEpochs > 0;
+  return featureVersion >= MECHANISM_FEATURES.slotsFollowMessages && !needsClock ? 'messages' : 'clock';
 }
 
 export function makeSetup(init: MechanismInit, image: DurableImage): Setup {

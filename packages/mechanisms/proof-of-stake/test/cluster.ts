@@ -14,6 +14,7 @@ export const EPOCH = 4 * SLOT;
 /** What the wall clocks show beyond the monotonic ones. */
 const WALL = 900_000_000;
 
+/** A cluster at the last feature version whose slots follow the clock. */
 export class Cluster extends testkit.SignedCluster<Message> {
   /** Configuration of one node that differs from the others'; counts from its next start. */
   readonly overrides = new Map<NodeId, Record<string, unknown>>();
@@ -29,7 +30,7 @@ export class Cluster extends testkit.SignedCluster<Message> {
   }
 
   protected override init(id: NodeId, applied: number): MechanismInit {
-    return { ...super.init(id, applied), config: { ...this.config, ...this.overrides.get(id) } };
+    return { ...super.init(id, applied), featureVersion: 4, config: { ...this.config, ...this.overrides.get(id) } };
   }
 
   protected encode(message: Message): Uint8Array {

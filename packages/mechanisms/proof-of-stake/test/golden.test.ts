@@ -1,4 +1,4 @@
 import { goldenScripts } from '@hypersync/testkit/golden';
-import plugin from '../src/index.ts';
+import { newest as plugin } from './newest.ts';
 
 goldenScripts({ plugin, folder: new URL('golden/', import.meta.url) });

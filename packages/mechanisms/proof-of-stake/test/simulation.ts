@@ -5,7 +5,6 @@ import {
   type NodeView,
   type SimulationOptions,
 } from '@hypersync/testkit/consensus';
-import plugin from '../src/index.ts';
 import {
   boostEndsWithItsSlot,
   finalizedPrefixesAgree,
@@ -13,13 +12,15 @@ import {
   weightsComeFromFinality,
 } from './invariants.ts';
 import { corrupting } from './corrupting.ts';
+import { newest as plugin } from './newest.ts';
 
 const config = { slotMs: 40, slotsPerEpoch: 4, heartbeatMs: 200, ticketTimeoutMs: 10_000 };
 const workload = { timeout: 3_000_000 };
 
 const MESSAGES = { nodes: 4, order: 'prompt', proposers: [0] } as const;
 /** The leak never starts in these scenarios, but enabling it makes slots follow the clock. */
-const SLOTS = { ...MESSAGES, config: { leakAfterEpochs: 1000 } } as const;
+const BY_THE_CLOCK = { leakAfterEpochs: 1000 };
+const SLOTS = { ...MESSAGES, config: BY_THE_CLOCK } as const;
 
 /** How this mechanism is simulated: by the compliance suite, the long runs, the planted bugs and the explorer alike. */
 export const simulation: ComplianceOptions<'total-order'> = {
@@ -27,7 +28,7 @@ export const simulation: ComplianceOptions<'total-order'> = {
   seeds: 6,
   restarts: 3,
   config,
-  variants: [{ weighting: 'stake' }, { weighting: 'stake', leakAfterEpochs: 3 }],
+  variants: [{ weighting: 'stake' }, { weighting: 'stake', leakAfterEpochs: 3 }, BY_THE_CLOCK],
   // reputation and uptime make light members heavier, and a cap makes heavy ones lighter, unless stake alone counts
   countsAsGiven: ({ weighting }) => weighting === 'stake',
   badConfigs: [

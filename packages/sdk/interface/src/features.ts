@@ -14,6 +14,8 @@ export const MECHANISM_FEATURES = {
   rangeDigests: 4,
   /** Capped stakes also count for ending an epoch, for snapshots, for the expiry of leases and for certificates. */
   cappedVotes: 5,
+  /** The slots of a chain end with their blocks, instead of by the wall clock. */
+  slotsFollowMessages: 5,
   /** The host passes the mechanism's own format. */
   ownFormats: 5,
 } as const;

@@ -30,12 +30,20 @@ it('proof-of-stake takes less than a second for a write between continents', () 
     expect(await slowestWriteMs(world, 10)).toBeLessThan(1000);
   }));
 
-it('proof-of-stake follows the clock, as released members do, until the operator raises its format', () =>
+it('proof-of-stake follows the clock, as released members do, until the operator raises the feature version', () =>
   inCluster('proof-of-stake', 'abcd', { ...DEFAULTS, featureVersion: 4 }, async (world) => {
     await ready(world, 'abcd');
     expect(await slowestWriteMs(world, 1)).toBeGreaterThan(5000);
-    await world.migrate({ mechanism: 'proof-of-stake', featureVersion: 5, format: 2 }, {});
+    await world.migrate({ mechanism: 'proof-of-stake', featureVersion: 5 }, {});
     await ready(world, 'abcd');
     expect(await valuesAt(world, 'd')).toEqual(['value 0']);
+    expect(await slowestWriteMs(world, 3)).toBeLessThan(100);
+  }));
+
+it('proof-of-stake waits for no slot in a cluster that has migrated to it', () =>
+  inCluster('raft', 'abcd', { ...DEFAULTS, mechanisms: ['raft', 'proof-of-stake'] }, async (world) => {
+    await ready(world, 'abcd');
+    await world.migrate({ mechanism: 'proof-of-stake' }, {});
+    await ready(world, 'abcd');
     expect(await slowestWriteMs(world, 3)).toBeLessThan(100);
   }));
