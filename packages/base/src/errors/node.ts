@@ -80,7 +80,8 @@ export const NODE_ERRORS = {
   },
   'HS-2060': {
     title: 'State size limit reached',
-    cause: 'The write would grow the state beyond its quota. It did not take effect. Reads and deletes still work.',
+    cause:
+      'The write would grow the state beyond its quota, or beyond what the memory limit of a member allows. It did not take effect. Reads and deletes still work.',
     hint: 'Delete keys, or raise the quota with hypersync quota set SIZE. That needs feature version 2; see hypersync feature-version. A mechanism without total order has its own limits, which hypersync info shows.',
     exit: 73,
     http: 507,

@@ -2,7 +2,6 @@
  * @file The one interface behind which the host treats its two kinds of epoch alike. In the first, the members decide a
  * log, which the host applies to the application's state. In the second, the mechanism holds its own state.
  */
-import type { MemoryPlan } from '@hypersync/base/memory-plan';
 import type {
   Descriptor,
   DurableImage,
@@ -36,7 +35,7 @@ export interface Replica {
   readonly state: ReplicatedState;
   readonly driver: NodeDriver;
   readonly realm: Realm;
-  readonly deps: { readonly plugin: AdmittedPlugin; readonly plan: MemoryPlan };
+  readonly deps: { readonly plugin: AdmittedPlugin };
   readonly lastOutput: readonly KeyedValues[];
   /** Reads the state of a plugin that answers no `scan`. */
   exportState(): Promise<{ readonly entries: readonly KeyedValues[] }>;

@@ -52,9 +52,7 @@ export const OWN_STATE: EpochKind = {
   },
 
   fitProblem: async (member, next) =>
-    (await loweredLimitProblem(member, next)) ??
-    importProblem(member.state.machine, next) ??
-    memoryProblem(member, next),
+    (await loweredLimitProblem(member, next)) ?? importProblem(member.state.machine, next),
   importProblem,
   maxValueBytes: () => LIMITS.proposalBytes,
   takeFrom: (machine) => machine.entries?.() ?? [],
@@ -114,14 +112,6 @@ async function loweredLimitProblem(member: Replica, { epoch }: Successor): Promi
   const limit = stateLimitOf(member.descriptor, epoch.config) ?? Infinity;
   if (usage === null || limit >= Math.min(usage.bytes, usage.quotaBytes)) return null;
   return `The state has ${formatSize(usage.bytes)}, which exceeds the new limit of ${formatSize(limit)}. Delete keys first.`;
-}
-
-function memoryProblem({ self, state: { machine }, deps }: Replica, { descriptor }: Successor): string | null {
-  if (!(machine instanceof Store)) return null;
-  const { bytes } = machine.state.keyspace.usage;
-  const limit = deps.plan.stateBytes;
-  if (bytes <= limit) return null;
-  return `The state has ${formatSize(bytes)}, but mechanism "${descriptor.id}" keeps it in memory, and the memory limit of node "${self}" allows ${formatSize(limit)}. Delete keys, or raise that limit.`;
 }
 
 /** Checks the built-in store without loading it. The mechanism may still refuse the import. */

@@ -42,7 +42,7 @@ import {
 } from '../requests/calls.ts';
 import { worstCaseBytes } from '../primitives/worst-case-memory.ts';
 import type { LowestCapacities } from '../requests/member-limits.ts';
-import { StateMemory } from '../requests/state-memory.ts';
+import { StateMemory, usageWithin } from '../requests/state-memory.ts';
 import { ProposalWindow } from '../requests/proposal-window.ts';
 import { DecisionCertifier } from '../requests/decision-certifier.ts';
 import { LostWrites } from '../requests/lost-writes.ts';
@@ -447,7 +447,7 @@ export class Node {
 
   /** Returns the size of the state on this node and its quota; null if the state has neither or is not available. */
   stateUsage(): Promise<StateUsage | null> {
-    return this.member.kind.usage(this.member);
+    return usageWithin(this.member, this.capacities.stateBytes);
   }
 
   /** Queries the mechanism's current status. If the mechanism has stopped, rejects with the reason. */

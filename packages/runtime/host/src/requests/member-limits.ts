@@ -38,12 +38,17 @@ export class MemberLimits {
   constructor(self: NodeId, own: Capacity, stored: Pick<StorageIds, 'capacities' | 'setCapacities'>) {
     this.#own = { ...own, node: self };
     this.#stored = stored;
-    this.#lowest = this.#findLowest();
+    this.#lowest = this.#findLowest(this.#members);
   }
 
   /** It is the same object until an epoch begins or a capacity changes. */
   get lowest(): LowestCapacities {
     return this.#lowest;
+  }
+
+  /** Returns the capacities that would be the lowest in a later epoch, as far as its members have announced theirs. */
+  lowestIn({ members }: Epoch): LowestCapacities {
+    return this.#findLowest(members.map(({ id }) => id));
   }
 
   /** Counts the members of this epoch from now on, and forgets all other peers. */
@@ -60,11 +65,11 @@ export class MemberLimits {
   #store(entries: readonly (readonly [NodeId, Capacity])[]): void {
     const capacities = Object.fromEntries(entries);
     if (!isDeepStrictEqual(capacities, { ...this.#stored.capacities })) this.#stored.setCapacities(capacities);
-    this.#lowest = this.#findLowest();
+    this.#lowest = this.#findLowest(this.#members);
   }
 
-  #findLowest(): LowestCapacities {
-    const peers = Object.entries(this.#stored.capacities).filter(([id]) => this.#members.includes(id));
+  #findLowest(members: readonly NodeId[]): LowestCapacities {
+    const peers = Object.entries(this.#stored.capacities).filter(([id]) => members.includes(id));
     const lowestOf = (figure: Figure): MemberCapacity =>
       peers
         .map(([node, capacity]) => ({ ...capacity, node, [figure]: Math.max(SMALLEST[figure], capacity[figure]) }))

@@ -1,6 +1,8 @@
 /** @file Keeps a state that lives in memory within every member's plan. The built-in store is on disk. */
 import { codes, formatSize, HyperSyncError } from '@hypersync/base';
 import type { Outcome } from '@hypersync/interface';
+import { KeyValue, Store } from '@hypersync/state';
+import type { StateUsage, Successor } from '../epoch-kinds/epoch-kind.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { stateLimitOf } from '../plugins/state-capacity.ts';
 import type { MemberCapacity } from './member-limits.ts';
@@ -11,7 +13,8 @@ const FRESH_MS = 250;
 /** The outcome of a write that has to wait for a measurement. */
 export const UNMEASURED: Outcome = { kind: 'rejected', reason: 'overloaded', retryable: true, hint: null };
 
-type StateBound = Pick<MemberCapacity, 'node' | 'stateBytes'>;
+/** @internal */
+export type StateBound = Pick<MemberCapacity, 'node' | 'stateBytes'>;
 
 /** What is known of the size of the state in one epoch. */
 interface Estimate {
@@ -82,6 +85,25 @@ export function stateExceedsMemory({ node, stateBytes }: StateBound): HyperSyncE
   return new HyperSyncError(
     codes.stateFull,
     `The write would grow the state beyond the ${formatSize(stateBytes)} that the memory limit of node "${node}" allows.`,
-    { hint: 'Delete keys, or restart every member with a higher memory limit.', details: { quota: stateBytes } },
+    { hint: `Delete keys, or restart node "${node}" with a higher memory limit.`, details: { quota: stateBytes } },
   );
+}
+
+/** @internal Returns the size of a member's state, and the limit that its writes meet first. */
+export async function usageWithin(member: EpochMember, { stateBytes }: StateBound): Promise<StateUsage | null> {
+  const usage = await member.kind.usage(member);
+  const isInMemory = member.kind.holdsKeys || member.state.machine instanceof KeyValue;
+  return usage !== null && isInMemory ? { ...usage, quotaBytes: Math.min(usage.quotaBytes, stateBytes) } : usage;
+}
+
+/** @internal Returns why the built-in store cannot move into the memory of the next mechanism, or null if it can. */
+export function memoryProblem(
+  { state: { machine } }: EpochMember,
+  { descriptor, kind }: Successor,
+  { node, stateBytes }: StateBound,
+): string | null {
+  if (!kind.holdsKeys || !(machine instanceof Store)) return null;
+  const { bytes } = machine.state.keyspace.usage;
+  if (bytes <= stateBytes) return null;
+  return `The state has ${formatSize(bytes)}, but mechanism "${descriptor.id}" keeps it in memory, and the memory limit of node "${node}" allows ${formatSize(stateBytes)}. Delete keys, or raise that limit.`;
 }

@@ -293,7 +293,8 @@ export class EpochManager {
   /** Checks that this node could enter the epoch and preloads its mechanism. Throws the reason if it could not. */
   preflight(epoch: Epoch): Promise<void> {
     this.#connections.onProposal(epoch);
-    return this.health.trackPreflight(epoch, preflight(epoch, this.#member, this.#deps, this.#preloader));
+    const bound = this.limits.lowestIn(epoch).stateBytes;
+    return this.health.trackPreflight(epoch, preflight(epoch, this.#member, this.#deps, this.#preloader, bound));
   }
 
   /** Loads the mechanism of an epoch that needs no preflight checks. */

@@ -7,6 +7,7 @@ import { canContinueWith } from '../epoch/lineage.ts';
 import { buildOf, pendingDefaults } from '../epoch/settings.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import { successorOf } from '../epoch-kinds/kind-of.ts';
+import { memoryProblem, type StateBound } from '../requests/state-memory.ts';
 import type { NodeDeps } from './deps.ts';
 import type { Preloader } from './preload.ts';
 
@@ -15,12 +16,15 @@ import type { Preloader } from './preload.ts';
  * advance because the end of the current epoch cannot be undone. Throws the first problem found.
  *
  * @param current This node's member in the current epoch; null for a joining node.
+ * @param bound The member of the epoch that has the least memory. It may be down, and so unable to object itself.
+ * @internal
  */
 export async function preflight(
   epoch: Epoch,
   current: EpochMember | null,
   { self, admit, keys, machine, plugin: pluginOf }: NodeDeps,
   preloader: Preloader,
+  bound: StateBound,
 ): Promise<void> {
   const plugin = pluginOf(epoch.mechanism);
   const { descriptor } = plugin;
@@ -39,7 +43,7 @@ export async function preflight(
       codes.memberCannotSign,
       `Mechanism "${epoch.mechanism}" signs its messages, but the public key of node "${self}" does not match its signing key.`,
     );
-  const problem = current === null ? null : await next.kind.fitProblem(current, next);
+  const problem = current && ((await next.kind.fitProblem(current, next)) ?? memoryProblem(current, next, bound));
   if (problem !== null) throw new HyperSyncError(codes.migrationNotPossible, problem);
   const entries = current === null ? null : await current.kind.entriesToImport(current, next);
   const keepsLog = current !== null && canContinueWith(current, epoch);

@@ -80,6 +80,7 @@ describe('a member with much memory', () => {
         await expect(fill()).rejects.toMatchObject(refusalBy('c', codes.stateFull));
         expect(written * value.length).toBeLessThanOrEqual(SMALL_PLAN.stateBytes);
         expect(written * value.length).toBeGreaterThan(0.9 * SMALL_PLAN.stateBytes);
+        expect(await world.node('a').stateUsage()).toMatchObject({ quotaBytes: SMALL_PLAN.stateBytes });
       });
     },
   );
@@ -91,6 +92,18 @@ describe('a member with much memory', () => {
       await world.restart('a');
       await meet(world);
       await expect(execute(world, 'a', LARGE_TXN)).rejects.toMatchObject(refusalBy('c'));
+    }));
+
+  it('refuses to move the store into the memory of a small member that is down, unless that member leaves', () =>
+    inWorld(cluster('raft', { mechanisms: ['raft', 'quorum'], nodes: ['a', 'b', 'c', 'd'] }), async (world) => {
+      for (let i = 0; i < 14; i++) await world.node('a').propose({ key: `k${i}`, value: 'v'.repeat(500_000) }, OPTIONS);
+      world.kill('c');
+      const problemWith = async (ids: readonly string[]): Promise<string | null> => {
+        const target = { mechanism: 'quorum', members: ids.map((id) => world.member(id)) };
+        return (await world.node('a').migration.plan(target)).problem;
+      };
+      expect(await problemWith(['a', 'b', 'c', 'd'])).toContain('the memory limit of node "c"');
+      expect(await problemWith(['a', 'b', 'd'])).toBeNull();
     }));
 
   it('takes the request once the small member has restarted with more memory', () => {
