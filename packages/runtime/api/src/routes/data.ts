@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, toUtf8, type JsonValue } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, toUtf8, type JsonValue } from '@hypersync/base';
 import {
   checksumOf,
   DEFAULT_KEY,
@@ -91,27 +91,33 @@ export const read: Handler = async (call, context) => {
   const { key, revision } = call.parameters as { key: string; revision?: number };
   const [bytes, options] = [keyIn(call, 'key')!, optionsOf(call)];
   const permissions = permissionsFor('keys:read', { key: bytes });
-  if (!node.store.isAvailable && revision === undefined) {
-    await node.store.roomFor({ type: 'range', key: bytes }, call.memory.room);
-    const { values, typed, position } = await call.guard.perform(permissions, (readmit) =>
-      node.read(keyAsText(bytes), { ...options, readmit }),
-    );
-    return answerRead(call.preconditions, tagOfValues(values), () => ({
-      key,
-      typed: typed?.map(siblingAsJson),
-      values: values.map(toJson),
-      position,
-      node: node.id,
-      ...sessionAfter(call, position),
-    }));
+  const needsStore = (): boolean => node.store.isAvailable || revision !== undefined;
+  if (needsStore()) {
+    try {
+      const { entry, ...reading } = await call.guard.perform(permissions, (readmit) =>
+        readEntry(node, { key: bytes, revision }, { ...options, readmit }, call.memory.room),
+      );
+      return answerRead(call.preconditions, tagOfEntry(entry), () => {
+        const values = entry === undefined ? [] : [toJson(entry.value)];
+        return { key, values, ...reading, node: node.id, ...(entry && metadataOf(entry)) };
+      });
+    } catch (thrown) {
+      // A migration may have taken the store away meanwhile.
+      if (errorFrom(thrown).code !== codes.unsupportedOperation || needsStore()) throw thrown;
+    }
   }
-  const { entry, ...reading } = await call.guard.perform(permissions, (readmit) =>
-    readEntry(node, { key: bytes, revision }, { ...options, readmit }, call.memory.room),
+  await node.store.roomFor({ type: 'range', key: bytes }, call.memory.room);
+  const { values, typed, position } = await call.guard.perform(permissions, (readmit) =>
+    node.read(keyAsText(bytes), { ...options, readmit }),
   );
-  return answerRead(call.preconditions, tagOfEntry(entry), () => {
-    const values = entry === undefined ? [] : [toJson(entry.value)];
-    return { key, values, ...reading, node: node.id, ...(entry && metadataOf(entry)) };
-  });
+  return answerRead(call.preconditions, tagOfValues(values), () => ({
+    key,
+    typed: typed?.map(siblingAsJson),
+    values: values.map(toJson),
+    position,
+    node: node.id,
+    ...sessionAfter(call, position),
+  }));
 };
 
 const sizeOfItem = (item: WatchItem): number => (item.type === 'decision' ? (item.decision.value?.length ?? 0) : 0);

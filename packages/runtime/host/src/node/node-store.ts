@@ -351,6 +351,8 @@ export class NodeStore {
       await this.#node.readBarrier(options);
       const waiting = this.roomFor(query, options.room);
       if (waiting !== null) await waiting;
+      // A migration may have taken the store away meanwhile.
+      if (!this.isAvailable) return await executeWithoutStore(this.#node, query, options);
       return await this.#query(query, options);
     } catch (thrown) {
       return asError(thrown);
