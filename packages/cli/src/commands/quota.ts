@@ -13,6 +13,8 @@ export interface QuotaFlags extends AuthorizerFlags {
   readonly txnOperations?: string;
 }
 
+const MEMORY_BOUND = 'If the quota is below those limits, the member with the lowest memory limit sets it.';
+
 /** Changes limits of the store in a new epoch, and shows the result. */
 export async function setQuota(context: Context, flags: QuotaFlags, size?: string): Promise<number> {
   const store = wantedSettings(size, flags);
@@ -48,7 +50,9 @@ export async function showQuota(context: Context, flags: QuotaFlags): Promise<nu
   };
   const lines = [
     state === null ? 'This node does not report the size of its state.' : usageText(state),
-    ...(mechanism.guarantee === 'total-order' ? [] : [`The mechanism sets the limits. ${settingsHint(mechanism.id)}`]),
+    ...(mechanism.guarantee === 'total-order'
+      ? []
+      : [`The mechanism sets the limits. ${settingsHint(mechanism.id)}`, MEMORY_BOUND]),
     ...(store === undefined ? [] : [`The history keeps up to ${store.historyRevisions} revisions.`]),
     ...(store?.requestBytes === undefined
       ? []

@@ -79,8 +79,10 @@ export class StateCall implements RetryableRequest {
     const after = causalDependencies(member, this.after);
     if (after === null) return listener.resolve(BEHIND);
     const { stateMemory, capacities } = this.#context;
-    if (this.#request.type === 'delete') stateMemory.noteDelete();
-    else if (this.bytes !== undefined && !stateMemory.admit(member, this.bytes, capacities().stateBytes))
+    const { bytes } = this;
+    const { type } = this.#request;
+    if (type === 'delete') stateMemory.noteDelete();
+    else if (bytes !== undefined && !stateMemory.admit(member, bytes, capacities().stateBytes, type === 'import'))
       return listener.resolve(UNMEASURED);
     const operation = this.#operation;
     const { id: session, sequence } = operation instanceof ClientOperation ? operation.idIn(member) : operation;

@@ -45,17 +45,20 @@ export class StateMemory {
    *
    * @param bytes By how much it may grow the state.
    * @param bound The member that has the least memory for the state.
+   * @param replaces Whether it restores keys that may exist. It then needs no room of its own, so that a full state
+   * takes its own backup. The state can exceed the bound by that one write.
    * @throws HS-2060 if the state has no room for it.
    */
-  admit(member: EpochMember, bytes: number, bound: StateBound): boolean {
+  admit(member: EpochMember, bytes: number, bound: StateBound, replaces = false): boolean {
     if (!member.kind.holdsKeys) return true;
     const estimate = this.#estimateFor(member);
     if (estimate.mechanismLimit <= bound.stateBytes) return true;
 
     const { measured } = estimate;
+    const room = bound.stateBytes - (replaces ? 0 : bytes);
     const isFresh = measured !== null && performance.now() < measured.freshUntil;
-    if (isFresh && measured.bytes + bytes > bound.stateBytes) throw stateExceedsMemory(bound);
-    const fits = measured !== null && measured.bytes + estimate.addedBytes + bytes <= bound.stateBytes;
+    if (isFresh && measured.bytes > room) throw stateExceedsMemory(bound);
+    const fits = measured !== null && measured.bytes + estimate.addedBytes <= room;
     if (!estimate.isMeasuring && !(isFresh && fits)) void measure(member, estimate);
     if (fits) estimate.addedBytes += bytes;
     return fits;
@@ -105,5 +108,5 @@ export function memoryProblem(
   if (!kind.holdsKeys || !(machine instanceof Store)) return null;
   const { bytes } = machine.state.keyspace.usage;
   if (bytes <= stateBytes) return null;
-  return `The state has ${formatSize(bytes)}, but mechanism "${descriptor.id}" keeps it in memory, and the memory limit of node "${node}" allows ${formatSize(stateBytes)}. Delete keys, or raise that limit.`;
+  return `The state has ${formatSize(bytes)}, but mechanism "${descriptor.id}" keeps it in memory, and the memory limit of node "${node}" allows ${formatSize(stateBytes)}. Delete keys, raise that limit, or remove that member.`;
 }

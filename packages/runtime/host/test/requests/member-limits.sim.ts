@@ -85,6 +85,22 @@ describe('a member with much memory', () => {
     },
   );
 
+  it.each(['crdt', 'merkle-tree', 'quorum', 'vector-clock'])(
+    'restores the backup of a full state under %s',
+    (mechanism) =>
+      inWorld(cluster(mechanism), async (world) => {
+        const node = world.node('a');
+        const fill = async (): Promise<void> => {
+          for (let i = 0; i < 200; i++) await node.propose({ key: `k${i}`, value: 'v'.repeat(200_000) }, OPTIONS);
+        };
+        await expect(fill()).rejects.toMatchObject(refusalBy('c', codes.stateFull));
+        const backup = await node.mechanism.save({});
+        expect(await node.mechanism.restore(backup, { exact: true })).toMatchObject({
+          restored: backup.entries.length,
+        });
+      }),
+  );
+
   it('remembers a small member that is down across its own restart', () =>
     inWorld(cluster('raft'), async (world) => {
       await meet(world);
