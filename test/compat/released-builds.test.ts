@@ -12,7 +12,7 @@ import { isSince030, RELEASES } from './releases.ts';
 /** Later releases declare their capabilities. */
 const UNDECLARED = RELEASES.slice(0, 3);
 const WITH_QUORUM_READS = ['hotstuff', 'pbft', 'simple-bft', 'tendermint'];
-const UNCHANGED = ['paxos', 'proof-of-stake', 'raft'];
+const LATER_LIMITS: Record<string, number> = { paxos: Infinity, 'proof-of-stake': 4, raft: Infinity };
 
 describe.for(UNDECLARED)('the packages of $version', (release) => {
   it.for(['0.1.5', '0.2.0', '0.3.0', '1.0.0', '1.0.2', '7.0.0'])(
@@ -28,7 +28,7 @@ describe.for(UNDECLARED)('the packages of $version', (release) => {
         expect(runtimeCapabilities({ version, files: runtime.files.filter(isKept) })).toEqual(expected);
         for (const { mechanism, files } of plugins) {
           const newest = WITH_QUORUM_READS.includes(mechanism.id) ? Math.max(2, featureVersion) : 3;
-          const limit = UNCHANGED.includes(mechanism.id) ? Infinity : newest;
+          const limit = LATER_LIMITS[mechanism.id] ?? newest;
           const build = { version, files: files.filter(isKept) };
           expect(releasedPluginFeatureVersion(mechanism.id, build), mechanism.id).toBe(limit);
         }

@@ -79,6 +79,9 @@ const WITHOUT_TOTAL_ORDER = [
   'vector-clock',
 ];
 
+/** Proof-of-stake is the same up to this feature version. The next one changes how it counts votes and ends slots. */
+const LAST_OF_EARLY_STAKE = 4;
+
 /** A node of release 0.3.0 calls its peers on these topics unasked, and one of release 0.2.0 never does. */
 const TOPICS_OF_0_3 = ['upgrades', 'state-digest', 'security settings'];
 
@@ -97,6 +100,7 @@ export function releasedRuntime(build: Build): RuntimeCapabilities {
 /** Returns the newest feature version of a plugin that declares none, or infinity if it has no known limit. */
 export function releasedPluginFeatureVersion(mechanism: string, build: Build): number {
   if (WITHOUT_TOTAL_ORDER.includes(mechanism)) return RELEASE_0_3.pluginFeatureVersion;
+  if (mechanism === 'proof-of-stake') return LAST_OF_EARLY_STAKE;
   const candidates = RELEASES.filter(({ pluginFiles }) => Object.hasOwn(pluginFiles, mechanism));
   const release =
     candidates.find(({ pluginFiles }) => hasAny(build, pluginFiles[mechanism]!)) ??
