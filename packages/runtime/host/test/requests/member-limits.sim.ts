@@ -87,8 +87,8 @@ describe('a member with much memory', () => {
 
   it.each(['crdt', 'merkle-tree', 'quorum', 'vector-clock'])(
     'restores the backup of a full state under %s',
-    (mechanism) =>
-      inWorld(cluster(mechanism), async (world) => {
+    async (mechanism) => {
+      await inWorld(cluster(mechanism), async (world) => {
         const node = world.node('a');
         const fill = async (): Promise<void> => {
           for (let i = 0; i < 200; i++) await node.propose({ key: `k${i}`, value: 'v'.repeat(200_000) }, OPTIONS);
@@ -98,7 +98,8 @@ describe('a member with much memory', () => {
         expect(await node.mechanism.restore(backup, { exact: true })).toMatchObject({
           restored: backup.entries.length,
         });
-      }),
+      });
+    },
   );
 
   it('remembers a small member that is down across its own restart', () =>
