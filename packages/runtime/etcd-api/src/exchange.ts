@@ -147,9 +147,14 @@ export class Exchange implements Holder {
     if (options?.room === undefined && mayReturnMuch(request)) return this.#executeWithRoom(request, options);
     const { backend, client, guard, account } = this.#deps;
     return guard.execute(request, {
-      run: (actor, readmit) => {
+      run: (actor, requirePermission) => {
         if (!isStoreQuery(request) && !account.proposals.take())
           throw this.#overLimit('exceeded its proposals per second');
+        // An epoch without the store would answer without a revision.
+        const readmit = (): void => {
+          backend.requireStore();
+          requirePermission();
+        };
         return backend.execute(client.name, request, { ...options, actor, readmit });
       },
       query: (query, actor) => backend.execute(client.name, query, { actor }),

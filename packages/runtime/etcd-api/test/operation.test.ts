@@ -61,6 +61,21 @@ describe('a cluster that cannot serve the API', () => {
     expect((await client.status({})).errors).toEqual([refusal.details]);
   });
 
+  it('gives no answer without a revision to a request that a migration overtakes', async () => {
+    await using cluster = await startRunning({ mechanisms: ['raft', 'quorum'] });
+    const { client, node } = await open(cluster.nodes[0]);
+    const revisions = new Set([(await client.put({ ...KEY, value: bytes('v') })).header!.revision]);
+    const repeat = async (request) => {
+      for (;;) revisions.add((await request()).header.revision);
+    };
+    const requests = [() => client.put({ ...KEY, value: bytes('v') }), () => client.range(KEY)];
+    const failures = requests.map((request) => failureOf(repeat(request)));
+    await node.migration.start({ mechanism: 'quorum' }, { allowWeaker: true });
+    await Promise.all(failures);
+    await expect(client.range(KEY)).rejects.toMatchObject({ code: status.FAILED_PRECONDITION });
+    expect(revisions).not.toContain(0n);
+  });
+
   it('has no leader while the node waits to be added', async () => {
     await using cluster = await startRunning({ nodes: 2, node: () => ({ joins: true }) });
     const { api, client } = await open(cluster.nodes[0]);

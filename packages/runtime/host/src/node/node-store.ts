@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { ReadLevel } from '@hypersync/interface';
 import {
   checkKeyWatch,
@@ -320,11 +320,22 @@ export class NodeStore {
   }
 
   #execute(request: StoreRequest, options: StoreOptions): Promise<StoreResponse> {
-    if (!(this.#node.member.state.machine instanceof Store)) {
-      const execute = (): Promise<StoreResponse> => executeWithoutStore(this.#node, request, options).catch(asError);
-      const waiting = request.type === 'range' ? this.roomFor(request, options.room) : null;
-      return waiting?.then(execute) ?? execute();
-    }
+    if (!(this.#node.member.state.machine instanceof Store)) return this.#executeWithoutStore(request, options);
+    return this.#executeInStore(request, options).catch((thrown: unknown) => {
+      // A migration has taken the store away. HS-2019 means that the request has had no effect.
+      if (errorFrom(thrown).code !== codes.unsupportedOperation || this.isAvailable) throw thrown;
+      options.readmit?.();
+      return this.#executeWithoutStore(request, options);
+    });
+  }
+
+  #executeWithoutStore(request: StoreRequest, options: StoreOptions): Promise<StoreResponse> {
+    const execute = (): Promise<StoreResponse> => executeWithoutStore(this.#node, request, options).catch(asError);
+    const waiting = request.type === 'range' ? this.roomFor(request, options.room) : null;
+    return waiting?.then(execute) ?? execute();
+  }
+
+  #executeInStore(request: StoreRequest, options: StoreOptions): Promise<StoreResponse> {
     const store = this.#store();
     if (isStoreQuery(request)) return this.#queryAfterBarrier(request, options);
     const isPlainRenewal = request.type === 'keep-alive' && request.claim === undefined && canShareCommand(options);
@@ -351,8 +362,6 @@ export class NodeStore {
       await this.#node.readBarrier(options);
       const waiting = this.roomFor(query, options.room);
       if (waiting !== null) await waiting;
-      // A migration may have taken the store away meanwhile.
-      if (!this.isAvailable) return await executeWithoutStore(this.#node, query, options);
       return await this.#query(query, options);
     } catch (thrown) {
       return asError(thrown);
