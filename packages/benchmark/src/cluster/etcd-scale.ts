@@ -17,6 +17,8 @@ const PARALLEL_RANGES = 4;
 const CONNECTIONS = 10_000;
 const CHANGE_BYTES = 100_000;
 const CONNECTING_AT_ONCE = 100;
+/** The heap bounds a client's connections, and the default one allows fewer than half of these. */
+const LARGE_HEAP = { NODE_OPTIONS: '--max-old-space-size=10240' };
 const TARGET_MIB = 1024;
 /** The fields of a range request that sort it by mod revision, descending. */
 const NEWEST_FIRST = Buffer.of(5 << 3, 2, 6 << 3, 3);
@@ -31,11 +33,16 @@ export async function etcdScaleRows(): Promise<readonly BenchmarkRow[]> {
   const rows: BenchmarkRow[] = [];
   for (const size of VALUE_SIZES)
     rows.push(...(await withNode(root, join(folder, `ranges-${size}`), (server) => rangeRows(server, size))));
-  return [...rows, ...(await withNode(root, join(folder, 'watches'), watchRows))];
+  return [...rows, ...(await withNode(root, join(folder, 'watches'), watchRows, LARGE_HEAP))];
 }
 
-async function withNode<T>(root: string, folder: string, measure: (server: Server) => Promise<T>): Promise<T> {
-  const cluster = await ours(root, folder, { members: ['n1'], servesEtcdApi: true });
+async function withNode<T>(
+  root: string,
+  folder: string,
+  measure: (server: Server) => Promise<T>,
+  environment?: NodeJS.ProcessEnv,
+): Promise<T> {
+  const cluster = await ours(root, folder, { members: ['n1'], servesEtcdApi: true, environment });
   const node = await cluster.start(0);
   const sessions: ClientHttp2Session[] = [];
   try {
@@ -86,7 +93,9 @@ async function watchRows(server: Server): Promise<BenchmarkRow[]> {
   const changes: Promise<void>[] = [];
   const watch = async (): Promise<void> => {
     const stream = request(server.connect(), 'Watch/Watch', watchRequest('routes'));
-    await once(stream, 'data');
+    const [created] = await Promise.race([once(stream, 'data'), once(stream, 'end')]);
+    if (created === undefined)
+      throw new Error(`The node refused a watch after ${changes.length} connections. It needs 18 GiB of memory.`);
     let bytes = 0;
     const changed = Promise.withResolvers<void>();
     stream.on('data', ({ length }: Buffer) => (bytes += length) > CHANGE_BYTES && changed.resolve());

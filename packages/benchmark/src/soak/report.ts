@@ -100,7 +100,7 @@ function pageOf(soak: Soak): string {
 
 Three Raft nodes with their default settings ran under a fixed load for ${soak.minutes} minutes, on ${describeMachine()}.
 The nodes and the client together used ${Math.round(100 * soak.cores)} % of one core. \`npm run bench -- soak\` repeats the run.
-Latency includes the effect of [other work on the machine](host.md#a-large-state), so read only its trend.
+Latency depends on the disk, which the three nodes share, so read only its trend.
 
 ${pictures.join('\n')}
 
