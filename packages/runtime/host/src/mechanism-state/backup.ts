@@ -104,20 +104,31 @@ async function importAll(
     deleted += result.deleted;
   };
 
+  const importBatch = async (batch: readonly StateEntry[], cannotGrow = false): Promise<void> => {
+    options.readmit?.();
+    const imported = keepsTyped ? await withoutTyped(state, batch, options) : batch;
+    await state.write({ type: 'import', entries: imported }, { ...options, cannotGrow });
+    restored += imported.length;
+  };
+  /** Frees what the restore can free before it adds anything, so that the state is never larger than at the end. */
+  const importIntoFullState = async (remaining: readonly StateEntry[]): Promise<void> => {
+    // Otherwise the other keys go last, so that a refused file deletes nothing.
+    if (exact) await deleteOthers();
+    const { growing = [], others = [] } = await groupByGrowth(state, remaining, options);
+    for (const batch of batchesOf(others)) await importBatch(batch, true);
+    for (const batch of batchesOf(growing)) await importBatch(batch);
+  };
+
   try {
-    for (const batch of batchesOf(entries)) {
-      options.readmit?.();
-      const request = {
-        type: 'import',
-        entries: keepsTyped ? await withoutTyped(state, batch, options) : batch,
-      } as const;
-      await state.write(request, options).catch(async (thrown: unknown) => {
-        // The other keys go last, so that a refused file deletes nothing, unless their space is needed.
-        if (!exact || errorFrom(thrown).code !== codes.stateFull) throw thrown;
-        await deleteOthers();
-        await state.write(request, options);
-      });
-      restored += request.entries.length;
+    let done = 0;
+    try {
+      for (const batch of batchesOf(entries)) {
+        await importBatch(batch);
+        done += batch.length;
+      }
+    } catch (thrown) {
+      if (errorFrom(thrown).code !== codes.stateFull || !isKeyed(state.plugin)) throw thrown;
+      await importIntoFullState(entries.slice(done));
     }
     if (exact) await deleteOthers();
   } catch (thrown) {
@@ -125,6 +136,22 @@ async function importAll(
     throw partlyDone(thrown, `The restore has written ${restored} of ${entries.length} keys, and deleted ${deleted}.`);
   }
   return { restored, deleted, kept: entries.length - restored };
+}
+
+/** Separates the entries whose values are larger than those that their keys hold now. */
+async function groupByGrowth(
+  state: StateRequests,
+  entries: readonly StateEntry[],
+  options: CallOptions,
+): Promise<Partial<Record<'growing' | 'others', readonly StateEntry[]>>> {
+  const bytesOf = (values: readonly TypedValue[]): number => values.reduce((sum, { value }) => sum + value.length, 0);
+  const grows = async ({ key, values }: StateEntry): Promise<boolean> => {
+    const held = (await state.get(key, options)).result.values;
+    return held.length === 0 || bytesOf(values) > bytesOf(held);
+  };
+  const growth: boolean[] = [];
+  for (const batch of batchesOf(entries)) growth.push(...(await Promise.all(batch.map(grows))));
+  return Object.groupBy(entries, (_, i) => (growth[i] === true ? 'growing' : 'others'));
 }
 
 /** Leaves out the keys that hold a typed value now, which plain bytes would destroy. */

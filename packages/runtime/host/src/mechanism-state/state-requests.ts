@@ -10,6 +10,8 @@ import type { Traces } from '../telemetry/traces.ts';
 export interface StateOptions extends ProposeOptions {
   readonly level?: ReadLevel;
   readonly waitMs?: number;
+  /** @internal See `StateCallOptions`. */
+  readonly cannotGrow?: boolean;
 }
 
 export interface RequestDeps {

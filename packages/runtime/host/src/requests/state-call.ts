@@ -26,6 +26,8 @@ export interface StateCallOptions extends ProposeOptions {
   readonly mechanism: string;
   /** How long the mechanism may hold the request, in ms. It extends the timeout. */
   readonly waitMs?: number;
+  /** @internal Whether the write cannot grow the state, so that a full state takes it like a delete. */
+  readonly cannotGrow?: boolean;
 }
 
 const NO_SESSION: OperationId = { id: 0, sequence: 0 };
@@ -75,13 +77,13 @@ export class StateCall implements RetryableRequest {
   }
 
   submit(member: EpochMember, listener: OutcomeListener): void {
-    if (member.descriptor.id !== this.#options.mechanism) throw migrated(member);
+    if (member.descriptor.id !== this.#options.mechanism) throw new MigratedError(member);
     const after = causalDependencies(member, this.after);
     if (after === null) return listener.resolve(BEHIND);
     const { stateMemory, capacities } = this.#context;
     const { bytes } = this;
     const { type } = this.#request;
-    if (type === 'delete') stateMemory.noteDelete();
+    if (type === 'delete' || this.#options.cannotGrow === true) stateMemory.noteDelete();
     else if (bytes !== undefined && !stateMemory.admit(member, bytes, capacities().stateBytes, type === 'import'))
       return listener.resolve(UNMEASURED);
     const operation = this.#operation;
@@ -105,9 +107,12 @@ export class StateCall implements RetryableRequest {
   }
 }
 
-function migrated({ descriptor }: EpochMember): HyperSyncError {
-  return new HyperSyncError(codes.operationRejected, `The cluster migrated to "${descriptor.id}" during the request.`, {
-    hint: 'Send the request again.',
-    details: { retryable: true },
-  });
+/** @internal A request was made for another mechanism than the one that runs now. It has had no effect. */
+export class MigratedError extends HyperSyncError {
+  constructor({ descriptor }: EpochMember) {
+    super(codes.operationRejected, `The cluster migrated to "${descriptor.id}" during the request.`, {
+      hint: 'Send the request again.',
+      details: { retryable: true },
+    });
+  }
 }

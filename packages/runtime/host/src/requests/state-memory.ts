@@ -45,8 +45,8 @@ export class StateMemory {
    *
    * @param bytes By how much it may grow the state.
    * @param bound The member that has the least memory for the state.
-   * @param replaces Whether it restores keys that may exist. It then needs no room of its own, so that a full state
-   * takes its own backup. The state can exceed the bound by that one write.
+   * @param replaces Whether it restores keys that may exist. It then needs no room of its own, so that the
+   * backup of a full state fits. The state can exceed the bound by that one write.
    * @throws HS-2060 if the state has no room for it.
    */
   admit(member: EpochMember, bytes: number, bound: StateBound, replaces = false): boolean {

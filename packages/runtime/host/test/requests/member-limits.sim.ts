@@ -102,6 +102,43 @@ describe('a member with much memory', () => {
     },
   );
 
+  it.each(['crdt', 'merkle-tree', 'quorum', 'vector-clock'])(
+    'restores a backup whose large values belong to other keys than those of the state under %s',
+    async (mechanism) => {
+      await inWorld(cluster(mechanism), async (world) => {
+        const node = world.node('a');
+        const write = async (prefix: string, size: number): Promise<void> => {
+          for (let i = 0; i < 28; i++) await node.propose({ key: prefix + i, value: 'v'.repeat(size) }, OPTIONS);
+        };
+        await write('z', 1);
+        await write('a', 200_000);
+        const backup = await node.mechanism.save({});
+        await write('a', 1);
+        await write('z', 200_000);
+        expect(await node.mechanism.restore(backup, {})).toMatchObject({ restored: 56 });
+        const sizesOf = ({ entries }: typeof backup) => entries.map(({ key, values }) => [key, values[0]!.length]);
+        expect(sizesOf(await node.mechanism.save({}))).toEqual(sizesOf(backup));
+      });
+    },
+  );
+
+  it.each(['crdt', 'merkle-tree', 'quorum', 'vector-clock'])(
+    'restores the backup of a state that concurrent writes have taken beyond the limit under %s',
+    async (mechanism) => {
+      await inWorld(cluster(mechanism), async (world) => {
+        const node = world.node('a');
+        const write = (id: string, key: string): Promise<unknown> =>
+          world.node(id).propose({ key, value: 'v'.repeat(200_000) }, OPTIONS);
+        for (let i = 0; i < 30; i++) await write('a', `k${i}`);
+        await Promise.all(['a', 'b', 'c'].map((id) => write(id, id)));
+        await expect(write('a', 'more')).rejects.toMatchObject(refusalBy('c', codes.stateFull));
+        const backup = await node.mechanism.save({});
+        expect((await node.stateUsage())!.bytes).toBeGreaterThan(SMALL_PLAN.stateBytes);
+        expect(await node.mechanism.restore(backup, {})).toMatchObject({ restored: backup.entries.length });
+      });
+    },
+  );
+
   it('remembers a small member that is down across its own restart', () =>
     inWorld(cluster('raft'), async (world) => {
       await meet(world);
