@@ -37,9 +37,14 @@ export class Backend {
     this.#memberId = idOf(node.id);
   }
 
-  /** The revision that this node has applied, or the last one known while its store is being loaded. */
+  /**
+   * The revision that this node has applied, or the last one known while its store is being loaded. Under a mechanism
+   * without the store, it is the revision at which the cluster left total order.
+   */
   get revision(): number {
-    if (this.node.ended === null) this.#revision = this.node.store.status?.revision ?? this.#revision;
+    const { node } = this;
+    if (node.ended === null && node.isMember)
+      this.#revision = node.store.status?.revision ?? Math.max(this.#revision, node.member.genesis.revision ?? 0);
     return this.#revision;
   }
 

@@ -61,12 +61,12 @@ describe('a cluster that cannot serve the API', () => {
     expect((await client.status({})).errors).toEqual([refusal.details]);
   });
 
-  it('gives no answer without a revision to a request that a migration overtakes', async () => {
+  it('never answers with a missing or falling revision once a migration has ended total order', async () => {
     await using cluster = await startRunning({ mechanisms: ['raft', 'quorum'] });
     const { client, node } = await open(cluster.nodes[0]);
     const revisions = new Set([(await client.put({ ...KEY, value: bytes('v') })).header!.revision]);
-    const repeat = async (request) => {
-      for (;;) revisions.add((await request()).header.revision);
+    const repeat = async (request: () => Promise<{ header?: etcd.ResponseHeader | undefined }>) => {
+      for (;;) revisions.add((await request()).header!.revision);
     };
     const requests = [() => client.put({ ...KEY, value: bytes('v') }), () => client.range(KEY)];
     const failures = requests.map((request) => failureOf(repeat(request)));
@@ -74,6 +74,11 @@ describe('a cluster that cannot serve the API', () => {
     await Promise.all(failures);
     await expect(client.range(KEY)).rejects.toMatchObject({ code: status.FAILED_PRECONDITION });
     expect(revisions).not.toContain(0n);
+    for (const member of cluster.nodes) {
+      await expect.poll(() => member.descriptor.id).toBe('quorum');
+      const { header } = await (await open(member)).client.status({});
+      expect([...revisions].filter((revision) => revision > header!.revision)).toEqual([]);
+    }
   });
 
   it('has no leader while the node waits to be added', async () => {

@@ -64,6 +64,7 @@ import { findLargeWrite, transactionOf } from '../requests/large-write.ts';
 import type { MemberCapacity } from '../requests/member-limits.ts';
 import { roomForQuery, roomForResult } from '../requests/response-room.ts';
 import { canShareCommand, LeaseRenewals } from '../requests/lease-renewals.ts';
+import { MigratedError } from '../requests/state-call.ts';
 import { LargeCommands } from './large-commands.ts';
 import { executeWithoutStore, noStoreError } from './store-fallback.ts';
 import type { StoreHost } from './store-host.ts';
@@ -320,12 +321,14 @@ export class NodeStore {
   }
 
   #execute(request: StoreRequest, options: StoreOptions): Promise<StoreResponse> {
-    if (!(this.#node.member.state.machine instanceof Store)) return this.#executeWithoutStore(request, options);
-    return this.#executeInStore(request, options).catch((thrown: unknown) => {
-      // A migration has taken the store away. HS-2019 means that the request has had no effect.
-      if (errorFrom(thrown).code !== codes.unsupportedOperation || this.isAvailable) throw thrown;
+    const hasStore = this.#node.member.state.machine instanceof Store;
+    const response = hasStore ? this.#executeInStore(request, options) : this.#executeWithoutStore(request, options);
+    return response.catch((thrown: unknown) => {
+      const hasLostStore = hasStore && !this.isAvailable && errorFrom(thrown).code === codes.unsupportedOperation;
+      if (!hasLostStore && !(thrown instanceof MigratedError)) throw thrown;
+      // A migration has overtaken the request before it had an effect, so the new mechanism gets it.
       options.readmit?.();
-      return this.#executeWithoutStore(request, options);
+      return this.#execute(request, options);
     });
   }
 
