@@ -112,7 +112,7 @@ async function importAll(
   };
   /** Frees what the restore can free before it adds anything, so that the state is never larger than at the end. */
   const importIntoFullState = async (remaining: readonly StateEntry[]): Promise<void> => {
-    // Otherwise the other keys go last, so that a refused file deletes nothing.
+    // A state that has room keeps the other keys until the end, so that a refused file deletes nothing.
     if (exact) await deleteOthers();
     const { growing = [], others = [] } = await groupByGrowth(state, remaining, options);
     for (const batch of batchesOf(others)) await importBatch(batch, true);
