@@ -1,5 +1,6 @@
-// Installs the dependencies of a fresh clone. This is plain JavaScript because it runs on the system's Node (20 or
-// newer). Every other script runs on the Node version that the lock file pins.
+// Installs the dependencies of a checkout, and writes the generated files that Git does not hold. This is plain
+// JavaScript because it runs on the system's Node (20 or newer). Every other script runs on the Node version that the
+// lock file pins.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, rmdirSync, statSync } from 'node:fs';
@@ -111,6 +112,13 @@ function checkNode() {
   }
 }
 
+function generate() {
+  const node = existsSync(localNode) ? localNode : process.execPath;
+  const args = ['--disable-warning=ExperimentalWarning', join(root, 'deployment', 'generate.ts')];
+  if (spawnSync(node, args, { stdio: ['ignore', 'inherit', 'inherit'] }).status !== 0)
+    fail('the generated files could not be written.', 'Fix the error shown above, then run the same command again.');
+}
+
 /** Accepts the platforms for which the lock file has a Node binary. They are those of `describePlatform`. */
 function checkPlatform() {
   const { platform, arch } = process;
@@ -130,3 +138,4 @@ if (root.includes(':')) {
 }
 if (!ready()) await withLock(install);
 checkNode();
+generate();

@@ -1,7 +1,6 @@
 /**
- * @file The source of grafana-dashboard.json, type-checked against Grafana's schema. `npm run docs` writes the JSON.
+ * @file The source of grafana-dashboard.json, type-checked against Grafana's schema. The set-up writes the JSON.
  */
-import { writeFileSync } from 'node:fs';
 import type * as Grafana from '@grafana/schema';
 import { DATASOURCE, layOut, series, stat, type Json, type Line, type Query } from './panels.ts';
 
@@ -281,6 +280,3 @@ export const dashboard: Json<Grafana.Dashboard> = {
   links: [],
   panels: layOut([...CLUSTER, ...MEMBERS, ...UPGRADES, ...SECURITY]),
 };
-
-if (import.meta.main)
-  writeFileSync(new URL('grafana-dashboard.json', import.meta.url), `${JSON.stringify(dashboard, null, 2)}\n`);

@@ -30,4 +30,5 @@ if (process.env._PACOTE_NO_PREPARE_ !== undefined && process.env.npm_config_glob
 // A tarball must contain the locked dependencies. An installation has usually just put them in place.
 const isPacking = ['pack', 'publish'].includes(process.env.npm_command);
 if (isPacking || !existsSync(pathOf('../../node_modules/rolldown'))) run(process.execPath, '../setup.mjs');
+else run(pinnedNode(), '../generate.ts');
 run(pinnedNode(), 'pack.ts');

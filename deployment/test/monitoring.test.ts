@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { dashboard as source } from '../monitoring/dashboard.ts';
 import { CASES, dashboard, queries, read } from './monitoring-files.ts';
 
 const { groups } = parse(read('alerts.yaml')) as {
@@ -31,10 +30,6 @@ describe('monitoring', () => {
     const asked = [...alerts.map(({ expr }) => expr), ...queries, ...variables].flatMap(namesIn);
     expect(asked.length).toBeGreaterThan(40);
     expect(asked.filter((name) => !exported.has(name) && !isFederation(name))).toEqual([]);
-  });
-
-  it('ships the dashboard that was type-checked against the Grafana schema (npm run docs writes it)', () => {
-    expect(dashboard).toEqual(source);
   });
 
   it('has a dashboard with one selectable data source and no overlapping panels', () => {

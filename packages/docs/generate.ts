@@ -1,5 +1,5 @@
 // Writes every generated page and table for `npm run docs`, and deletes the pages that are no longer generated.
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { commandPages } from './commands/pages.ts';
@@ -15,7 +15,6 @@ for (const [path, text] of pages) {
 }
 const guides = await guidesWithTables();
 for (const [path, text] of guides) writeFileSync(path, text);
-for (const folder of ['errors', 'reference/commands'])
-  for (const name of readdirSync(join(directory, folder)))
-    if (!pages.has(`${folder}/${name}`)) rmSync(join(directory, folder, name));
+for (const path of globSync('reference/commands/*', { cwd: directory }))
+  if (!pages.has(path)) rmSync(join(directory, path));
 process.stdout.write(`docs: ${pages.size + guides.size} pages are current\n`);

@@ -4,6 +4,7 @@ import { errorsOf, type Operation, type Schema } from '../runtime/api/src/contra
 import { OPERATIONS } from '../runtime/api/src/contract/operations/index.ts';
 import { NODE_SETTINGS } from '../runtime/settings/src/node-setting-names.ts';
 import { auditEvents } from './audit-events.ts';
+import { errorLink } from './src/generated-pages.ts';
 
 const MARK = '<!-- Generated from the schemas by `npm run docs`. Do not edit. -->';
 
@@ -29,10 +30,7 @@ function restApi(): string {
     ...Object.entries(operation.answers).map(([status, { description, schema }]) => {
       return `- **${status}**${schema === null ? '' : ` \`${schema}\``}: ${description}`;
     }),
-    `- Errors: ${errorsOf(operation)
-      .toSorted()
-      .map((code) => `[${code}](../errors/${code}.md)`)
-      .join(' ')}`,
+    `- Errors: ${errorsOf(operation).toSorted().map(errorLink).join(' ')}`,
     '',
   ]);
   return [

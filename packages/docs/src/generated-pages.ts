@@ -2,12 +2,24 @@ import { ERRORS, EXIT_CODES, LIMITS, type ErrorCode } from '@hypersync/base';
 
 /** Maps the path of each generated page, relative to `packages/docs/`, to its text. */
 export function generatedPages(): ReadonlyMap<string, string> {
-  const pages = new Map<string, string>();
-  for (const code of errorCodes()) pages.set(`errors/${code}.md`, errorPage(code));
-  pages.set('errors/README.md', errorIndex());
-  pages.set('reference/exit-codes.md', exitCodes());
-  pages.set('reference/limits.md', limits());
-  return pages;
+  return new Map([
+    ['errors/README.md', errorList()],
+    ['reference/exit-codes.md', exitCodes()],
+    ['reference/limits.md', limits()],
+  ]);
+}
+
+/**
+ * Returns a page for each error code, by its file name. The published manual has these pages so that a code has an
+ * address of its own. Git holds only the list of all codes, so pages in Git link to that list.
+ */
+export function errorPages(): ReadonlyMap<string, string> {
+  return new Map(errorCodes().map((code) => [`${code}.md`, `${MARK}\n${explainError(code)}`]));
+}
+
+/** Returns the Markdown link to an error code from a page in `reference/`. */
+export function errorLink(code: ErrorCode): string {
+  return `[${code}](../errors/README.md#${code.toLowerCase()})`;
 }
 
 const MARK = '<!-- Generated from the tables in packages/base by `npm run docs`. Do not edit. -->';
@@ -29,10 +41,6 @@ function errorCodes(): ErrorCode[] {
   return (Object.keys(ERRORS) as ErrorCode[]).sort();
 }
 
-function errorPage(code: ErrorCode): string {
-  return `${MARK}\n${explainError(code)}`;
-}
-
 /** Returns the Markdown page of an error code. `hypersync explain` prints the same text. */
 export function explainError(code: ErrorCode): string {
   const row = ERRORS[code];
@@ -49,27 +57,26 @@ export function explainError(code: ErrorCode): string {
   ].join('\n');
 }
 
-function errorIndex(): string {
-  const rows = errorCodes().map(
-    (code) => `| [${code}](${code}.md) | ${ERRORS[code].title} | ${ERRORS[code].exit} | ${ERRORS[code].http} |`,
-  );
+function errorList(): string {
+  const sections = errorCodes().map((code) => {
+    const { title, cause, hint, exit, http } = ERRORS[code];
+    return `## ${code}\n\n**${title}** (exit code ${exit}, HTTP status ${http}). ${cause} **What to do:** ${hint}\n`;
+  });
   return [
     MARK,
     '# Error codes',
     '',
-    'A released code never changes its meaning.',
+    'A released code never changes its meaning. `hypersync explain CODE` prints the same explanation as this page, and the',
+    '[glossary](../concepts/glossary.md) defines its terms.',
     '',
-    '| Code | Title | Exit code | HTTP status |',
-    '|---|---|---|---|',
-    ...rows,
-    '',
+    ...sections,
   ].join('\n');
 }
 
 function exitCodes(): string {
   const rows = Object.entries(EXIT_CODES).map(([code, meaning]) => {
     const users = errorCodes().filter((error) => ERRORS[error].exit === Number(code));
-    return `| ${code} | ${meaning} | ${users.map((error) => `[${error}](../errors/${error}.md)`).join(' ')} |`;
+    return `| ${code} | ${meaning} | ${users.map(errorLink).join(' ')} |`;
   });
   return [
     MARK,

@@ -1,4 +1,4 @@
-/** @file The code of the watchdog process. After a change here or in an imported file, run `npm run docs`. */
+/** @file The code of the watchdog process, which generate-supervisor.ts joins with its imports into one string. */
 import { spawn } from 'node:child_process';
 import { Socket } from 'node:net';
 import { deadlineIn, hasPassed, NEVER, type Deadline } from './deadline.ts';

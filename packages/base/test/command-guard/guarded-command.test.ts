@@ -4,8 +4,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { supervisorSource } from '../../generate-supervisor.ts';
-import { SUPERVISOR_SOURCE } from '../../src/command-guard/generated/supervisor-source.ts';
 import { GuardedCommand, resolveContainment, type GuardOptions } from '../../src/command-guard/index.ts';
 
 const containment = await resolveContainment();
@@ -39,10 +37,6 @@ function start(script: string, options: Partial<GuardOptions> = {}) {
     isGone: () => spawnSync('flock', ['--nonblock', 'lock', 'true'], { cwd }).status === 0,
   };
 }
-
-it('the generated source of the supervisors is current', () => {
-  expect(SUPERVISOR_SOURCE, 'Run npm run docs.').toBe(supervisorSource());
-});
 
 it.each([
   ['in another process group', `timeout 100 ${STEP}`, containment],

@@ -1,16 +1,16 @@
 /**
  * @file Compiles `schemas/` into the validator modules in `generated/` with ajv, because compiling at run time would
- * slow down every start of the installer. Run `npm run docs` after changing a schema; a test fails until you do.
+ * slow down every start of the installer.
  */
 import { Ajv2020, type AnySchemaObject } from 'ajv/dist/2020.js';
 import standalone from 'ajv/dist/standalone/index.js';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
+const MANIFEST = 'packages/delivery/manifest/src/generated';
 /** The validators of settings belong to the package that reads them. */
-const SETTINGS = '../../../../runtime/settings/src/generated';
+const SETTINGS = 'packages/runtime/settings/src/generated';
 
 const SUFFIX = '.schema.json';
 
@@ -65,10 +65,7 @@ export function createAjv(schemas: ReadonlyMap<string, AnySchemaObject>): Ajv202
   });
 }
 
-/**
- * Returns the generated modules by their path from `generated/`. Each is a single statement, so one comment disables
- * the formatter.
- */
+/** Returns the generated modules by their paths from the root of the checkout. */
 export function generateValidators(): ReadonlyMap<string, string> {
   const schemas = readSchemas();
   const ajv = createAjv(schemas);
@@ -83,7 +80,7 @@ export function generateValidators(): ReadonlyMap<string, string> {
     );
     const table = chosen.map((name, i) => `'${name}': ${functions.get(i)}`).join(', ');
     const body = code.replaceAll(/export const schema_\d+ = \w+;/g, '').replace('"use strict";', '');
-    return `// Generated from schemas/ by compile-validators.ts; do not edit.\n/* oxlint-disable */\n// oxfmt-ignore\nexport const ${constant} = (() => {${body}\nreturn { ${table} };\n})();\n`;
+    return `// Generated from schemas/ by compile-validators.ts; do not edit.\nexport const ${constant} = (() => {${body}\nreturn { ${table} };\n})();\n`;
   };
   const own = names.filter((name) => INSTALLATION.has(name));
   const node = names.filter((name) => NODE.has(name));
@@ -91,15 +88,11 @@ export function generateValidators(): ReadonlyMap<string, string> {
   const access = names.filter((name) => ACCESS.has(name));
   const others = names.filter((name) => ![...own, ...node, ...federation, ...access, DESCRIPTOR].includes(name));
   return new Map([
-    ['installation-validators.mjs', module('INSTALLATION_VALIDATORS', own)],
+    [`${MANIFEST}/installation-validators.mjs`, module('INSTALLATION_VALIDATORS', own)],
     [`${SETTINGS}/node-validators.mjs`, module('NODE_VALIDATORS', node)],
     [`${SETTINGS}/federation-validators.mjs`, module('FEDERATION_VALIDATORS', federation)],
     [`${SETTINGS}/access-validators.mjs`, module('ACCESS_VALIDATORS', access)],
-    ['descriptor-validators.mjs', module('DESCRIPTOR_VALIDATORS', [DESCRIPTOR])],
-    ['vendor-validators.mjs', module('VENDOR_VALIDATORS', others)],
+    [`${MANIFEST}/descriptor-validators.mjs`, module('DESCRIPTOR_VALIDATORS', [DESCRIPTOR])],
+    [`${MANIFEST}/vendor-validators.mjs`, module('VENDOR_VALIDATORS', others)],
   ]);
-}
-
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  for (const [name, text] of generateValidators()) writeFileSync(new URL(`generated/${name}`, import.meta.url), text);
 }

@@ -34,7 +34,7 @@ describe.each(written.map((mechanism) => [mechanism.id, mechanism] as const))('%
     }
   });
 
-  test('the operations and limits that `npm run docs` has generated match its descriptor', async () => {
+  test('the operations and limits that the set-up has generated match its descriptor', async () => {
     const { descriptor } = await pluginOf(id);
     expect(DECLARED_USAGE.get(id)).toEqual({
       operations: applicationOperations(descriptor),

@@ -1,10 +1,12 @@
 /** @file Collects the manual, whose pages lie beside the code, into one tree without links that leave it. */
-import { readFileSync, statSync } from 'node:fs';
+import { globSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { toUtf8 } from '@hypersync/base';
 import { linkedFiles, moveLinks } from './links.ts';
 
 const INDEX = 'packages/docs/README.md';
+/** Nothing in the manual links to the page of a single error code, but users' bookmarks and runbooks do. */
+const ERROR_PAGES = 'packages/docs/errors/HS-*.md';
 const FOR_CONTRIBUTORS = /^(\.|CONTRIBUTING\.md|packages\/docs\/contributing\/)|(^|\/)test\//;
 const FOR_READERS = /\.(md|png|svg|json|yaml|proto)$|^packages\/examples\/|^LICENSE$/;
 /** The types that web servers and the site know. Any other file gets the extension `.txt`. */
@@ -18,6 +20,7 @@ export function manualPlaces(checkout: string): ReadonlyMap<string, string> {
     if (statSync(join(checkout, path), { throwIfNoEntry: false })?.isFile() === true) places.set(path, placeOf(path));
   };
   add(INDEX);
+  globSync(ERROR_PAGES, { cwd: checkout }).sort().forEach(add);
   // The iteration also visits the files that it adds.
   for (const path of places.keys()) {
     if (path.endsWith('.md')) linkedFiles(path, readFileSync(join(checkout, path), 'utf8')).forEach(add);
