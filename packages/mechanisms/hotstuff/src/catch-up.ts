@@ -2,7 +2,7 @@ import type { NodeId } from '@hypersync/interface';
 import { hashKey, type SignedBatch } from '@hypersync/consensus-kit';
 import { payloadBytes, type FullBlock } from './chain/block.ts';
 import type { QuorumCertificate } from './chain/certificate.ts';
-import { serveSnapshot } from './checkpointing.ts';
+import { snapshots } from './checkpointing.ts';
 import { commitBy } from './committing.ts';
 import { encodeMessage, MAX_BLOCKS, type Message } from './messages.ts';
 import { heldBundles } from './payload.ts';
@@ -66,7 +66,7 @@ export function fetchMissing(s: State): void {
  * off our chain, or is no higher than the peer's tip, which means that the peer is on a fork.
  */
 export function onFetch(s: State, from: NodeId, { height, id }: Of<'fetch'>): void {
-  if (s.served.isSpent(from, s.now) || serveSnapshot(s, from, height)) return;
+  if (s.served.isSpent(from, s.now) || snapshots.serve(s, from, height)) return;
   const [key, open] = [hashKey(id), openChain(s)];
   const low = [
     ...s.tree.log.slice(0, s.tree.firstAbove(height)),
@@ -82,7 +82,7 @@ export function onFetch(s: State, from: NodeId, { height, id }: Of<'fetch'>): vo
  * Sends a peer our committed blocks above its height with the QC that commits them, which its highest QC may not do.
  */
 export function sendCommitted(s: State, peer: NodeId, height: number): void {
-  if (s.commitment === null || serveSnapshot(s, peer, height)) return;
+  if (s.commitment === null || snapshots.serve(s, peer, height)) return;
   const { above, qc } = s.commitment;
   sendChain(s, peer, [...committedAbove(s, height), ...above], qc);
 }

@@ -1,4 +1,3 @@
-import { certifierOf } from '@hypersync/consensus-kit';
 import type { StoreOp } from '@hypersync/interface';
 import { decideAccusation } from '@hypersync/governance';
 import { culpritOf } from './faults/accountability.ts';
@@ -24,7 +23,7 @@ function commit(s: State, committed: Committed): void {
   for (const [i, certificate] of certificatesOf(s, committed).entries()) {
     const full = committed.path[i]!;
     const isOpen = s.ledger.sealed === null; // Blocks after the end of the epoch decide nothing.
-    deliver(s, full, certificate);
+    for (const bundle of full.bundles) s.deliver(bundle, () => certificate);
     writes.push(...journal.forget(enter(s, full, isOpen)));
   }
   writes.push(journal.committedBy(committed.qc));
@@ -59,26 +58,4 @@ export function advance(schedule: LeaderSchedule, { round, author, evidence }: B
 function certificatesOf(s: State, committed: Committed): Uint8Array[] {
   const { table, config } = s.setup;
   return proofsOf(committed, config.chainLength).map((proof) => encodeCommitProof(proof, table));
-}
-
-/** Delivers each operation of a committed block to the application once, and resolves local clients' tickets. */
-function deliver(s: State, { bundles }: FullBlock, certificate: Uint8Array): void {
-  for (const bundle of bundles) {
-    const results = s.ledger.apply(bundle);
-    const certify = certifierOf(certificate, bundle);
-    for (const { operation, place, index, result } of results) {
-      if (result !== 'delivered' || index <= s.floor) continue;
-      s.fx.deliver({
-        position: { class: 'total-order', epoch: s.setup.epoch, index },
-        proposer: bundle.origin,
-        session: operation.session,
-        sequence: operation.sequence,
-        key: '',
-        value: operation.value,
-        certificate: certify(place),
-      });
-      s.delivered = true;
-    }
-    s.requestTracker.applied(s.fx, bundle, results);
-  }
 }

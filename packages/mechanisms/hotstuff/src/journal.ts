@@ -1,5 +1,17 @@
+/**
+ * @file A replica's persistent state, by key:
+ * - `safety`: the safety record.
+ * - `high-qc`, `high-tc`: the certificates that justify the current round.
+ * - `block/<height>/<id>`: blocks with their payload.
+ * - `committed-by`: the QC that committed the last block.
+ * - `tc/<round>`: the TCs that justified our votes.
+ * - `checkpoint`: the snapshot at which the chain starts.
+ * - `incarnation`: the run number.
+ * - `disputed`: the round at which a detected fork starts.
+ */
 import type { DurableImage, StoreOp } from '@hypersync/interface';
-import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
+import { ByteWriter } from '@hypersync/consensus-kit';
+import { sortableKey, StoredImage } from '@hypersync/consensus-kit/replica';
 import { readFullBlock, writeFullBlock, type Block, type FullBlock, type Shape } from './chain/block.ts';
 import {
   readQc,
@@ -11,19 +23,7 @@ import {
 } from './chain/certificate.ts';
 import { decodeSafety, encodeSafety, type SafetyRecord } from './safety.ts';
 
-/**
- * A replica's persistent state, by key:
- * - `safety`: the safety record.
- * - `high-qc`, `high-tc`: the certificates that justify the current round.
- * - `block/<height>/<id>`: blocks with their payload.
- * - `committed-by`: the QC that committed the last block.
- * - `tc/<round>`: the TCs that justified our votes.
- * - `checkpoint`: the snapshot at which the chain starts.
- * - `incarnation`: the number of starts.
- * - `disputed`: the round at which a detected fork starts.
- */
 const KEYS = {
-  incarnation: 'incarnation',
   safety: 'safety',
   highQc: 'high-qc',
   highTc: 'high-tc',
@@ -32,8 +32,8 @@ const KEYS = {
   disputed: 'disputed',
 } as const;
 
+/** The decoded persistent state. */
 export interface Restored {
-  readonly incarnation: number;
   /** The round at which a detected fork starts; null if there is none. */
   readonly disputedFrom: number | null;
   readonly checkpoint: Uint8Array | null;
@@ -48,23 +48,16 @@ export interface Restored {
   readonly justifications: readonly TimeoutCertificate[];
 }
 
-function padded(height: number): string {
-  return height.toString(16).padStart(14, '0');
-}
-
 function blockKey({ height, key }: Block): string {
-  return `block/${padded(height)}/${key}`;
+  return `block/${sortableKey(height)}/${key}`;
 }
 
+/** Encodes the writes to the persistent state, and decodes that state at the start of a run. */
 export class Journal {
   readonly #shape: Shape;
 
   constructor(shape: Shape) {
     this.#shape = shape;
-  }
-
-  incarnation(value: number): StoreOp {
-    return { op: 'put', key: KEYS.incarnation, value: new ByteWriter(8).varint(value).finish() };
   }
 
   disputed(from: number): StoreOp {
@@ -84,7 +77,7 @@ export class Journal {
   }
 
   justification(tc: TimeoutCertificate): StoreOp {
-    return { op: 'put', key: `tc/${padded(tc.round)}`, value: this.#tc(tc) };
+    return { op: 'put', key: `tc/${sortableKey(tc.round)}`, value: this.#tc(tc) };
   }
 
   #tc(tc: TimeoutCertificate): Uint8Array {
@@ -122,8 +115,8 @@ export class Journal {
   checkpoint(height: number, round: number, bytes: Uint8Array): StoreOp[] {
     return [
       { op: 'put', key: KEYS.checkpoint, value: bytes },
-      { op: 'delete-range', from: 'block/', to: `block/${padded(height + 1)}` },
-      { op: 'delete-range', from: 'tc/', to: `tc/${padded(round)}` },
+      { op: 'delete-range', from: 'block/', to: `block/${sortableKey(height + 1)}` },
+      { op: 'delete-range', from: 'tc/', to: `tc/${sortableKey(round)}` },
     ];
   }
 
@@ -132,39 +125,18 @@ export class Journal {
    * @throws RangeError if it is corrupt or from another cluster. A member that forgot its votes could equivocate.
    */
   restore(image: DurableImage): Restored {
-    const one = <T>(key: string, read: (reader: ByteReader) => T): T | null => {
-      const bytes = image.get(key);
-      return bytes === undefined ? null : whole(bytes, key, read);
-    };
+    const stored = new StoredImage('hotstuff', image);
     const safety = image.get(KEYS.safety);
-    const record = safety === undefined ? null : decodeSafety(safety);
-    if (safety !== undefined && record === null) throw damaged(KEYS.safety);
     const { table, genesis } = this.#shape;
     return {
-      incarnation: one(KEYS.incarnation, (reader) => reader.varint()) ?? 0,
-      disputedFrom: one(KEYS.disputed, (reader) => reader.varint()),
+      disputedFrom: stored.one(KEYS.disputed, (reader) => reader.varint()),
       checkpoint: image.get(KEYS.checkpoint) ?? null,
-      safety: record,
-      highQc: one(KEYS.highQc, (reader) => readQc(reader, table, genesis.id)),
-      highTc: one(KEYS.highTc, (reader) => readTc(reader, table)),
-      committedBy: one(KEYS.committedBy, (reader) => readQc(reader, table, genesis.id)),
-      blocks: [...image]
-        .filter(([key]) => key.startsWith('block/'))
-        .map(([key, bytes]) => whole(bytes, key, (reader) => readFullBlock(reader, this.#shape))),
-      justifications: [...image]
-        .filter(([key]) => key.startsWith('tc/'))
-        .map(([key, bytes]) => whole(bytes, key, (reader) => readTc(reader, table))),
+      safety: safety === undefined ? null : (decodeSafety(safety) ?? stored.reject(KEYS.safety)),
+      highQc: stored.one(KEYS.highQc, (reader) => readQc(reader, table, genesis.id)),
+      highTc: stored.one(KEYS.highTc, (reader) => readTc(reader, table)),
+      committedBy: stored.one(KEYS.committedBy, (reader) => readQc(reader, table, genesis.id)),
+      blocks: stored.all('block/', (reader) => readFullBlock(reader, this.#shape)),
+      justifications: stored.all('tc/', (reader) => readTc(reader, table)),
     };
   }
-}
-
-function whole<T>(bytes: Uint8Array, key: string, read: (reader: ByteReader) => T): T {
-  const reader = new ByteReader(bytes);
-  const value = read(reader);
-  if (!reader.done()) throw damaged(key);
-  return value;
-}
-
-function damaged(key: string): RangeError {
-  return new RangeError(`hotstuff: the stored entry "${key}" is damaged or belongs to another cluster`);
 }

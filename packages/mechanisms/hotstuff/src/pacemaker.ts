@@ -138,8 +138,8 @@ export function onStatus(s: State, from: NodeId, { round, highRound, height }: O
 
 /** Rate-limits replies to one per peer per quarter of the base timeout. */
 function tryReserveReply(s: State, peer: NodeId): boolean {
-  if (s.now - (s.repliedAt.get(peer) ?? -Infinity) < s.setup.base / 4) return false;
-  s.repliedAt.set(peer, s.now);
+  if (s.now - (s.statusRepliedAt.get(peer) ?? -Infinity) < s.setup.base / 4) return false;
+  s.statusRepliedAt.set(peer, s.now);
   return true;
 }
 

@@ -1,9 +1,10 @@
 import type { NodeId } from '@hypersync/interface';
-import { batchSignature, type Signed, type Verdict } from '@hypersync/consensus-kit';
+import { batchSignature, type Signed } from '@hypersync/consensus-kit';
+import type { CheckedMessage } from '@hypersync/consensus-kit/replica';
 import { evidenceStatements } from './faults/accountability.ts';
 import { encodeStatement, isSameId, qcStatements, tcStatements, type QuorumCertificate } from './chain/certificate.ts';
 import { onBlocks, onFetch, onWant } from './catch-up.ts';
-import { isCompactionWanted, onCompaction } from './checkpointing.ts';
+import { isCompactionWanted, snapshots } from './checkpointing.ts';
 import { newIn, onTestimony } from './faults/forensics.ts';
 import { decodeMessage, type Message, type SignedVote } from './messages.ts';
 import { onStatus, onSync, onTimeout } from './pacemaker.ts';
@@ -11,22 +12,19 @@ import { isBundleWanted, takeBundle } from './payload.ts';
 import { isProposalWanted, onProposal } from './proposing.ts';
 import { isNewQc } from './rounds.ts';
 import { isJustified } from './safety.ts';
-import type { State } from './state.ts';
+import type { InboxEntry, State } from './state.ts';
 import { voteOnProposal, isWithinReach, recordVote } from './voting.ts';
 
 /** Decodes and filters a peer's message, and handles it once all its signatures are verified. */
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   s.unreachable.heard(s.now, from);
   const message = s.setup.table.has(from) ? decodeMessage(bytes, s.setup.shape) : null;
-  if (message === null) return void drop(s, from);
+  if (message === null) return s.refuse(from, 'malformed');
   const useful = filterMessage(s, from, message);
   if (useful === null) return;
-  const tag = s.inbox.enter(from, useful, bytes.length);
-  if (tag === null) return s.guard.suspect(s.now, from, 'flood');
-  const verdict = s.authenticator.verifyGroup(s.fx, from, tag, statementsOf(s, from, useful));
-  if (verdict?.kind !== 'group' || verdict.valid) return onVerdict(s, verdict);
-  s.inbox.leave(tag); // Verification was refused because this peer's queue is full.
-  s.guard.suspect(s.now, from, 'flood');
+  const outcome = s.verify(from, useful, bytes.length, () => statementsOf(s, from, useful));
+  if (outcome === 'valid') dispatch(s, from, useful);
+  else if (outcome === 'flood') s.guard.suspect(s.now, from, 'flood');
 }
 
 /** Removes the parts of a message that are already known or out of range. Returns null if nothing is left. */
@@ -66,8 +64,7 @@ function filterMessage(s: State, from: NodeId, message: Message): Message | null
 
 /** Drops a malformed message and raises suspicion of its sender. */
 function drop(s: State, from: NodeId): null {
-  s.malformed++;
-  s.guard.suspect(s.now, from, 'malformed');
+  s.refuse(from, 'malformed');
   return null;
 }
 
@@ -129,14 +126,10 @@ function voteSigned(signer: NodeId, { vote, signature }: SignedVote): Signed {
   return { signer, payload: encodeStatement({ kind: 'vote', ...vote }), signature };
 }
 
-/** Handles the result of verifying a message's signatures. */
-export function onVerdict(s: State, verdict: Verdict | null): void {
-  if (verdict === null || verdict.kind !== 'group') return;
-  const waiting = s.inbox.leave(verdict.tag);
-  if (waiting === null) return;
-  const { from, message } = waiting;
-  if (message.t === 'inquiry') s.guard.answer(s.now, message.id, verdict.valid);
-  else if (verdict.valid) dispatch(s, from, message);
+/** Handles a message whose signatures the host has checked. */
+export function onChecked(s: State, { from, message, valid }: CheckedMessage<InboxEntry>): void {
+  if (message.t === 'inquiry') s.guard.answer(s.now, message.id, valid);
+  else if (valid) dispatch(s, from, message);
   else s.guard.suspect(s.now, from, 'bad-signature');
 }
 
@@ -164,7 +157,7 @@ function dispatch(s: State, from: NodeId, message: Message): void {
     case 'read':
       return s.reads.receive(s, from, message.message);
     case 'compaction':
-      return onCompaction(s, from, message.message);
+      return snapshots.receive(s, from, message.message);
     case 'testimony':
       return onTestimony(s, message);
   }

@@ -1,6 +1,7 @@
 import { hashKey } from '@hypersync/consensus-kit';
+import { verifyPendingEvidence } from '@hypersync/governance';
 import type { QuorumCertificate } from './chain/certificate.ts';
-import { restoreStable } from './checkpointing.ts';
+import { snapshots } from './checkpointing.ts';
 import { commitBy } from './committing.ts';
 import { onFork } from './faults/forensics.ts';
 import type { State } from './state.ts';
@@ -11,8 +12,10 @@ export function restore(s: State): void {
   const { stored } = s;
   if (stored === null) return;
   s.stored = null;
-  const { journal, incarnation } = s.setup;
-  if (stored.checkpoint !== null) restoreStable(s, stored.checkpoint);
+  if (stored.checkpoint !== null) {
+    snapshots.restore(s, stored.checkpoint);
+    verifyPendingEvidence(s);
+  }
   if (stored.safety !== null) s.safety.restore(stored.safety);
   // The QC of the last commit can be higher than the one stored with the last vote.
   for (const qc of [stored.highQc, stored.committedBy]) if (qc !== null && qc.round > s.highQc.round) s.highQc = qc;
@@ -33,7 +36,7 @@ export function restore(s: State): void {
   if (stored.disputedFrom !== null) onFork(s, stored.disputedFrom);
   if (!s.broken) resendVote(s);
   s.pool.prune(s.ledger);
-  s.bootToken = s.fx.persist([journal.incarnation(incarnation)]);
+  s.persistRunNumber();
 }
 
 function hasGap(s: State, qc: QuorumCertificate): boolean {

@@ -1,25 +1,20 @@
 import {
-  Authenticator,
-  BATCH_OVERHEAD,
-  Compaction,
-  EffectsBuilder,
-  Inbox,
   Ledger,
-  OPERATION_OVERHEAD,
-  QuorumReads,
-  RequestTracker,
   Savepoints,
-  ServingBudget,
-  SignedBatchPool,
   StateWriter,
-  UnreachablePeers,
   WeightTable,
-  type LedgerOptions,
   type ReadProgress,
   type SignedBatch,
 } from '@hypersync/consensus-kit';
+import {
+  bundleLimits,
+  QuorumState,
+  replicaSetup,
+  StoredImage,
+  type ReplicaSetup,
+} from '@hypersync/consensus-kit/replica';
 import { ByzantineGuard, type PendingEvidenceCheck } from '@hypersync/governance';
-import type { DurableImage, Epoch, MechanismInit, Micros, NodeId, StoreOp, Token } from '@hypersync/interface';
+import type { DurableImage, MechanismInit, Micros, NodeId, StoreOp, Token } from '@hypersync/interface';
 import { BlockTree, type Committed } from './chain/block-tree.ts';
 import { domainOf, genesisQc, genesisTip, type Block, type Shape, type Tip } from './chain/block.ts';
 import type { QuorumCertificate, Statement, TimeoutCertificate } from './chain/certificate.ts';
@@ -44,7 +39,7 @@ export interface PendingStatement {
   readonly statement: Statement;
   /** The write that must be durable first; 0 if it was persisted before this start. */
   readonly token: Token;
-  signature: Uint8Array | null;
+  readonly signature: Uint8Array | null;
 }
 
 /** Our own timeout message, kept for retransmission. */
@@ -58,30 +53,20 @@ export interface OwnTimeout {
 }
 
 /** The part of a replica's state that is constant until it restarts. */
-export interface Setup {
-  readonly self: NodeId;
-  readonly epoch: Epoch;
-  readonly table: WeightTable;
-  readonly config: Config;
+export interface Setup extends ReplicaSetup<Config> {
   /** The initial round timeout, in microseconds. Other protocol delays are derived from it. */
   readonly base: Micros;
   readonly shape: Shape;
   readonly journal: Journal;
-  /** Index of the last decision that the application had applied at startup. */
-  readonly applied: number;
-  readonly incarnation: number;
-  readonly featureVersion: number | undefined;
-  readonly ledger: LedgerOptions;
   /** Replaces the leader schedule in scripted tests. */
   readonly leaders: ((round: number) => NodeId) | null;
 }
 
-const MIB = 1024 * 1024;
-/** Per-peer limit on bytes awaiting verification, and on bytes served per interval. */
-const MAX_PEER_BYTES = 8 * MIB;
+/** What waits for its signatures to be verified: a peer's message, or committed evidence. */
+export type InboxEntry = Message | PendingEvidenceCheck;
 
-/** The state after block `tip`: the ledger, the leader schedule and the committed accusations. */
-interface Savepoint {
+/** The state after block `tip`: the operation log, the leader schedule and the committed accusations. */
+export interface Savepoint {
   readonly ledger: Ledger;
   readonly tip: Tip;
   readonly schedule: LeaderSchedule;
@@ -89,19 +74,8 @@ interface Savepoint {
 }
 
 /** The complete state of a replica. The other modules of this package are functions that update it. */
-export class State {
-  readonly setup: Setup;
-  now: Micros;
-  fx = new EffectsBuilder<'total-order'>();
-  authenticator: Authenticator<'total-order'>;
-  /** Messages and committed evidence whose signatures are being verified. */
-  inbox = new Inbox<Message | PendingEvidenceCheck>(MAX_PEER_BYTES);
+export class State extends QuorumState<Setup, InboxEntry> {
   guard: ByzantineGuard;
-  requestTracker: RequestTracker;
-  reads: QuorumReads;
-  unreachable: UnreachablePeers;
-  pool = new SignedBatchPool();
-  ledger: Ledger;
   tree: BlockTree;
   safety: SafetyRules;
   schedule: LeaderSchedule;
@@ -119,7 +93,7 @@ export class State {
   highTc: TimeoutCertificate | null = null;
   /** Rounds of the last QC and TC that were included in a write. */
   saved = { qc: 0, tc: 0 };
-  /** The last round in which this incarnation timed out. */
+  /** The last round in which this run timed out. */
   timedOutRound = 0;
   ownTimeout: OwnTimeout | null = null;
   /** Number of rounds that ended in a TC since the last commit. */
@@ -133,27 +107,16 @@ export class State {
   /** Bundles that a proposal lists but that the pool did not accept. */
   fetched = new Map<string, SignedBatch>();
   pendingStatements = new Map<string, PendingStatement>();
-  heartbeatAt: Micros;
   heartbeats = 0;
-  served: ServingBudget;
-  /** When we last replied to each peer with a sync or status message. */
-  repliedAt = new Map<NodeId, Micros>();
   fetch: { readonly key: string; readonly attempt: number; readonly until: Micros } | null = null;
   want: { readonly key: string; readonly attempt: number; readonly until: Micros } | null = null;
-  /** Decisions up to this index are already in the application's state and are not delivered again. */
-  floor: number;
-  /** Whether this step has delivered a decision. */
-  delivered = false;
   /**
    * The chain and QC that committed the tip, kept for lagging peers. Null at genesis and after installing a snapshot.
    */
   commitment: Pick<Committed, 'above' | 'qc'> | null = null;
-  compaction: Compaction;
   savepoints: Savepoints<Savepoint>;
-  /** Identifies the write of this incarnation's number. Our bundles wait in `early` until it is durable. */
-  bootToken: Token = 0;
+  /** Our own bundles that wait until the run number is durable. */
   early: readonly SignedBatch[] = [];
-  sealedTold = false;
   /** TCs that justified our votes, by round, kept as evidence in case of a fork. */
   justifications = new Map<number, TimeoutCertificate>();
   /** Certificates from peers' testimonies that are not in our chain. */
@@ -161,56 +124,26 @@ export class State {
   /** After a fork: the first round of our testimony. `testified` counts its retransmissions. */
   disputedFrom: number | null = null;
   testified = 0;
-  /** Whether this member has stopped signing because it saw a fork or proof that over 1/3 of the weight is faulty. */
-  broken = false;
-  malformed = 0;
 
-  constructor(setup: Setup, now: Micros, stored: Restored | null) {
-    const { self, epoch, table, config, shape, base } = setup;
-    this.setup = setup;
-    this.stored = stored;
-    this.now = now;
+  constructor(setup: Setup, now: Micros, stored: Restored) {
+    const { epoch, table, config, shape, base } = setup;
     const { genesis } = shape;
+    super(setup, now, {
+      signing: { domain: domainOf(genesis), maxPayload: MAX_PAYLOAD, queuePerPeer: 4096, cache: 4096 },
+      servingInterval: base,
+      downloadPatience: 2 * base,
+      readTimeout: Math.ceil(base / 2),
+      encodeRead: (message) => encodeMessage({ t: 'read', message }, table),
+    });
+    this.stored = stored;
     this.tree = new BlockTree(genesis);
     this.highQc = genesisQc(genesis);
     this.safety = new SafetyRules(config.chainLength);
     this.schedule = new LeaderSchedule(table, epoch);
-    this.ledger = new Ledger(setup.ledger);
     this.votes = new VoteSet(table);
     this.guard = makeGuard(setup);
     this.roundSince = now;
-    this.heartbeatAt = now;
-    this.floor = setup.applied;
-    this.served = new ServingBudget(base, MAX_PEER_BYTES);
     this.savepoints = new Savepoints(this.savepoint());
-    this.compaction = new Compaction({ self, table, ledger: setup.ledger, patience: 2 * base });
-    this.authenticator = new Authenticator({
-      self,
-      members: table.ids,
-      domain: domainOf(genesis),
-      epoch,
-      maxPayload: MAX_PAYLOAD,
-      queuePerPeer: 4096,
-      cache: 4096,
-    });
-    this.unreachable = new UnreachablePeers(self, table.ids);
-    this.reads = new QuorumReads({
-      self,
-      epoch,
-      incarnation: setup.incarnation,
-      featureVersion: setup.featureVersion,
-      timeout: Math.ceil(base / 2),
-      maxPending: config.maxPending,
-      encode: (message) => encodeMessage({ t: 'read', message }, table),
-    });
-    this.requestTracker = new RequestTracker({
-      self,
-      epoch,
-      incarnation: setup.incarnation,
-      limits: shape.limits,
-      maxPending: config.maxPending,
-      ticketTimeout: config.ticketTimeoutMs * 1000,
-    });
   }
 
   leaderOf(round: number): NodeId {
@@ -250,60 +183,6 @@ export class State {
     return writes;
   }
 
-  clone(): State {
-    const copy = new State(this.setup, this.now, this.stored);
-    copy.fx = this.fx.clone();
-    copy.authenticator = this.authenticator.clone();
-    copy.inbox = this.inbox.clone();
-    copy.guard = this.guard.clone();
-    copy.requestTracker = this.requestTracker.clone();
-    copy.reads = this.reads.clone();
-    copy.unreachable = this.unreachable.clone();
-    copy.pool = this.pool.clone();
-    copy.ledger = this.ledger.clone();
-    copy.tree = this.tree.clone();
-    copy.safety = this.safety.clone();
-    copy.schedule = this.schedule.clone();
-    copy.votes = this.votes.clone();
-    copy.round = this.round;
-    copy.roundSince = this.roundSince;
-    copy.workSince = this.workSince;
-    copy.highQc = this.highQc;
-    copy.recentQcs = new Map(this.recentQcs);
-    copy.highTc = this.highTc;
-    copy.saved = this.saved;
-    copy.timedOutRound = this.timedOutRound;
-    copy.ownTimeout = this.ownTimeout;
-    copy.failures = this.failures;
-    copy.repeats = this.repeats;
-    copy.repeatAt = this.repeatAt;
-    copy.forwarded = this.forwarded;
-    copy.proposals = new Map(this.proposals);
-    copy.fetched = new Map(this.fetched);
-    copy.pendingStatements = new Map([...this.pendingStatements].map(([key, pending]) => [key, { ...pending }]));
-    copy.heartbeatAt = this.heartbeatAt;
-    copy.heartbeats = this.heartbeats;
-    copy.served = this.served.clone();
-    copy.repliedAt = new Map(this.repliedAt);
-    copy.fetch = this.fetch;
-    copy.want = this.want;
-    copy.floor = this.floor;
-    copy.delivered = this.delivered;
-    copy.commitment = this.commitment;
-    copy.compaction = this.compaction.clone();
-    copy.savepoints = this.savepoints.clone();
-    copy.bootToken = this.bootToken;
-    copy.early = this.early;
-    copy.sealedTold = this.sealedTold;
-    copy.justifications = new Map(this.justifications);
-    copy.peerCertificates = this.peerCertificates.clone();
-    copy.disputedFrom = this.disputedFrom;
-    copy.testified = this.testified;
-    copy.broken = this.broken;
-    copy.malformed = this.malformed;
-    return copy;
-  }
-
   fingerprint(): Uint8Array {
     const writer = new StateWriter();
     for (const part of [
@@ -327,7 +206,7 @@ export class State {
     ]) {
       part.writeTo(writer);
     }
-    writer.data([this.now, this.stored === null, this.round, this.roundSince, this.workSince]);
+    writer.data([this.now, this.started, this.round, this.roundSince, this.workSince]);
     writer.data([
       this.highQc.id,
       this.highTc?.round,
@@ -344,7 +223,7 @@ export class State {
       this.commitment?.qc.id,
       this.heartbeatAt,
       this.heartbeats,
-      this.repliedAt,
+      this.statusRepliedAt,
       this.fetch,
       this.want,
     ]);
@@ -355,7 +234,7 @@ export class State {
       this.early.length,
       this.sealedTold,
       this.broken,
-      this.malformed,
+      this.refused,
       this.disputedFrom,
       this.testified,
     ]);
@@ -370,41 +249,22 @@ export class State {
 
 /** Creates a replica's state before its first step. */
 export function makeState(init: MechanismInit, image: DurableImage, leaders: Setup['leaders'] = null): State {
-  const shape = makeShape(init);
-  const stored = new Journal(shape).restore(image);
-  return new State(makeSetup(init, shape, stored.incarnation + 1, leaders), init.now, stored);
-}
-
-export function makeShape(init: MechanismInit): Shape {
-  const { maxValueBytes, chainLength } = mergeConfig(init.config);
-  const table = new WeightTable(init.members);
-  const maxBundleBytes = maxValueBytes + BATCH_OVERHEAD + OPERATION_OVERHEAD;
-  const genesis = genesisTip(init.epoch, table.members, chainLength);
-  return { table, genesis, limits: { maxValueBytes, maxBundleBytes } };
-}
-
-function makeSetup(init: MechanismInit, shape: Shape, incarnation: number, leaders: Setup['leaders']): Setup {
   const config = mergeConfig(init.config);
-  const { table } = shape;
-  return {
-    self: init.self,
-    epoch: init.epoch,
-    table,
-    config,
-    base: config.baseTimeoutMs * 1000,
-    shape,
-    journal: new Journal(shape),
-    applied: init.applied,
-    featureVersion: init.featureVersion,
-    incarnation,
-    ledger: {
-      epoch: init.epoch,
-      mayStop: (origins) => table.hasOneThird(origins),
-    },
-    leaders,
-  };
+  const shape = makeShape(init);
+  const journal = new Journal(shape);
+  const shared = replicaSetup(init, new StoredImage('hotstuff', image), { config, table: shape.table });
+  const setup = { ...shared, base: config.baseTimeoutMs * 1000, shape, journal, leaders };
+  return new State(setup, init.now, journal.restore(image));
 }
 
+/** Returns what the decoders need to know about this epoch: its members, its genesis and its size limits. */
+export function makeShape(init: MechanismInit): Shape {
+  const config = mergeConfig(init.config);
+  const table = new WeightTable(init.members);
+  return { table, genesis: genesisTip(init.epoch, table.members, config.chainLength), limits: bundleLimits(config) };
+}
+
+/** Creates the guard that stores and reports evidence and tracks the committed accusations. */
 export function makeGuard({ self, table, epoch }: Pick<Setup, 'self' | 'table' | 'epoch'>): ByzantineGuard {
   return new ByzantineGuard({ self, members: table, epoch, conflict: offenceOf, maxPayload: MAX_PAYLOAD });
 }

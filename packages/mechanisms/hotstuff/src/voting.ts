@@ -22,8 +22,9 @@ export function sign(s: State, statement: Statement, token: Token): void {
 export function takeSignature(s: State, { payload, signature }: Signed): PendingStatement | null {
   const pending = s.pendingStatements.get(hashKey(payload));
   if (pending === undefined) return null;
-  pending.signature = signature;
-  return pending;
+  const signed = { ...pending, signature };
+  s.pendingStatements.set(hashKey(payload), signed);
+  return signed;
 }
 
 /** Returns whether a block extends, at the correct height, a chain that we have down to the committed tip. */

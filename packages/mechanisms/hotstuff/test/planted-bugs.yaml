@@ -136,14 +136,14 @@
   story: >-
     Any new QC sets the round, so a late message moves a member backwards.
 - id: delivered-again-after-restart
-  file: src/committing.ts
-  anchor: "if (result !== 'delivered' || index <= s.floor) continue;"
+  file: ../../sdk/consensus-kit/src/replica/replica-state.ts
+  anchor: "if (result !== 'delivered' || index <= this.floor) continue;"
   replacement: "if (result !== 'delivered') continue;"
   story: After a restart the log is replayed from its start, without a look at what the application has applied already.
 - id: log-trimmed-one-block-too-far
   file: src/checkpointing.ts
-  anchor: 's.tree.trim(snapshot.place);'
-  replacement: 's.tree.trim(snapshot.place + 1);'
+  anchor: "s.tree.trim(tip.height);"
+  replacement: "s.tree.trim(tip.height + 1);"
   story: >-
     A snapshot makes the log forget one block more than it covers; the next snapshot lacks its operations, and whoever needs
     that block never gets it.
@@ -155,8 +155,8 @@
   run: { check: cost }
 - id: clone-shares-proposals
   file: src/state.ts
-  anchor: 'copy.proposals = new Map(this.proposals);'
-  replacement: 'copy.proposals = this.proposals;'
+  anchor: "fingerprint(): Uint8Array {"
+  replacement: "clone() { return Object.assign(super.clone(), { proposals: this.proposals }); } fingerprint(): Uint8Array {"
   story: A clone shares a map with its original, so that one sees what the other received.
   run: { check: clone }
 - id: fetch-answered-from-one-block-too-high

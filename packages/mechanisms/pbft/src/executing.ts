@@ -1,7 +1,6 @@
 import {
   ByteReader,
   ByteWriter,
-  certifierOf,
   hashKey,
   type Signed,
   type SignedBatch,
@@ -90,23 +89,10 @@ function noteProgress(s: State, number: number, batch: Batch, fresh: readonly Si
 /** Delivers each operation of an executed batch to the application once, and resolves local clients' tickets. */
 export function deliver(s: State, batch: Batch, certificate: Uint8Array): void {
   for (const bundle of batch.bundles) {
-    const results = s.ledger.apply(bundle);
-    const certify = certifierOf(certificate, bundle);
-    for (const { operation, place, index, result } of results) {
+    const results = s.deliver(bundle, () => certificate);
+    for (const { operation, result } of results) {
       if (result === 'accused') decideAccusation(s, bundle.origin, operation.value);
-      if (result !== 'delivered' || index <= s.floor) continue;
-      s.fx.deliver({
-        position: { class: 'total-order', epoch: s.setup.epoch, index },
-        proposer: bundle.origin,
-        session: operation.session,
-        sequence: operation.sequence,
-        key: '',
-        value: operation.value,
-        certificate: certify(place),
-      });
-      s.delivered = true;
     }
-    s.requestTracker.applied(s.fx, bundle, results);
     if (bundle.origin === s.setup.self) s.flow.served(results.length, s.now);
   }
 }

@@ -1,11 +1,3 @@
-import type { DurableImage, NodeId, StoreOp } from '@hypersync/interface';
-import { ByteReader, ByteWriter, hashKey } from '@hypersync/consensus-kit';
-import { NULL_KEY, readBatch, writeBatch, type Batch } from './wire/batch.ts';
-import type { Shape } from './wire/messages.ts';
-import type { Slot } from './slots.ts';
-import { readCertificate, writeCertificate, type Claim, type StableCheckpoint } from './wire/statements.ts';
-import { readNewView, writeNewView, type NewView } from './views/view-change.ts';
-
 /**
  * @file A replica's persistent state, by key:
  * - `view`: the current view.
@@ -16,14 +8,21 @@ import { readNewView, writeNewView, type NewView } from './views/view-change.ts'
  * - `stable/<number>`: stable checkpoint certificates.
  * - `snapshot`: the snapshot at which the log starts.
  * - `readmissions/<member>`: how often the view was changed for that member alone. PBFT 1.0.1 and older ignore it.
- * - `incarnation`: the number of starts.
+ * - `incarnation`: the run number.
  * - `broken`: present if the replica has stopped signing.
  */
-const INCARNATION = 'incarnation';
+import type { DurableImage, NodeId, StoreOp } from '@hypersync/interface';
+import { ByteWriter, hashKey, type ByteReader } from '@hypersync/consensus-kit';
+import { sortableKey, StoredImage } from '@hypersync/consensus-kit/replica';
+import { NULL_KEY, readBatch, writeBatch, type Batch } from './wire/batch.ts';
+import type { Shape } from './wire/messages.ts';
+import type { Slot } from './slots.ts';
+import { readCertificate, writeCertificate, type Claim, type StableCheckpoint } from './wire/statements.ts';
+import { readNewView, writeNewView, type NewView } from './views/view-change.ts';
+
 const VIEW = 'view';
 const NEW_VIEW = 'new-view';
 const SNAPSHOT = 'snapshot';
-const BROKEN = 'broken';
 const READMISSIONS = 'readmissions/';
 
 export interface StoredSlot {
@@ -45,28 +44,16 @@ export interface Restored {
   readonly readmissions: readonly { readonly member: NodeId; readonly count: number }[];
 }
 
-function padded(number: number): string {
-  return number.toString(16).padStart(14, '0');
-}
-
 function numberIn(key: string): number {
   return Number.parseInt(key.slice(key.indexOf('/') + 1), 16);
 }
 
+/** Encodes the writes to the persistent state, and decodes that state at the start of a run. */
 export class Journal {
   readonly #shape: Shape;
 
   constructor(shape: Shape) {
     this.#shape = shape;
-  }
-
-  incarnation(value: number): StoreOp {
-    return { op: 'put', key: INCARNATION, value: new ByteWriter(8).varint(value).finish() };
-  }
-
-  /** Records that this replica has stopped signing. */
-  broken(): StoreOp {
-    return { op: 'put', key: BROKEN, value: new Uint8Array([1]) };
   }
 
   view(view: number, active: boolean, attempts: number): StoreOp {
@@ -86,7 +73,7 @@ export class Journal {
   slot({ number, prePreparedClaims, preparedClaim }: Slot): StoreOp {
     const writer = new ByteWriter(128).list([...prePreparedClaims.values()], writeClaim);
     writer.list(preparedClaim === null ? [] : [preparedClaim], writeClaim);
-    return { op: 'put', key: `slot/${padded(number)}`, value: writer.finish() };
+    return { op: 'put', key: `slot/${sortableKey(number)}`, value: writer.finish() };
   }
 
   batch(number: number, batch: Batch): StoreOp[] {
@@ -101,17 +88,17 @@ export class Journal {
   }
 
   executed(number: number, batch: Batch): StoreOp {
-    return { op: 'put', key: `executed/${padded(number)}`, value: batch.digest };
+    return { op: 'put', key: `executed/${sortableKey(number)}`, value: batch.digest };
   }
 
   /** Stores a stable checkpoint and deletes the P and Q entries that it covers. */
   stable(proof: StableCheckpoint): StoreOp[] {
     const writer = new ByteWriter(512);
     writeCertificate(writer, proof, this.#shape.table);
-    const place = padded(proof.statement.number);
+    const place = sortableKey(proof.statement.number);
     return [
       { op: 'put', key: `stable/${place}`, value: writer.finish() },
-      { op: 'delete-range', from: 'slot/', to: `slot/${padded(proof.statement.number + 1)}` },
+      { op: 'delete-range', from: 'slot/', to: `slot/${sortableKey(proof.statement.number + 1)}` },
     ];
   }
 
@@ -121,7 +108,7 @@ export class Journal {
 
   /** Deletes the log up to and including `number`, but keeps the certificate of checkpoint `stable`. */
   trim(number: number, stable: number): StoreOp[] {
-    const range = (from: string, end: number) => ({ op: 'delete-range' as const, from, to: from + padded(end) });
+    const range = (from: string, end: number) => ({ op: 'delete-range' as const, from, to: from + sortableKey(end) });
     return [
       range('batch/', number + 1),
       range('executed/', number + 1),
@@ -134,14 +121,9 @@ export class Journal {
    */
   replaced(place: number, low: number): StoreOp[] {
     return [
-      { op: 'delete-range', from: 'executed/', to: `executed/${padded(place + 1)}` },
-      { op: 'delete-range', from: 'batch/', to: `batch/${padded(Math.min(place, low) + 1)}` },
+      { op: 'delete-range', from: 'executed/', to: `executed/${sortableKey(place + 1)}` },
+      { op: 'delete-range', from: 'batch/', to: `batch/${sortableKey(Math.min(place, low) + 1)}` },
     ];
-  }
-
-  incarnationIn(image: DurableImage): number {
-    const bytes = image.get(INCARNATION);
-    return bytes === undefined ? 0 : read(bytes, INCARNATION, (reader) => reader.varint());
   }
 
   /**
@@ -150,32 +132,30 @@ export class Journal {
    */
   restore(image: DurableImage): Restored {
     const { table, limits, maxBatchBytes, window } = this.#shape;
-    const of = <T>(prefix: string, body: (reader: ByteReader, key: string) => T): T[] =>
-      [...image].flatMap(([key, bytes]) => (key.startsWith(prefix) ? [read(bytes, key, (r) => body(r, key))] : []));
-    const one = <T>(key: string, body: (reader: ByteReader) => T): T | null => {
-      const bytes = image.get(key);
-      return bytes === undefined ? null : read(bytes, key, body);
-    };
-    const view = one(VIEW, (r) => ({ view: r.varint(), active: r.bool(), attempts: r.varint() }));
+    const stored = new StoredImage('pbft', image);
+    const view = stored.one(VIEW, (r) => ({ view: r.varint(), active: r.bool(), attempts: r.varint() }));
     return {
-      broken: image.has(BROKEN),
+      broken: stored.isBroken,
       view: view ?? { view: 0, active: true, attempts: 0 },
-      newView: one(NEW_VIEW, (r) => readNewView(r, table, window)),
+      newView: stored.one(NEW_VIEW, (r) => readNewView(r, table, window)),
       snapshot: image.get(SNAPSHOT) ?? null,
-      slots: of('slot/', (r, key) => readSlot(r, numberIn(key))),
-      batches: of('batch/', (r, key) => ({
+      slots: stored.all('slot/', (r, key) => readSlot(r, numberIn(key))),
+      batches: stored.all('batch/', (r, key) => ({
         number: numberIn(key.slice(0, key.lastIndexOf('/'))),
         batch: readBatch(r, limits, maxBatchBytes),
       })),
-      executed: of('executed/', (r, key) => ({ number: numberIn(key), key: hashKey(r.raw(32)) })),
-      proofs: of('stable/', (r) => readCertificate(r, 'CHECKPOINT', table)),
-      readmissions: of(READMISSIONS, (r, key) => ({ member: key.slice(READMISSIONS.length), count: r.varint() })),
+      executed: stored.all('executed/', (r, key) => ({ number: numberIn(key), key: hashKey(r.raw(32)) })),
+      proofs: stored.all('stable/', (r) => readCertificate(r, 'CHECKPOINT', table)),
+      readmissions: stored.all(READMISSIONS, (r, key) => ({
+        member: key.slice(READMISSIONS.length),
+        count: r.varint(),
+      })),
     };
   }
 }
 
 function batchKey(number: number, key: string): string {
-  return `batch/${padded(number)}/${key}`;
+  return `batch/${sortableKey(number)}/${key}`;
 }
 
 function writeClaim(writer: ByteWriter, { view, digest }: Claim): void {
@@ -190,11 +170,4 @@ function readSlot(reader: ByteReader, number: number): StoredSlot {
     });
   const prePrepared = claims(1024);
   return { number, prePrepared, prepared: claims(1)[0] ?? null };
-}
-
-function read<T>(bytes: Uint8Array, key: string, body: (reader: ByteReader) => T): T {
-  const reader = new ByteReader(bytes);
-  const value = body(reader);
-  if (!reader.done()) throw new RangeError(`pbft: the stored entry "${key}" is damaged or belongs to another cluster`);
-  return value;
 }

@@ -84,8 +84,7 @@ function finishPhase(s: State, statement: PhaseStatement, token: Token, signatur
  * Counts our own COMMITs that are now durable. Counting them earlier could execute a batch based on state that a crash
  * loses.
  */
-export function countDurable(s: State, token: Token): void {
-  s.fx.noteDurable(token);
+export function countDurable(s: State): void {
   const durable = s.undurableCommits.filter((one) => one.token <= s.fx.durable);
   if (durable.length === 0) return;
   s.undurableCommits = s.undurableCommits.filter((one) => one.token > s.fx.durable);

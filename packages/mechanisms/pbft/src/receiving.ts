@@ -1,4 +1,5 @@
-import { batchSignature, type Signed, type SignedBatch, type Verdict } from '@hypersync/consensus-kit';
+import { batchSignature, type Signed } from '@hypersync/consensus-kit';
+import type { CheckedMessage } from '@hypersync/consensus-kit/replica';
 import type { NodeId } from '@hypersync/interface';
 import { isCheckpointWanted, onCheckpoint } from './checkpointing.ts';
 import { onConflict } from './evidence.ts';
@@ -11,8 +12,8 @@ import {
   retryIncompleteBatches,
   voteVerified,
 } from './normal-case.ts';
-import { onSnapshot } from './recovery/snapshots.ts';
-import type { Conflict, State } from './state.ts';
+import { snapshots } from './recovery/snapshots.ts';
+import type { Conflict, InboxEntry, State } from './state.ts';
 import { onStatus } from './recovery/status.ts';
 import { filterData, isMetaDataWanted, onData, onFetch, onMetaData } from './recovery/transfer.ts';
 import {
@@ -39,14 +40,15 @@ export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   const tag = s.inbox.enter(from, useful, bytes.length);
   if (tag === null) return s.drop('flood', from);
   if (useful.t === 'DATA') s.checking = true;
-  onVerdict(s, s.authenticator.verifyGroup(s.fx, from, tag, statementsOf(s, from, useful)));
+  const checked = s.takeChecked(s.authenticator.verifyGroup(s.fx, from, tag, statementsOf(s, from, useful)));
+  if (checked !== null) onChecked(s, checked);
 }
 
 /** Removes the parts of a message that are already known or out of range. Returns null if nothing is left. */
 function filterMessage(s: State, from: NodeId, message: Exclude<Message, VoteMessage>): Message | null {
   switch (message.t) {
     case 'REQUEST': {
-      const bundles = message.bundles.filter((bundle) => isRequestWanted(s, bundle));
+      const bundles = message.bundles.filter((bundle) => s.isNewBundle(bundle));
       return bundles.length === 0 ? null : { ...message, bundles };
     }
     case 'PRE-PREPARE':
@@ -70,10 +72,6 @@ function filterMessage(s: State, from: NodeId, message: Exclude<Message, VoteMes
     case 'READ':
       return message;
   }
-}
-
-function isRequestWanted(s: State, bundle: SignedBatch): boolean {
-  return !s.pool.has(bundle.key) && !s.ledger.isDecided(bundle);
 }
 
 function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
@@ -108,17 +106,13 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
   }
 }
 
-/** Handles the result of verifying a message's signatures. */
-export function onVerdict(s: State, verdict: Verdict | null): void {
-  if (verdict === null || verdict.kind !== 'group') return;
-  const waiting = s.inbox.leave(verdict.tag);
-  if (waiting === null) return;
-  const { from, message } = waiting;
+/** Handles a message whose signatures the host has checked. */
+export function onChecked(s: State, { from, message, valid }: CheckedMessage<InboxEntry>): void {
   if (message.t === 'DATA') s.checking = false;
-  if (message.t === 'inquiry') return void s.guard.answer(s.now, message.id, verdict.valid);
-  if (!verdict.valid) s.drop('signature', from);
-  if (isVote(message)) voteVerified(s, from, message, verdict.valid);
-  else if (verdict.valid) dispatch(s, from, message);
+  if (message.t === 'inquiry') return void s.guard.answer(s.now, message.id, valid);
+  if (!valid) s.drop('signature', from);
+  if (isVote(message)) voteVerified(s, from, message, valid);
+  else if (valid) dispatch(s, from, message);
 }
 
 function dispatch(s: State, from: NodeId, message: Exclude<Message, VoteMessage> | Conflict): void {
@@ -145,7 +139,7 @@ function dispatch(s: State, from: NodeId, message: Exclude<Message, VoteMessage>
     case 'DATA':
       return onData(s, message);
     case 'SNAPSHOT':
-      return onSnapshot(s, from, message.message);
+      return snapshots.receive(s, from, message.message);
     case 'ACCOUNT':
       return onAccount(s, from, message);
     case 'CONFLICT':

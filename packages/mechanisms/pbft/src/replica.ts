@@ -1,23 +1,23 @@
-import { hashKey, type SignedBatch } from '@hypersync/consensus-kit';
+import { hashKey, type Signed, type SignedBatch } from '@hypersync/consensus-kit';
+import { QuorumReplica, type CheckedMessage } from '@hypersync/consensus-kit/replica';
 import { emitSealed, reportMisbehaviour } from '@hypersync/governance';
 import type {
   ConsensusMechanism,
   DurableImage,
-  Effects,
   Input,
   MechanismInit,
   Micros,
+  NodeId,
   Status,
-  Token,
 } from '@hypersync/interface';
 import { DESCRIPTOR } from './descriptor.ts';
 import { admitRequest, propose, retryIncompleteBatches } from './normal-case.ts';
 import { countDurable, flushStep, onStatementSigned } from './outbox.ts';
-import { onVerdict, receive } from './receiving.ts';
+import { onChecked, receive } from './receiving.ts';
 import { restore } from './recovery/restoring.ts';
 import { makeSetup } from './setup.ts';
-import { compact, installDownload, snapshotSigned } from './recovery/snapshots.ts';
-import { State } from './state.ts';
+import { snapshots } from './recovery/snapshots.ts';
+import { State, type InboxEntry } from './state.ts';
 import { nextTimerDeadline, runTimers } from './timers.ts';
 import { bodyDeadline, fetchDeadline, fetchMissing } from './recovery/transfer.ts';
 import { isStalled } from './views/pre-vote.ts';
@@ -25,36 +25,73 @@ import { advanceResignation, resign, resignationDeadline } from './views/resigna
 import { encodeMessage } from './wire/messages.ts';
 
 type TotalOrderInput = Input<'total-order'>;
-type Request = Extract<TotalOrderInput, { t: 'propose' | 'stop' }>;
 
 /** A PBFT replica. Adapts the `ConsensusMechanism` interface to the protocol rules in the other modules. */
-export class Replica implements ConsensusMechanism<'total-order'> {
+export class Replica extends QuorumReplica<State, InboxEntry> implements ConsensusMechanism<'total-order'> {
   readonly descriptor = DESCRIPTOR;
-  readonly #s: State;
-
-  private constructor(state: State) {
-    this.#s = state;
-  }
+  protected readonly snapshots = snapshots;
 
   static create(init: MechanismInit, image: DurableImage): Replica {
     return new Replica(new State(makeSetup(init, image), init.now));
   }
 
-  step(now: Micros, inputs: readonly TotalOrderInput[]): Effects<'total-order'> {
-    const s = this.#s;
-    s.now = Math.max(s.now, now);
-    s.delivered = false;
-    if (!s.started) restore(s);
-    installDownload(s);
-    const deferred: Extract<TotalOrderInput, { t: 'message' }>[] = [];
+  protected restore(): void {
+    restore(this.state);
+  }
+
+  protected onMessage(from: NodeId, bytes: Uint8Array): void {
+    receive(this.state, from, bytes);
+  }
+
+  protected onChecked(checked: CheckedMessage<InboxEntry>): void {
+    onChecked(this.state, checked);
+  }
+
+  /** Broadcasts a bundle of local clients' operations once. PRE-PREPAREs refer to it by ID. */
+  protected onBundleSigned(bundle: SignedBatch): void {
+    const s = this.state;
+    admitRequest(s, bundle);
+    s.broadcastBundle(encodeMessage({ t: 'REQUEST', bundles: [bundle] }, s.setup.shape));
+    retryIncompleteBatches(s);
+  }
+
+  protected onStatementSigned(statement: Signed): void {
+    onStatementSigned(this.state, statement);
+  }
+
+  protected onDurable(): void {
+    countDurable(this.state);
+  }
+
+  /** Defers the messages of suspected peers. `receive` decides later whether to drop each of them. */
+  protected override takeInputs(inputs: readonly TotalOrderInput[]): void {
+    const s = this.state;
+    const deferred: TotalOrderInput[] = [];
     for (const input of inputs) {
-      if (input.t !== 'message') this.#take(input);
-      else if (s.guard.standingOf(s.now, input.from) === 'trusted') receive(s, input.from, input.bytes);
-      else deferred.push(input);
+      if (input.t === 'message' && s.guard.standingOf(s.now, input.from) !== 'trusted') deferred.push(input);
+      else this.take(input);
     }
-    for (const { from, bytes } of deferred) receive(s, from, bytes);
+    for (const input of deferred) this.take(input);
+  }
+
+  protected override take(input: TotalOrderInput): void {
+    const s = this.state;
+    if (input.t === 'transfer') return resign(s, input);
+    if (input.t !== 'propose' || !this.#wouldOverload(input)) return super.take(input);
+    s.fx.open(input.ticket);
+    s.fx.reject(input.ticket, 'overloaded');
+  }
+
+  /** Whether a proposal would only lengthen the queue. A retry of a decided operation is answered at once instead. */
+  #wouldOverload({ session, sequence, op }: Extract<TotalOrderInput, { t: 'propose' }>): boolean {
+    const { requestTracker, flow, ledger } = this.state;
+    if (requestTracker.pending < flow.admission || ledger.sealed !== null) return false;
+    return ledger.indexOf({ kind: 'append', session, sequence, value: op.value }) === null;
+  }
+
+  protected advance(): void {
+    const s = this.state;
     reportMisbehaviour(s, s.maySign);
-    s.requestTracker.expire(s.fx, s.now);
     advanceResignation(s);
     runTimers(s);
     propose(s);
@@ -62,96 +99,21 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     flushStep(s);
     reportMisbehaviour(s, s.maySign);
     emitSealed(s);
-    s.reads.advance(s);
-    s.requestTracker.flush(s.fx, s.authenticator);
-    return s.fx.take();
   }
 
-  #take(input: Exclude<TotalOrderInput, { t: 'message' }>): void {
-    const s = this.#s;
-    switch (input.t) {
-      case 'read':
-        return s.reads.accept(s, input);
-      case 'propose':
-      case 'stop':
-        return this.#accept(input);
-      case 'durable':
-        return countDurable(s, input.token);
-      case 'verified':
-        return onVerdict(s, s.authenticator.verified(input.token, input.valid));
-      case 'signed':
-        return this.#signed(input.token, input.signature);
-      case 'transfer':
-        return resign(s, input);
-      case 'reconfigure':
-        s.fx.open(input.ticket);
-        return s.fx.reject(input.ticket, 'unsupported');
-      case 'compact':
-        return compact(s, input.index, input.state);
-      case 'suspicion':
-        return s.unreachable.report(s.now, input.node, input.phi);
-      case 'time':
-      case 'clock':
-        return;
-    }
-  }
-
-  /** Accepts a client request, or rejects it as `overloaded` if it would only lengthen the queue. */
-  #accept(request: Request): void {
-    const s = this.#s;
-    if (request.t === 'propose' && s.requestTracker.pending >= s.flow.admission && s.ledger.sealed === null) {
-      const { session, sequence, op } = request;
-      if (s.ledger.indexOf({ kind: 'append', session, sequence, value: op.value }) === null) {
-        s.fx.open(request.ticket);
-        return s.fx.reject(request.ticket, 'overloaded');
-      }
-    }
-    s.requestTracker.accept(s.fx, s.now, request, s.ledger);
-  }
-
-  #signed(token: Token, signature: Uint8Array): void {
-    const s = this.#s;
-    const statement = s.authenticator.signed(s.fx, token, signature);
-    if (statement === null) return;
-    const bundle = s.requestTracker.signed(statement);
-    if (bundle !== null) return this.#broadcastRequest(bundle);
-    if (!snapshotSigned(s, statement)) onStatementSigned(s, statement);
-  }
-
-  /** Broadcasts a bundle of local clients' operations once. PRE-PREPAREs refer to it by ID. */
-  #broadcastRequest(bundle: SignedBatch): void {
-    const s = this.#s;
-    admitRequest(s, bundle);
-    s.fx.send('all', encodeMessage({ t: 'REQUEST', bundles: [bundle] }, s.setup.shape), {
-      lane: 'bulk',
-      after: s.bootToken,
-    });
-    retryIncompleteBatches(s);
-  }
-
-  nextDeadline(): Micros | null {
-    const s = this.#s;
-    if (!s.started) return s.now;
-    const times = [
-      nextTimerDeadline(s),
-      s.requestTracker.nextDeadline(),
-      s.reads.nextDeadline(),
-      fetchDeadline(s),
-      bodyDeadline(s),
-      resignationDeadline(s),
-    ];
-    if (s.compaction.isComplete) times.push(s.now);
-    return Math.min(...times.filter((time) => time !== null));
+  protected deadlines(): (Micros | null)[] {
+    const s = this.state;
+    return [nextTimerDeadline(s), fetchDeadline(s), bodyDeadline(s), resignationDeadline(s)];
   }
 
   status(): Status<'total-order'> {
-    const s = this.#s;
+    const s = this.state;
     const { ledger, dropped } = s;
     return {
       role: s.isPrimary ? 'primary' : 'backup',
       leader: s.primaryOf(s.view),
       term: s.view,
-      position: ledger.index === 0 ? null : { class: 'total-order', epoch: s.setup.epoch, index: ledger.index },
+      position: s.position,
       ready: s.started && s.active && !isStalled(s) && !s.broken && ledger.sealed === null,
       detail: {
         view: s.view,
@@ -189,7 +151,7 @@ export class Replica implements ConsensusMechanism<'total-order'> {
 
   /** Returns the state of the slots between the watermarks. Used by invariant checks. */
   observe(): Observation {
-    const s = this.#s;
+    const s = this.state;
     const slots = [...s.slots.all()].map(({ number, prePreparedClaims, own: { COMMIT: own }, committed }) => ({
       number,
       prePrepared: [...prePreparedClaims.values()],
@@ -206,12 +168,8 @@ export class Replica implements ConsensusMechanism<'total-order'> {
     };
   }
 
-  fingerprint(): Uint8Array {
-    return this.#s.fingerprint();
-  }
-
   clone(): Replica {
-    return new Replica(this.#s.clone());
+    return new Replica(this.state.clone());
   }
 }
 

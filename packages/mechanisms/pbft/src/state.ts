@@ -1,19 +1,5 @@
-import {
-  Authenticator,
-  Compaction,
-  EffectsBuilder,
-  Inbox,
-  Ledger,
-  QuorumReads,
-  RequestTracker,
-  Savepoints,
-  ServingBudget,
-  SignedBatchPool,
-  StateWriter,
-  UnreachablePeers,
-  type ReadProgress,
-  type Signed,
-} from '@hypersync/consensus-kit';
+import { Savepoints, StateWriter, type ReadProgress, type Signed } from '@hypersync/consensus-kit';
+import { QuorumState } from '@hypersync/consensus-kit/replica';
 import type { ByzantineGuard, PendingEvidenceCheck, Suspicion } from '@hypersync/governance';
 import type { Micros, NodeId, StoreOp, Ticket, Token } from '@hypersync/interface';
 import { FlowControl } from './flow-control.ts';
@@ -110,36 +96,24 @@ const DROPS = {
 } as const satisfies Record<string, Suspicion | null>;
 export type DropReason = keyof typeof DROPS;
 
-const MAX_PEER_BYTES = 8 * 1024 * 1024; // per peer: awaiting verification, or served per interval
+/** What waits for its signatures to be verified: a peer's message, a possible conflict, or committed evidence. */
+export type InboxEntry = Message | Conflict | PendingEvidenceCheck;
 
 /** The complete state of a replica. The other modules of this package are functions that update it. */
-export class State {
-  readonly setup: Setup;
-  now: Micros;
-  fx = new EffectsBuilder<'total-order'>();
-  authenticator: Authenticator<'total-order'>;
-  inbox = new Inbox<Message | Conflict | PendingEvidenceCheck>(MAX_PEER_BYTES);
-  requestTracker: RequestTracker;
-  reads: QuorumReads;
-  unreachable: UnreachablePeers;
-  pool = new SignedBatchPool();
-  ledger: Ledger;
+export class State extends QuorumState<Setup, InboxEntry> {
   slots: Slots;
   batches = new BatchStore();
   log: ExecutedLog;
-  compaction: Compaction;
   flow: FlowControl;
   primaryMonitor: PrimaryMonitor;
   stragglers: Stragglers;
   guard: ByzantineGuard;
-  served: ServingBudget;
   /** Members that this replica has accused in this epoch. Each is accused only once. */
   accused = new Set<NodeId>();
   savepoints: Savepoints<Savepoint>;
   stable: StableCheckpoint;
   /** Votes for checkpoints above the stable one, by sequence number and member. */
   checkpoints = new Map<number, Map<NodeId, CheckpointVote>>();
-  started = false;
   view = 0;
   /** False during a view change. */
   active = true;
@@ -202,9 +176,6 @@ export class State {
   /** Whether fetched batches are being verified. No further FETCH is sent meanwhile. */
   checking = false;
   resendAt: Micros | null = null;
-  heartbeatAt: Micros;
-  /** When we last replied to each peer's STATUS with our own. */
-  statusRepliedAt = new Map<NodeId, Micros>();
   /** Statements to sign and send, and writes to persist as one batch, at the end of this step. */
   outbox: OutgoingStatement[] = [];
   writes: StoreOp[] = [];
@@ -212,63 +183,28 @@ export class State {
   beingSigned = new Map<string, { readonly statement: OutgoingStatement; readonly token: Token }>();
   /** Our COMMITs that are not durable yet. */
   undurableCommits: { readonly number: number; readonly view: number; readonly token: Token }[] = [];
-  /** Identifies the write of this incarnation's number. No request is sent until it is durable. */
-  bootToken: Token = 0;
-  /** Decisions up to this index are already in the application's state and are not delivered again. */
-  floor: number;
   /** Primary only: when a partly filled batch must be proposed; null if none is waiting. */
   heldUntil: Micros | null = null;
-  /** Whether this step has delivered a decision. */
-  delivered = false;
-  sealedTold = false;
-  /** Whether this replica has stopped signing because a stable checkpoint conflicts with its log. */
-  broken = false;
   dropped = Object.fromEntries(Object.keys(DROPS).map((reason) => [reason, 0])) as Record<DropReason, number>;
 
   constructor(setup: Setup, now: Micros) {
-    const { self, epoch, table, config, shape, genesis } = setup;
-    this.setup = setup;
-    this.now = now;
+    const { self, table, config, shape, genesis } = setup;
+    const retransmit = config.retransmitMs * 1000;
+    super(setup, now, {
+      signing: { domain: domainOf(genesis), maxPayload: 64, queuePerPeer: 16_384, cache: 4096 },
+      servingInterval: retransmit,
+      downloadPatience: 4 * retransmit,
+      readTimeout: (config.viewChangeTimeoutMs * 1000) / 4,
+      encodeRead: (message) => encodeMessage({ t: 'READ', message }, shape),
+    });
     this.slots = new Slots(config.watermarkWindow);
     this.log = new ExecutedLog(0, genesis);
-    this.ledger = new Ledger(setup.ledger);
     this.stable = makeCertificate({ t: 'CHECKPOINT', number: 0, digest: genesis }, new Map());
-    this.heartbeatAt = now;
-    this.floor = setup.applied;
     this.flow = new FlowControl(config);
-    this.primaryMonitor = new PrimaryMonitor(config, setup.self, table.size);
+    this.primaryMonitor = new PrimaryMonitor(config, self, table.size);
     this.stragglers = new Stragglers(config);
     this.guard = makeGuard(setup);
     this.savepoints = new Savepoints(this.savepoint());
-    this.served = new ServingBudget(config.retransmitMs * 1000, MAX_PEER_BYTES);
-    this.compaction = new Compaction({ self, table, ledger: setup.ledger, patience: 4000 * config.retransmitMs });
-    this.authenticator = new Authenticator({
-      self,
-      members: table.ids,
-      domain: domainOf(genesis),
-      epoch,
-      maxPayload: 64,
-      queuePerPeer: 16_384,
-      cache: 4096,
-    });
-    this.unreachable = new UnreachablePeers(self, table.ids);
-    this.reads = new QuorumReads({
-      self,
-      epoch,
-      incarnation: setup.incarnation,
-      featureVersion: setup.featureVersion,
-      timeout: config.viewChangeTimeoutMs * 250,
-      maxPending: config.maxPending,
-      encode: (message) => encodeMessage({ t: 'READ', message }, shape),
-    });
-    this.requestTracker = new RequestTracker({
-      self,
-      epoch,
-      incarnation: setup.incarnation,
-      limits: shape.limits,
-      maxPending: config.maxPending,
-      ticketTimeout: config.ticketTimeoutMs * 1000,
-    });
   }
 
   /** Returns the primary of a view: p = v mod |R|. */
@@ -307,12 +243,6 @@ export class State {
     return this.setup.config.authentication === 'signatures';
   }
 
-  /** Stops signing permanently, even across restarts. Called when a safety violation is detected. */
-  stopSigning(): void {
-    if (!this.broken) this.fx.persist([this.setup.journal.broken()]);
-    this.broken = true;
-  }
-
   /** Counts a dropped message and, if an honest peer cannot cause the drop, raises suspicion of its sender. */
   drop(reason: DropReason, from: NodeId): void {
     this.dropped[reason]++;
@@ -320,30 +250,8 @@ export class State {
     if (suspicion !== null) this.guard.suspect(this.now, from, suspicion);
   }
 
-  clone(): State {
-    const copy = new State(this.setup, this.now);
-    for (const part of COMPONENTS) Object.assign(copy, { [part]: this[part].clone() });
-    for (const field of FIELDS) Object.assign(copy, { [field]: this[field] });
-    copy.savepoints = this.savepoints.clone();
-    copy.checkpoints = new Map([...this.checkpoints].map(([number, votes]) => [number, new Map(votes)]));
-    copy.changes = new Map(this.changes);
-    copy.peerComplaints = new Map(this.peerComplaints);
-    copy.inFlight = new Set(this.inFlight);
-    copy.accused = new Set(this.accused);
-    copy.awaiting = new Map(this.awaiting);
-    copy.requestTimers = new Map(this.requestTimers);
-    copy.forwardedAt = new Map(this.forwardedAt);
-    copy.accountBackoff = new Map(this.accountBackoff);
-    copy.accountReceivedAt = new Map(this.accountReceivedAt);
-    copy.peerProgress = new Map(this.peerProgress);
-    copy.fetched = new Map(this.fetched);
-    copy.statusRepliedAt = new Map(this.statusRepliedAt);
-    copy.outbox = [...this.outbox];
-    copy.writes = [...this.writes];
-    copy.beingSigned = new Map(this.beingSigned);
-    copy.undurableCommits = [...this.undurableCommits];
-    copy.dropped = { ...this.dropped };
-    return copy;
+  override clone(): this {
+    return Object.assign(super.clone(), { dropped: { ...this.dropped } });
   }
 
   fingerprint(): Uint8Array {
@@ -385,6 +293,7 @@ export class State {
   }
 }
 
+/** The parts of the state that write themselves to the fingerprint. */
 const COMPONENTS = [
   'fx',
   'authenticator',
@@ -403,39 +312,4 @@ const COMPONENTS = [
   'stragglers',
   'guard',
   'served',
-] as const satisfies readonly (keyof State)[];
-
-/** Fields that are replaced instead of mutated, so a clone can share them. */
-const FIELDS = [
-  'checking',
-  'stable',
-  'started',
-  'view',
-  'active',
-  'attempts',
-  'complaint',
-  'complainedInView',
-  'viewDeadline',
-  'highestPrepared',
-  'resignation',
-  'offered',
-  'chosen',
-  'newView',
-  'newViews',
-  'viewStart',
-  'viewChanged',
-  'viewToken',
-  'mustBroadcastNewView',
-  'heldUntil',
-  'newViewHigh',
-  'assigned',
-  'plan',
-  'fetch',
-  'resendAt',
-  'heartbeatAt',
-  'bootToken',
-  'floor',
-  'delivered',
-  'sealedTold',
-  'broken',
 ] as const satisfies readonly (keyof State)[];

@@ -165,7 +165,7 @@
 
 - id: incarnation-not-stored
   file: src/recovery/restoring.ts
-  anchor: "s.bootToken = s.fx.persist([journal.incarnation(incarnation)]);"
+  anchor: "s.persistRunNumber();"
   replacement: ""
   story: >-
     A restarted replica numbers its requests from one again, so the others drop them as duplicates.

@@ -1,4 +1,3 @@
-import { certifierOf } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { encodeEvidence } from '@hypersync/governance';
 import { sameCheckpoint, type Attestation, type Checkpoint } from './chain/attestation.ts';
@@ -57,24 +56,7 @@ export function deliver(s: State, block: Block, certificate: Uint8Array): void {
       convict(s, culprit, { offence, slot: block.slot }, encodeEvidence(evidence));
     }
   }
-  for (const bundle of block.bundles) {
-    const results = s.ledger.apply(bundle);
-    const certify = certifierOf(certificate, bundle);
-    for (const { operation, place, index, result } of results) {
-      if (result !== 'delivered' || index <= s.floor) continue;
-      s.fx.deliver({
-        position: { class: 'total-order', epoch: s.setup.epoch, index },
-        proposer: bundle.origin,
-        session: operation.session,
-        sequence: operation.sequence,
-        key: '',
-        value: operation.value,
-        certificate: certify(place),
-      });
-      s.delivered = true;
-    }
-    s.requestTracker.applied(s.fx, bundle, results);
-  }
+  for (const bundle of block.bundles) s.deliver(bundle, () => certificate);
 }
 
 export function convict(s: State, member: NodeId, { offence, slot }: Verdict, proof: Uint8Array): void {

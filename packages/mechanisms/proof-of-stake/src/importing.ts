@@ -44,7 +44,7 @@ export function importBlock(s: State, signed: SignedBlock, from: NodeId, source:
   accuse(s, block.proposer, s.slasher.proposal(block.proposer, block.slot, block.root, signature));
   const outcome = admitBlock(s, signed, source);
   if (outcome === 'orphaned') want(s, block.parentRoot, from);
-  if (outcome === 'invalid') s.malformed++;
+  if (outcome === 'invalid') s.refused++;
   return outcome;
 }
 

@@ -1,10 +1,3 @@
-import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
-import type { DurableImage, StoreOp } from '@hypersync/interface';
-import { readSignedBlock, writeSignedBlock, type Block, type Shape, type SignedBlock } from './chain/block.ts';
-import { readLink, writeLink, type Link } from './finality-proof.ts';
-import { decodeProtection, encodeProtection, type ProtectionRecord } from './slashing/slash-protection.ts';
-import type { TrustedCheckpoint } from './trusted-checkpoint.ts';
-
 /**
  * @file A validator's persistent state, by key:
  * - `slash-protection`: the slashing protection record.
@@ -12,15 +5,22 @@ import type { TrustedCheckpoint } from './trusted-checkpoint.ts';
  * - `final/<slot>`: the finalized chain.
  * - `checkpoint`: the snapshot at which the chain starts.
  * - `trusted`: the operator's checkpoint, once the chain has reached it.
- * - `incarnation`: the number of starts.
+ * - `incarnation`: the run number.
  */
+import { ByteWriter } from '@hypersync/consensus-kit';
+import { sortableKey, StoredImage } from '@hypersync/consensus-kit/replica';
+import type { DurableImage, StoreOp } from '@hypersync/interface';
+import { readSignedBlock, writeSignedBlock, type Block, type Shape, type SignedBlock } from './chain/block.ts';
+import { readLink, writeLink, type Link } from './finality-proof.ts';
+import { decodeProtection, encodeProtection, type ProtectionRecord } from './slashing/slash-protection.ts';
+import type { TrustedCheckpoint } from './trusted-checkpoint.ts';
+
 const PROTECTION = 'slash-protection';
-const INCARNATION = 'incarnation';
 const CHECKPOINT = 'checkpoint';
 const TRUSTED = 'trusted';
 
+/** The decoded persistent state. */
 export interface Restored {
-  readonly incarnation: number;
   readonly protection: ProtectionRecord | null;
   /** Sorted by slot. */
   readonly blocks: readonly SignedBlock[];
@@ -31,23 +31,16 @@ export interface Restored {
   readonly finals: readonly { readonly key: string; readonly link: Link | null }[];
 }
 
-function padded(slot: number): string {
-  return slot.toString(16).padStart(14, '0');
-}
-
 function blockKey(block: Block): string {
-  return `block/${padded(block.slot)}/${block.key}`;
+  return `block/${sortableKey(block.slot)}/${block.key}`;
 }
 
+/** Encodes the writes to the persistent state, and decodes that state at the start of a run. */
 export class Journal {
   readonly #shape: Shape;
 
   constructor(shape: Shape) {
     this.#shape = shape;
-  }
-
-  incarnation(value: number): StoreOp {
-    return { op: 'put', key: INCARNATION, value: new ByteWriter(8).varint(value).finish() };
   }
 
   protection(record: ProtectionRecord): StoreOp {
@@ -70,7 +63,7 @@ export class Journal {
       ...path.map((block) => {
         const writer = new ByteWriter(80).string(block.key).bool(block.key === link.checkpoint.key);
         if (block.key === link.checkpoint.key) writeLink(writer, link, this.#shape.table);
-        return { op: 'put' as const, key: `final/${padded(block.slot)}`, value: writer.finish() };
+        return { op: 'put' as const, key: `final/${sortableKey(block.slot)}`, value: writer.finish() };
       }),
       ...this.forgotten(lost),
     ];
@@ -82,7 +75,7 @@ export class Journal {
 
   /** Stores a snapshot and deletes everything up to `slot`. */
   checkpoint(slot: number, bytes: Uint8Array): StoreOp[] {
-    const to = padded(slot + 1);
+    const to = sortableKey(slot + 1);
     return [
       { op: 'put', key: CHECKPOINT, value: bytes },
       ...['block/', 'final/'].map((from) => ({ op: 'delete-range' as const, from, to: from + to })),
@@ -94,32 +87,17 @@ export class Journal {
    * @throws RangeError if it is corrupt or from another cluster. A validator that forgot its votes could be slashed.
    */
   restore(image: DurableImage): Restored {
-    const of = <T>(prefix: string, body: (reader: ByteReader) => T): T[] =>
-      [...image].filter(([key]) => key.startsWith(prefix)).map(([key, bytes]) => read(bytes, key, body));
-    const [counter, stored, trusted] = [image.get(INCARNATION), image.get(PROTECTION), image.get(TRUSTED)];
-    const record = stored === undefined ? null : decodeProtection(stored);
-    if (stored !== undefined && record === null) throw corrupt(PROTECTION);
+    const stored = new StoredImage('proof-of-stake', image);
+    const protection = image.get(PROTECTION);
     return {
-      incarnation: counter === undefined ? 0 : read(counter, INCARNATION, (reader) => reader.varint()),
-      protection: record,
-      blocks: of('block/', (reader) => readSignedBlock(reader, this.#shape)),
+      protection: protection === undefined ? null : (decodeProtection(protection) ?? stored.reject(PROTECTION)),
+      blocks: stored.all('block/', (reader) => readSignedBlock(reader, this.#shape)),
       checkpoint: image.get(CHECKPOINT) ?? null,
-      reached: trusted === undefined ? null : read(trusted, TRUSTED, (reader) => reader.string(64)),
-      finals: of('final/', (reader) => ({
+      reached: stored.one(TRUSTED, (reader) => reader.string(64)),
+      finals: stored.all('final/', (reader) => ({
         key: reader.string(64),
         link: reader.bool() ? readLink(reader, this.#shape.table) : null,
       })),
     };
   }
-}
-
-function read<T>(bytes: Uint8Array, key: string, body: (reader: ByteReader) => T): T {
-  const reader = new ByteReader(bytes);
-  const value = body(reader);
-  if (!reader.done()) throw corrupt(key);
-  return value;
-}
-
-function corrupt(key: string): RangeError {
-  return new RangeError(`proof-of-stake: the stored entry "${key}" is damaged or belongs to another cluster`);
 }

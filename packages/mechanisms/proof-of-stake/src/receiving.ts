@@ -1,10 +1,10 @@
-import { batchSignature, type Signed, type SignedBatch, type Verdict } from '@hypersync/consensus-kit';
-import type { Suspicion } from '@hypersync/governance';
+import { batchSignature, type Signed } from '@hypersync/consensus-kit';
+import type { CheckedMessage } from '@hypersync/consensus-kit/replica';
 import type { NodeId } from '@hypersync/interface';
 import { attestationSigned, proposalStatement, type Attestation } from './chain/attestation.ts';
 import type { SignedBlock } from './chain/block.ts';
 import { requestSigned } from './chain/registry.ts';
-import { onCompaction } from './compacting.ts';
+import { snapshots } from './compacting.ts';
 import { importBlock, takeAttestation, takeRequest, want, wantHead } from './importing.ts';
 import { decodeMessage, type Message } from './messages.ts';
 import { accuse, sendTestimony } from './slashing/accountability.ts';
@@ -12,33 +12,23 @@ import { evidenceSigned } from './slashing/offences.ts';
 import type { State } from './state.ts';
 import { onBlocks, onFetch, onKnownBlocks, onStatus } from './sync.ts';
 
-function refuse(s: State, from: NodeId, why: Suspicion): void {
-  s.malformed++;
-  s.guard.suspect(s.now, from, why);
-}
-
 /** Decodes and filters a peer's message, and handles it once all its signatures are verified. */
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   const message = decodeMessage(bytes, s.setup.shape);
-  if (message === null) return refuse(s, from, 'malformed');
+  if (message === null) return s.refuse(from, 'malformed');
   s.pacemaker?.unreachable.heard(s.now, from);
   const useful = filterMessage(s, from, message);
   if (useful === null) return;
-  const tag = s.inbox.enter(from, useful, bytes.length);
-  if (tag === null) return refuse(s, from, 'flood');
-  const verdict = s.authenticator.verifyGroup(s.fx, from, tag, statementsOf(s, from, useful));
-  if (verdict?.kind === 'group' && !verdict.valid) {
-    s.inbox.leave(tag); // Verification was refused because this peer's queue is full.
-    return refuse(s, from, 'flood');
-  }
-  onVerdict(s, verdict);
+  const outcome = s.verify(from, useful, bytes.length, () => statementsOf(s, from, useful));
+  if (outcome === 'valid') dispatch(s, from, useful);
+  else if (outcome === 'flood') s.refuse(from, 'flood');
 }
 
 /** Removes the parts of a message that are already known or untimely. Returns null if nothing is left. */
 function filterMessage(s: State, from: NodeId, message: Message): Message | null {
   switch (message.t) {
     case 'bundles': {
-      const bundles = message.bundles.filter((bundle) => isBundleWanted(s, bundle));
+      const bundles = message.bundles.filter((bundle) => s.isNewBundle(bundle));
       return bundles.length === 0 ? null : { ...message, bundles };
     }
     case 'block':
@@ -63,10 +53,6 @@ function filterMessage(s: State, from: NodeId, message: Message): Message | null
     case 'testimony':
       return message;
   }
-}
-
-function isBundleWanted(s: State, bundle: SignedBatch): boolean {
-  return !s.pool.has(bundle.key) && !s.ledger.isDecided(bundle);
 }
 
 function isNew(s: State, { block }: SignedBlock): boolean {
@@ -127,13 +113,10 @@ function blockSigned(s: State, { block, signature }: SignedBlock): Signed[] {
   ];
 }
 
-/** Handles the result of verifying a message's signatures. */
-export function onVerdict(s: State, verdict: Verdict | null): void {
-  if (verdict === null || verdict.kind !== 'group') return;
-  const waiting = s.inbox.leave(verdict.tag);
-  if (waiting === null) return;
-  if (verdict.valid) dispatch(s, waiting.from, waiting.message);
-  else refuse(s, waiting.from, 'bad-signature');
+/** Handles a message whose signatures the host has checked. */
+export function onChecked(s: State, { from, message, valid }: CheckedMessage<Message>): void {
+  if (valid) dispatch(s, from, message);
+  else s.refuse(from, 'bad-signature');
 }
 
 function dispatch(s: State, from: NodeId, message: Message): void {
@@ -166,7 +149,7 @@ function dispatch(s: State, from: NodeId, message: Message): void {
     case 'fetch':
       return onFetch(s, from, message);
     case 'compaction':
-      return onCompaction(s, from, message.message);
+      return snapshots.receive(s, from, message.message);
   }
 }
 

@@ -1,4 +1,4 @@
-import { restoreStable, startAt } from './compacting.ts';
+import { snapshots, startAt } from './compacting.ts';
 import { advanceFinality, deliver, appendToLog, proofOf } from './finality.ts';
 import type { SignedBlock } from './chain/block.ts';
 import type { Restored } from './journal.ts';
@@ -11,11 +11,10 @@ import { checkTrustedAtStart } from './weak-subjectivity.ts';
 
 /** Restores the persistent state in the first step after a start. */
 export function restore(s: State): void {
-  s.started = true;
-  const { journal, image, incarnation } = s.setup;
+  const { journal, image } = s.setup;
   const stored = journal.restore(image);
   if (stored.protection !== null) s.protection.record = stored.protection;
-  if (stored.checkpoint !== null) restoreStable(s, stored.checkpoint);
+  if (stored.checkpoint !== null) snapshots.restore(s, stored.checkpoint);
   replay(s, stored);
   checkTrustedAtStart(s, stored.reached);
   for (const signed of stored.blocks) restoreBlock(s, signed);
@@ -24,7 +23,7 @@ export function restore(s: State): void {
   }
   advanceFinality(s);
   s.pool.prune(s.ledger);
-  s.bootToken = s.fx.persist([journal.incarnation(incarnation)]);
+  s.persistRunNumber();
   sendStatus(s);
 }
 

@@ -1,24 +1,15 @@
+import { Ledger, Savepoints, StateWriter, WeightTable } from '@hypersync/consensus-kit';
 import {
-  Authenticator,
-  BATCH_OVERHEAD,
-  Compaction,
-  EffectsBuilder,
-  Inbox,
-  Ledger,
-  OPERATION_OVERHEAD,
-  RequestTracker,
-  Savepoints,
-  ServingBudget,
-  SignedBatchPool,
-  StateWriter,
-  WeightTable,
-  type LedgerOptions,
-} from '@hypersync/consensus-kit';
+  bundleLimits,
+  replicaSetup,
+  ReplicaState,
+  StoredImage,
+  type ReplicaSetup,
+} from '@hypersync/consensus-kit/replica';
 import { ByzantineGuard } from '@hypersync/governance';
 import {
   MECHANISM_FEATURES,
   type DurableImage,
-  type Epoch,
   type MechanismInit,
   type Micros,
   type NodeId,
@@ -69,14 +60,7 @@ export interface Wanted {
 }
 
 /** The part of a validator's state that is constant until it restarts. */
-export interface Setup {
-  readonly self: NodeId;
-  readonly epoch: Epoch;
-  /** The members with their stakes. */
-  readonly table: WeightTable;
-  /** The weights for the counts that must hold without the chain: stop signs, snapshots and proofs. */
-  readonly votes: WeightTable;
-  readonly config: Config;
+export interface Setup extends ReplicaSetup<Config> {
   readonly slotMicros: Micros;
   /** What ends a slot. */
   readonly pace: 'clock' | 'messages';
@@ -84,32 +68,17 @@ export interface Setup {
   readonly trusted: TrustedCheckpoint | null;
   readonly shape: Shape;
   readonly journal: Journal;
-  /** Index of the last decision that the application had applied at startup. */
-  readonly applied: number;
-  readonly incarnation: number;
   readonly image: DurableImage;
-  readonly ledger: LedgerOptions;
 }
 
-const MAX_PEER_BYTES = 8 * 1024 * 1024;
-
-/** The ledger after the block that led to `state`. */
-interface Savepoint {
+/** The operation log after the block that led to `state`. */
+export interface Savepoint {
   readonly ledger: Ledger;
   readonly state: ChainState;
 }
 
 /** The complete state of a validator. The other modules of this package are functions that update it. */
-export class State {
-  readonly setup: Setup;
-  now: Micros;
-  fx = new EffectsBuilder<'total-order'>();
-  authenticator: Authenticator<'total-order'>;
-  inbox = new Inbox<Message>(MAX_PEER_BYTES);
-  served: ServingBudget;
-  requestTracker: RequestTracker;
-  pool = new SignedBatchPool();
-  ledger: Ledger;
+export class State extends ReplicaState<Setup, Message> {
   clock: SlotClock;
   /** Null if slots follow the clock. */
   pacemaker: Pacemaker | null;
@@ -125,16 +94,10 @@ export class State {
   /** Exit and activation requests that are not scheduled yet. */
   requests = new Map<NodeId, Request>();
   anchoring: Anchoring;
-  /** Decisions up to this index are already in the application's state and are not delivered again. */
-  floor: number;
-  /** Whether this step has delivered a decision. */
-  delivered = false;
-  compaction: Compaction;
   savepoints: Savepoints<Savepoint>;
   /** The finalized chain since the last snapshot, oldest first. `logKeys` holds the keys of its blocks. */
   log: LogEntry[] = [];
   logKeys = new Set<string>();
-  started = false;
   /** The latest slot that has been processed; -1 before the first. */
   slot = -1;
   /** The last slot whose proposer duty was checked, so that it is performed once. Likewise `attesterChecked`. */
@@ -144,20 +107,16 @@ export class State {
   /** Our latest signed statement of each kind, and the write that must be durable before it is sent. */
   lastSigned = new Map<'attestation' | 'proposal', { readonly payload: Uint8Array; readonly token: Token }>();
   wanted = new Map<string, Wanted>();
-  statusRepliedAt = new Map<NodeId, Micros>();
   testimonySentAt = new Map<NodeId, Micros>();
-  /** Identifies the write of this incarnation's number. No bundle is sent until it is durable. */
-  bootToken: Token = 0;
-  heartbeatAt: Micros;
-  sealedTold = false;
-  malformed = 0;
 
   constructor(setup: Setup, now: Micros) {
-    const { self, epoch, table, votes, config, shape, slotMicros, rules } = setup;
-    this.setup = setup;
-    this.now = now;
-    this.heartbeatAt = now;
+    const { self, epoch, table, config, slotMicros, rules } = setup;
     const root = rules.genesis;
+    super(setup, now, {
+      signing: { domain: domainOf(root), maxPayload: 256, queuePerPeer: 4096, cache: 8192 },
+      servingInterval: slotMicros,
+      downloadPatience: 2 * slotMicros,
+    });
     const genesis = genesisState(rules);
     this.anchoring = setup.trusted === null ? 'none' : 'awaited';
     this.guard = new ByzantineGuard({ self, members: table, epoch, conflict: offenceOf, maxPayload: MAX_PAYLOAD });
@@ -168,28 +127,7 @@ export class State {
     // The boost is a share of one committee. If slots follow messages, an epoch's committees all attest together.
     const boostPercent = proposerBoostPercent * (setup.pace === 'messages' ? slotsPerEpoch : 1);
     this.fork = new ForkChoice({ slotsPerEpoch, boostPercent }, makeCheckpoint(0, root), genesis.stakes);
-    this.ledger = new Ledger(setup.ledger);
-    this.floor = setup.applied;
     this.savepoints = new Savepoints(this.savepoint(genesis));
-    this.compaction = new Compaction({ self, table: votes, ledger: setup.ledger, patience: 2 * slotMicros });
-    this.served = new ServingBudget(slotMicros, MAX_PEER_BYTES);
-    this.authenticator = new Authenticator({
-      self,
-      members: table.ids,
-      domain: domainOf(root),
-      epoch,
-      maxPayload: 256,
-      queuePerPeer: 4096,
-      cache: 8192,
-    });
-    this.requestTracker = new RequestTracker({
-      self,
-      epoch,
-      incarnation: setup.incarnation,
-      limits: shape.limits,
-      maxPending: config.maxPending,
-      ticketTimeout: config.ticketTimeoutMs * 1000,
-    });
   }
 
   /** Captures a starting point for log replay. `state` is that of the last delivered block. */
@@ -212,14 +150,7 @@ export class State {
 
   /** Whether an operation or request is pending. Otherwise the chain is idle and produces no blocks or attestations. */
   get isActive(): boolean {
-    return (this.pool.size > 0 || this.requests.size > 0 || this.#awaitsEpoch) && this.ledger.sealed === null;
-  }
-
-  /** Whether an exit or activation is scheduled for an epoch that only further blocks can bring about. */
-  get #awaitsEpoch(): boolean {
-    if (this.pacemaker === null || this.tree.root.state.registry.size === 0) return false;
-    const { registry, epoch } = advance(this.tree.root.state, this.slot, this.rules);
-    return registry.values().some(({ due }) => due !== null && due > epoch);
+    return (this.pool.size > 0 || this.requests.size > 0 || awaitsEpoch(this)) && this.ledger.sealed === null;
   }
 
   /** Whether the configuration lets this member validate. */
@@ -252,56 +183,6 @@ export class State {
     return this.anchoring === 'none' || this.anchoring === 'reached';
   }
 
-  clone(): State {
-    const copy = new State(this.setup, this.now);
-    for (const part of [
-      'fx',
-      'authenticator',
-      'inbox',
-      'served',
-      'requestTracker',
-      'pool',
-      'ledger',
-      'clock',
-      'tree',
-      'fork',
-      'slasher',
-      'protection',
-      'guard',
-      'attestations',
-      'compaction',
-    ] as const) {
-      Object.assign(copy, { [part]: this[part].clone() });
-    }
-    for (const map of [
-      'requests',
-      'pendingStatements',
-      'lastSigned',
-      'wanted',
-      'statusRepliedAt',
-      'testimonySentAt',
-    ] as const) {
-      Object.assign(copy, { [map]: new Map<string, unknown>(this[map]) });
-    }
-    copy.pacemaker = this.pacemaker?.clone() ?? null;
-    copy.waitingVotes = [...this.waitingVotes];
-    copy.anchoring = this.anchoring;
-    copy.log = [...this.log];
-    copy.logKeys = new Set(this.logKeys);
-    copy.savepoints = this.savepoints.clone();
-    copy.floor = this.floor;
-    copy.delivered = this.delivered;
-    copy.started = this.started;
-    copy.slot = this.slot;
-    copy.proposerChecked = this.proposerChecked;
-    copy.attesterChecked = this.attesterChecked;
-    copy.bootToken = this.bootToken;
-    copy.heartbeatAt = this.heartbeatAt;
-    copy.sealedTold = this.sealedTold;
-    copy.malformed = this.malformed;
-    return copy;
-  }
-
   fingerprint(): Uint8Array {
     const writer = new StateWriter();
     for (const part of [
@@ -326,7 +207,7 @@ export class State {
     }
     this.pacemaker?.writeTo(writer);
     writer.data([this.now, this.started, this.slot, this.proposerChecked, this.attesterChecked]);
-    writer.data([this.bootToken, this.heartbeatAt, this.sealedTold, this.malformed, this.statusRepliedAt]);
+    writer.data([this.bootToken, this.heartbeatAt, this.sealedTold, this.refused, this.statusRepliedAt]);
     writer.data([this.log.at(-1)?.signed.block.root, this.log.length, this.floor, this.delivered]);
     writer.data([this.savepoints.base.state.key]);
     writer.data([this.waitingVotes.map(({ signature }) => signature)]);
@@ -341,6 +222,13 @@ export class State {
   }
 }
 
+/** Whether an exit or activation is scheduled for a staking epoch that only further blocks can bring about. */
+function awaitsEpoch({ pacemaker, tree, slot, rules }: State): boolean {
+  if (pacemaker === null || tree.root.state.registry.size === 0) return false;
+  const { registry, epoch } = advance(tree.root.state, slot, rules);
+  return registry.values().some(({ due }) => due !== null && due > epoch);
+}
+
 /** The inactivity leak and the age of a trusted checkpoint measure time in epochs, so they need the clock. */
 function paceOf({ featureVersion = 0 }: MechanismInit, config: Config): Setup['pace'] {
   const needsClock = config.leakAfterEpochs > 0 || config.weakSubjectivityEpochs > 0;
@@ -350,11 +238,10 @@ function paceOf({ featureVersion = 0 }: MechanismInit, config: Config): Setup['p
 export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
   const config = mergeConfig(init.config);
   const table = new WeightTable(init.members);
-  const maxBundleBytes = config.maxValueBytes + BATCH_OVERHEAD + OPERATION_OVERHEAD;
   const pace = paceOf(init, config);
-  const limits = { maxValueBytes: config.maxValueBytes, maxBundleBytes };
-  const shape = { table, limits, hasEpochInStatus: pace === 'messages' };
+  const shape = { table, limits: bundleLimits(config), hasEpochInStatus: pace === 'messages' };
   const journal = new Journal(shape);
+  journal.restore(image); // A damaged image must fail the creation of the mechanism, and not its first step.
   const { slotsPerEpoch, leakAfterEpochs, weighting, activationDelayEpochs, exitDelayEpochs } = config;
   const isCapped = weighting === 'capped' && (init.featureVersion ?? 0) >= MECHANISM_FEATURES.cappedVotes;
   const votes = isCapped ? cappedVotes(table) : table;
@@ -368,24 +255,7 @@ export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
     exitDelayEpochs,
     memo: new WeakMap(),
   };
-  return {
-    self: init.self,
-    epoch: init.epoch,
-    table,
-    votes,
-    config,
-    slotMicros: config.slotMs * 1000,
-    pace,
-    rules,
-    trusted: trustedCheckpoint(config),
-    shape,
-    journal,
-    applied: init.applied,
-    incarnation: journal.restore(image).incarnation + 1,
-    image,
-    ledger: {
-      epoch: init.epoch,
-      mayStop: (origins) => votes.hasOneThird(origins),
-    },
-  };
+  const shared = replicaSetup(init, new StoredImage('proof-of-stake', image), { config, table, votes });
+  const slotMicros = config.slotMs * 1000;
+  return { ...shared, slotMicros, pace, rules, trusted: trustedCheckpoint(config), shape, journal, image };
 }

@@ -1,7 +1,7 @@
 import { hashKey } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import type { SignedBlock } from './chain/block.ts';
-import { offerSnapshot, serveSnapshot } from './compacting.ts';
+import { placeOf, snapshots } from './compacting.ts';
 import { importBlock, wantHead } from './importing.ts';
 import { encodeMessage, MAX_BLOCKS, type Message } from './messages.ts';
 import { conflictsWithFinalized, sendTestimony } from './slashing/accountability.ts';
@@ -30,7 +30,7 @@ export function onStatus(s: State, from: NodeId, status: Of<'status'>): void {
   if (status.headSlot > s.tree.root.slot) wantHead(s, status.head, from);
   if (conflictsWithFinalized(s, status.finalizedSlot, hashKey(status.finalizedRoot)))
     sendTestimony(s, from, status.finalizedSlot);
-  offerSnapshot(s, from, status.finalizedSlot);
+  snapshots.offer(s, from, placeOf(status.finalizedSlot));
   const isBehind = status.finalizedSlot < s.tree.root.slot;
   if (!isBehind || s.now - (s.statusRepliedAt.get(from) ?? -Infinity) < s.setup.slotMicros) return;
   s.statusRepliedAt.set(from, s.now);
@@ -56,7 +56,7 @@ export function fetchWanted(s: State): void {
 
 /** Replies with as many of the requested chain's blocks as fit, oldest first. */
 export function onFetch(s: State, from: NodeId, { after, root }: Of<'fetch'>): void {
-  if (s.served.isSpent(from, s.now) || serveSnapshot(s, from, after)) return;
+  if (s.served.isSpent(from, s.now) || snapshots.serve(s, from, placeOf(after))) return;
   const key = hashKey(root);
   const above = s.tree.pathTo(key).flatMap(({ signed }) => (signed === null ? [] : [signed]));
   const isKnown = s.tree.get(key) !== undefined || s.logKeys.has(key);

@@ -46,6 +46,14 @@ describe('client operations', () => {
     expect(cluster.detail('n3', 'quarantined')).toBe('');
   });
 
+  it('a request to transfer leadership is rejected as unsupported', () => {
+    const cluster = new Cluster(4);
+    const ticket = 1000;
+    cluster.input('n1', { t: 'transfer', ticket, to: null });
+    cluster.settle();
+    expect(cluster.host('n1').outcomes.get(ticket)).toMatchObject({ kind: 'rejected', reason: 'unsupported' });
+  });
+
   it('rate-limits fetch replies', () => {
     const cluster = new Cluster(4);
     for (const text of ['a', 'b', 'c']) cluster.propose('n1', text.padEnd(2 ** 20));

@@ -104,8 +104,8 @@
   story: >-
     Slashing is recorded but removes no stake.
 - id: delivered-again-after-restart
-  file: src/finality.ts
-  anchor: "if (result !== 'delivered' || index <= s.floor) continue;"
+  file: ../../sdk/consensus-kit/src/replica/replica-state.ts
+  anchor: "if (result !== 'delivered' || index <= this.floor) continue;"
   replacement: "if (result !== 'delivered') continue;"
   story: >-
     A restarted node redelivers decisions that the application has already applied.
@@ -123,8 +123,8 @@
     The cache of advanced states ignores the epoch, so it returns a later epoch's state for an earlier one.
 - id: clone-shares-attestations
   file: src/state.ts
-  anchor: "copy.waitingVotes = [...this.waitingVotes];"
-  replacement: "copy.waitingVotes = this.waitingVotes;"
+  anchor: "fingerprint(): Uint8Array {"
+  replacement: "clone() { return Object.assign(super.clone(), { waitingVotes: this.waitingVotes }); } fingerprint(): Uint8Array {"
   story: >-
     A clone shares its pending attestations with the original.
   run: { check: clone }

@@ -1,7 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import { hashKey } from '@hypersync/consensus-kit';
 import type { Block, Tip } from './block.ts';
-import { offerSnapshot, serveSnapshot } from './checkpointing.ts';
+import { snapshots } from './checkpointing.ts';
 import { finalizeChain } from './finalizing.ts';
 import { encodeMessage, MAX_BLOCKS, MAX_CERTIFICATES, type Message } from './messages.ts';
 import { sendStatus } from './timers.ts';
@@ -24,7 +24,7 @@ function reply(s: State, peer: NodeId, message: Message): void {
 export function onStatus(s: State, from: NodeId, status: Of<'status'>): void {
   const certificates = s.served.isSpent(from, s.now) ? [] : certificatesFor(s, status);
   if (certificates.length > 0) reply(s, from, { t: 'certificates', certificates });
-  if (s.chain.log.length === 0) offerSnapshot(s, from, status.finalized);
+  if (s.chain.log.length === 0) snapshots.offer(s, from, status.finalized);
   const behind = status.iteration > s.iteration || status.finalized > s.chain.tip.height;
   if (!behind || s.now - (s.statusRepliedAt.get(from) ?? -Infinity) < s.setup.delta) return;
   s.statusRepliedAt.set(from, s.now);
@@ -76,7 +76,7 @@ function missingBlock(s: State, finalization: Certificate | null): Tip | null {
  * ancestors.
  */
 export function onFetch(s: State, from: NodeId, { finalized, hash }: Of<'fetch'>): void {
-  if (s.served.isSpent(from, s.now) || serveSnapshot(s, from, finalized)) return;
+  if (s.served.isSpent(from, s.now) || snapshots.serve(s, from, finalized)) return;
   const segment = finalizedSegment(s, finalized);
   if (segment !== null) return reply(s, from, { t: 'blocks', ...segment });
   const block = s.chain.block(hashKey(hash));

@@ -1,4 +1,3 @@
-import { certifierOf } from '@hypersync/consensus-kit';
 import { decideAccusation } from '@hypersync/governance';
 import type { Block } from './block.ts';
 import { EVIDENCE_DEPTH } from './evidence.ts';
@@ -32,22 +31,8 @@ export function finalizeChain(s: State, finalization: Certificate | null = s.cha
 /** Delivers each operation of a finalized block to the application once, and resolves local clients' tickets. */
 export function deliver(s: State, block: Block, certificate: Uint8Array): void {
   for (const bundle of block.bundles) {
-    const results = s.ledger.apply(bundle);
-    const certify = certifierOf(certificate, bundle);
-    for (const { operation, place, index, result } of results) {
+    for (const { operation, result } of s.deliver(bundle, () => certificate)) {
       if (result === 'accused') decideAccusation(s, bundle.origin, operation.value);
-      if (result !== 'delivered' || index <= s.floor) continue;
-      s.fx.deliver({
-        position: { class: 'total-order', epoch: s.setup.epoch, index },
-        proposer: bundle.origin,
-        session: operation.session,
-        sequence: operation.sequence,
-        key: '',
-        value: operation.value,
-        certificate: certify(place),
-      });
-      s.delivered = true;
     }
-    s.requestTracker.applied(s.fx, bundle, results);
   }
 }

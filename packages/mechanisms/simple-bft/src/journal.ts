@@ -1,10 +1,3 @@
-import type { DurableImage, StoreOp } from '@hypersync/interface';
-import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
-import { decodeBallot, encodeBallot, type Ballot } from './ballots.ts';
-import { readBlock, writeBlock, type Block } from './block.ts';
-import type { Shape } from './messages.ts';
-import { readCertificate, writeCertificate, type Certificate } from './vote.ts';
-
 /**
  * @file A replica's persistent state, by key:
  * - `ballot/<height>`: what we signed.
@@ -12,16 +5,21 @@ import { readCertificate, writeCertificate, type Certificate } from './vote.ts';
  * - `cert/<height>/<kind>`: notarizations above the tip.
  * - `final/<height>`: the finalized chain.
  * - `checkpoint`: the snapshot at which the chain starts.
- * - `incarnation`: the number of starts.
+ * - `incarnation`: the run number.
  * - `broken`: present if the node has stopped signing.
  */
-const INCARNATION = 'incarnation';
+import type { DurableImage, StoreOp } from '@hypersync/interface';
+import { ByteWriter, type ByteReader } from '@hypersync/consensus-kit';
+import { sortableKey, StoredImage } from '@hypersync/consensus-kit/replica';
+import { decodeBallot, encodeBallot, type Ballot } from './ballots.ts';
+import { readBlock, writeBlock, type Block } from './block.ts';
+import type { Shape } from './messages.ts';
+import { readCertificate, writeCertificate, type Certificate } from './vote.ts';
+
 const CHECKPOINT = 'checkpoint';
-const BROKEN = 'broken';
 
 /** The decoded persistent state. Lists are sorted by height. */
 export interface Restored {
-  readonly incarnation: number;
   readonly broken: boolean;
   readonly checkpoint: Uint8Array | null;
   readonly ballots: readonly { readonly height: number; readonly ballot: Ballot }[];
@@ -31,24 +29,12 @@ export interface Restored {
   readonly finals: readonly { readonly key: string; readonly finalization: Certificate | null }[];
 }
 
-function padded(height: number): string {
-  return height.toString(16).padStart(14, '0');
-}
-
+/** Encodes the writes to the persistent state, and decodes that state at the start of a run. */
 export class Journal {
   readonly #shape: Shape;
 
   constructor(shape: Shape) {
     this.#shape = shape;
-  }
-
-  incarnation(value: number): StoreOp {
-    return { op: 'put', key: INCARNATION, value: new ByteWriter(8).varint(value).finish() };
-  }
-
-  /** Records that this node has stopped signing. */
-  broken(): StoreOp {
-    return { op: 'put', key: BROKEN, value: new Uint8Array([1]) };
   }
 
   ballot(height: number, ballot: Ballot): StoreOp {
@@ -76,7 +62,7 @@ export class Journal {
     const writer = new ByteWriter(256).string(block.key);
     writer.bytes(finalization === null ? new Uint8Array(0) : this.#encode(finalization));
     return [
-      { op: 'put', key: `final/${padded(block.height)}`, value: writer.finish() },
+      { op: 'put', key: `final/${sortableKey(block.height)}`, value: writer.finish() },
       ...lost.map((loser) => ({ op: 'delete' as const, key: blockKey(loser) })),
     ];
   }
@@ -92,7 +78,7 @@ export class Journal {
 
   /** Stores a snapshot and deletes everything up to `height`. */
   checkpoint(height: number, bytes: Uint8Array): StoreOp[] {
-    const to = padded(height + 1);
+    const to = sortableKey(height + 1);
     const ranges = ['ballot/', 'block/', 'cert/', 'final/'];
     return [
       { op: 'put', key: CHECKPOINT, value: bytes },
@@ -105,54 +91,34 @@ export class Journal {
    * @throws RangeError if it is corrupt or from another cluster. A node that forgot its votes could equivocate.
    */
   restore(image: DurableImage): Restored {
-    const of = <T>(prefix: string, read: (bytes: Uint8Array, key: string) => T): T[] =>
-      [...image].filter(([key]) => key.startsWith(prefix)).map(([key, bytes]) => read(bytes, key));
-    const counter = image.get(INCARNATION);
+    const stored = new StoredImage('simple-bft', image);
+    const certificate = (reader: ByteReader): Certificate => readCertificate(reader, this.#shape.table);
     return {
-      incarnation: counter === undefined ? 0 : read(counter, INCARNATION, (reader) => reader.varint()),
-      broken: image.has(BROKEN),
+      broken: stored.isBroken,
       checkpoint: image.get(CHECKPOINT) ?? null,
-      ballots: of('ballot/', (bytes, key) => {
-        const ballot = decodeBallot(bytes);
-        if (ballot === null) throw corrupt(key);
-        return { height: Number.parseInt(key.slice('ballot/'.length), 16), ballot };
+      ballots: stored.entries('ballot/').map(([key, bytes]) => ({
+        height: Number.parseInt(key.slice('ballot/'.length), 16),
+        ballot: decodeBallot(bytes) ?? stored.reject(key),
+      })),
+      blocks: stored.all('block/', (reader) => readBlock(reader, this.#shape.limits)),
+      certificates: stored.all('cert/', certificate),
+      finals: stored.all('final/', (reader, key) => {
+        const block = reader.string(64);
+        const proof = reader.bytes(1 << 24);
+        return { key: block, finalization: proof.length === 0 ? null : stored.decode(key, proof, certificate) };
       }),
-      blocks: of('block/', (bytes, key) => read(bytes, key, (reader) => readBlock(reader, this.#shape.limits))),
-      certificates: of('cert/', (bytes, key) => this.#decode(bytes, key)),
-      finals: of('final/', (bytes, key) =>
-        read(bytes, key, (reader) => {
-          const block = reader.string(64);
-          const proof = reader.bytes(1 << 24);
-          return { key: block, finalization: proof.length === 0 ? null : this.#decode(proof, key) };
-        }),
-      ),
     };
-  }
-
-  #decode(bytes: Uint8Array, key: string): Certificate {
-    return read(bytes, key, (reader) => readCertificate(reader, this.#shape.table));
   }
 }
 
 function ballotKey(height: number): string {
-  return `ballot/${padded(height)}`;
+  return `ballot/${sortableKey(height)}`;
 }
 
 function certificateKey({ height, kind }: Certificate): string {
-  return `cert/${padded(height)}/${kind}`;
+  return `cert/${sortableKey(height)}/${kind}`;
 }
 
 function blockKey(block: Block): string {
-  return `block/${padded(block.height)}/${block.key}`;
-}
-
-function read<T>(bytes: Uint8Array, key: string, body: (reader: ByteReader) => T): T {
-  const reader = new ByteReader(bytes);
-  const value = body(reader);
-  if (!reader.done()) throw corrupt(key);
-  return value;
-}
-
-function corrupt(key: string): RangeError {
-  return new RangeError(`simple-bft: the stored entry "${key}" is damaged or belongs to another cluster`);
+  return `block/${sortableKey(block.height)}/${block.key}`;
 }

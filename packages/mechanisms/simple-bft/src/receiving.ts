@@ -1,12 +1,12 @@
 import type { NodeId } from '@hypersync/interface';
-import { batchSignature, hashKey, type SignedBatch, type Signed, type Verdict } from '@hypersync/consensus-kit';
-import type { Suspicion } from '@hypersync/governance';
+import { batchSignature, hashKey, type Signed } from '@hypersync/consensus-kit';
+import type { CheckedMessage } from '@hypersync/consensus-kit/replica';
 import { onBlocks, onFetch, onStatus } from './catch-up.ts';
-import { onCompaction } from './checkpointing.ts';
+import { snapshots } from './checkpointing.ts';
 import { MAX_PAYLOAD } from './evidence.ts';
 import { decodeMessage, type Message } from './messages.ts';
 import { isProposalWanted, onProposal } from './proposing.ts';
-import type { State } from './state.ts';
+import type { InboxEntry, State } from './state.ts';
 import type { UnverifiedVote } from './unverified-votes.ts';
 import { isCertified, isSpare, isWithinReach, onCertificate, recordVote } from './voting.ts';
 import { certificateStatements, proposalStatement, voteStatement, type Certificate } from './vote.ts';
@@ -15,7 +15,7 @@ import { certificateStatements, proposalStatement, voteStatement, type Certifica
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   s.unreachable.heard(s.now, from);
   const message = decodeMessage(bytes, s.setup.shape);
-  if (message === null) return refuse(s, from, 'malformed');
+  if (message === null) return s.refuse(from, 'malformed');
   const useful = filterMessage(s, from, message);
   if (useful === null) return;
   if (useful.t === 'vote') receiveVote(s, from, useful);
@@ -41,35 +41,24 @@ function reviewSpareVotes(s: State, height: number): void {
 }
 
 function verify(s: State, from: NodeId, message: Message, bytes: number): void {
-  const tag = s.inbox.enter(from, message, bytes);
-  if (tag === null) return conclude(s, from, message, 'flood');
-  const verdict = s.authenticator.verifyGroup(s.fx, from, tag, statementsOf(s, from, message));
-  if (verdict?.kind === 'group' && !verdict.valid) {
-    s.inbox.leave(tag); // Verification was refused because this peer's queue is full.
-    return conclude(s, from, message, 'flood');
-  }
-  onVerdict(s, verdict);
+  const outcome = s.verify(from, message, bytes, () => statementsOf(s, from, message));
+  if (outcome !== 'pending') conclude(s, from, message, outcome);
 }
 
-/** Handles a message whose verification has ended, or refuses it if there is a `fault`. */
-function conclude(s: State, from: NodeId, message: Message, fault: Suspicion | null): void {
+/** Handles a message whose verification has ended, and refuses it unless it is valid. */
+function conclude(s: State, from: NodeId, message: Message, outcome: 'valid' | 'flood' | 'bad-signature'): void {
   if (message.t === 'vote') s.unverified.remove(from, message.vote);
-  if (fault === null) dispatch(s, from, message);
-  else refuse(s, from, fault);
+  if (outcome === 'valid') dispatch(s, from, message);
+  else s.refuse(from, outcome);
   if (message.t === 'vote') reviewSpareVotes(s, message.vote.height);
   else if ('certificates' in message) for (const { height } of message.certificates) reviewSpareVotes(s, height);
-}
-
-function refuse(s: State, from: NodeId, why: Suspicion): void {
-  s.malformed++;
-  s.guard.suspect(s.now, from, why);
 }
 
 /** Removes the parts of a message that are already known or out of range. Returns null if nothing is left. */
 function filterMessage(s: State, from: NodeId, message: Message): Message | null {
   switch (message.t) {
     case 'bundles': {
-      const bundles = message.bundles.filter((bundle) => isBundleWanted(s, bundle));
+      const bundles = message.bundles.filter((bundle) => s.isNewBundle(bundle));
       return bundles.length === 0 ? null : { ...message, bundles };
     }
     case 'proposal': {
@@ -92,10 +81,6 @@ function filterMessage(s: State, from: NodeId, message: Message): Message | null
     case 'read':
       return message;
   }
-}
-
-function isBundleWanted(s: State, bundle: SignedBatch): boolean {
-  return !s.pool.has(bundle.key) && !s.ledger.isDecided(bundle);
 }
 
 function unknown(s: State, certificates: readonly Certificate[]): Certificate[] {
@@ -126,14 +111,10 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
   }
 }
 
-/** Handles the result of verifying a message's signatures. */
-export function onVerdict(s: State, verdict: Verdict | null): void {
-  if (verdict === null || verdict.kind !== 'group') return;
-  const waiting = s.inbox.leave(verdict.tag);
-  if (waiting === null) return;
-  const { from, message } = waiting;
-  if (message.t === 'inquiry') s.guard.answer(s.now, message.id, verdict.valid);
-  else conclude(s, from, message, verdict.valid ? null : 'bad-signature');
+/** Handles a message whose signatures the host has checked. */
+export function onChecked(s: State, { from, message, valid }: CheckedMessage<InboxEntry>): void {
+  if (message.t === 'inquiry') s.guard.answer(s.now, message.id, valid);
+  else conclude(s, from, message, valid ? 'valid' : 'bad-signature');
 }
 
 function dispatch(s: State, from: NodeId, message: Message): void {
@@ -158,6 +139,6 @@ function dispatch(s: State, from: NodeId, message: Message): void {
     case 'read':
       return s.reads.receive(s, from, message.message);
     case 'compaction':
-      return onCompaction(s, from, message.message);
+      return snapshots.receive(s, from, message.message);
   }
 }

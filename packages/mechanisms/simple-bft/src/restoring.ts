@@ -1,4 +1,5 @@
-import { restoreStable } from './checkpointing.ts';
+import { verifyPendingEvidence } from '@hypersync/governance';
+import { snapshots } from './checkpointing.ts';
 import type { Block } from './block.ts';
 import { encodeFinalityProof } from './finality-proof.ts';
 import { deliver } from './finalizing.ts';
@@ -12,10 +13,12 @@ import { NO_HASH, proposalStatement, voteStatement, type Vote } from './vote.ts'
  * Restores the persistent state in the first step after a start, and resends statements that may not have been sent.
  */
 export function restore(s: State): void {
-  s.started = true;
-  const { journal, image, incarnation } = s.setup;
+  const { journal, image } = s.setup;
   const stored = journal.restore(image);
-  if (stored.checkpoint !== null) restoreStable(s, stored.checkpoint);
+  if (stored.checkpoint !== null) {
+    snapshots.restore(s, stored.checkpoint);
+    verifyPendingEvidence(s);
+  }
   replay(s, stored);
   for (const { height, ballot } of stored.ballots) {
     if (height > s.chain.tip.height) s.ballots.restore(height, ballot);
@@ -28,7 +31,7 @@ export function restore(s: State): void {
   for (const certificate of stored.certificates) s.chain.addCertificate(certificate);
   s.iteration = Math.max(s.chain.notarizedHeight + 1, ...s.ballots.heights);
   s.pool.prune(s.ledger);
-  s.bootToken = s.fx.persist([journal.incarnation(incarnation)]);
+  s.persistRunNumber();
   s.broken ||= stored.broken;
   if (!s.broken) resendStatements(s);
   sendStatus(s);

@@ -1,24 +1,13 @@
+import { Ledger, Savepoints, StateWriter, WeightTable, type ReadProgress } from '@hypersync/consensus-kit';
 import {
-  Authenticator,
-  BATCH_OVERHEAD,
-  Compaction,
-  EffectsBuilder,
-  Inbox,
-  Ledger,
-  OPERATION_OVERHEAD,
-  QuorumReads,
-  RequestTracker,
-  Savepoints,
-  ServingBudget,
-  SignedBatchPool,
-  StateWriter,
-  UnreachablePeers,
-  WeightTable,
-  type LedgerOptions,
-  type ReadProgress,
-} from '@hypersync/consensus-kit';
+  bundleLimits,
+  QuorumState,
+  replicaSetup,
+  StoredImage,
+  type ReplicaSetup,
+} from '@hypersync/consensus-kit/replica';
 import { ByzantineGuard, type PendingEvidenceCheck } from '@hypersync/governance';
-import type { DurableImage, Epoch, MechanismInit, Micros, NodeId, Token } from '@hypersync/interface';
+import type { DurableImage, MechanismInit, Micros, NodeId, Token } from '@hypersync/interface';
 import { Ballots } from './ballots.ts';
 import { domainOf, genesisTip, type Block, type Tip } from './block.ts';
 import { Chain } from './chain.ts';
@@ -40,54 +29,33 @@ export interface PendingStatement {
   readonly payload: Uint8Array;
   /** The write that must be durable first; 0 if it was persisted before this start. */
   readonly token: Token;
-  signature: Uint8Array | null;
+  readonly signature: Uint8Array | null;
 }
 
 /** The part of a replica's state that is constant until it restarts. */
-export interface Setup {
-  readonly self: NodeId;
-  readonly epoch: Epoch;
-  readonly table: WeightTable;
-  readonly config: Config;
+export interface Setup extends ReplicaSetup<Config> {
   readonly delta: Micros;
   readonly shape: Shape;
   readonly journal: Journal;
-  /** Index of the last decision that the application had applied at startup. */
-  readonly applied: number;
-  readonly incarnation: number;
-  readonly featureVersion: number | undefined;
   readonly image: DurableImage;
-  readonly ledger: LedgerOptions;
 }
 
-const MIB = 1024 * 1024;
-/** Per-peer limit on bytes awaiting verification, and on bytes served per interval. */
-const MAX_PEER_BYTES = 8 * MIB;
+/** What waits for its signatures to be verified: a peer's message, or committed evidence. */
+export type InboxEntry = Message | PendingEvidenceCheck;
 
-/** The state after block `tip`: the ledger and the committed accusations. */
-interface Savepoint {
+/** The state after block `tip`: the operation log and the committed accusations. */
+export interface Savepoint {
   readonly ledger: Ledger;
   readonly tip: Tip;
   readonly decided: Uint8Array;
 }
 
 /** The complete state of a replica. The other modules of this package are functions that update it. */
-export class State {
-  readonly setup: Setup;
-  now: Micros;
-  fx = new EffectsBuilder<'total-order'>();
-  authenticator: Authenticator<'total-order'>;
-  inbox = new Inbox<Message | PendingEvidenceCheck>(MAX_PEER_BYTES);
-  requestTracker: RequestTracker;
-  reads: QuorumReads;
-  unreachable: UnreachablePeers;
-  pool = new SignedBatchPool();
-  ledger: Ledger;
+export class State extends QuorumState<Setup, InboxEntry> {
   chain: Chain;
   ballots = new Ballots();
   votes: VoteSet;
   unverified = new UnverifiedVotes();
-  started = false;
   /** The current iteration: one above the highest height for which this node has seen a certificate. */
   iteration = 1;
   /** When this iteration first had work to do; null while idle. */
@@ -101,69 +69,27 @@ export class State {
   proposals = new Map<number, Proposal>();
   pendingStatements = new Map<string, PendingStatement>();
   resendAt: Micros | null = null;
-  heartbeatAt: Micros;
-  served: ServingBudget;
-  /** When we last replied to each peer's status with our own. */
-  statusRepliedAt = new Map<NodeId, Micros>();
   fetch: { readonly key: string; readonly attempt: number; readonly until: Micros } | null = null;
-  /** Decisions up to this index are already in the application's state and are not delivered again. */
-  floor: number;
-  /** Whether this step has delivered a decision. */
-  delivered = false;
-  compaction: Compaction;
   savepoints: Savepoints<Savepoint>;
   /** Tracks evidence of misbehavior and the committed accusations. */
   guard: ByzantineGuard;
   /** Members that this node has accused in the log. Each is accused only once. */
   accused = new Set<NodeId>();
-  /** Identifies the write of this incarnation's number. No bundle is sent until it is durable. */
-  bootToken: Token = 0;
-  sealedTold = false;
-  /** Whether this node has stopped signing because it saw proof that over 1/3 of the weight is faulty. */
-  broken = false;
-  malformed = 0;
 
   constructor(setup: Setup, now: Micros) {
-    const { self, epoch, table, config, shape } = setup;
-    this.setup = setup;
-    this.now = now;
+    const { epoch, table, delta } = setup;
     const genesis = genesisTip(epoch, table.members);
+    super(setup, now, {
+      signing: { domain: domainOf(genesis), maxPayload: MAX_PAYLOAD, queuePerPeer: 4096, cache: 4096 },
+      servingInterval: delta,
+      downloadPatience: 4 * delta,
+      readTimeout: 2 * delta,
+      encodeRead: (message) => encodeMessage({ t: 'read', message }, table),
+    });
     this.chain = new Chain(genesis);
-    this.ledger = new Ledger(setup.ledger);
     this.votes = new VoteSet(table);
-    this.heartbeatAt = now;
-    this.floor = setup.applied;
-    this.served = new ServingBudget(setup.delta, MAX_PEER_BYTES);
     this.guard = makeGuard(setup);
     this.savepoints = new Savepoints(this.savepoint());
-    this.compaction = new Compaction({ self, table, ledger: setup.ledger, patience: 4 * setup.delta });
-    this.authenticator = new Authenticator({
-      self,
-      members: table.ids,
-      domain: domainOf(genesis),
-      epoch,
-      maxPayload: MAX_PAYLOAD,
-      queuePerPeer: 4096,
-      cache: 4096,
-    });
-    this.unreachable = new UnreachablePeers(self, table.ids);
-    this.reads = new QuorumReads({
-      self,
-      epoch,
-      incarnation: setup.incarnation,
-      featureVersion: setup.featureVersion,
-      timeout: 2 * setup.delta,
-      maxPending: config.maxPending,
-      encode: (message) => encodeMessage({ t: 'read', message }, table),
-    });
-    this.requestTracker = new RequestTracker({
-      self,
-      epoch,
-      incarnation: setup.incarnation,
-      limits: shape.limits,
-      maxPending: config.maxPending,
-      ticketTimeout: config.ticketTimeoutMs * 1000,
-    });
   }
 
   /** Returns the leader of a height. Leadership rotates round-robin. */
@@ -181,53 +107,6 @@ export class State {
   /** Captures the current state as a starting point for log replay. */
   savepoint(): Savepoint {
     return { ledger: this.ledger.clone(), tip: this.chain.tip, decided: this.guard.encodeDecided() };
-  }
-
-  /** Stops signing permanently, even across restarts. Called when a safety violation is detected. */
-  stopSigning(): void {
-    if (this.broken) return;
-    this.broken = true;
-    this.fx.persist([this.setup.journal.broken()]);
-  }
-
-  clone(): State {
-    const copy = new State(this.setup, this.now);
-    copy.fx = this.fx.clone();
-    copy.authenticator = this.authenticator.clone();
-    copy.inbox = this.inbox.clone();
-    copy.requestTracker = this.requestTracker.clone();
-    copy.reads = this.reads.clone();
-    copy.unreachable = this.unreachable.clone();
-    copy.pool = this.pool.clone();
-    copy.ledger = this.ledger.clone();
-    copy.chain = this.chain.clone();
-    copy.ballots = this.ballots.clone();
-    copy.votes = this.votes.clone();
-    copy.unverified = this.unverified.clone();
-    copy.started = this.started;
-    copy.iteration = this.iteration;
-    copy.workSince = this.workSince;
-    copy.forwarded = this.forwarded;
-    copy.relay = this.relay;
-    copy.bundledIn = this.bundledIn;
-    copy.proposals = new Map(this.proposals);
-    copy.pendingStatements = new Map([...this.pendingStatements].map(([key, pending]) => [key, { ...pending }]));
-    copy.resendAt = this.resendAt;
-    copy.heartbeatAt = this.heartbeatAt;
-    copy.served = this.served.clone();
-    copy.statusRepliedAt = new Map(this.statusRepliedAt);
-    copy.fetch = this.fetch;
-    copy.floor = this.floor;
-    copy.delivered = this.delivered;
-    copy.compaction = this.compaction.clone();
-    copy.savepoints = this.savepoints.clone();
-    copy.guard = this.guard.clone();
-    copy.accused = new Set(this.accused);
-    copy.bootToken = this.bootToken;
-    copy.sealedTold = this.sealedTold;
-    copy.broken = this.broken;
-    copy.malformed = this.malformed;
-    return copy;
   }
 
   fingerprint(): Uint8Array {
@@ -253,7 +132,7 @@ export class State {
       part.writeTo(writer);
     }
     writer.data([this.now, this.started, this.iteration, this.workSince, this.forwarded, this.resendAt]);
-    writer.data([this.heartbeatAt, this.statusRepliedAt, this.sealedTold, this.broken, this.malformed, this.fetch]);
+    writer.data([this.heartbeatAt, this.statusRepliedAt, this.sealedTold, this.broken, this.refused, this.fetch]);
     writer.data([
       this.floor,
       this.delivered,
@@ -271,26 +150,11 @@ export class State {
 export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
   const config = mergeConfig(init.config);
   const table = new WeightTable(init.members);
-  const maxBundleBytes = config.maxValueBytes + BATCH_OVERHEAD + OPERATION_OVERHEAD;
-  const shape = { table, limits: { maxValueBytes: config.maxValueBytes, maxBundleBytes } };
+  const shape = { table, limits: bundleLimits(config) };
   const journal = new Journal(shape);
-  return {
-    self: init.self,
-    epoch: init.epoch,
-    table,
-    config,
-    delta: config.deltaMs * 1000,
-    shape,
-    journal,
-    applied: init.applied,
-    featureVersion: init.featureVersion,
-    incarnation: journal.restore(image).incarnation + 1,
-    image,
-    ledger: {
-      epoch: init.epoch,
-      mayStop: (origins) => table.hasOneThird(origins),
-    },
-  };
+  journal.restore(image); // A damaged image must fail the creation of the mechanism, and not its first step.
+  const shared = replicaSetup(init, new StoredImage('simple-bft', image), { config, table });
+  return { ...shared, delta: config.deltaMs * 1000, shape, journal, image };
 }
 
 /** Creates the guard that stores and reports evidence and tracks the committed accusations. */

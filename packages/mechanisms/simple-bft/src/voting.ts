@@ -30,7 +30,7 @@ export function voteSigned(s: State, statement: Signed): void {
   const vote = readStatement(statement.payload);
   const pending = s.pendingStatements.get(hashKey(statement.payload));
   if (vote === null || vote.proposal || pending === undefined) return;
-  pending.signature = statement.signature;
+  s.pendingStatements.set(hashKey(statement.payload), { ...pending, signature: statement.signature });
   const { table } = s.setup.shape;
   const bytes = encodeMessage({ t: 'vote', vote, signature: statement.signature }, table);
   s.fx.send('all', bytes, { after: pending.token });

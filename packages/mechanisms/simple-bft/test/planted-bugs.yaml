@@ -60,8 +60,8 @@
   story: >-
     Votes are never retransmitted, so message loss halts the cluster.
 - id: delivered-again-after-restart
-  file: src/finalizing.ts
-  anchor: "if (result !== 'delivered' || index <= s.floor) continue;"
+  file: ../../sdk/consensus-kit/src/replica/replica-state.ts
+  anchor: "if (result !== 'delivered' || index <= this.floor) continue;"
   replacement: "if (result !== 'delivered') continue;"
   story: >-
     A restarted node redelivers decisions that the application has already applied.
@@ -73,8 +73,8 @@
     A restarted node returns to the height above its finalized tip and waits for leaders that have moved on.
 - id: clone-shares-proposals
   file: src/state.ts
-  anchor: "copy.proposals = new Map(this.proposals);"
-  replacement: "copy.proposals = this.proposals;"
+  anchor: "fingerprint(): Uint8Array {"
+  replacement: "clone() { return Object.assign(super.clone(), { proposals: this.proposals }); } fingerprint(): Uint8Array {"
   story: >-
     A clone shares its proposals with the original.
   run: { check: clone }

@@ -177,6 +177,14 @@ describe('persistence', () => {
     expect(votes(cluster.sent, victim).filter(({ height, kind }) => height === 1 && kind === 'finalize')).toEqual([]);
   });
 
+  it('a request to transfer leadership is rejected as unsupported', () => {
+    const cluster = new Cluster(4);
+    const ticket = 1000;
+    cluster.input('n1', { t: 'transfer', ticket, to: null });
+    cluster.settle();
+    expect(cluster.host('n1').outcomes.get(ticket)).toMatchObject({ kind: 'rejected', reason: 'unsupported' });
+  });
+
   it('no operation is sent before its incarnation number is durable', () => {
     const cluster = new Cluster(4);
     cluster.crash('n2');

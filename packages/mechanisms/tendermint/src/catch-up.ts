@@ -3,7 +3,7 @@ import { hashKey } from '@hypersync/consensus-kit';
 import { report } from './evidence-pool.ts';
 import type { Block } from './chain/block.ts';
 import { addCertificate } from './rounds/voting.ts';
-import { offerSnapshot } from './checkpointing.ts';
+import { snapshots } from './checkpointing.ts';
 import { decide } from './rounds/deciding.ts';
 import { encodeMessage, MAX_CERTIFICATES, MAX_DECIDED, MAX_VOTES, type Decided, type Message } from './messages.ts';
 import { sendStatus } from './rounds/timers.ts';
@@ -31,7 +31,7 @@ export function onStatus(s: State, from: NodeId, status: Of<'status'>): void {
   if (height > s.chain.height) return replyWithStatus(s, from);
   if (height === s.chain.height) return sendMissingVotes(s, from, status);
   if (!status.asks && !takeTurn(s)) return;
-  if (height < s.log.base) return offerSnapshot(s, from, height);
+  if (height < s.log.base) return snapshots.offer(s, from, height);
   const blocks = decidedFrom(s, height + 1);
   if (blocks.length > 0) reply(s, from, { t: 'decided', blocks });
 }

@@ -37,6 +37,7 @@ const VALUES_BEHIND = 4;
 export class Instance {
   readonly height: number;
   readonly votes: HeightVotes;
+  readonly #chain: ChainState;
   readonly #proposers: Proposers;
   round = 0;
   step: Step = 'new-height';
@@ -67,6 +68,7 @@ export class Instance {
   constructor(chain: ChainState) {
     this.height = chain.height + 1;
     this.votes = new HeightVotes(this.height, chain.validators);
+    this.#chain = chain;
     this.#proposers = chain.proposers();
   }
 
@@ -117,8 +119,8 @@ export class Instance {
     for (const key of this.values.keys()) if (!wanted.has(key)) this.values.delete(key);
   }
 
-  clone(chain: ChainState): Instance {
-    const copy = new Instance(chain);
+  clone(): Instance {
+    const copy = new Instance(this.#chain);
     return Object.assign(copy, {
       votes: this.votes.clone(),
       round: this.round,

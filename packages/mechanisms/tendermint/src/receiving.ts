@@ -1,11 +1,11 @@
 import type { NodeId } from '@hypersync/interface';
-import { batchSignature, type Signed, type Verdict } from '@hypersync/consensus-kit';
-import type { Suspicion } from '@hypersync/governance';
+import { batchSignature, type Signed } from '@hypersync/consensus-kit';
+import type { CheckedMessage } from '@hypersync/consensus-kit/replica';
 import { isWanted, recordProof } from './evidence-pool.ts';
 import type { Block } from './chain/block.ts';
 import { recordVote } from './rounds/voting.ts';
 import { onCertificate, onDecided, onFetch, onStatus } from './catch-up.ts';
-import { onCompaction } from './checkpointing.ts';
+import { snapshots } from './checkpointing.ts';
 import { readEvidence } from './evidence.ts';
 import { decodeMessage, type Message } from './messages.ts';
 import { onProposal } from './rounds/proposal-handling.ts';
@@ -21,23 +21,13 @@ const PROPOSALS_AHEAD = 8;
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   s.unreachable.heard(s.now, from);
   const message = decodeMessage(bytes, s.setup.shape);
-  if (message === null) return refuse(s, from, 'malformed');
+  if (message === null) return s.refuse(from, 'malformed');
   if (bufferIfEarly(s, from, message, bytes)) return;
   const useful = filterMessage(s, message);
   if (useful === null) return;
-  const tag = s.inbox.enter(from, useful, bytes.length);
-  if (tag === null) return refuse(s, from, 'flood');
-  const verdict = s.authenticator.verifyGroup(s.fx, from, tag, statementsOf(s, from, useful));
-  if (verdict?.kind === 'group' && !verdict.valid) {
-    s.inbox.leave(tag); // Verification was refused because this peer's queue is full.
-    return refuse(s, from, 'flood');
-  }
-  onVerdict(s, verdict);
-}
-
-function refuse(s: State, from: NodeId, why: Suspicion): void {
-  s.dropped++;
-  s.guard.suspect(s.now, from, why);
+  const outcome = s.verify(from, useful, bytes.length, () => statementsOf(s, from, useful));
+  if (outcome === 'valid') dispatch(s, from, useful);
+  else if (outcome === 'flood') s.refuse(from, 'flood');
 }
 
 /**
@@ -62,7 +52,7 @@ function heightOf(message: Message): number | null {
 function filterMessage(s: State, message: Message): Message | null {
   switch (message.t) {
     case 'bundles': {
-      const bundles = message.bundles.filter((bundle) => !s.pool.has(bundle.key) && !s.ledger.isDecided(bundle));
+      const bundles = message.bundles.filter((bundle) => s.isNewBundle(bundle));
       return bundles.length === 0 ? null : { ...message, bundles };
     }
     case 'proposal':
@@ -172,13 +162,10 @@ function accusations(proof: Uint8Array): readonly Signed[] {
   return readEvidence(proof)?.statements ?? [];
 }
 
-/** Handles the result of verifying a message's signatures. */
-export function onVerdict(s: State, verdict: Verdict | null): void {
-  if (verdict === null || verdict.kind !== 'group') return;
-  const waiting = s.inbox.leave(verdict.tag);
-  if (waiting === null) return;
-  if (verdict.valid) dispatch(s, waiting.from, waiting.message);
-  else refuse(s, waiting.from, 'bad-signature');
+/** Handles a message whose signatures the host has checked. */
+export function onChecked(s: State, { from, message, valid }: CheckedMessage<Message>): void {
+  if (valid) dispatch(s, from, message);
+  else s.refuse(from, 'bad-signature');
 }
 
 function onBlock(s: State, block: Block): void {
@@ -214,6 +201,6 @@ function dispatch(s: State, from: NodeId, message: Message): void {
     case 'read':
       return s.reads.receive(s, from, message.message);
     case 'compaction':
-      return onCompaction(s, from, message.message);
+      return snapshots.receive(s, from, message.message);
   }
 }

@@ -1,7 +1,7 @@
 import { hashKey } from '@hypersync/consensus-kit';
 import type { Block } from './chain/block.ts';
 import { keyOf, proposalStatement, voteStatement, type Certificate, type Statement } from './chain/vote.ts';
-import { restoreStable } from './checkpointing.ts';
+import { snapshots } from './checkpointing.ts';
 import { EVIDENCE_DEPTH } from './evidence.ts';
 import type { Restored } from './journal.ts';
 import type { Decided } from './messages.ts';
@@ -16,11 +16,10 @@ import type { State } from './state.ts';
  * Restores the persistent state in the first step after a start, and resends statements that may not have been sent.
  */
 export function restore(s: State): void {
-  s.started = true;
-  const { journal, image, incarnation } = s.setup;
+  const { journal, image } = s.setup;
   const stored = journal.restore(image);
   s.broken = stored.broken;
-  if (stored.checkpoint !== null) restoreStable(s, stored.checkpoint);
+  if (stored.checkpoint !== null) snapshots.restore(s, stored.checkpoint);
   const recent = (stored.decided.at(-1)?.block.header.height ?? 0) - EVIDENCE_DEPTH;
   for (const decided of stored.decided) {
     const problem =
@@ -35,7 +34,7 @@ export function restore(s: State): void {
   }
   restoreInstance(s, stored);
   s.pool.prune(s.ledger);
-  s.bootToken = s.fx.persist([journal.incarnation(incarnation)]);
+  s.persistRunNumber();
   sendStatus(s);
 }
 

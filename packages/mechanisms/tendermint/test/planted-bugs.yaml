@@ -156,7 +156,7 @@
     The proposer's priority is not reduced, so one validator always proposes, and its failure halts the chain.
   run: { nodes: 4, attackers: [silent] }
 - id: crashes-on-unrequested-signature
-  file: src/replica.ts
+  file: ../../sdk/consensus-kit/src/replica/byzantine-replica.ts
   anchor: "if (statement === null) return;"
   replacement: ""
   story: >-

@@ -1,7 +1,8 @@
 import { hashKey } from '@hypersync/consensus-kit';
+import { verifyPendingEvidence } from '@hypersync/governance';
 import { deliver } from '../executing.ts';
 import type { Restored, StoredSlot } from '../journal.ts';
-import { restoreSnapshot } from './snapshots.ts';
+import { snapshots } from './snapshots.ts';
 import type { State } from '../state.ts';
 import { sendStatus } from './status.ts';
 import { announceChange, startOf } from '../views/view-change-handlers.ts';
@@ -12,13 +13,15 @@ import { extendChain, NULL_BATCH, NULL_KEY, type Batch } from '../wire/batch.ts'
  * Restores the persistent state in the first step after a start, and resends statements that may not have been sent.
  */
 export function restore(s: State): void {
-  s.started = true;
-  const { journal, image, incarnation } = s.setup;
+  const { journal, image } = s.setup;
   const stored = journal.restore(image);
   const bodies = new Map(stored.batches.map(({ number, batch }) => [`${number}/${batch.key}`, batch]));
   const bodyAt = (number: number, key: string): Batch | null =>
     key === NULL_KEY ? NULL_BATCH : (bodies.get(`${number}/${key}`) ?? null);
-  if (stored.snapshot !== null) restoreSnapshot(s, stored.snapshot);
+  if (stored.snapshot !== null) {
+    snapshots.restore(s, stored.snapshot);
+    verifyPendingEvidence(s);
+  }
   replay(s, stored, bodyAt);
   restoreStable(s, stored);
   for (const slot of stored.slots) restoreSlot(s, slot, bodyAt);
@@ -27,7 +30,7 @@ export function restore(s: State): void {
   s.broken = stored.broken;
   if (s.broken) s.outbox = [];
   s.pool.prune(s.ledger);
-  s.bootToken = s.fx.persist([journal.incarnation(incarnation)]);
+  s.persistRunNumber();
   sendStatus(s);
 }
 

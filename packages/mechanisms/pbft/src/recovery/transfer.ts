@@ -4,7 +4,7 @@ import { becomeStable } from '../checkpointing.ts';
 import { executeReady, hasBatch, plannedDigest } from '../executing.ts';
 import { sendAccount } from '../forensics.ts';
 import { admitRequest, retryIncompleteBatches } from '../normal-case.ts';
-import { offerSnapshot } from './snapshots.ts';
+import { snapshots } from './snapshots.ts';
 import type { State } from '../state.ts';
 import { considerNewView } from '../views/view-change-handlers.ts';
 import { extendChain, NULL_KEY, type Batch } from '../wire/batch.ts';
@@ -26,7 +26,7 @@ function reply(s: State, peer: NodeId, message: Message): void {
 
 /** Sends a lagging peer the digests after sequence number `executed`, or offers the snapshot if they are truncated. */
 export function sendMetaData(s: State, peer: NodeId, executed: number): void {
-  if (executed < s.log.floor) offerSnapshot(s, peer, executed);
+  if (executed < s.log.floor) snapshots.offer(s, peer, executed);
   const near = executed < s.log.floor ? null : s.log.proofAbove(executed, MAX_DIGESTS);
   const proof = near ?? s.stable;
   const reach = executed < s.log.floor ? executed : (near?.statement.number ?? s.executed);

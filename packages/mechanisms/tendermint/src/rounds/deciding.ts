@@ -1,4 +1,4 @@
-import { certifierOf, invariant } from '@hypersync/consensus-kit';
+import { invariant } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { recordProof } from '../evidence-pool.ts';
 import { encodeDecisionProof } from '../chain/decision-proof.ts';
@@ -49,28 +49,8 @@ function proofOf({ setup: { table } }: State, decided: Decided): Uint8Array {
 
 /** Delivers each operation of a decided block to the application once, and resolves local clients' tickets. */
 export function deliver(s: State, decided: Decided): void {
-  const { block } = decided;
-  let certificate: Uint8Array | null = null;
-  for (const bundle of block.bundles) {
-    const results = s.ledger.apply(bundle);
-    let certify: ReturnType<typeof certifierOf> | null = null;
-    for (const { operation, place, index, result } of results) {
-      if (result !== 'delivered' || index <= s.floor) continue;
-      certificate ??= proofOf(s, decided);
-      certify ??= certifierOf(certificate, bundle);
-      s.fx.deliver({
-        position: { class: 'total-order', epoch: s.setup.epoch, index },
-        proposer: bundle.origin,
-        session: operation.session,
-        sequence: operation.sequence,
-        key: '',
-        value: operation.value,
-        certificate: certify(place),
-      });
-      s.delivered = true;
-    }
-    s.requestTracker.applied(s.fx, bundle, results);
-  }
+  let proof: Uint8Array | undefined;
+  for (const bundle of decided.block.bundles) s.deliver(bundle, () => (proof ??= proofOf(s, decided)));
 }
 
 /**

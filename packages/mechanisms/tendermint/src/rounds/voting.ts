@@ -55,7 +55,7 @@ export function voteSigned(s: State, statement: Signed): void {
   const read = readStatement(statement.payload);
   const pending = s.pendingStatements.get(hashKey(statement.payload));
   if (read?.kind !== 'vote' || pending === undefined) return;
-  pending.signature = statement.signature;
+  s.pendingStatements.set(hashKey(statement.payload), { ...pending, signature: statement.signature });
   sendVotes(s, [{ vote: read.vote, signature: statement.signature }], pending.token);
   countOwnVotes(s);
 }
