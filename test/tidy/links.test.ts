@@ -35,6 +35,6 @@ it('every link in a Markdown page leads to an existing file and heading', () => 
 it('the index of the manual links to every written page', () => {
   const index = 'packages/docs/README.md';
   const linked = new Set([index, ...linksOf(index).map(({ target }) => target)]);
-  const manual = pages.filter((page) => /^packages\/docs\/(?!errors|benchmarks|contributing)/.test(page));
+  const manual = pages.filter((page) => /^packages\/docs\/(?!errors|benchmarks|changelog|contributing)/.test(page));
   expect(manual.filter((page) => !linked.has(page))).toEqual([]);
 });

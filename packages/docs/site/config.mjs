@@ -16,7 +16,7 @@ const miniSearch = {
     combineWith: 'AND',
     // A number that is one digit off is another error code.
     fuzzy: (term) => (/\d/.test(term) ? false : 0.2),
-    boostDocument: (id) => (/\/(errors|reference|benchmarks|runtime|CHANGELOG)\b/.test(id) ? 0.4 : 1),
+    boostDocument: (id) => (/\/(errors|reference|benchmarks|runtime|CHANGELOG|changelog)\b/.test(id) ? 0.4 : 1),
   },
 };
 
