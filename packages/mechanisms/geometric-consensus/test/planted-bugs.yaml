@@ -60,8 +60,8 @@
 
 - id: last-reading-is-forgotten
   file: ../../sdk/consensus-kit/src/agreements/readings.ts
-  anchor: "this.#standing = oldest.bytes;"
-  replacement: "this.#standing ??= oldest.bytes;"
+  anchor: "this.#latest = oldest.bytes;"
+  replacement: "this.#latest ??= oldest.bytes;"
   story: >-
     A new reading is ignored, so the member's first value is used in every agreement.
 

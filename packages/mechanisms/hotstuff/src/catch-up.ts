@@ -147,6 +147,7 @@ export function onBlocks(s: State, { blocks, qc }: Of<'blocks'>): void {
   voteOnProposal(s);
 }
 
+/** Replies with those of the requested bundles that this member has. */
 export function onWant(s: State, from: NodeId, { ids }: Of<'want'>): void {
   const bundles: SignedBatch[] = heldBundles(s, ids);
   if (bundles.length > 0) reply(s, from, { t: 'batch', bundles });

@@ -114,7 +114,7 @@ export class LeaderSchedule {
   #leadersIn(window: number): readonly NodeId[] {
     const out = new Set<NodeId>();
     const failing = [...this.#reputations].filter(([, { outUntil }]) => outUntil >= window);
-    failing.sort(([a, x], [b, y]) => (x.strikes !== y.strikes ? y.strikes - x.strikes : a < b ? -1 : 1));
+    failing.sort(([a, x], [b, y]) => y.strikes - x.strikes || (a < b ? -1 : 1));
     for (const id of [...[...this.#convicted].sort(), ...failing.map(([failed]) => failed)]) {
       if (out.has(id)) continue;
       const weight = this.#table.tally(out) + this.#table.weightOf(id);
@@ -133,8 +133,8 @@ export class LeaderSchedule {
   /** Returns the canonical encoding, for snapshots. */
   encode(): Uint8Array {
     const writer = new ByteWriter(256).varint(this.#lastRound).varint(this.#nextWindow);
-    const standings = [...this.#reputations].sort(([a], [b]) => (a < b ? -1 : 1));
-    writer.list(standings, (w, [id, { strikes, lastStrike, outUntil }]) => {
+    const reputations = [...this.#reputations].sort(([a], [b]) => (a < b ? -1 : 1));
+    writer.list(reputations, (w, [id, { strikes, lastStrike, outUntil }]) => {
       w.varint(this.#table.ids.indexOf(id)).varint(strikes).varint(lastStrike).varint(outUntil);
     });
     writer.list([...this.#convicted].sort(), (w, id) => void w.varint(this.#table.ids.indexOf(id)));
@@ -168,7 +168,7 @@ export class LeaderSchedule {
     const copy = new LeaderSchedule(this.#table, this.#epoch);
     copy.#lastRound = this.#lastRound;
     copy.#nextWindow = this.#nextWindow;
-    for (const [id, standing] of this.#reputations) copy.#reputations.set(id, standing);
+    for (const [id, reputation] of this.#reputations) copy.#reputations.set(id, reputation);
     for (const id of this.#convicted) copy.#convicted.add(id);
     for (const [window, leaders] of this.#settled) copy.#settled.set(window, leaders);
     return copy;

@@ -81,6 +81,7 @@ export type Message =
       readonly tcs: readonly TimeoutCertificate[];
     };
 
+/** Maximum number of blocks in a message. */
 export const MAX_BLOCKS = 1024;
 /** Maximum number of QCs, and of TCs, in a testimony. */
 export const MAX_TESTIMONY_CERTIFICATES = 1024;

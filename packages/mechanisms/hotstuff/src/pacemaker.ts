@@ -49,14 +49,14 @@ function forwardAt(s: State): Micros | null {
 /** Sends our own pending bundles to the leader, which may have missed them. */
 function forwardToLeader(s: State): void {
   s.forwarded = true;
-  if (!s.proposals.has(s.round)) sendBundles(s, s.leaderOf(s.round), true);
+  if (!s.proposals.has(s.round)) sendBundles(s, s.leaderOf(s.round), 'own');
 }
 
-function sendBundles(s: State, to: NodeId, onlyOwn: boolean): void {
+function sendBundles(s: State, to: NodeId, whose: 'own' | 'all'): void {
   const most = { bytes: s.setup.config.maxBlockBytes, count: 256 };
   const bundles = s.pool
     .select(most, s.tree.bundlesBelow(s.highQc.key), s.round)
-    .filter(({ origin }) => !onlyOwn || origin === s.setup.self);
+    .filter(({ origin }) => whose === 'all' || origin === s.setup.self);
   if (to === s.setup.self || bundles.length === 0) return;
   s.fx.send(to, encodeMessage({ t: 'batch', bundles }, s.setup.table), { lane: 'bulk' });
 }
@@ -98,7 +98,7 @@ function retransmit(s: State): void {
   const { ownTimeout: own } = s;
   // A timeout that is not yet signed and durable must not be sent.
   if (own?.round === s.round && own.signature.length > 0 && own.token <= s.fx.durable) sendTimeout(s, own);
-  sendBundles(s, 'all', s.repeats === 1);
+  sendBundles(s, 'all', s.repeats === 1 ? 'own' : 'all');
 }
 
 /**
@@ -122,6 +122,7 @@ export function onTimeout(s: State, from: NodeId, { round, highQc, signature, vo
   else if (round > s.round) replyWithStatus(s, from);
 }
 
+/** Handles a peer's verified certificates, and replies with ours if the peer is behind. */
 export function onSync(s: State, from: NodeId, { highQc, tc }: Of<'sync'>): void {
   learnQc(s, highQc);
   if (tc !== null) learnTc(s, tc);
@@ -161,6 +162,7 @@ function sendStatus(s: State, peer: NodeId): void {
 /** Number of peers contacted per heartbeat, in rotation, so that idle traffic is linear too. */
 const HEARTBEAT_PEERS = 2;
 
+/** Sends our status to the next few peers if the heartbeat is due. */
 export function heartbeat(s: State): void {
   if (s.now < s.heartbeatAt) return;
   s.heartbeatAt = s.now + s.setup.config.heartbeatMs * 1000;

@@ -29,6 +29,7 @@ export function selectPayload(s: State, parentKey: string): SignedBatch[] {
   return s.pool.select(most, s.tree.bundlesBelow(parentKey), s.round);
 }
 
+/** Returns whether these bundles fit in a block. */
 export function isWithinSize(s: State, bundles: readonly SignedBatch[]): boolean {
   return payloadBytes(bundles) <= s.setup.config.maxBlockBytes;
 }
@@ -40,6 +41,7 @@ export function takeBundle(s: State, bundle: SignedBatch): void {
   if (!s.pool.add(bundle, s.ledger) && isReferenced(s, bundle.key)) s.fetched.set(bundle.key, bundle);
 }
 
+/** Returns whether we lack a bundle, and it is undecided or listed in a recent proposal. */
 export function isBundleWanted(s: State, bundle: SignedBatch): boolean {
   if (s.pool.has(bundle.key) || s.fetched.has(bundle.key)) return false;
   return !s.ledger.isDecided(bundle) || isReferenced(s, bundle.key);

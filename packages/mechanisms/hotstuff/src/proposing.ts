@@ -7,18 +7,18 @@ import { hasWork, selectPayload } from './payload.ts';
 import { KEPT_ROUNDS, keepCertified, learnQc, learnTc } from './rounds.ts';
 import type { PendingStatement, State } from './state.ts';
 import { castVote, voteOnProposal, extendsChain, sign } from './voting.ts';
-import type { TimeoutCertificate, Vote } from './chain/certificate.ts';
+import type { Vote } from './chain/certificate.ts';
 import { hashKey } from '@hypersync/consensus-kit';
 
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 
 /**
- * Returns what justifies a proposal in this round: null for the previous round's QC, a TC, or undefined for nothing.
+ * Returns whether this member has what justifies a proposal in this round: the previous round's QC, or else that
+ * round's TC and a QC at least as high as any in the TC.
  */
-function justification(s: State): TimeoutCertificate | null | undefined {
-  if (s.highQc.round === s.round - 1) return null;
-  const tc = s.highTc;
-  return tc?.round === s.round - 1 && s.highQc.round >= tc.highRound ? tc : undefined;
+function canJustifyProposal({ round, highQc, highTc }: State): boolean {
+  if (highQc.round === round - 1) return true;
+  return highTc?.round === round - 1 && highQc.round >= highTc.highRound;
 }
 
 /**
@@ -27,7 +27,8 @@ function justification(s: State): TimeoutCertificate | null | undefined {
  */
 function isUnsettled(s: State): boolean {
   if (s.highQc.round < s.round - 1) return true;
-  const way = s.highQc.round > s.tree.tip.round ? s.tree.pathTo(s.highQc) : 'conflict';
+  if (s.highQc.round <= s.tree.tip.round) return false;
+  const way = s.tree.pathTo(s.highQc);
   return way !== 'conflict' && 'path' in way && way.path.length >= s.setup.config.chainLength;
 }
 
@@ -38,8 +39,8 @@ function isUnsettled(s: State): boolean {
 export function propose(s: State): void {
   if (s.leaderOf(s.round) !== s.setup.self || s.isHalted || !(hasWork(s) || isUnsettled(s))) return;
   if (s.safety.record.lastVotedRound >= s.round || s.proposals.has(s.round)) return;
-  const tc = justification(s);
-  if (tc === undefined || s.highQc.round < s.tree.tip.round) return;
+  if (!canJustifyProposal(s) || s.highQc.round < s.tree.tip.round) return;
+  const tc = s.highQc.round === s.round - 1 ? null : s.highTc;
   const parent = s.highQc.key === s.tree.tip.key ? s.tree.tip : s.tree.get(s.highQc.key)?.block;
   if (parent === undefined) return;
   const bundles = selectPayload(s, parent.key);

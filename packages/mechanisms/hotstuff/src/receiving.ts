@@ -1,8 +1,8 @@
 import type { NodeId } from '@hypersync/interface';
-import { batchSignature, type Signed } from '@hypersync/consensus-kit';
+import { batchSignature, sameBytes, type Signed } from '@hypersync/consensus-kit';
 import type { CheckedMessage } from '@hypersync/consensus-kit/replica';
 import { evidenceStatements } from './faults/accountability.ts';
-import { encodeStatement, isSameId, qcStatements, tcStatements, type QuorumCertificate } from './chain/certificate.ts';
+import { encodeStatement, qcStatements, tcStatements, type QuorumCertificate } from './chain/certificate.ts';
 import { onBlocks, onFetch, onWant } from './catch-up.ts';
 import { isCompactionWanted, snapshots } from './checkpointing.ts';
 import { newIn, onTestimony } from './faults/forensics.ts';
@@ -117,7 +117,7 @@ function votesIn(s: State, qc: QuorumCertificate): Signed[] {
     known.signatures.length === qc.signatures.length &&
     known.signatures.every(({ signer, signature }, i) => {
       const other = qc.signatures[i]!;
-      return signer === other.signer && isSameId(signature, other.signature);
+      return signer === other.signer && sameBytes(signature, other.signature);
     });
   return isSame ? [] : qcStatements(qc);
 }

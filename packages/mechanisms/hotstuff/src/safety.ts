@@ -2,6 +2,7 @@ import { ByteReader, ByteWriter, invariant, type StateWriter } from '@hypersync/
 import type { Block } from './chain/block.ts';
 import { readVote, writeVote, type TimeoutCertificate, type Vote } from './chain/certificate.ts';
 
+/** The number of certified blocks in consecutive rounds that commit the first of them. */
 export type ChainLength = 2 | 3;
 
 /** The state that must be durable before a vote or timeout is sent. */
@@ -86,6 +87,7 @@ export class SafetyRules {
   }
 }
 
+/** Returns the vote for a block. In three-chain, the vote states the lock that it sets. */
 export function voteFor({ round, id, qc }: Block, chainLength: ChainLength): Vote {
   return { round, id, parentRound: qc.round, lockRound: chainLength === 3 ? qc.parentRound : 0 };
 }

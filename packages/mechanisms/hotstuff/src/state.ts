@@ -27,6 +27,7 @@ import { encodeMessage, type Message } from './messages.ts';
 import { SafetyRules } from './safety.ts';
 import { VoteSet } from './vote-set.ts';
 
+/** A block with its leader's signature, and the TC that justifies it if the previous round timed out. */
 export interface Proposal {
   readonly block: Block;
   readonly tc: TimeoutCertificate | null;

@@ -84,6 +84,7 @@ export function onSuspicion(s: State, peer: NodeId, phi: number): void {
   }
 }
 
+/** Returns whether votes for this round are kept, for a QC or as evidence. */
 export function isWithinReach(s: State, round: number): boolean {
   return round >= s.round - EVIDENCE_DEPTH && round <= s.round + VOTE_HORIZON;
 }

@@ -15,6 +15,7 @@ export function takeCheckpoint(s: State, number: number, chain: Uint8Array): voi
   else if (number === s.stable.statement.number) checkAgainstStable(s);
 }
 
+/** Returns whether a CHECKPOINT is new and between the watermarks. One above them is counted as dropped. */
 export function isCheckpointWanted(s: State, from: NodeId, { number, digest }: CheckpointMessage): boolean {
   if (number <= s.slots.low) return false;
   if (!s.slots.isInWindow(number)) {
@@ -48,6 +49,7 @@ function signedCheckpoint(
   return { signer, payload: encodeStatement({ t: 'CHECKPOINT', number, digest }), signature };
 }
 
+/** Counts a CHECKPOINT, and makes the checkpoint stable at a quorum. `token` is the write behind our own vote. */
 export function recordCheckpoint(s: State, from: NodeId, message: Omit<CheckpointMessage, 't'>, token = 0): void {
   const { number, digest, signature } = message;
   if (!s.slots.isInWindow(number)) return;

@@ -1,3 +1,5 @@
+import { settingProblems, withDefaults, type IntegerSetting } from '@hypersync/consensus-kit';
+import { REPLICA_SETTINGS } from '@hypersync/consensus-kit/replica';
 import type { ConfigProblem } from '@hypersync/interface';
 
 /** PBFT settings. Durations are in milliseconds and sizes in bytes. */
@@ -32,14 +34,7 @@ export interface Config {
   readonly authentication: 'signatures' | 'channel';
 }
 
-interface Rule {
-  readonly byDefault: number;
-  readonly min: number;
-  readonly max: number;
-  readonly reason: string;
-}
-
-const ENUM_RULES = {
+const CHOICES = {
   authentication: {
     allowed: ['signatures', 'channel'],
     reason:
@@ -47,100 +42,68 @@ const ENUM_RULES = {
   },
 } as const;
 
-type EnumKey = keyof typeof ENUM_RULES;
-type NumberKey = Exclude<keyof Config, EnumKey>;
+type NumberKey = Exclude<keyof Config, keyof typeof CHOICES>;
 
-const RULES: { readonly [K in NumberKey]: Rule } = {
+const SETTINGS = {
+  ...REPLICA_SETTINGS,
   viewChangeTimeoutMs: {
-    byDefault: 2000,
+    default: 2000,
     min: 10,
     max: 600_000,
     reason: 'a short timeout replaces correct primaries, and a long one delays replacing a failed primary',
   },
-  retransmitMs: { byDefault: 250, min: 1, max: 60_000, reason: 'lost messages are retransmitted at this interval' },
-  heartbeatMs: {
-    byDefault: 2000,
-    min: 10,
-    max: 600_000,
-    reason: 'idle replicas check at this interval whether they are behind, or less often in a large cluster',
-  },
+  retransmitMs: { default: 250, min: 1, max: 60_000, reason: 'lost messages are retransmitted at this interval' },
   checkpointInterval: {
-    byDefault: 128,
+    default: 128,
     min: 1,
     max: 4096,
     reason: 'a checkpoint is taken after this many batches, which allows the message log to be garbage-collected',
   },
   watermarkWindow: {
-    byDefault: 256,
+    default: 256,
     min: 2,
     max: 8192,
     reason: 'the window bounds the message log and the size of a view change',
   },
   checkpointRetention: {
-    byDefault: 1,
+    default: 1,
     min: 0,
     max: 64,
     reason: 'this many checkpoint intervals are kept in memory for lagging replicas',
   },
-  maxBatch: { byDefault: 256, min: 1, max: 1024, reason: 'this limits the number of requests in a batch' },
+  maxBatch: { default: 256, min: 1, max: 1024, reason: 'this limits the number of requests in a batch' },
   maxBatchBytes: {
-    byDefault: 2_097_152,
+    default: 2_097_152,
     min: 16_384,
     max: 2_097_152,
     reason: 'a batch must fit in a 4 MiB message',
   },
-  batchDelayMs: { byDefault: 2, min: 0, max: 1000, reason: 'waiting for a batch to fill adds latency' },
-  maxPipeline: { byDefault: 32, min: 1, max: 4096, reason: 'this limits the number of batches in flight' },
+  batchDelayMs: { default: 2, min: 0, max: 1000, reason: 'waiting for a batch to fill adds latency' },
+  maxPipeline: { default: 32, min: 1, max: 4096, reason: 'this limits the number of batches in flight' },
   targetLatencyMs: {
-    byDefault: 25,
+    default: 25,
     min: 1,
     max: 60_000,
     reason: 'flow control targets this time from proposal to execution',
   },
-  maxValueBytes: { byDefault: 1_048_576, min: 1, max: 1_048_576, reason: 'this limits the size of a proposed value' },
-  maxPending: {
-    byDefault: 8192,
-    min: 1,
-    max: 100_000,
-    reason: 'this limits the pending client operations that a replica holds in memory',
-  },
-  ticketTimeoutMs: {
-    byDefault: 30_000,
-    min: 10,
-    max: 3_600_000,
-    reason: 'after this time, an undecided operation ends as "unknown"',
-  },
+  maxPending: { ...REPLICA_SETTINGS.maxPending, default: 8192 },
   slowPrimaryFactor: {
-    byDefault: 8,
+    default: 8,
     min: 0,
     max: 1000,
     reason: 'a primary this many times slower than the best recent one is replaced; 0 disables the check',
   },
-};
+} satisfies Record<NumberKey, IntegerSetting>;
 
 /** Bytes that a batch needs in addition to one value, for the request's header and signature. */
 const BATCH_OVERHEAD = 10_240;
 /** Maximum number of entries across the VIEW-CHANGEs in a NEW-VIEW. At 80 bytes each, they must fit in one message. */
 const MAX_NEW_VIEW_ENTRIES = 40_000;
 
+/** Returns a problem for each unknown or invalid setting, or else for each pair of settings that conflict. */
 export function checkConfig(config: Readonly<Record<string, unknown>>, nodes: number): ConfigProblem[] {
-  const problems = Object.entries(config).flatMap(([key, value]) => keyProblem(key, value) ?? []);
+  const problems = settingProblems({ integers: SETTINGS, numbers: {}, choices: CHOICES }, config);
   return problems.length > 0 ? problems : relationProblems(mergeConfig(config), nodes);
-}
-
-function keyProblem(key: string, value: unknown): ConfigProblem | null {
-  if (Object.hasOwn(ENUM_RULES, key)) {
-    const { allowed, reason } = ENUM_RULES[key as EnumKey];
-    if ((allowed as readonly unknown[]).includes(value)) return null;
-    return { key, allowed: allowed.join(', '), reason };
-  }
-  if (!Object.hasOwn(RULES, key)) {
-    const allowed = [...Object.keys(RULES), ...Object.keys(ENUM_RULES)].join(', ');
-    return { key, allowed, reason: 'PBFT has no such setting' };
-  }
-  const { min, max, reason } = RULES[key as NumberKey];
-  if (Number.isInteger(value) && (value as number) >= min && (value as number) <= max) return null;
-  return { key, allowed: `an integer from ${min} to ${max}`, reason };
 }
 
 function relationProblems(config: Config, nodes: number): ConfigProblem[] {
@@ -173,11 +136,6 @@ function relationProblems(config: Config, nodes: number): ConfigProblem[] {
 
 /** Applies defaults. `config` must have passed `checkConfig`. */
 export function mergeConfig(config: Readonly<Record<string, unknown>>): Config {
-  const numbers = Object.fromEntries(
-    Object.entries(RULES).map(([key, { byDefault }]) => [key, config[key] ?? byDefault]),
-  ) as Record<NumberKey, number>;
-  return {
-    ...numbers,
-    authentication: config['authentication'] === 'channel' ? 'channel' : 'signatures',
-  };
+  const authentication = config['authentication'] === 'channel' ? 'channel' : 'signatures';
+  return { ...withDefaults(SETTINGS, config), authentication };
 }

@@ -4,6 +4,9 @@ import type { Conflict, State } from './state.ts';
 import type { VoteMessage } from './wire/messages.ts';
 import { encodeStatement, type Phase } from './wire/statements.ts';
 
+/** The bytes charged to a voter's inbox quota while two conflicting votes are verified. */
+const CONFLICT_BYTES = 256;
+
 interface SignedDigest {
   readonly digest: Uint8Array;
   readonly signature: Uint8Array;
@@ -44,7 +47,7 @@ export function suspectContradiction(
     first: signedAt(from, place, one),
     second: signedAt(from, place, other),
   };
-  const tag = s.inbox.enter(from, conflict, 256);
+  const tag = s.inbox.enter(from, conflict, CONFLICT_BYTES);
   if (tag === null) return s.drop('flood', from);
   const verdict = s.authenticator.verifyGroup(s.fx, from, tag, [conflict.first, conflict.second]);
   // A verdict that is not known at once arrives later as a `verified` input.
@@ -54,6 +57,7 @@ export function suspectContradiction(
   else s.drop('signature', from);
 }
 
+/** Reports two conflicting statements whose signatures have been verified. */
 export function onConflict(s: State, { first, second }: Conflict): void {
   s.guard.contradiction(s.now, first.signer, first, second);
 }

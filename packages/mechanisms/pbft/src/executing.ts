@@ -127,6 +127,7 @@ export function readCommitProof(
   return { proof: { requestIds, commit }, statements: certificateStatements(commit) };
 }
 
+/** Keeps a slot's batch in memory and on disk, because a later view may need it. */
 export function keepBody(s: State, slot: Slot, batch: Batch): void {
   if (slot.bodies.has(batch.key)) return;
   slot.bodies.add(batch.key);
@@ -135,6 +136,7 @@ export function keepBody(s: State, slot: Slot, batch: Batch): void {
   s.writes.push(...s.setup.journal.batch(slot.number, batch));
 }
 
+/** Returns whether this replica has the batch with this key. */
 export function hasBatch(s: State, key: string): boolean {
   return key === NULL_KEY || s.batches.get(key) !== undefined || s.fetched.has(key);
 }

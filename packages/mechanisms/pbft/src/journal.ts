@@ -25,6 +25,7 @@ const NEW_VIEW = 'new-view';
 const SNAPSHOT = 'snapshot';
 const READMISSIONS = 'readmissions/';
 
+/** The stored Q entries and P entry of one sequence number. */
 export interface StoredSlot {
   readonly number: number;
   readonly prePrepared: readonly Claim[];

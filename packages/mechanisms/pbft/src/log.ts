@@ -14,7 +14,7 @@ export interface LogEntry {
   readonly commit: Certificate<Commit> | null;
 }
 
-/** The state after a sequence number: the log's hash chain, the ledger and the committed accusations. */
+/** The state after a sequence number: the log's hash chain, the operation log and the committed accusations. */
 export interface Savepoint {
   readonly number: number;
   readonly chain: Uint8Array;

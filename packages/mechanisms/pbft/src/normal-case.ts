@@ -10,6 +10,9 @@ import { encodeStatement, makeCertificate, type Certificate, type Commit } from 
 
 type PrePrepare = Extract<Message, { t: 'PRE-PREPARE' }>;
 
+/** The bytes charged to a voter's inbox quota while one of its votes is verified. */
+const VOTE_BYTES = 160;
+
 /** Returns whether this replica is the primary and may assign the next sequence number. */
 export function mayPropose(s: State): boolean {
   if (!s.isPrimary || !s.active || !s.maySign || s.ledger.sealed !== null) return false;
@@ -48,6 +51,10 @@ function assign(s: State, bundles: readonly SignedBatch[]): void {
   s.outbox.push({ t: 'PRE-PREPARE', view: s.view, number, digest });
 }
 
+/**
+ * Returns whether a PRE-PREPARE is worth verifying. It must be the primary's first for its sequence number, or conflict
+ * with the accepted one and so be evidence.
+ */
 export function isPrePrepareWanted(s: State, from: NodeId, { view, number, digest, signature }: PrePrepare): boolean {
   // With channel authentication, signatures are not verified, so two bogus ones would be taken as proof of
   // equivocation.
@@ -269,7 +276,7 @@ function verifyHeldVotes(
     if (table.isByzantineQuorum(sum)) return;
     const { view, digest, signature } = vote;
     const message: VoteMessage = { t, view, number, digest, signature };
-    const tag = s.inbox.enter(voter, message, 160);
+    const tag = s.inbox.enter(voter, message, VOTE_BYTES);
     if (tag === null) continue;
     vote.state = 'asked';
     sum += table.weightOf(voter);

@@ -29,7 +29,7 @@ import { certificateStatements, encodeStatement } from './wire/statements.ts';
 
 /** Decodes and filters a peer's message, and handles it once all its signatures are verified. */
 export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
-  if (!s.setup.table.has(from) || from === s.setup.self) return s.drop('stranger', from);
+  if (!s.setup.table.has(from) || from === s.setup.self) return s.drop('nonMember', from);
   if (s.guard.admit(s.now, from) === 'drop') return s.drop('quarantine', from);
   s.unreachable.heard(s.now, from);
   const message = decodeMessage(bytes, s.setup.shape);
@@ -147,6 +147,7 @@ function dispatch(s: State, from: NodeId, message: Exclude<Message, VoteMessage>
   }
 }
 
+/** Returns the signed statements in the certificates of an ACCOUNT message. */
 export function accountStatements(s: State, { proofs, commits, newViews }: Account): Signed[] {
   const certificates = [...proofs, ...commits].flatMap(certificateStatements);
   return [...certificates, ...newViews.flatMap((newView) => newViewStatements(s, newView))];

@@ -173,6 +173,7 @@ export class Replica extends QuorumReplica<State, InboxEntry> implements Consens
   }
 }
 
+/** The internal state that invariant checks read. */
 export interface Observation {
   readonly slots: readonly {
     readonly number: number;

@@ -15,6 +15,7 @@ export function restartTimers(s: State, requests: readonly SignedBatch[]): void 
   }
 }
 
+/** Stops an origin's request timer. */
 export function stopTimer(s: State, origin: NodeId): void {
   s.requestTimers.delete(origin);
   s.forwardedAt.delete(origin);

@@ -18,6 +18,7 @@ export interface Setup extends ReplicaSetup<Config> {
   readonly image: DurableImage;
 }
 
+/** Derives the constants of a run from the host's parameters and the durable image. */
 export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
   const config = mergeConfig(init.config);
   const table = new WeightTable(init.members);

@@ -37,6 +37,7 @@ export interface OwnStatement {
   readonly signature: Uint8Array | null;
 }
 
+/** The batch for which a slot has a quorum of COMMITs. */
 export interface Committed {
   readonly view: number;
   readonly key: string;

@@ -66,6 +66,7 @@ export type OutgoingStatement =
   | { readonly t: 'VIEW-CHANGE'; readonly change: ViewChange }
   | { readonly t: 'NEW-VIEW'; readonly newView: NewView };
 
+/** One member's signed CHECKPOINT. */
 export interface CheckpointVote {
   readonly digest: Uint8Array;
   readonly signature: Uint8Array;
@@ -82,11 +83,10 @@ export interface Conflict {
 
 /**
  * Maps each reason for dropping a message to the suspicion that it raises, or to null if an honest peer can cause it.
- * The keys are part of the state fingerprint, so renaming one changes every recorded trace.
  */
 const DROPS = {
   malformed: 'malformed',
-  stranger: null,
+  nonMember: null,
   quarantine: null,
   epoch: 'wrong-epoch',
   view: null,
@@ -272,7 +272,9 @@ export class State extends QuorumState<Setup, InboxEntry> {
     state.data([this.highestPrepared, this.resignation && { ...this.resignation }]);
     state.data([this.complaint, this.complainedInView, this.peerComplaints]);
     state.data([this.fetch, this.checking, this.resendAt, this.heartbeatAt, this.bootToken, this.floor]);
-    state.data([this.delivered, this.heldUntil, this.sealedTold, this.broken, this.dropped]);
+    // The recorded trace hashes cover the keys of `dropped`, and were made when `nonMember` had another name.
+    const { nonMember: stranger, ...dropped } = this.dropped;
+    state.data([this.delivered, this.heldUntil, this.sealedTold, this.broken, { ...dropped, stranger }]);
     state.data([
       this.inFlight,
       this.accused,

@@ -36,7 +36,7 @@ export function runTimers(s: State): void {
  */
 function retransmitTime(s: State): Micros {
   const { retransmitMs, viewChangeTimeoutMs } = s.setup.config;
-  const adaptive = Math.min(4 * s.primaryMonitor.typical, viewChangeTimeoutMs * 500);
+  const adaptive = Math.min(4 * s.primaryMonitor.typical, (viewChangeTimeoutMs * 1000) / 2);
   return Math.max(retransmitMs * 1000, adaptive);
 }
 

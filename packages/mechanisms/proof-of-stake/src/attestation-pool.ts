@@ -4,10 +4,13 @@ import type { Attestation } from './chain/attestation.ts';
 import type { ChainState, Rules } from './chain/chain-state.ts';
 import { isIncludable } from './chain/transition.ts';
 
-/** Number of distinct attestations kept per validator and epoch. An honest validator makes one. */
+/** Number of distinct attestations kept per validator and staking epoch. An honest validator makes one. */
 const VERSIONS = 2;
 
-/** Verified attestations of the current and previous epochs that await inclusion in a block. Bounded per validator. */
+/**
+ * Verified attestations of the current and previous staking epochs that await inclusion in a block. Bounded per
+ * validator.
+ */
 export class AttestationPool {
   readonly #byValidator = new Map<NodeId, readonly Attestation[]>();
 
@@ -27,7 +30,9 @@ export class AttestationPool {
     }
   }
 
-  /** Selects the attestations that a block at `slot` on this branch may include, one per validator and epoch. */
+  /**
+   * Selects the attestations that a block at `slot` on this branch may include, one per validator and staking epoch.
+   */
   select(state: ChainState, slot: number, rules: Rules): Attestation[] {
     const chosen: Attestation[] = [];
     for (const id of rules.table.ids) {

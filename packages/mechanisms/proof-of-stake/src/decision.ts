@@ -26,9 +26,9 @@ export type { DecisionClaim };
 /**
  * Resolves to true if `claim.certificate` proves that the members decided `claim.value` in `claim.epoch`.
  *
- * @param config The settings of that epoch, as the cluster exports them. Unless their `weighting` is `capped`, only the
- * uncapped stakes count, so that a certificate without the large holders is rejected. With `onlyCappedVotes`, which the
- * export has from feature version 5 on, the large holders alone prove nothing.
+ * @param config The settings of that epoch, as the cluster exports them. Unless their `weighting` is `capped`,
+ * only the uncapped stakes count, so that a certificate without the large holders is rejected. With `onlyCappedVotes`,
+ * which the export has from feature version 5 on, the large holders alone prove nothing.
  */
 export function isDecided(claim: DecisionClaim, config: Readonly<Record<string, unknown>> = {}): Promise<boolean> {
   if (config['weighting'] !== 'capped') return isProven(RULES, claim);

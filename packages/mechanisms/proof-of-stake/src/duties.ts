@@ -17,6 +17,10 @@ import type { State } from './state.ts';
 import { advance, proposerOf } from './chain/transition.ts';
 import type { TreeNode } from './tree.ts';
 
+/** The bytes reserved in a block for each attestation. */
+const ATTESTATION_BYTES = 512;
+
+/** Enters a slot. This ends the proposer boost, and lets the attestations of earlier slots count. */
 export function openSlot(s: State, slot: number): void {
   s.slot = slot;
   s.fork.boosted = null;
@@ -33,6 +37,10 @@ export function missProposer(s: State): void {
   if (isMissing) s.guard.suspect(s.now, proposer, 'silence');
 }
 
+/**
+ * Performs the work at the start of a staking epoch: prunes the pools, updates the checkpoints and makes our own
+ * request.
+ */
 export function openEpoch(s: State): void {
   s.attestations.prune(s.epochAt(s.slot) - 1);
   for (const node of s.tree.nodes) if (s.tree.get(node.key) !== undefined) raiseCheckpoints(s, node);
@@ -45,10 +53,7 @@ export function resendBundles(s: State): void {
   const onChain = bundlesBelow(s, s.fork.head(s.tree, s.slot));
   for (const bundle of s.requestTracker.undecided) {
     if (onChain.has(bundle.key)) continue;
-    s.fx.send('all', encodeMessage({ t: 'bundles', bundles: [bundle] }, s.setup.shape), {
-      lane: 'bulk',
-      after: s.bootToken,
-    });
+    s.broadcastBundle(encodeMessage({ t: 'bundles', bundles: [bundle] }, s.setup.shape));
   }
 }
 
@@ -62,7 +67,7 @@ export function propose(s: State): void {
   if (proposerOf(state, s.slot, s.rules) !== self) return;
   const attestations = s.attestations.select(state, s.slot, s.rules);
   const bundles = s.pool.select(
-    { bytes: config.maxBlockBytes - attestations.length * 512, count: MAX_BUNDLES },
+    { bytes: config.maxBlockBytes - attestations.length * ATTESTATION_BYTES, count: MAX_BUNDLES },
     bundlesBelow(s, head),
     s.slot,
   );
@@ -111,7 +116,7 @@ function bundlesBelow(s: State, head: TreeNode): Set<string> {
   return new Set(s.tree.pathTo(head.key).flatMap(({ signed }) => signed?.block.bundles.map(({ key }) => key) ?? []));
 }
 
-/** Attests to the head and to the current epoch's checkpoint, unless that could get us slashed. */
+/** Attests to the head and to the current staking epoch's checkpoint, unless that could get us slashed. */
 export function attest(s: State): void {
   const head = s.fork.head(s.tree, s.slot);
   const state = advance(head.state, s.slot, s.rules);

@@ -13,7 +13,7 @@ import { readHeader, type Block } from './chain/block.ts';
 /** A Casper FFG supermajority link that finalizes its source checkpoint. */
 export interface Link {
   readonly checkpoint: Checkpoint;
-  /** Attestations from that source to one target, which is at most two epochs later. */
+  /** Attestations from that source to one target, which is at most two staking epochs later. */
   readonly votes: readonly Attestation[];
 }
 

@@ -59,6 +59,7 @@ export function deliver(s: State, block: Block, certificate: Uint8Array): void {
   for (const bundle of block.bundles) s.deliver(bundle, () => certificate);
 }
 
+/** Tells the guard that the finalized chain holds a proof of a member's misbehavior. */
 export function convict(s: State, member: NodeId, { offence, slot }: Verdict, proof: Uint8Array): void {
   s.guard.convict(s.now, { member, offence, epoch: s.setup.epoch, index: slot }, proof);
 }

@@ -13,6 +13,7 @@ interface LatestMessage {
   readonly head: string;
 }
 
+/** The settings that determine the weight of the proposer boost. */
 export interface ForkChoiceRules {
   readonly slotsPerEpoch: number;
   readonly boostPercent: number;
@@ -78,7 +79,7 @@ export class ForkChoice {
 
   /**
    * Returns whether a finalized checkpoint is later than ours. A snapshot can end before the block that is the
-   * checkpoint of its epoch, and its last block then stands in for that one.
+   * checkpoint of its staking epoch, and its last block then stands in for that one.
    */
   advancesFinality({ epoch, key }: Checkpoint): boolean {
     const { finalized } = this;

@@ -16,7 +16,7 @@ import { conflictsWithTrusted } from './weak-subjectivity.ts';
  * Number of distinct blocks per proposer and slot accepted by gossip. Others are accepted only in a chain we requested.
  */
 const MAX_VERSIONS = 2;
-/** Blocks older than this many epochs are accepted only in a chain we requested. */
+/** Blocks older than this many staking epochs are accepted only in a chain we requested. */
 const GOSSIP_EPOCHS = 2;
 /**
  * Limits on the number and size of unfinalized blocks. Beyond them, stale branches are evicted and only the head may be
@@ -105,8 +105,9 @@ function isTimely(s: State, slot: number): boolean {
 }
 
 /**
- * Updates the fork choice's checkpoints from a block. Its unrealized justification counts once its epoch has ended, as
- * in the Ethereum specification. Unrealized finalization counts immediately, because included votes are never removed.
+ * Updates the fork choice's checkpoints from a block. Its unrealized justification counts once its staking epoch has
+ * ended, as in the Ethereum specification. Unrealized finalization counts immediately, because included votes are never
+ * removed.
  */
 export function raiseCheckpoints(s: State, node: TreeNode): void {
   const raise = (justified: Checkpoint, finalized: Checkpoint): void =>
@@ -144,7 +145,7 @@ export function takeRequest(s: State, request: Request): void {
 const MAX_WANTED_PER_PEER = 4;
 
 /**
- * Records a missing block that a peer has named as its head. If slots follow messages, that word often overtakes the
+ * Records a missing block that a peer has named as its head. If slots follow messages, that message often overtakes the
  * block, which therefore gets a quarter of a slot to arrive by itself.
  */
 export function wantHead(s: State, root: Uint8Array, from: NodeId): void {

@@ -23,7 +23,7 @@ export type Message =
       readonly finalizedRoot: Uint8Array;
       readonly headSlot: number;
       readonly head: Uint8Array;
-      /** The sender's current epoch, if slots follow messages. */
+      /** The sender's current staking epoch, if slots follow messages. */
       readonly epoch?: number;
     }
   /** Requests the chain that ends in `root`, starting after slot `after`. */
@@ -51,6 +51,7 @@ export const MESSAGE_NAMES = [
   'testimony',
 ] as const;
 
+/** Maximum number of blocks, or of bundles, in a message. */
 export const MAX_BLOCKS = 512;
 const MAX_ATTESTATIONS = 4096;
 /** Keeps the number of every slot a safe integer. */

@@ -61,7 +61,8 @@ function isNew(s: State, { block }: SignedBlock): boolean {
 
 /**
  * Returns whether a slot has not started yet. By the clock, that allows for a quarter of a slot plus our clock error.
- * Otherwise it allows for one epoch, which a peer enters as soon as it has a block that may not have reached us.
+ * Otherwise it allows for one staking epoch, which a peer enters as soon as it has a block that may not have reached
+ * us.
  */
 function isFromTheFuture(s: State, slot: number): boolean {
   if (s.pacemaker !== null) return s.epochAt(slot) > s.epochAt(s.slot) + 1;

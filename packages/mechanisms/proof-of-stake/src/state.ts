@@ -229,12 +229,13 @@ function awaitsEpoch({ pacemaker, tree, slot, rules }: State): boolean {
   return registry.values().some(({ due }) => due !== null && due > epoch);
 }
 
-/** The inactivity leak and the age of a trusted checkpoint measure time in epochs, so they need the clock. */
+/** The inactivity leak and the age of a trusted checkpoint measure time in staking epochs, so they need the clock. */
 function paceOf({ featureVersion = 0 }: MechanismInit, config: Config): Setup['pace'] {
   const needsClock = config.leakAfterEpochs > 0 || config.weakSubjectivityEpochs > 0;
   return featureVersion >= MECHANISM_FEATURES.slotsFollowMessages && !needsClock ? 'messages' : 'clock';
 }
 
+/** Derives the constants of a run from the host's parameters and the durable image. */
 export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
   const config = mergeConfig(init.config);
   const table = new WeightTable(init.members);

@@ -14,6 +14,7 @@ const ANSWER_BYTES = 2_500_000;
 const ANSWER_SIGNATURES = 2000;
 const MAX_ATTEMPTS = 8;
 
+/** Tells one peer, or all of them, our head and finalized block. A broadcast postpones the next heartbeat. */
 export function sendStatus(s: State, to: NodeId = 'all'): void {
   const head = s.fork.head(s.tree, s.slot);
   const { slot: finalizedSlot, state: final } = s.tree.root;

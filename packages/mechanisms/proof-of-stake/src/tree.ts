@@ -5,6 +5,7 @@ import type { Block, SignedBlock } from './chain/block.ts';
 import type { ChainState } from './chain/chain-state.ts';
 import { justify } from './chain/transition.ts';
 
+/** A block in the tree, with the state of the chain after it. */
 export interface TreeNode {
   /** Null for genesis and for the tip of an installed snapshot. */
   readonly signed: SignedBlock | null;
@@ -12,7 +13,7 @@ export interface TreeNode {
   readonly parentKey: string;
   readonly slot: number;
   readonly state: ChainState;
-  /** The checkpoints that would be justified and finalized if the epoch ended at this block. */
+  /** The checkpoints that would be justified and finalized if the staking epoch ended at this block. */
   readonly unrealized: { readonly justified: Checkpoint; readonly finalized: Checkpoint };
 }
 

@@ -9,7 +9,7 @@ export interface TrustedCheckpoint {
   readonly epoch: number;
   /** The block's root, in hex. */
   readonly key: string;
-  /** The epoch's first slot. The block is the last one at or before it. */
+  /** The staking epoch's first slot. The block is the last one at or before it. */
   readonly slot: number;
 }
 
@@ -19,6 +19,7 @@ export interface TrustedCheckpoint {
  */
 export type Anchoring = 'none' | 'awaited' | 'reached' | 'stale';
 
+/** Returns the checkpoint that the operator has configured, or null. */
 export function trustedCheckpoint({
   checkpointEpoch,
   checkpointRoot,

@@ -154,7 +154,9 @@ function tick(s: State): void {
   else followMessages(s, s.pacemaker);
 }
 
-/** Returns the epoch that, with `finalizedRoot`, forms a trusted checkpoint for another node's configuration. */
+/**
+ * Returns the staking epoch that, with `finalizedRoot`, forms a trusted checkpoint for another node's configuration.
+ */
 function finalizedEpoch({ fork, tree, setup }: State): number {
   if (fork.finalized.key === tree.root.key) return fork.finalized.epoch;
   return Math.ceil(Math.max(0, tree.root.slot) / setup.config.slotsPerEpoch);

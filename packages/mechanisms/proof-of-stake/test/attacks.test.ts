@@ -149,7 +149,7 @@ describe('bouncing (a justification released mid-epoch switches validators that 
     const left = grow(common, 13);
     // four honest votes of epoch 3 are for the right branch; the three Byzantine votes make it justified
     const tip = grow(right, 15, votes(honest.slice(0, 4), right));
-    for (const one of votes(honest.slice(4), { ...left, current: makeAnchor(3, left.root, 13, left.standing) })) {
+    for (const one of votes(honest.slice(4), { ...left, current: makeAnchor(3, left.root, 13, left.participation) })) {
       s.fork.attest(one);
     }
     s.slot = 17;

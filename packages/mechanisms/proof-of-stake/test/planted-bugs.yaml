@@ -87,7 +87,7 @@
 - id: weights-from-the-unfinalized-state
   file: src/chain/transition.ts
   anchor: "stakes: stakesInForce({ slashed: state.slashed, leaked, registry, finalized, epoch }, rules),"
-  replacement: "stakes: stakesInForce({ slashed: state.slashed, leaked, registry, finalized: { ...finalized, standing }, epoch }, rules),"
+  replacement: "stakes: stakesInForce({ slashed: state.slashed, leaked, registry, finalized: { ...finalized, participation }, epoch }, rules),"
   story: >-
     Weights come from an unfinalized branch, so two branches disagree about the weights of one epoch.
   run: { nodes: 7 }

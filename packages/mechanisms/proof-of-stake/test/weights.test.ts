@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { ByteReader } from '@hypersync/consensus-kit';
 import { totalStake, type ChainState } from '../src/chain/chain-state.ts';
 import { isValidating, readRequest, type Request } from '../src/chain/registry.ts';
-import { trackerOf } from '../src/chain/standing.ts';
+import { trackerOf } from '../src/chain/participation.ts';
 import { at, blockOn, epochWith, extend, faultOf, SLOTS, signature, vote, world, type World } from './chain.ts';
 import { Cluster, EPOCH } from './cluster.ts';
 
@@ -38,7 +38,7 @@ describe('weights of stake, reputation and uptime', () => {
     for (let epoch = 2; epoch < 12; epoch++) {
       const before = state.stakes;
       state = epochWith(w, state, epoch, voters);
-      const expected = state.finalized.standing;
+      const expected = state.finalized.participation;
       // never within an epoch, and never from more than what is final
       if (expected.scored === 0) expect(state.stakes).toEqual(w.genesis.stakes);
       expect(extend(w, state, epoch * SLOTS + SLOTS).stakes).toEqual(at(w, state, epoch + 1).stakes);
@@ -46,14 +46,14 @@ describe('weights of stake, reputation and uptime', () => {
     }
     expect(weightOf('n10')).toBeLessThan(0.098);
     expect(weightOf('n1')).toBeGreaterThan(0.1);
-    const reputation = trackerOf(state.standing);
+    const reputation = trackerOf(state.participation);
     expect(reputation.scoreOf('n10')).toBeLessThan(reputation.scoreOf('n1')!);
   });
 
   it('unfinalized blocks do not affect weights', () => {
     const w = capped(10);
     const state = epochsWith(w, w.genesis, [2, 3, 4, 5, 6, 7], w.ids.slice(0, 6));
-    expect(state.standing.scored).toBeGreaterThan(3);
+    expect(state.participation.scored).toBeGreaterThan(3);
     expect(state.finalized.epoch).toBe(0);
     expect(at(w, state, 8).stakes).toEqual(w.genesis.stakes);
   });
@@ -62,7 +62,7 @@ describe('weights of stake, reputation and uptime', () => {
     const w = capped(10);
     const state = epochsWith(w, w.genesis, [2, 3, 4, 5], w.ids.slice(0, 8));
     const rested = at(w, state, 500);
-    expect(rested.standing).toEqual(at(w, state, 7).standing);
+    expect(rested.participation).toEqual(at(w, state, 7).participation);
     expect(at(w, state, 9000).stakes).toEqual(rested.stakes);
   });
 });

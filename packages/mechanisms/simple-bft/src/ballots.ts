@@ -90,6 +90,7 @@ export function encodeBallot(ballot: Ballot): Uint8Array {
   return new ByteWriter(200).string(proposed).string(notarized).string(finalized).bool(dummy).finish();
 }
 
+/** Decodes a stored ballot, or returns null if it is corrupt. */
 export function decodeBallot(bytes: Uint8Array): Ballot | null {
   const reader = new ByteReader(bytes);
   const ballot = {

@@ -37,7 +37,10 @@ export interface Tip {
 const PAYLOAD_TAG = 0x50;
 /** Maximum number of bundles in a block. Each holds up to `MAX_OPERATIONS` operations. */
 export const MAX_BUNDLES = 1024;
+/** The bytes reserved for a block's header in a size limit. */
+export const HEADER_BYTES = 128;
 
+/** Builds a block on `parent`, and computes its header and hash. */
 export function makeBlock(
   height: number,
   parent: Pick<Tip, 'height' | 'hash'>,

@@ -1,6 +1,6 @@
 import type { NodeId } from '@hypersync/interface';
 import { hashKey } from '@hypersync/consensus-kit';
-import type { Block, Tip } from './block.ts';
+import { HEADER_BYTES, type Block, type Tip } from './block.ts';
 import { snapshots } from './checkpointing.ts';
 import { finalizeChain } from './finalizing.ts';
 import { encodeMessage, MAX_BLOCKS, MAX_CERTIFICATES, type Message } from './messages.ts';
@@ -90,7 +90,7 @@ function finalizedSegment(s: State, finalized: number): { blocks: Block[]; certi
   let bytes = 0;
   let proven = -1;
   for (let i = start; i < log.length && i - start < MAX_BLOCKS; i++) {
-    bytes += log[i]!.block.size + 128;
+    bytes += log[i]!.block.size + HEADER_BYTES;
     if (bytes > ANSWER_BYTES) break;
     if (log[i]!.finalization !== null) proven = i;
   }
@@ -104,7 +104,7 @@ function withAncestors(s: State, block: Block, finalized: number): Block[] {
   let bytes = 0;
   let at: Block | undefined = block;
   while (at !== undefined && at.height > finalized && blocks.length < MAX_BLOCKS) {
-    bytes += at.size + 128;
+    bytes += at.size + HEADER_BYTES;
     if (bytes > ANSWER_BYTES && blocks.length > 0) break;
     blocks.push(at);
     at = s.chain.block(hashKey(at.parentHash));

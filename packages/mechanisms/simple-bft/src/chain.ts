@@ -1,4 +1,4 @@
-import { hashKey as keyOf, invariant, type StateWriter } from '@hypersync/consensus-kit';
+import { hashKey as keyOf, invariant, sameBytes, type StateWriter } from '@hypersync/consensus-kit';
 import { tipOf, type Block, type Tip } from './block.ts';
 import type { Certificate } from './vote.ts';
 
@@ -122,7 +122,7 @@ export class Chain {
     for (let h = block.height - 1; h > block.parentHeight; h--) if (!this.dummy(h)) return 'unknown';
     const parent = block.parentHeight === this.tip.height ? this.tip : this.notarization(block.parentHeight);
     if (parent === null) return 'unknown';
-    return parent.hash.every((byte, i) => byte === block.parentHash[i]) ? 'valid' : 'invalid';
+    return sameBytes(parent.hash, block.parentHash) ? 'valid' : 'invalid';
   }
 
   /** Returns the certificates which prove that a block at `height` may extend `parent`. */

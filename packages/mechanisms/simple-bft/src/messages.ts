@@ -45,6 +45,7 @@ export type Message =
   | { readonly t: 'read'; readonly message: ReadMessage }
   | { readonly t: 'compaction'; readonly message: CompactionMessage };
 
+/** What the decoders need to know: the members and the size limits. */
 export interface Shape {
   readonly table: WeightTable;
   readonly limits: SignedBatchLimits;
@@ -52,6 +53,7 @@ export interface Shape {
 
 /** Maximum number of certificates in a message. */
 export const MAX_CERTIFICATES = 64;
+/** Maximum number of blocks, or of bundles, in a message. */
 export const MAX_BLOCKS = 1024;
 
 /** Message names, indexed by the tag in a message's first byte. */

@@ -1,7 +1,7 @@
 import { hashKey, type Signed } from '@hypersync/consensus-kit';
 import type { SignedStatement } from '@hypersync/governance';
 import type { NodeId, Token } from '@hypersync/interface';
-import { makeBlock, MAX_BUNDLES, type Block } from './block.ts';
+import { HEADER_BYTES, makeBlock, MAX_BUNDLES, type Block } from './block.ts';
 import { encodeMessage, MAX_CERTIFICATES } from './messages.ts';
 import type { Proposal, State } from './state.ts';
 import { proposalStatement, readStatement, type Vote } from './vote.ts';
@@ -15,7 +15,7 @@ export function mayPropose(s: State): boolean {
 
 /** Returns the limits on a block's payload. */
 export function blockLimits(s: State): { bytes: number; count: number } {
-  return { bytes: s.setup.config.maxBlockBytes - 128, count: MAX_BUNDLES };
+  return { bytes: s.setup.config.maxBlockBytes - HEADER_BYTES, count: MAX_BUNDLES };
 }
 
 /**
@@ -52,6 +52,7 @@ export function proposalSigned(s: State, statement: Signed): void {
   voteOnProposal(s);
 }
 
+/** Sends our proposal with the certificates that justify its parent, once `token` is durable. */
 export function sendProposal(s: State, { block, signature }: Proposal, token: Token, to: NodeId = 'all'): void {
   const parent = { height: block.parentHeight, hash: block.parentHash, key: hashKey(block.parentHash) };
   const certificates = s.chain.certificatesBetween(parent, block.height).slice(-MAX_CERTIFICATES);
@@ -84,6 +85,7 @@ export function keepNotarized(s: State, block: Block): void {
   s.fx.persist([s.setup.journal.block(block)], false);
 }
 
+/** Returns whether a proposed block is new, within the size limit, and for a height that is open and near. */
 export function isProposalWanted(s: State, block: Block): boolean {
   const { height, key, size } = block;
   if (height <= s.chain.tip.height || height > s.iteration + PROPOSAL_HORIZON) return false;

@@ -19,6 +19,7 @@ import { UnverifiedVotes } from './unverified-votes.ts';
 import { VoteSet } from './vote-set.ts';
 import type { Certificate } from './vote.ts';
 
+/** A block with its leader's signature. */
 export interface Proposal {
   readonly block: Block;
   readonly signature: Uint8Array;
@@ -60,6 +61,7 @@ export class State extends QuorumState<Setup, InboxEntry> {
   iteration = 1;
   /** When this iteration first had work to do; null while idle. */
   workSince: Micros | null = null;
+  /** Whether the pending bundles have been forwarded to this iteration's leader. */
   forwarded = false;
   /** The certificate that ended the last iteration, and when to send it to the peers that may still lack it. */
   relay: { readonly certificate: Certificate; readonly at: Micros } | null = null;
@@ -69,6 +71,7 @@ export class State extends QuorumState<Setup, InboxEntry> {
   proposals = new Map<number, Proposal>();
   pendingStatements = new Map<string, PendingStatement>();
   resendAt: Micros | null = null;
+  /** The missing block that is being fetched, and when to ask the next peer. */
   fetch: { readonly key: string; readonly attempt: number; readonly until: Micros } | null = null;
   savepoints: Savepoints<Savepoint>;
   /** Tracks evidence of misbehavior and the committed accusations. */
@@ -147,6 +150,7 @@ export class State extends QuorumState<Setup, InboxEntry> {
   }
 }
 
+/** Derives the constants of a run from the host's parameters and the durable image. */
 export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
   const config = mergeConfig(init.config);
   const table = new WeightTable(init.members);

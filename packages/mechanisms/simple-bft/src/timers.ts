@@ -4,6 +4,9 @@ import { blockLimits, mayPropose, propose, sendProposal } from './proposing.ts';
 import type { State } from './state.ts';
 import { resendVotes, skip } from './voting.ts';
 
+/** The iteration timeout doubles at most this many times. */
+const MAX_DOUBLINGS = 5;
+
 /**
  * Runs the iteration's timers. An idle replica sends only heartbeats. The timers start when there is an undecided
  * bundle or a vote in this iteration:
@@ -49,7 +52,7 @@ function graceEnd(s: State): Micros {
  */
 export function iterationTimeout(s: State): Micros {
   const open = s.iteration - 1 - s.chain.tip.height;
-  const doublings = Math.min(5, Math.floor(open / (2 * s.setup.table.size)));
+  const doublings = Math.min(MAX_DOUBLINGS, Math.floor(open / (2 * s.setup.table.size)));
   return 3 * s.setup.delta * 2 ** doublings;
 }
 
@@ -78,6 +81,7 @@ function resend(s: State): void {
   sendStatus(s);
 }
 
+/** Tells one peer, or all of them, how far this replica is. A broadcast postpones the next heartbeat. */
 export function sendStatus(s: State, to: NodeId = 'all'): void {
   const { tip, completeHeight: complete } = s.chain;
   const status = { t: 'status', iteration: s.iteration, finalized: tip.height, complete } as const;

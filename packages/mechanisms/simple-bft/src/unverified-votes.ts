@@ -2,6 +2,7 @@ import { hashKey, type StateWriter } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import type { Vote } from './vote.ts';
 
+/** A received vote whose signature has not been verified. */
 export interface UnverifiedVote {
   readonly voter: NodeId;
   readonly vote: Vote;

@@ -1,5 +1,6 @@
 import type { NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, hashKey, type Signed, type WeightTable } from '@hypersync/consensus-kit';
+import { readSignatures, sortSignatures, writeSignatures, type SignedBy } from '@hypersync/consensus-kit/replica';
 
 /**
  * `notarize` votes for a block. `dummy` votes to skip the height after a timeout. `finalize` states that the voter saw
@@ -7,6 +8,7 @@ import { ByteReader, ByteWriter, hashKey, type Signed, type WeightTable } from '
  */
 export type VoteKind = 'notarize' | 'dummy' | 'finalize';
 
+/** A vote at one height, without its voter and signature. */
 export interface Vote {
   readonly kind: VoteKind;
   readonly height: number;
@@ -17,13 +19,15 @@ export interface Vote {
 /** One vote signed by over 2/3 of the weight: a notarization or a finalization. */
 export interface Certificate extends Vote {
   readonly key: string;
-  readonly signatures: readonly { readonly signer: NodeId; readonly signature: Uint8Array }[];
+  readonly signatures: readonly SignedBy[];
 }
 
 const KINDS: readonly VoteKind[] = ['notarize', 'dummy', 'finalize'];
 const VOTE_TAG = 0x56;
 const PROPOSAL_TAG = 0x4c;
+/** Maximum size of a signature, in bytes. It fits every supported scheme. */
 export const MAX_SIGNATURE = 8192;
+/** The hash in a vote for the dummy block. */
 export const NO_HASH = new Uint8Array(0);
 
 export function writeVote(writer: ByteWriter, vote: Vote): void {
@@ -31,6 +35,7 @@ export function writeVote(writer: ByteWriter, vote: Vote): void {
   if (vote.kind !== 'dummy') writer.raw(vote.hash);
 }
 
+/** Reads a vote. An unknown kind or a height of 0 fails the reader. */
 export function readVote(reader: ByteReader): Vote {
   const kind = KINDS[reader.u8()];
   if (kind === undefined) reader.fail();
@@ -66,42 +71,32 @@ export function readStatement(
   return reader.done() ? statement : null;
 }
 
+/** Builds a certificate from a quorum's signatures. */
 export function makeCertificate(vote: Vote, signatures: ReadonlyMap<NodeId, Uint8Array>): Certificate {
-  const sorted = [...signatures].sort(([a], [b]) => (a < b ? -1 : 1));
   return {
     kind: vote.kind,
     height: vote.height,
     hash: vote.hash,
     key: hashKey(vote.hash),
-    signatures: sorted.map(([signer, signature]) => ({ signer, signature })),
+    signatures: sortSignatures(signatures),
   };
 }
 
+/** Returns the signed statements to verify in a certificate. */
 export function certificateStatements(certificate: Certificate): Signed[] {
   const payload = voteStatement(certificate);
   return certificate.signatures.map(({ signer, signature }) => ({ signer, payload, signature }));
 }
 
-/** Writes a certificate. Signers are encoded as strictly ascending member indexes, so none can count twice. */
 export function writeCertificate(writer: ByteWriter, certificate: Certificate, table: WeightTable): void {
   writeVote(writer, certificate);
-  writer.list(certificate.signatures, (w, { signer, signature }) => {
-    w.varint(table.ids.indexOf(signer)).bytes(signature);
-  });
+  writeSignatures(writer, certificate.signatures, table);
 }
 
 /** Reads a certificate. Fails on unknown or repeated signers or insufficient weight, but does not verify signatures. */
 export function readCertificate(reader: ByteReader, table: WeightTable): Certificate {
   const vote = readVote(reader);
-  let last = -1;
-  const signatures = new Map<NodeId, Uint8Array>();
-  reader.list(table.size, (r) => {
-    const place = r.varint();
-    const signer = table.ids[place];
-    if (signer === undefined || place <= last) return r.fail();
-    last = place;
-    signatures.set(signer, r.bytes(MAX_SIGNATURE));
-  });
+  const signatures = readSignatures(reader, table);
   if (!table.hasByzantineQuorum(signatures.keys())) reader.fail();
   return makeCertificate(vote, signatures);
 }

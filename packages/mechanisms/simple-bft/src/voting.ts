@@ -11,6 +11,8 @@ import { NO_HASH, readStatement, voteStatement, type Certificate, type Vote } fr
 export const PROPOSAL_HORIZON = 8;
 /** How long a certificate waits for the peers' finalize votes before it is relayed, as a share of Delta. */
 const RELAY_DELAY = 1 / 8;
+/** Our finalize votes are retransmitted for this many heights below the current iteration. */
+const RESENT_HEIGHTS = 4;
 
 /** Persists the ballot and requests a signature for a vote. The vote is sent and counted once both are done. */
 export function castVote(s: State, vote: Vote, writes: readonly StoreOp[] = []): void {
@@ -20,6 +22,7 @@ export function castVote(s: State, vote: Vote, writes: readonly StoreOp[] = []):
   signStatement(s, voteStatement(vote), token);
 }
 
+/** Requests a signature for a vote or proposal, which may be sent once `token` is durable. */
 export function signStatement(s: State, payload: Uint8Array, token: number): void {
   s.pendingStatements.set(hashKey(payload), { payload, token, signature: null });
   s.authenticator.sign(s.fx, payload);
@@ -47,6 +50,7 @@ export function countOwnVotes(s: State): void {
   }
 }
 
+/** Returns whether votes for this height are kept, for a quorum or as evidence. */
 export function isWithinReach(s: State, height: number): boolean {
   return height > s.chain.tip.height - EVIDENCE_DEPTH && height <= s.iteration + VOTE_HORIZON;
 }
@@ -158,7 +162,7 @@ export function skip(s: State): void {
 /** Retransmits our votes for this iteration and our recent finalize votes above the tip. */
 export function resendVotes(s: State): void {
   const { table, self } = s.setup;
-  const first = Math.max(s.chain.tip.height + 1, s.iteration - 4);
+  const first = Math.max(s.chain.tip.height + 1, s.iteration - RESENT_HEIGHTS);
   for (let height = first; height <= s.iteration; height++) {
     for (const { vote, signature } of s.votes.votesOf(self, height)) {
       if (height === s.iteration || vote.kind === 'finalize') {

@@ -143,6 +143,7 @@ function missing(s: State): Missing | null {
   return { key: proposal.key, id: proposal.id, holders: [proposal.proposer] };
 }
 
+/** Replies with the decided blocks from `height` on, or else with the requested block of the current height. */
 export function onFetch(s: State, from: NodeId, { height, id }: Of<'fetch'>): void {
   const key = hashKey(id);
   const decided = s.log.at(height);

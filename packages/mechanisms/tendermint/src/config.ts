@@ -1,3 +1,5 @@
+import { integerProblems, withDefaults, type IntegerSetting } from '@hypersync/consensus-kit';
+import { REPLICA_SETTINGS } from '@hypersync/consensus-kit/replica';
 import type { ConfigProblem } from '@hypersync/interface';
 
 /** Tendermint settings. Durations are in milliseconds and sizes in bytes. */
@@ -25,91 +27,59 @@ export interface Config {
   readonly messageDelayMs: number;
 }
 
-interface Rule {
-  readonly byDefault: number;
-  readonly min: number;
-  readonly max: number;
-  readonly reason: string;
-}
-
 const HOUR = 3_600_000;
 const GROWTH = 'timeouts must grow with each round until they exceed the network delay';
 
-const RULES: { readonly [K in keyof Config]: Rule } = {
+const SETTINGS = {
+  ...REPLICA_SETTINGS,
   timeoutProposeMs: {
-    byDefault: 1000,
+    default: 1000,
     min: 1,
     max: HOUR,
     reason: 'a short timeout skips correct proposers, and a long one delays skipping a failed proposer',
   },
-  timeoutProposeDeltaMs: { byDefault: 500, min: 1, max: HOUR, reason: GROWTH },
-  timeoutVoteMs: { byDefault: 500, min: 1, max: HOUR, reason: 'a validator waits this long for late votes' },
-  timeoutVoteDeltaMs: { byDefault: 250, min: 1, max: HOUR, reason: GROWTH },
+  timeoutProposeDeltaMs: { default: 500, min: 1, max: HOUR, reason: GROWTH },
+  timeoutVoteMs: { default: 500, min: 1, max: HOUR, reason: 'a validator waits this long for late votes' },
+  timeoutVoteDeltaMs: { default: 250, min: 1, max: HOUR, reason: GROWTH },
   timeoutMaxMs: {
-    byDefault: 60_000,
+    default: 60_000,
     min: 1,
     max: HOUR,
     reason: 'this caps all timeouts, so that the cluster resumes promptly after a long outage',
   },
   timeoutCommitMs: {
-    byDefault: 0,
+    default: 0,
     min: 0,
     max: HOUR,
     reason: 'a validator pauses this long after each block; 0 disables the pause',
   },
-  heartbeatMs: {
-    byDefault: 2000,
-    min: 10,
-    max: 600_000,
-    reason: 'idle nodes check at this interval whether they are behind, or less often in a large cluster',
-  },
-  maxValueBytes: { byDefault: 1_048_576, min: 1, max: 1_048_576, reason: 'this limits the size of a proposed value' },
   maxBlockBytes: {
-    byDefault: 2_097_152,
+    default: 2_097_152,
     min: 16_384,
     max: 2_097_152,
     reason: 'a block and its proof of lock must fit in a 4 MiB message',
   },
-  maxPending: {
-    byDefault: 4096,
-    min: 1,
-    max: 100_000,
-    reason: 'this limits the pending client operations that a node holds in memory',
-  },
-  ticketTimeoutMs: {
-    byDefault: 30_000,
-    min: 10,
-    max: HOUR,
-    reason: 'after this time, an undecided operation ends as "unknown"',
-  },
   validatorPeriod: {
-    byDefault: 64,
+    default: 64,
     min: 2,
     max: 1_000_000,
     reason: 'this is the number of heights between validator set changes',
   },
   precisionMs: {
-    byDefault: 500,
+    default: 500,
     min: 1,
     max: 60_000,
     reason: 'this is the maximum skew between the clocks of correct nodes',
   },
-  messageDelayMs: { byDefault: 15_000, min: 1, max: HOUR, reason: 'this is the maximum age of a proposal on arrival' },
-};
+  messageDelayMs: { default: 15_000, min: 1, max: HOUR, reason: 'this is the maximum age of a proposal on arrival' },
+} satisfies Record<keyof Config, IntegerSetting>;
 
 /** Bytes that a block needs in addition to one value, for headers, a signature and one piece of evidence. */
 const BLOCK_OVERHEAD = 10_240;
 
+/** Returns a problem for each unknown or invalid setting, or else for each pair of settings that conflict. */
 export function checkConfig(config: Readonly<Record<string, unknown>>): ConfigProblem[] {
-  const problems: ConfigProblem[] = [];
-  for (const [key, value] of Object.entries(config)) {
-    const rule = Object.hasOwn(RULES, key) ? RULES[key as keyof Config] : undefined;
-    if (rule === undefined) {
-      problems.push({ key, allowed: Object.keys(RULES).join(', '), reason: 'Tendermint has no such setting' });
-    } else if (!(Number.isInteger(value) && (value as number) >= rule.min && (value as number) <= rule.max)) {
-      problems.push({ key, allowed: `an integer from ${rule.min} to ${rule.max}`, reason: rule.reason });
-    }
-  }
+  const problems = integerProblems(SETTINGS, config);
   return problems.length > 0 ? problems : relations(mergeConfig(config));
 }
 
@@ -130,7 +100,5 @@ function relations(merged: Config): ConfigProblem[] {
 
 /** Applies defaults. `config` must have passed `checkConfig`. */
 export function mergeConfig(config: Readonly<Record<string, unknown>>): Config {
-  return Object.fromEntries(
-    Object.entries(RULES).map(([key, { byDefault }]) => [key, (config[key] as number | undefined) ?? byDefault]),
-  ) as unknown as Config;
+  return withDefaults(SETTINGS, config);
 }

@@ -1,6 +1,7 @@
 import { invariant, type StateWriter } from '@hypersync/consensus-kit';
 import type { Decided } from './messages.ts';
 
+/** A decided block with its position in the operation log. */
 export interface LogEntry extends Decided {
   /** Index of the last decision in or before this block. */
   readonly endIndex: number;

@@ -1,5 +1,6 @@
 import type { Descriptor } from '@hypersync/interface';
 
+/** What this mechanism guarantees and supports, as the host reads it. */
 export const DESCRIPTOR: Descriptor<'total-order'> = {
   id: 'tendermint',
   version: '1.0.4',

@@ -35,6 +35,7 @@ export function suspects(s: State): Set<NodeId> {
   return new Set([...s.chain.convicted, ...s.evidence.keys()]);
 }
 
+/** Returns whether a proof is well-formed, and shows a member's offense that has not been reported yet. */
 export function isWanted(s: State, proof: Uint8Array): boolean {
   const evidence = readEvidence(proof);
   if (evidence === null || !s.setup.table.has(evidence.culprit)) return false;

@@ -1,6 +1,5 @@
-import { ByteReader, ByteWriter, hashKey, sha256, type Signed } from '@hypersync/consensus-kit';
+import { ByteReader, ByteWriter, hashKey, sameBytes, sha256, type Signed } from '@hypersync/consensus-kit';
 import type { Misbehaviour, NodeId } from '@hypersync/interface';
-import { bytesSame } from './bytes-same.ts';
 import { decodeHeader, MAX_HEADER, type Header } from './chain/block.ts';
 import { decodeMembers } from './chain/validators.ts';
 import {
@@ -29,6 +28,7 @@ export interface SignedPayload {
   readonly signature: Uint8Array;
 }
 
+/** A decoded proof of misbehavior. */
 export interface Evidence {
   readonly kind: Offence;
   readonly culprit: NodeId;
@@ -36,6 +36,7 @@ export interface Evidence {
   readonly statements: readonly Signed[];
 }
 
+/** The offenses, indexed by their tag in an encoded proof. */
 export const OFFENCES: readonly Offence[] = ['double-proposal', 'double-vote', 'amnesia', 'lunatic', 'phantom'];
 const MAX_ATTACHMENT = 65_000;
 
@@ -59,7 +60,7 @@ function isSameRound(a: ProposalHead, b: ProposalHead): boolean {
 }
 
 function isSameHead(a: ProposalHead, b: ProposalHead): boolean {
-  return a.polRound === b.polRound && bytesSame(a.id, b.id);
+  return a.polRound === b.polRound && sameBytes(a.id, b.id);
 }
 
 /**
@@ -71,7 +72,7 @@ function violatesLock(locking: Statement, later: Statement): boolean {
   if (later.kind === 'vote' && later.vote.type !== 'prevote') return false;
   const lock = locking.vote;
   const choice = later.kind === 'vote' ? later.vote : later.head;
-  if (lock.id.length === 0 || choice.id.length === 0 || bytesSame(lock.id, choice.id)) return false;
+  if (lock.id.length === 0 || choice.id.length === 0 || sameBytes(lock.id, choice.id)) return false;
   return choice.height === lock.height && choice.round > lock.round && choice.polRound < lock.round;
 }
 
@@ -152,7 +153,7 @@ function refutes(
   const header = headerBytes === undefined ? null : decodeHeader(headerBytes.slice(0, MAX_HEADER));
   if (statement === null || headerBytes === undefined || header === null) return false;
   const head: ProposalHead | Vote = statement.kind === 'vote' ? statement.vote : statement.head;
-  if (!bytesSame(head.id, sha256(headerBytes))) return false;
+  if (!sameBytes(head.id, sha256(headerBytes))) return false;
   if (kind === 'lunatic') return isLunatic(head.height, header, other ?? null);
   const validators = statement.kind === 'vote' && other !== undefined ? decodeMembers(other) : null;
   return validators !== null && validators.key === hashKey(header.validatorsHash) && !validators.has(culprit);
@@ -161,10 +162,10 @@ function refutes(
 function isLunatic(height: number, header: Header, parentBytes: Uint8Array | null): boolean {
   if (header.height !== height) return true;
   const parent = parentBytes === null ? null : decodeHeader(parentBytes);
-  if (parentBytes === null || parent === null || !bytesSame(sha256(parentBytes), header.parent)) return false;
+  if (parentBytes === null || parent === null || !sameBytes(sha256(parentBytes), header.parent)) return false;
   return (
     header.height !== parent.height + 1 ||
     header.time <= parent.time ||
-    !bytesSame(header.validatorsHash, parent.nextValidatorsHash)
+    !sameBytes(header.validatorsHash, parent.nextValidatorsHash)
   );
 }

@@ -1,6 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import type { StateWriter } from '@hypersync/consensus-kit';
 
+/** An undecoded message for a future height. */
 export interface BufferedMessage {
   readonly from: NodeId;
   readonly height: number;

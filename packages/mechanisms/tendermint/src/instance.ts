@@ -9,6 +9,7 @@ import type { Interval } from './wall-clock.ts';
 /** The paper's steps, plus `new-height` for an idle height before StartRound(0). */
 export type Step = 'new-height' | 'propose' | 'prevote' | 'precommit';
 
+/** A round's proposal whose signature is verified. Its bundles may still be missing. */
 export interface Proposal {
   readonly proposer: NodeId;
   readonly polRound: number;

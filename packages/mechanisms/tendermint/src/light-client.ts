@@ -8,6 +8,7 @@ import {
   ByteReader,
   ByteWriter,
   hashKey,
+  sameBytes,
   sha256,
   signedBytes,
   WeightTable,
@@ -22,7 +23,6 @@ import {
   type ChainRules,
   type Header,
 } from './chain/block.ts';
-import { bytesSame } from './bytes-same.ts';
 import { contradiction, lunatic } from './evidence.ts';
 import type { Decided } from './messages.ts';
 import { decodeMembers, encodeMembers, ValidatorSet } from './chain/validators.ts';
@@ -190,8 +190,8 @@ export class LightClient {
     if (!validators.table.hasByzantineQuorum(signers))
       return { refused: 'the commit is not signed by more than two thirds of the voting weight' };
     if (header.height === anchor.height + 1) {
-      if (!bytesSame(header.parent, anchor.id)) return { refused: 'the parent ID does not match the trusted header' };
-      if (!bytesSame(header.validatorsHash, anchor.nextHash))
+      if (!sameBytes(header.parent, anchor.id)) return { refused: 'the parent ID does not match the trusted header' };
+      if (!sameBytes(header.validatorsHash, anchor.nextHash))
         return { refused: 'the validator set differs from the one that the trusted header announced' };
     } else {
       const { numerator, denominator } = this.#options.trustLevel ?? { numerator: 1, denominator: 3 };
@@ -220,7 +220,7 @@ export class LightClient {
 
 function shapeProblem({ header, commit, validators }: LightBlock): string | null {
   const set = decodeMembers(encodeMembers(validators));
-  if (set === null || !bytesSame(set.hash, header.validatorsHash)) return 'the validator set does not match the header';
+  if (set === null || !sameBytes(set.hash, header.validatorsHash)) return 'the validator set does not match the header';
   const fits = commit.type === 'precommit' && commit.height === header.height;
   return fits && commit.key === hashKey(sha256(encodeHeader(header))) ? null : 'the commit does not match the header';
 }

@@ -83,12 +83,14 @@ export type Message =
   | { readonly t: 'read'; readonly message: ReadMessage }
   | { readonly t: 'compaction'; readonly message: CompactionMessage };
 
+/** What the decoders need to know: the members and the size limits. */
 export interface Shape {
   readonly table: WeightTable;
   readonly limits: SignedBatchLimits;
 }
 
 const MAX_BUNDLES = 1024;
+/** Maximum numbers of votes, certificates and decided blocks in a message. */
 export const MAX_VOTES = 512;
 export const MAX_CERTIFICATES = 64;
 export const MAX_DECIDED = 1024;

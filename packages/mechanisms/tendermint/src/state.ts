@@ -150,6 +150,7 @@ export class State extends QuorumState<Setup, Message> {
   }
 }
 
+/** Derives the constants of a run from the host's parameters and the durable image. */
 export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
   const config = mergeConfig(init.config);
   const table = new WeightTable(init.members);

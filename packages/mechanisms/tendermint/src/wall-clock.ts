@@ -1,6 +1,7 @@
 import type { Micros } from '@hypersync/interface';
 import type { StateWriter } from '@hypersync/consensus-kit';
 
+/** The bounds between which the wall-clock time lies. */
 export interface Interval {
   readonly earliest: Micros;
   readonly latest: Micros;
@@ -35,6 +36,7 @@ export class WallClock {
   }
 }
 
+/** The assumptions of proposer-based timestamps: the largest clock skew, and the longest delay of a proposal. */
 export interface Synchrony {
   readonly precision: Micros;
   readonly messageDelay: Micros;

@@ -19,6 +19,7 @@ export interface Authored<T> {
   readonly signature: Uint8Array;
 }
 
+/** A held message whose signatures have been checked. `isGenuine` is true if all of them are valid. */
 export interface VerifiedMessage<M> {
   readonly from: NodeId;
   readonly message: M;

@@ -15,7 +15,10 @@ const SPARE_BYTES = 4096;
 const MAX_SPARE = 16;
 /** From this size, `finish` returns a view of the buffer, which keeps its unused capacity alive, instead of a copy. */
 const LARGE_BYTES = 1024 * 1024;
-/** It also returns a view if no more than this is unused. A growing buffer leaves this for the fields after a value. */
+/**
+ * `finish` also returns a view if at most this many bytes are unused. A growing buffer reserves as many bytes for the
+ * fields that follow a large value.
+ */
 const MAX_UNUSED_BYTES = 256;
 
 /** An empty array cannot be modified, so it is safe to share. */

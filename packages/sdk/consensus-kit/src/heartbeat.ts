@@ -1,5 +1,5 @@
 /**
- * @file The pace of the status that every member sends to every other. At a fixed interval, an idle member's work would
+ * @file Decides how often a member broadcasts its status. At a fixed interval, an idle member's work would
  * grow with the size of the cluster.
  */
 import type { Micros } from '@hypersync/interface';

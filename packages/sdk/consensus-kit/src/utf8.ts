@@ -28,7 +28,7 @@ export function encodeUtf8(text: string): Uint8Array {
 }
 
 const SMALLEST = [0, 0, 0x80, 0x800, 0x10000] as const;
-/** A string that is built one character at a time takes 32 bytes for each. */
+/** Strings are decoded in chunks of this length, because appending single characters takes 32 bytes for each. */
 const CHUNK_UNITS = 4096;
 
 /**

@@ -11,6 +11,7 @@ export function writeAmount(writer: ByteWriter, amount: bigint): void {
   writer.bytes(Uint8Array.from(bytes.reverse()));
 }
 
+/** Reads the output of `writeAmount`. A leading zero fails the reader. */
 export function readAmount(reader: ByteReader): bigint {
   const bytes = reader.bytes(MAX_BYTES);
   if (bytes[0] === 0) reader.fail();

@@ -1,5 +1,5 @@
 import type { Epoch, NodeId } from '@hypersync/interface';
-import { ByteWriter, sha256, type WeightTable } from '@hypersync/consensus-kit';
+import { ByteWriter, sameBytes, sha256, type WeightTable } from '@hypersync/consensus-kit';
 
 const DRAW = 'hypersync/draw/1';
 const SEED = 'hypersync/seed/1';
@@ -18,11 +18,12 @@ export function drawLeader(seed: Uint8Array, place: number, table: WeightTable):
     const digest = sha256(new ByteWriter(96).string(DRAW).bytes(seed).varint(place).varint(attempt).finish());
     const view = new DataView(digest.buffer, digest.byteOffset);
     const drawn = (view.getUint32(0) % TWO_20) * TWO_32 + view.getUint32(4);
-    if (drawn < limit) return at(table, drawn % table.total);
+    if (drawn < limit) return memberAt(table, drawn % table.total);
   }
 }
 
-function at(table: WeightTable, point: number): NodeId {
+/** Returns the member that owns `point` when the weights are laid end to end. */
+function memberAt(table: WeightTable, point: number): NodeId {
   let rest = point;
   for (const { id, weight } of table.members) {
     if (rest < weight) return id;
@@ -61,14 +62,10 @@ export function nextSeed(
   const withheld: NodeId[] = [];
   const shown: { nodeId: NodeId; secret: Uint8Array }[] = [];
   for (const { nodeId, commitment, secret } of sorted) {
-    if (secret !== null && same(commitmentTo(nodeId, secret), commitment)) shown.push({ nodeId, secret });
+    if (secret !== null && sameBytes(commitmentTo(nodeId, secret), commitment)) shown.push({ nodeId, secret });
     else withheld.push(nodeId);
   }
   const writer = new ByteWriter(128).string(SEED).bytes(previous).varint(epoch);
   writer.list(shown, (w, { nodeId, secret }) => void w.string(nodeId).bytes(secret));
   return { seed: sha256(writer.finish()), withheld };
-}
-
-function same(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, i) => byte === b[i]);
 }

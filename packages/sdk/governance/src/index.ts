@@ -68,14 +68,14 @@ export {
   ReputationTracker,
   type ReputationConfig,
   type ReputationEvent,
-} from './standing/reputation-tracker.ts';
+} from './accounts/reputation-tracker.ts';
 export {
   DEFAULT_STAKE,
   StakeManager,
   type StakeChange,
   type StakeConfig,
   type StakeRecord,
-} from './standing/stake-manager.ts';
+} from './accounts/stake-manager.ts';
 export { commitmentTo, drawLeader, nextSeed, type SeedContribution } from './draw.ts';
 
 export {

@@ -64,6 +64,7 @@ const MAX_EVIDENCE_BYTES = 17 * 1024;
 /** Maximum number of bundles in a block. Each holds up to `MAX_OPERATIONS` operations. */
 export const MAX_BUNDLES = 1024;
 
+/** The fields from which a block's header and ID are computed. */
 export interface BlockParts {
   readonly round: number;
   readonly height: number;
@@ -73,6 +74,7 @@ export interface BlockParts {
   readonly evidence: readonly Uint8Array[];
 }
 
+/** Builds a block, and computes its header and ID. */
 export function makeBlock(parts: BlockParts): Block {
   const { round, height, author, qc, bundleIds, evidence } = parts;
   const header = new ByteWriter(160).varint(round).varint(height).string(author).varint(qc.round).raw(qc.id);
@@ -111,6 +113,7 @@ export function genesisTip(epoch: Epoch, members: readonly Member[], chainLength
 /** Returns the domain-separation string for signatures on this chain. */
 export const domainOf = (genesis: Tip): string => `hotstuff/1/${genesis.key.slice(0, 32)}`;
 
+/** Returns the QC of the genesis block, which has no votes. */
 export function genesisQc(genesis: Tip): QuorumCertificate {
   return makeQc({ round: 0, id: genesis.id, parentRound: 0, lockRound: 0 }, new Map());
 }

@@ -1,5 +1,12 @@
 import type { NodeId } from '@hypersync/interface';
-import { ByteReader, ByteWriter, hashKey, type Signed, type WeightTable } from '@hypersync/consensus-kit';
+import { ByteReader, ByteWriter, hashKey, sameBytes, type Signed, type WeightTable } from '@hypersync/consensus-kit';
+import {
+  readSignatures,
+  readSigners,
+  sortSignatures,
+  writeSignatures,
+  type SignedBy,
+} from '@hypersync/consensus-kit/replica';
 
 /** A vote for a block in a round. It also attests that the voter has the block and all its ancestors. */
 export interface Vote {
@@ -19,7 +26,7 @@ export interface Vote {
 /** A quorum certificate (QC): votes for one block from over 2/3 of the weight. The genesis QC has no votes. */
 export interface QuorumCertificate extends Vote {
   readonly key: string;
-  readonly signatures: readonly { readonly signer: NodeId; readonly signature: Uint8Array }[];
+  readonly signatures: readonly SignedBy[];
 }
 
 /** One member's signed timeout within a timeout certificate. `highRound` is the round of its highest QC. */
@@ -39,11 +46,13 @@ export interface TimeoutCertificate {
   readonly highRound: number;
 }
 
+/** What a member signs: a vote, a proposal or a timeout. */
 export type Statement =
   | ({ readonly kind: 'vote' } & Vote)
   | { readonly kind: 'proposal'; readonly round: number; readonly id: Uint8Array }
   | { readonly kind: 'timeout'; readonly round: number; readonly highRound: number };
 
+/** Maximum size of a signature, in bytes. It fits every supported scheme. */
 export const MAX_SIGNATURE = 8192;
 const VOTE_TAG = 0x56;
 const PROPOSAL_TAG = 0x50;
@@ -66,6 +75,7 @@ export function writeVote(writer: ByteWriter, { round, id, parentRound, lockRoun
   writer.varint(round).varint(parentRound).varint(lockRound).raw(id);
 }
 
+/** Reads a vote. It fails the reader unless the lock precedes the parent and the parent precedes the block. */
 export function readVote(reader: ByteReader): Vote {
   const [round, parentRound, lockRound] = [reader.varint(), reader.varint(), reader.varint()];
   if (parentRound > round || (parentRound === round && round > 0)) reader.fail();
@@ -75,11 +85,7 @@ export function readVote(reader: ByteReader): Vote {
 
 export function isSameVote(a: Vote, b: Vote): boolean {
   const isSamePlace = a.round === b.round && a.parentRound === b.parentRound && a.lockRound === b.lockRound;
-  return isSamePlace && isSameId(a.id, b.id);
-}
-
-export function isSameId(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, i) => byte === b[i]);
+  return isSamePlace && sameBytes(a.id, b.id);
 }
 
 /** Decodes a statement, or returns null if the payload is not one. */
@@ -95,14 +101,13 @@ export function decodeStatement(payload: Uint8Array): Statement | null {
 }
 
 export function makeQc(vote: Vote, signatures: ReadonlyMap<NodeId, Uint8Array>): QuorumCertificate {
-  const sorted = [...signatures].sort(([a], [b]) => (a < b ? -1 : 1));
   return {
     round: vote.round,
     id: vote.id,
     parentRound: vote.parentRound,
     lockRound: vote.lockRound,
     key: hashKey(vote.id),
-    signatures: sorted.map(([signer, signature]) => ({ signer, signature })),
+    signatures: sortSignatures(signatures),
   };
 }
 
@@ -111,11 +116,13 @@ export function makeTc(round: number, shares: readonly TimeoutShare[]): TimeoutC
   return { round, shares: sorted, highRound: Math.max(0, ...shares.map((share) => share.highRound)) };
 }
 
+/** Returns the signed votes to verify in a QC. */
 export function qcStatements(qc: QuorumCertificate): Signed[] {
   const payload = encodeStatement({ kind: 'vote', ...qc });
   return qc.signatures.map(({ signer, signature }) => ({ signer, payload, signature }));
 }
 
+/** Returns the signed timeouts to verify in a TC. */
 export function tcStatements({ round, shares }: TimeoutCertificate): Signed[] {
   return shares.map(({ signer, highRound, signature }) => ({
     signer,
@@ -124,12 +131,9 @@ export function tcStatements({ round, shares }: TimeoutCertificate): Signed[] {
   }));
 }
 
-/** Writes a QC. Signers are encoded as strictly ascending member indexes, so none can count twice. */
 export function writeQc(writer: ByteWriter, qc: QuorumCertificate, table: WeightTable): void {
   writeVote(writer, qc);
-  writer.list(qc.signatures, (w, { signer, signature }) => {
-    w.varint(table.ids.indexOf(signer)).bytes(signature);
-  });
+  writeSignatures(writer, qc.signatures, table);
 }
 
 /**
@@ -138,8 +142,7 @@ export function writeQc(writer: ByteWriter, qc: QuorumCertificate, table: Weight
  */
 export function readQc(reader: ByteReader, table: WeightTable, genesis: Uint8Array): QuorumCertificate {
   const vote = readVote(reader);
-  const signatures = new Map<NodeId, Uint8Array>();
-  readSigners(reader, table, (signer) => signatures.set(signer, reader.bytes(MAX_SIGNATURE)));
+  const signatures = readSignatures(reader, table);
   if (vote.round === 0) {
     if (signatures.size > 0 || hashKey(vote.id) !== hashKey(genesis)) reader.fail();
   } else if (!table.hasByzantineQuorum(signatures.keys())) reader.fail();
@@ -165,15 +168,4 @@ export function readTc(reader: ByteReader, table: WeightTable): TimeoutCertifica
   });
   if (!table.hasByzantineQuorum(shares.map(({ signer }) => signer))) reader.fail();
   return makeTc(round, reader.ok ? shares : []);
-}
-
-function readSigners(reader: ByteReader, table: WeightTable, readOne: (signer: NodeId) => void): void {
-  let last = -1;
-  reader.list(table.size, (r) => {
-    const place = r.varint();
-    const signer = table.ids[place];
-    if (signer === undefined || place <= last) return r.fail();
-    last = place;
-    readOne(signer);
-  });
 }

@@ -25,6 +25,7 @@ export function witnessVote(s: State, voter: NodeId, signed: SignedVote): void {
   }
 }
 
+/** Records a timeout, and accuses its signer if it hides the QC of a block that the signer voted for. */
 export function witnessTimeout(s: State, timeout: SignedTimeout): void {
   s.votes.timeout(timeout);
   for (const vote of s.votes.votesOf(timeout.signer)) {
@@ -32,6 +33,7 @@ export function witnessTimeout(s: State, timeout: SignedTimeout): void {
   }
 }
 
+/** Accuses a leader that signed two different proposals for one round. */
 export function witnessProposals(s: State, first: Proposal, second: Proposal): void {
   if (first.block.author === second.block.author) {
     accuse(s, first.block.author, proposalOf(first), proposalOf(second));
@@ -98,10 +100,12 @@ function signed(statement: Statement, signature: Uint8Array): SignedStatement {
   return { payload: encodeStatement(statement), signature };
 }
 
+/** Returns a vote in the form that evidence holds. */
 export function voteOf({ vote, signature }: SignedVote): SignedStatement {
   return signed({ kind: 'vote', ...vote }, signature);
 }
 
+/** Returns a timeout in the form that evidence holds. */
 export function timeoutOf({ round, highRound, signature }: SignedTimeout): SignedStatement {
   return signed({ kind: 'timeout', round, highRound }, signature);
 }

@@ -1,4 +1,5 @@
-import { decodeStatement, isSameId, isSameVote, type Statement } from '../chain/certificate.ts';
+import { sameBytes } from '@hypersync/consensus-kit';
+import { decodeStatement, isSameVote, type Statement } from '../chain/certificate.ts';
 
 /** Maximum size of a signed statement, in bytes. */
 export const MAX_PAYLOAD = 64;
@@ -14,11 +15,12 @@ export const MAX_PAYLOAD = 64;
  */
 export type Offence = 'double-proposal' | 'double-vote' | 'forgotten-lock';
 
+/** Returns the offense committed by signing both payloads, or null if an honest member may sign both. */
 export function offenceOf(first: Uint8Array, second: Uint8Array): Offence | null {
   const [a, b] = [decodeStatement(first), decodeStatement(second)];
   if (a === null || b === null) return null;
   if (a.kind === 'proposal' && b.kind === 'proposal') {
-    return a.round === b.round && !isSameId(a.id, b.id) ? 'double-proposal' : null;
+    return a.round === b.round && !sameBytes(a.id, b.id) ? 'double-proposal' : null;
   }
   if (a.kind === 'vote' && b.kind === 'vote' && a.round === b.round) return isSameVote(a, b) ? null : 'double-vote';
   return violatesLock(a, b) || violatesLock(b, a) ? 'forgotten-lock' : null;

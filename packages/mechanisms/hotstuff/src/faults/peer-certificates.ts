@@ -1,4 +1,5 @@
 import type { StateWriter } from '@hypersync/consensus-kit';
+import { cloneFields } from '@hypersync/consensus-kit/replica';
 import type { QuorumCertificate, TimeoutCertificate } from '../chain/certificate.ts';
 
 /** Certificates received in peers' testimonies. */
@@ -7,10 +8,7 @@ export class PeerCertificates {
   readonly tcs = new Map<string, TimeoutCertificate>();
 
   clone(): PeerCertificates {
-    const copy = new PeerCertificates();
-    for (const [key, qc] of this.qcs) copy.qcs.set(key, qc);
-    for (const [key, tc] of this.tcs) copy.tcs.set(key, tc);
-    return copy;
+    return cloneFields(this);
   }
 
   writeTo(state: StateWriter): void {

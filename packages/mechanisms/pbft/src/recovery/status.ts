@@ -45,7 +45,7 @@ function slotFlags(s: State): Uint8Array {
   const end = lastReported(s, s.executed);
   for (let number = s.executed + 1; number <= end; number++) {
     const slot = s.slots.peek(number);
-    const have = slot === undefined ? 0 : slot.batch === null ? 0 : SLOT.prePrepared;
+    const have = slot?.batch == null ? 0 : SLOT.prePrepared;
     const more = (slot?.prepared ? SLOT.prepared : 0) | (slot?.committed == null ? 0 : SLOT.committed);
     flags.push(have | more);
   }

@@ -36,6 +36,7 @@ export function sendMetaData(s: State, peer: NodeId, executed: number): void {
   reply(s, peer, { t: 'META-DATA', proof, first: executed + 1, digests });
 }
 
+/** Returns whether META-DATA has a newer checkpoint, or digests that this replica needs next. */
 export function isMetaDataWanted(s: State, { proof, first, digests }: Of<'META-DATA'>): boolean {
   const end = first + digests.length - 1;
   return proof.statement.number > s.slots.low || (end > s.executed && plannedDigest(s, s.executed + 1) === null);
@@ -90,10 +91,8 @@ function missing(s: State): string[] {
 
 /** Returns how long to wait before fetching a batch, because a PRE-PREPARE can overtake the requests that it lists. */
 function fetchDelay(s: State): number {
-  return Math.max(
-    s.setup.config.retransmitMs * 500,
-    Math.min(s.primaryMonitor.typical, s.setup.config.retransmitMs * 4000),
-  );
+  const retransmit = s.setup.config.retransmitMs * 1000;
+  return Math.max(retransmit / 2, Math.min(s.primaryMonitor.typical, 4 * retransmit));
 }
 
 /** Returns when the next incomplete batch should be fetched, or null if there is none. */
@@ -185,6 +184,7 @@ function adaptFetchTimeout(s: State, answer: readonly Batch[]): void {
   s.fetch = { ...fetch, patience, attempt: fetch.attempt + (took > minFetchTimeout(s) ? 1 : 0) };
 }
 
+/** Stores the fetched batches that are still missing, and continues with whatever waited for them. */
 export function onData(s: State, { batches }: Of<'DATA'>): void {
   adaptFetchTimeout(s, batches);
   const wanted = new Set(missing(s));

@@ -52,6 +52,10 @@ export class PrimaryMonitor {
     this.#members = members;
   }
 
+  get #timeout(): Micros {
+    return this.#config.viewChangeTimeoutMs * 1000;
+  }
+
   arrived(now: Micros, { key }: SignedBatch): void {
     this.#arrivals.set(key, now);
     if (this.#arrivals.size > MAX_ARRIVALS) this.#arrivals.delete(this.#arrivals.keys().next().value!);
@@ -77,7 +81,7 @@ export class PrimaryMonitor {
       const typical = this.#typical.get(origin) ?? waited;
       this.#typical.set(origin, typical + Math.trunc((waited - typical) / 8));
     }
-    if (now - this.#windowStart < this.#config.viewChangeTimeoutMs * 250) return;
+    if (now - this.#windowStart < this.#timeout / 4) return;
     const mean = this.#meanOf(MIN_SAMPLES);
     if (mean === null) return;
     this.#mean = mean;
@@ -99,7 +103,7 @@ export class PrimaryMonitor {
 
   /** Records a service time, weighted by its duration so that later fast samples do not mask a slow one. */
   served(origin: NodeId, waited: Micros): void {
-    const span = this.#config.viewChangeTimeoutMs * 8000;
+    const span = 8 * this.#timeout;
     const average = this.#services.get(origin) ?? 0;
     this.#services.set(origin, average + Math.trunc(((waited - average) * Math.min(waited, span)) / span));
   }
@@ -116,9 +120,8 @@ export class PrimaryMonitor {
 
   /** The highest acceptable mean latency, derived from the best of the recent primaries. */
   get allowed(): Micros {
-    const { viewChangeTimeoutMs, slowPrimaryFactor } = this.#config;
-    if (this.#history.length === 0) return viewChangeTimeoutMs * 500;
-    return Math.max(viewChangeTimeoutMs * 125, slowPrimaryFactor * Math.min(...this.#history));
+    if (this.#history.length === 0) return this.#timeout / 2;
+    return Math.max(this.#timeout / 8, this.#config.slowPrimaryFactor * Math.min(...this.#history));
   }
 
   /** Whether the current primary is slow enough to be replaced. */

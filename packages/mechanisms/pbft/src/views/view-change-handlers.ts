@@ -69,6 +69,9 @@ export function announceChange(s: State): void {
   s.outbox.push({ t: 'VIEW-CHANGE', change });
 }
 
+/**
+ * Returns whether a peer's VIEW-CHANGE is new and for a view that has not started. Otherwise it is counted as dropped.
+ */
 export function isChangeWanted(s: State, change: ViewChange): boolean {
   if (change.sender === s.setup.self) return false;
   const known = s.changes.get(change.sender);
@@ -91,6 +94,7 @@ export function onViewChange(s: State, change: ViewChange): void {
   recordChange(s, change);
 }
 
+/** Keeps a member's latest VIEW-CHANGE, and leaves the view or builds a NEW-VIEW if that is now due. */
 export function recordChange(s: State, change: ViewChange): void {
   const known = s.changes.get(change.sender);
   if (known !== undefined && !isNewer(change, known)) return;
@@ -154,12 +158,14 @@ export function enterOffered(s: State, newView: NewView): void {
   s.mustBroadcastNewView = true;
 }
 
+/** Returns whether a NEW-VIEW is for a view that this replica has not entered. Otherwise it is counted as dropped. */
 export function isNewViewWanted(s: State, { view }: NewView): boolean {
   if (view > s.view || (view === s.view && !s.active)) return true;
   s.drop('view', s.primaryOf(view));
   return false;
 }
 
+/** Returns the signed statements in a NEW-VIEW: the primary's own, and those of its VIEW-CHANGEs. */
 export function newViewStatements(s: State, { view, digest, signature, changes }: NewView): Signed[] {
   const own = { signer: s.primaryOf(view), payload: encodeStatement({ t: 'NEW-VIEW', view, digest }), signature };
   return [own, ...changes.flatMap(viewChangeStatements)];
@@ -207,10 +213,12 @@ function enterView(s: State, newView: NewView, plan: NewViewPlan): void {
   followPrimary(s);
 }
 
+/** Returns the summary of a view's initial state that `State.viewStart` holds. */
 export function startOf(view: number, { stable, digests }: NewViewPlan): State['viewStart'] {
   return { view, stable: stable.statement.number, digests, keys: digests.map(hashKey) };
 }
 
+/** Broadcasts our NEW-VIEW once the write that records the view is durable. */
 export function broadcastNewView(s: State): void {
   s.mustBroadcastNewView = false;
   if (s.newView !== null) sendGated(s, 'all', { t: 'NEW-VIEW', newView: s.newView }, s.viewToken);

@@ -33,6 +33,7 @@ export interface ViewChange {
   readonly signature: Uint8Array;
 }
 
+/** The NEW-VIEW message, with which a primary starts its view. */
 export interface NewView {
   readonly view: number;
   /** V: VIEW-CHANGEs from over 2/3 of the weight. Each receiver derives the view's initial state from them. */
@@ -47,6 +48,7 @@ const NEW_VIEW_TAG = 0x4e;
 /** The largest message that a host sends. */
 const MAX_NEW_VIEW_BYTES = 4 * 1024 * 1024;
 
+/** Builds a VIEW-CHANGE, and computes its payload and digest. The signature is empty until the host has signed. */
 export function makeViewChange(
   fields: Pick<ViewChange, 'sender' | 'view' | 'stable' | 'prepared' | 'prePrepared'>,
   signature: Uint8Array = new Uint8Array(0),
@@ -58,6 +60,7 @@ export function makeViewChange(
   return { ...fields, payload, digest: sha256(payload), signature };
 }
 
+/** Builds a NEW-VIEW, and computes its digest. The signature is empty until the host has signed. */
 export function makeNewView(
   view: number,
   changes: readonly ViewChange[],
@@ -90,21 +93,23 @@ export function readViewChange(reader: ByteReader, table: WeightTable, window: n
   const bounded = [...prepared, ...prePrepared].every(
     (claim) => claim.number > low && claim.number <= low + window && claim.view < view,
   );
-  const orderly = isRising(prepared, true) && isRising(prePrepared, false);
+  const orderly = isRising(prepared, 1) && isRising(prePrepared, MAX_DIGESTS_PER_NUMBER);
   if (!table.has(sender) || view < 1 || !bounded || !orderly) reader.fail();
   return makeViewChange({ sender, view, stable, prepared, prePrepared }, signature);
 }
 
-function isRising(claims: readonly Claim[], strictly: boolean): boolean {
+/** Returns whether the claims are sorted by sequence number, with at most `maxPerNumber` claims for each number. */
+function isRising(claims: readonly Claim[], maxPerNumber: number): boolean {
   let run = 1;
   for (let i = 1; i < claims.length; i++) {
     const [before, now] = [claims[i - 1]!, claims[i]!];
     run = before.number === now.number ? run + 1 : 1;
-    if (now.number < before.number || run > (strictly ? 1 : MAX_DIGESTS_PER_NUMBER)) return false;
+    if (now.number < before.number || run > maxPerNumber) return false;
   }
   return true;
 }
 
+/** Returns the sender's own signed statement in a VIEW-CHANGE. */
 export function viewChangeStatement({ sender, payload, signature }: ViewChange): Signed {
   return { signer: sender, payload, signature };
 }

@@ -28,10 +28,12 @@ export const NULL_DIGEST = new Uint8Array(32);
 export const NULL_KEY = hashKey(NULL_DIGEST);
 export const NULL_BATCH: Batch = { bundles: [], digest: NULL_DIGEST, key: NULL_KEY, size: 0 };
 
+/** Returns the digest of a batch with these request IDs. */
 export function digestOfIds(ids: readonly Uint8Array[]): Uint8Array {
   return ids.length === 0 ? NULL_DIGEST : hashList(BATCH_TAG, ids);
 }
 
+/** Builds a batch. Without requests, it is the null request. */
 export function makeBatch(bundles: readonly SignedBatch[]): Batch {
   if (bundles.length === 0) return NULL_BATCH;
   const digest = digestOfIds(bundles.map(({ id }) => id));

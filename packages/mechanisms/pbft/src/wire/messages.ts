@@ -50,6 +50,7 @@ export interface StatusReport {
   readonly slots: Uint8Array;
 }
 
+/** The flags with which a STATUS reports the progress of one sequence number. */
 export const SLOT = { prePrepared: 1, prepared: 2, committed: 4 } as const;
 
 /**
@@ -104,6 +105,7 @@ export type Message =
   /** Snapshot agreement and transfer: signed digests, offers and chunks. */
   | { readonly t: 'SNAPSHOT'; readonly message: CompactionMessage };
 
+/** A PREPARE or COMMIT. Its signature is empty with channel authentication. */
 export interface VoteMessage {
   readonly t: 'PREPARE' | 'COMMIT';
   readonly view: number;
@@ -116,6 +118,7 @@ export function isVote(message: { readonly t: string }): message is VoteMessage 
   return message.t === 'PREPARE' || message.t === 'COMMIT';
 }
 
+/** What the codec needs to know: the epoch, the members and the size limits. */
 export interface Shape {
   readonly epoch: Epoch;
   readonly table: WeightTable;
@@ -142,6 +145,7 @@ export const MESSAGE_NAMES = [
   'READ',
 ] as const satisfies readonly Message['t'][];
 
+/** Maximum number of batches in a FETCH or DATA message. */
 export const MAX_FETCH = 1024;
 /** Maximum number of digests in a META-DATA message. */
 export const MAX_DIGESTS = 16_384;

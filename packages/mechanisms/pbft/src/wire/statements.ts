@@ -1,5 +1,6 @@
 import type { NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, hashKey, type Signed, type WeightTable } from '@hypersync/consensus-kit';
+import { readSignatures, sortSignatures, writeSignatures, type SignedBy } from '@hypersync/consensus-kit/replica';
 
 /** The signed content of a message. The signature also covers the domain and the epoch. */
 export type Statement =
@@ -34,9 +35,11 @@ export interface Claim {
 /** The largest allowed `watermarkWindow`. */
 const MAX_CLAIMS = 8192;
 
+/** The three phases of the normal case. */
 export type Phase = 'PRE-PREPARE' | 'PREPARE' | 'COMMIT';
 
 const TAGS = ['PRE-PREPARE', 'PREPARE', 'COMMIT', 'CHECKPOINT', 'VIEW-CHANGE', 'NEW-VIEW'] as const;
+/** Maximum size of a signature, in bytes. It fits every supported scheme. */
 export const MAX_SIGNATURE = 8192;
 /** Maximum size in bytes of any statement except VIEW-CHANGE: a tag, two integers and a digest. */
 export const MAX_STATEMENT = 64;
@@ -79,11 +82,6 @@ function readBody(reader: ByteReader, t: (typeof TAGS)[number]): Statement {
   return { t, ...place };
 }
 
-export interface SignedBy {
-  readonly signer: NodeId;
-  readonly signature: Uint8Array;
-}
-
 /** A statement signed by members with over 2/3 of the weight. */
 export interface Certificate<S extends Statement = Statement> {
   readonly statement: S;
@@ -91,35 +89,34 @@ export interface Certificate<S extends Statement = Statement> {
   readonly signatures: readonly SignedBy[];
 }
 
+/** The statement of a commit certificate. */
 export type Commit = Extract<Statement, { t: Phase }>;
 
 export type Checkpoint = Extract<Statement, { t: 'CHECKPOINT' }>;
 /** Proof that a checkpoint is stable. Checkpoint 0 is the initial state and needs no signatures. */
 export type StableCheckpoint = Certificate<Checkpoint>;
 
+/** Builds a certificate from a quorum's signatures. */
 export function makeCertificate<S extends Statement>(
   statement: S,
   signatures: ReadonlyMap<NodeId, Uint8Array>,
 ): Certificate<S> {
-  const sorted = [...signatures].sort(([a], [b]) => (a < b ? -1 : 1));
   return {
     statement,
     key: hashKey(statement.digest),
-    signatures: sorted.map(([signer, signature]) => ({ signer, signature })),
+    signatures: sortSignatures(signatures),
   };
 }
 
+/** Returns the signed statements to verify in a certificate. */
 export function certificateStatements({ statement, signatures }: Certificate): Signed[] {
   const payload = encodeStatement(statement);
   return signatures.map(({ signer, signature }) => ({ signer, payload, signature }));
 }
 
-/** Writes a certificate. Signers are encoded as strictly ascending member indexes, so none can count twice. */
 export function writeCertificate(writer: ByteWriter, certificate: Certificate, table: WeightTable): void {
   writer.bytes(encodeStatement(certificate.statement));
-  writer.list(certificate.signatures, (w, { signer, signature }) => {
-    w.varint(table.ids.indexOf(signer)).bytes(signature);
-  });
+  writeSignatures(writer, certificate.signatures, table);
 }
 
 /** Reads a certificate. Fails on unknown or repeated signers or insufficient weight, but does not verify signatures. */
@@ -129,15 +126,7 @@ export function readCertificate<T extends Statement['t']>(
   table: WeightTable,
 ): Certificate<Extract<Statement, { t: T }>> {
   const statement = readStatement(reader.bytes(MAX_STATEMENT));
-  let last = -1;
-  const signatures = new Map<NodeId, Uint8Array>();
-  reader.list(table.size, (r) => {
-    const place = r.varint();
-    const signer = table.ids[place];
-    if (signer === undefined || place <= last) return r.fail();
-    last = place;
-    signatures.set(signer, r.bytes(MAX_SIGNATURE));
-  });
+  const signatures = readSignatures(reader, table);
   const start = statement?.t === 'CHECKPOINT' && statement.number === 0 && signatures.size === 0;
   if (statement?.t !== t || !(start || table.hasByzantineQuorum(signatures.keys()))) reader.fail();
   const none = { t, view: 0, number: 0, digest: new Uint8Array(32) } as Statement;

@@ -1,7 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, hashKey, type Signed, type WeightTable } from '@hypersync/consensus-kit';
 
-/** A Casper FFG checkpoint: the last block at or before an epoch's first slot. */
+/** A Casper FFG checkpoint: the last block at or before a staking epoch's first slot. */
 export interface Checkpoint {
   readonly epoch: number;
   readonly root: Uint8Array;
@@ -9,8 +9,8 @@ export interface Checkpoint {
 }
 
 /**
- * A validator's vote for an epoch: an LMD GHOST vote for `head`, and a Casper FFG vote for the link from `source` to
- * `target`.
+ * A validator's vote for a staking epoch: an LMD GHOST vote for `head`, and a Casper FFG vote for the link from
+ * `source` to `target`.
  */
 export interface AttestationData {
   readonly slot: number;
@@ -19,6 +19,7 @@ export interface AttestationData {
   readonly target: Checkpoint;
 }
 
+/** A validator's signed vote. */
 export interface Attestation {
   readonly data: AttestationData;
   readonly validator: NodeId;
@@ -27,6 +28,7 @@ export interface Attestation {
 
 const ATTESTATION_TAG = 0x41;
 const PROPOSAL_TAG = 0x48;
+/** Maximum size of a signature, in bytes. It fits every supported scheme. */
 export const MAX_SIGNATURE = 8192;
 
 export function makeCheckpoint(epoch: number, root: Uint8Array): Checkpoint {
@@ -63,6 +65,7 @@ export function proposalStatement(slot: number, root: Uint8Array): Uint8Array {
   return new ByteWriter(48).u8(PROPOSAL_TAG).varint(slot).raw(root).finish();
 }
 
+/** What a validator signs for an attestation or a block. */
 export type Statement =
   | { readonly t: 'attestation'; readonly data: AttestationData }
   | { readonly t: 'proposal'; readonly slot: number; readonly root: Uint8Array };
@@ -79,6 +82,7 @@ export function readStatement(payload: Uint8Array): Statement | null {
   return reader.done() ? statement : null;
 }
 
+/** Returns the signed statement to verify for an attestation. */
 export function attestationSigned({ data, validator, signature }: Attestation): Signed {
   return { signer: validator, payload: attestationStatement(data), signature };
 }

@@ -11,16 +11,18 @@ import {
   type SignedBatchLimits,
   type WeightTable,
 } from '@hypersync/consensus-kit';
-import { readAttestation, writeAttestation, type Attestation } from './attestation.ts';
+import { MAX_SIGNATURE, readAttestation, writeAttestation, type Attestation } from './attestation.ts';
 import { readEvidence, writeEvidence, type Evidence } from '../slashing/offences.ts';
 import { MAX_REQUESTS, readRequest, writeRequest, type Request } from './registry.ts';
 
+/** What the decoders need to know: the members, the size limits, and whether a status announces the staking epoch. */
 export interface Shape {
   readonly table: WeightTable;
   readonly limits: SignedBatchLimits;
   readonly hasEpochInStatus?: boolean;
 }
 
+/** The block of one slot. */
 export interface Block {
   readonly slot: number;
   readonly proposer: NodeId;
@@ -48,13 +50,15 @@ type Body = Pick<Block, 'slot' | 'proposer' | 'parentRoot' | 'bundles' | 'attest
 const PAYLOAD_TAG = 0x50;
 /** Maximum number of bundles in a block. Each holds up to `MAX_OPERATIONS` operations. */
 export const MAX_BUNDLES = 1024;
+/** Maximum number of proofs of misbehavior in a block. */
 export const MAX_EVIDENCE = 16;
 
-/** Returns the maximum number of attestations in a block: two epochs' worth. */
+/** Returns the maximum number of attestations in a block: two staking epochs' worth. */
 export function maxAttestations(table: WeightTable): number {
   return 2 * table.size;
 }
 
+/** Builds a block, and computes its header and root. */
 export function makeBlock(body: Body, table: WeightTable): Block {
   const votes = new ByteWriter(256);
   votes.list(body.attestations, (w, attestation) => writeAttestation(w, attestation, table));
@@ -127,7 +131,7 @@ export function readSignedBlock(reader: ByteReader, { table, limits }: Shape): S
   const attestations = reader.list(maxAttestations(table), (r) => readAttestation(r, table));
   const evidence = reader.list(MAX_EVIDENCE, (r) => readEvidence(r)).filter((item) => item !== null);
   const requests = reader.list(MAX_REQUESTS, (r) => readRequest(r, table));
-  const signature = reader.bytes(8192);
+  const signature = reader.bytes(MAX_SIGNATURE);
   if (!table.has(proposer)) reader.fail();
   const parentRoot = reader.ok ? parent : new Uint8Array(32);
   const attested = reader.ok ? attestations : [];

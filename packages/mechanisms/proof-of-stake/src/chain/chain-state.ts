@@ -2,7 +2,7 @@ import { ByteReader, ByteWriter, hashKey, type WeightTable } from '@hypersync/co
 import type { NodeId } from '@hypersync/interface';
 import { makeCheckpoint, type Checkpoint } from './attestation.ts';
 import type { Stakes } from './schedule.ts';
-import { readStanding, writeStanding, type Standing } from './standing.ts';
+import { readParticipation, writeParticipation, type Participation } from './participation.ts';
 
 /** The parameters of the state transition function. */
 export interface Rules {
@@ -29,19 +29,20 @@ export interface RegistryEntry {
   readonly sequence: number;
   /** Slot of the block that contains it. */
   readonly slot: number;
-  /** The epoch in which it takes effect; null while it is queued. */
+  /** The staking epoch in which it takes effect; null while it is queued. */
   readonly due: number | null;
 }
 
+/** Each member's latest exit or activation request on this branch. */
 export type Registry = ReadonlyMap<NodeId, RegistryEntry>;
 
-/** Stake units per unit of weight. The inactivity leak removes one per epoch. */
+/** Stake units per unit of weight. The inactivity leak removes one per staking epoch. */
 export const STAKE_UNITS = 16;
 
-/** A checkpoint of this branch, with its block's slot and the validators' standing at that block. */
+/** A checkpoint of this branch, with its block's slot and the validators' participation at that block. */
 export interface Anchor extends Checkpoint {
   readonly slot: number;
-  readonly standing: Standing;
+  readonly participation: Participation;
 }
 
 /** A checkpoint that was finalized on this branch. */
@@ -61,18 +62,18 @@ export interface Verdict {
  */
 export const FINALIZED_HISTORY = 32;
 
-/** The immutable state of one branch after a block, possibly advanced to a later epoch. */
+/** The immutable state of one branch after a block, possibly advanced to a later staking epoch. */
 export interface ChainState {
   /** Slot of the latest block. */
   readonly slot: number;
   readonly root: Uint8Array;
   readonly key: string;
   readonly epoch: number;
-  /** Whether the current epoch has a block on this branch. Idle epochs do not count as inactivity. */
+  /** Whether the current staking epoch has a block on this branch. Idle epochs do not count as inactivity. */
   readonly active: boolean;
   readonly previousActive: boolean;
   readonly seed: Uint8Array;
-  /** The current epoch's checkpoint. `previous` is that of the previous epoch. */
+  /** The current staking epoch's checkpoint. `previous` is that of the previous epoch. */
   readonly current: Anchor;
   readonly previous: Anchor;
   /**
@@ -84,26 +85,29 @@ export interface ChainState {
   readonly justified: Anchor;
   readonly previousJustified: Anchor;
   readonly finalized: Anchor;
-  /** Whether the checkpoints of the last four epochs are justified, newest first. */
+  /** Whether the checkpoints of the last four staking epochs are justified, newest first. */
   readonly justifiedBits: readonly [boolean, boolean, boolean, boolean];
   /** Members that the chain has evidence against. */
   readonly slashed: ReadonlyMap<NodeId, Verdict>;
-  /** The stakes in effect during this epoch, derived from what was finalized when it began. */
+  /** The stakes in effect during this staking epoch, derived from what was finalized when it began. */
   readonly stakes: Stakes;
-  /** Number of consecutive active epochs in which finality did not advance. */
+  /** Number of consecutive active staking epochs in which finality did not advance. */
   readonly stalled: number;
   /** Leaked stake units per unit of weight, from 0 to `STAKE_UNITS`. */
   readonly leaked: ReadonlyMap<NodeId, number>;
-  /** The validators' participation record up to the last scored epoch. It affects weights only once it is finalized. */
-  readonly standing: Standing;
+  /**
+   * The validators' participation record up to the last scored staking epoch. It affects weights only once it is
+   * finalized.
+   */
+  readonly participation: Participation;
   /** Exit and activation requests. */
   readonly registry: Registry;
   /** The most recent finalized checkpoints, oldest first. */
   readonly finalizedHistory: readonly FinalizedCheckpoint[];
 }
 
-export function makeAnchor(epoch: number, root: Uint8Array, slot: number, standing: Standing): Anchor {
-  return { ...makeCheckpoint(epoch, root), slot, standing };
+export function makeAnchor(epoch: number, root: Uint8Array, slot: number, participation: Participation): Anchor {
+  return { ...makeCheckpoint(epoch, root), slot, participation };
 }
 
 export function totalStake(stakes: Stakes): number {
@@ -112,6 +116,7 @@ export function totalStake(stakes: Stakes): number {
   return total;
 }
 
+/** Returns the total stake of these validators. `ids` must not repeat a validator. */
 export function stakeOf(stakes: Stakes, ids: Iterable<NodeId>): number {
   let sum = 0;
   for (const id of ids) sum += stakes.get(id) ?? 0;
@@ -140,7 +145,7 @@ export function encodeChainState(state: ChainState, table: WeightTable): Uint8Ar
   const { current, previous, justified, previousJustified, finalized } = state;
   for (const anchor of [current, previous, justified, previousJustified, finalized]) {
     writeCheckpoint(writer, anchor);
-    writeStanding(writer, anchor.standing, table);
+    writeParticipation(writer, anchor.participation, table);
   }
   writer.varint(state.stalled);
   for (const bit of state.justifiedBits) writer.bool(bit);
@@ -152,7 +157,7 @@ export function encodeChainState(state: ChainState, table: WeightTable): Uint8Ar
   for (const map of [[...state.stakes], [...state.leaked]]) {
     writer.list(map.toSorted(byId), (w, [id, value]) => void w.string(id).varint(value));
   }
-  writeStanding(writer, state.standing, table);
+  writeParticipation(writer, state.participation, table);
   const entries = [...state.registry].sort(([a], [b]) => (a < b ? -1 : 1));
   writer.list(entries, (w, [id, { sequence, slot: at, due }]) => {
     w.string(id).varint(sequence).varint(at);
@@ -180,7 +185,7 @@ export function decodeChainState(bytes: Uint8Array, table: WeightTable): ChainSt
   const epoch = reader.varint();
   const [active, previousActive] = [reader.bool(), reader.bool()];
   const seed = reader.raw(32);
-  const anchor = (): Anchor => ({ ...readCheckpoint(reader), standing: readStanding(reader, table) });
+  const anchor = (): Anchor => ({ ...readCheckpoint(reader), participation: readParticipation(reader, table) });
   const [current, previous, justified] = [anchor(), anchor(), anchor()];
   const [previousJustified, finalized] = [anchor(), anchor()];
   const stalled = reader.varint();
@@ -191,7 +196,7 @@ export function decodeChainState(bytes: Uint8Array, table: WeightTable): ChainSt
   const verdict = (r: ByteReader): Verdict => ({ offence: r.string(MAX_OFFENCE), slot: r.varint() });
   const slashed = new Map(reader.list(table.size, (r) => [memberId(r, table), verdict(r)] as const));
   const [stakes, leaked] = [new Map(map()), new Map(map())];
-  const standing = readStanding(reader, table);
+  const participation = readParticipation(reader, table);
   const registry = new Map(reader.list(table.size, (r) => [memberId(r, table), readEntry(r)] as const));
   const finalizedHistory = reader.list(FINALIZED_HISTORY, readCheckpoint);
   if (!reader.done()) return null;
@@ -215,7 +220,7 @@ export function decodeChainState(bytes: Uint8Array, table: WeightTable): ChainSt
     stakes,
     stalled,
     leaked,
-    standing,
+    participation,
     registry,
     finalizedHistory,
   };

@@ -14,11 +14,13 @@ export interface Request {
 }
 
 const REQUEST_TAG = 0x52;
+/** Maximum number of requests in a block or a message. */
 export const MAX_REQUESTS = 16;
 /** An exit never leaves fewer validators than this, because fewer than four tolerate no fault. */
 const MIN_VALIDATORS = 4;
 /**
- * Churn limit: one member in 16, and at least one, may exit or activate per epoch, so that quorums change gradually.
+ * Churn limit: one member in 16, and at least one, may exit or activate per staking epoch, so that quorums change
+ * gradually.
  */
 const CHURN = 16;
 
@@ -29,6 +31,7 @@ export function requestStatement(sequence: number): Uint8Array {
   return new ByteWriter(16).u8(REQUEST_TAG).varint(sequence).finish();
 }
 
+/** Returns the signed statement to verify for a request. */
 export function requestSigned({ validator, sequence, signature }: Request): Signed {
   return { signer: validator, payload: requestStatement(sequence), signature };
 }
@@ -44,6 +47,7 @@ export function writeRequest(writer: ByteWriter, { validator, sequence, signatur
   writer.string(validator).varint(sequence).bytes(signature);
 }
 
+/** Reads a request. A non-member or sequence number 0 fails the reader. */
 export function readRequest(reader: ByteReader, table: WeightTable): Request {
   const request = { validator: reader.string(64), sequence: reader.varint(), signature: reader.bytes(MAX_SIGNATURE) };
   if (!table.has(request.validator) || request.sequence === 0) reader.fail();
@@ -77,7 +81,7 @@ export function isRequestDue(state: ChainState, { validator, sequence }: Request
   return staying.length >= MIN_VALIDATORS;
 }
 
-/** Schedules the oldest finalized requests at the start of an epoch, up to the churn limit. */
+/** Schedules the oldest finalized requests at the start of a staking epoch, up to the churn limit. */
 export function schedule(registry: Registry, finalizedSlot: number, epoch: number, rules: Rules): Registry {
   const waiting = [...registry].filter(([, { due, slot }]) => due === null && slot <= finalizedSlot);
   if (waiting.length === 0) return registry;

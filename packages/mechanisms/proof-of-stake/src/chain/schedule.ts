@@ -6,8 +6,8 @@ import { nextSeed } from '@hypersync/governance';
 export type Stakes = ReadonlyMap<NodeId, number>;
 
 /**
- * Returns the seed for an epoch's duties, derived only from the genesis root and the epoch number. No block content
- * affects it, so it cannot be ground. In exchange, all future duties are public.
+ * Returns the seed for a staking epoch's duties, derived only from the genesis root and the epoch number. No block
+ * content affects it, so it cannot be ground. In exchange, all future duties are public.
  */
 export function seedOf(epoch: number, genesis: Uint8Array): Uint8Array {
   return nextSeed(genesis, epoch).seed;
@@ -20,7 +20,7 @@ function prngOf(seed: Uint8Array, stream: number): Prng {
 const TWO_32 = 2 ** 32;
 const TWO_53 = 2 ** 53;
 
-/** Draws the proposer of the slot at offset `place` in the epoch, with probability proportional to stake. */
+/** Draws the proposer of the slot at offset `place` in the staking epoch, with probability proportional to stake. */
 export function proposerAt(seed: Uint8Array, place: number, stakes: Stakes): NodeId {
   const ids = [...stakes.keys()].sort();
   const total = ids.reduce((sum, id) => sum + stakes.get(id)!, 0);
@@ -38,8 +38,8 @@ export function proposerAt(seed: Uint8Array, place: number, stakes: Stakes): Nod
 }
 
 /**
- * Returns each validator's attestation slot as an offset in the epoch. Validators are shuffled into committees of
- * nearly equal size.
+ * Returns each validator's attestation slot as an offset in the staking epoch. Validators are shuffled into committees
+ * of nearly equal size.
  */
 export function committees(seed: Uint8Array, slotsPerEpoch: number, stakes: Stakes): ReadonlyMap<NodeId, number> {
   const order = prngOf(seed, 0).shuffle([...stakes.keys()].sort());

@@ -14,12 +14,13 @@ import {
 } from './chain-state.ts';
 import { isRequestDue, isValidating, schedule } from './registry.ts';
 import { committees, proposerAt, seedOf, type Stakes } from './schedule.ts';
-import { cappedWeights, genesisStanding, scoreEpoch } from './standing.ts';
+import { cappedWeights, genesisParticipation, scoreEpoch } from './participation.ts';
 
+/** Returns the state of the chain before its first block. */
 export function genesisState(rules: Rules): ChainState {
   const root = rules.genesis;
-  const standing = genesisStanding(rules.table);
-  const genesis = makeAnchor(0, root, -1, standing);
+  const participation = genesisParticipation(rules.table);
+  const genesis = makeAnchor(0, root, -1, participation);
   const [slashed, leaked, registry] = [new Map<NodeId, Verdict>(), new Map<NodeId, number>(), new Map()];
   return {
     slot: -1,
@@ -41,17 +42,21 @@ export function genesisState(rules: Rules): ChainState {
     stakes: stakesInForce({ slashed, leaked, registry, finalized: genesis, epoch: 0 }, rules),
     stalled: 0,
     leaked,
-    standing,
+    participation,
     registry,
     finalizedHistory: [],
   };
 }
 
+/** Returns the staking epoch that contains a slot. */
 export function epochOf(slot: number, slotsPerEpoch: number): number {
   return Math.max(0, Math.floor(slot / slotsPerEpoch));
 }
 
-/** After this many empty epochs, no vote can count and no justification bit is set, so further ones can be skipped. */
+/**
+ * After this many empty staking epochs, no vote can count and no justification bit is set, so further ones can be
+ * skipped.
+ */
 const MEMORY_EPOCHS = 4;
 
 /** Advances a state through empty slots to `slot`. */
@@ -69,7 +74,7 @@ function endEpochs(state: ChainState, target: number, rules: Rules): ChainState 
   let at = state;
   for (let i = 0; i < MEMORY_EPOCHS && at.epoch < target; i++) at = endEpoch(at, rules);
   if (at.epoch >= target) return at;
-  const idle = makeAnchor(target - 1, at.root, at.slot, at.standing);
+  const idle = makeAnchor(target - 1, at.root, at.slot, at.participation);
   const none = new Set<NodeId>();
   return endEpoch({ ...at, epoch: target - 1, current: idle, currentVotes: none, previousVotes: none }, rules);
 }
@@ -99,8 +104,8 @@ export function justify(
 }
 
 /**
- * Returns the finalized checkpoint. A justified checkpoint is finalized by a link to the next epoch, or by a link over
- * two epochs if the checkpoint in between is justified (k = 1 and k = 2 in Gasper, section 4.6).
+ * Returns the finalized checkpoint. A justified checkpoint is finalized by a link to the next staking epoch, or by a
+ * link over two epochs if the checkpoint in between is justified (k = 1 and k = 2 in Gasper, section 4.6).
  */
 function newlyFinalized(state: ChainState, bits: readonly boolean[], epoch: number): Anchor {
   const { justified: source, previousJustified: older } = state;
@@ -119,7 +124,7 @@ function checkpointOf({ epoch, root, key, slot }: Anchor): FinalizedCheckpoint {
   return { epoch, root, key, slot };
 }
 
-/** Processes the transition to the next epoch. */
+/** Processes the transition to the next staking epoch. */
 function endEpoch(state: ChainState, rules: Rules): ChainState {
   const decided = justify(state);
   const moved = decided.finalized.epoch > state.finalized.epoch;
@@ -131,7 +136,9 @@ function endEpoch(state: ChainState, rules: Rules): ChainState {
   // The previous epoch's votes are complete now. An epoch next to an idle one is not scored, because not all had to
   // vote.
   const isScored = state.active && state.previousActive;
-  const standing = isScored ? scoreEpoch(state.standing, state.previousVotes, rules.table) : state.standing;
+  const participation = isScored
+    ? scoreEpoch(state.participation, state.previousVotes, rules.table)
+    : state.participation;
   const [b0, b1, b2] = decided.justifiedBits;
   return {
     ...state,
@@ -142,12 +149,12 @@ function endEpoch(state: ChainState, rules: Rules): ChainState {
     justifiedBits: [false, b0, b1, b2],
     seed: seedOf(epoch, rules.genesis),
     previous: state.current,
-    current: makeAnchor(epoch, state.root, state.slot, standing),
+    current: makeAnchor(epoch, state.root, state.slot, participation),
     previousVotes: state.currentVotes,
     currentVotes: new Set(),
     stalled,
     leaked,
-    standing,
+    participation,
     registry,
     finalizedHistory: moved
       ? [...state.finalizedHistory, checkpointOf(finalized)].slice(-FINALIZED_HISTORY)
@@ -157,8 +164,8 @@ function endEpoch(state: ChainState, rules: Rules): ChainState {
 }
 
 /**
- * A simple inactivity leak. Once finality has stalled for more than `leakAfterEpochs` active epochs, a validator that
- * does not attest loses 1/16 of its stake per epoch. One that attests regains 1/16 per epoch.
+ * A simple inactivity leak. Once finality has stalled for more than `leakAfterEpochs` active staking epochs, a
+ * validator that does not attest loses 1/16 of its stake per epoch. One that attests regains 1/16 per epoch.
  */
 function leak(state: ChainState, stalled: number, { leakAfterEpochs, table }: Rules): ReadonlyMap<NodeId, number> {
   if (leakAfterEpochs === 0 || !state.active) return state.leaked;
@@ -174,7 +181,7 @@ function leak(state: ChainState, stalled: number, { leakAfterEpochs, table }: Ru
 }
 
 /**
- * Derives the effective stakes from finalized data: the standing at the finalized checkpoint, and the evidence and
+ * Derives the effective stakes from finalized data: the participation at the finalized checkpoint, and the evidence and
  * exits in finalized blocks. Exited members are omitted, and slashed members have a stake of 0.
  */
 export function stakesInForce(
@@ -190,7 +197,7 @@ export function stakesInForce(
   const isConvicted = (id: NodeId): boolean => (slashed.get(id)?.slot ?? Infinity) <= finalized.slot;
   const present = rules.table.members.filter(({ id }) => isValidating(registry, id, epoch));
   const eligible = present.filter(({ id }) => !isConvicted(id));
-  const capped = rules.weighting === 'capped' ? cappedWeights(finalized.standing, eligible) : null;
+  const capped = rules.weighting === 'capped' ? cappedWeights(finalized.participation, eligible) : null;
   return new Map(
     present.map(({ id, weight }) => {
       const whole = isConvicted(id) ? 0 : (capped?.get(id) ?? weight);
@@ -199,7 +206,7 @@ export function stakesInForce(
   );
 }
 
-/** Returns the members whose slashing is in a block that was finalized when the epoch began. */
+/** Returns the members whose slashing is in a block that was finalized when the staking epoch began. */
 export function convictedIn({ slashed, finalized }: ChainState): NodeId[] {
   return [...slashed].flatMap(([id, { slot }]) => (slot <= finalized.slot ? [id] : [])).sort();
 }
@@ -209,7 +216,7 @@ export function proposerOf(state: ChainState, slot: number, { slotsPerEpoch }: R
   return proposerAt(state.seed, slot % slotsPerEpoch, state.stakes);
 }
 
-/** Returns the slot of the state's epoch in which a member attests. */
+/** Returns the slot of the state's staking epoch in which a member attests. */
 export function attestingSlot(state: ChainState, id: NodeId, { slotsPerEpoch }: Rules): number {
   const place = committees(state.seed, slotsPerEpoch, state.stakes).get(id) ?? 0;
   return state.epoch * slotsPerEpoch + place;
@@ -238,6 +245,7 @@ export type BlockFault =
   | 'bad-evidence'
   | 'bad-request';
 
+/** The result of applying a block. */
 export type Transition =
   | { readonly kind: 'valid'; readonly state: ChainState }
   | { readonly kind: 'invalid'; readonly fault: BlockFault };
@@ -276,7 +284,7 @@ export function applyBlock(parent: ChainState, block: Block, rules: Rules): Tran
     root: block.root,
     key: block.key,
     active: true,
-    current: opensEpoch ? makeAnchor(state.epoch, block.root, block.slot, state.standing) : state.current,
+    current: opensEpoch ? makeAnchor(state.epoch, block.root, block.slot, state.participation) : state.current,
     currentVotes,
     previousVotes,
     slashed,

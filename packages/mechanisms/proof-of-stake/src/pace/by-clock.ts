@@ -6,7 +6,7 @@ import type { State } from '../state.ts';
 import { sendStatus } from '../sync.ts';
 import { checkAge } from '../weak-subjectivity.ts';
 
-/** Advances to the current slot and epoch, then proposes or attests if that duty is due. */
+/** Advances to the current slot and staking epoch, then proposes or attests if that duty is due. */
 export function followClock(s: State): void {
   const slot = s.clock.slotAt(s.now);
   if (slot > s.slot) enter(s, slot);
@@ -29,6 +29,7 @@ function enter(s: State, slot: number): void {
   sendStatus(s);
 }
 
+/** Returns when `followClock` next has work to do, or null. */
 export function clockDeadline(s: State): Micros | null {
   if (!s.isActive) return null;
   if (s.slot < 0) return s.clock.isKnown ? s.clock.timeOf(0) : null;

@@ -1,7 +1,7 @@
 /**
  * @file Slots that follow messages. A slot ends when its block arrives, and `slotMs` only limits the wait for that. All
- * validators attest as an epoch's first slot ends. The later slots serve to include those attestations, so the epoch
- * ends with the block that justifies it. The rules of the chain and of slashing are those of slots by the clock.
+ * validators attest as a staking epoch's first slot ends. The later slots serve to include those attestations, so the
+ * epoch ends with the block that justifies it. The rules of the chain and of slashing are those of slots by the clock.
  */
 import type { Micros } from '@hypersync/interface';
 import { isSupermajority, type ChainState } from '../chain/chain-state.ts';
@@ -25,6 +25,7 @@ export function followMessages(s: State, pacemaker: Pacemaker): void {
   resendIfDue(s, pacemaker);
 }
 
+/** Returns when `followMessages` next has work to do without a message, or null. */
 export function messageDeadline(s: State, { slotBegan, resendAt }: Pacemaker): Micros | null {
   if (slotBegan === null) return resendAt;
   const halfway = slotBegan + proposerPatience(s);
@@ -63,8 +64,9 @@ function nextSlot(s: State, pacemaker: Pacemaker): number {
 }
 
 /**
- * Returns the latest epoch that is known to have begun: by a block that justifies the one before, or by the word of an
- * honest validator. Genesis is the checkpoint of epoch 0, which is therefore justified from the start.
+ * Returns the latest staking epoch that is known to have begun: because a block justifies the previous one, or because
+ * an honest validator has announced it. Genesis is the checkpoint of epoch 0, which is therefore justified from the
+ * start.
  */
 function reachedEpoch(s: State, pacemaker: Pacemaker): number {
   // After a restart, the validator has nothing left to do in an epoch in which it has attested.
@@ -79,7 +81,7 @@ function isFirstSlot(s: State): boolean {
 
 /**
  * Returns whether a proposer has all that it waits for. In the first slot, that is the block that justifies the
- * previous epoch, if a peer may have it. Later it is the attestations that justify this one.
+ * previous staking epoch, if a peer may have it. Later it is the attestations that justify this one.
  */
 function hasVotesToPropose(s: State, present: ChainState): boolean {
   if (isFirstSlot(s)) return present.justified.epoch + 1 === present.epoch || s.wanted.size === 0;
@@ -98,7 +100,7 @@ function enter(s: State, pacemaker: Pacemaker, slot: number): void {
   sendStatus(s);
 }
 
-/** Repeats what the others need in order to join in, because no new epoch begins without them. */
+/** Repeats what the others need in order to join in, because no new staking epoch begins without them. */
 function resendIfDue(s: State, pacemaker: Pacemaker): void {
   if (!s.isActive) {
     pacemaker.resendAt = null;

@@ -4,8 +4,8 @@ import { stakeOf, totalStake } from '../chain/chain-state.ts';
 import type { Stakes } from '../chain/schedule.ts';
 
 /**
- * Keeps validators in the same epoch without a wall clock, modeled on the view synchronizer of Bravo, Chockler and
- * Gotsman (2020). Each announces the epoch that it enters. It follows a third of the stake into a later epoch, and
+ * Keeps validators in the same staking epoch without a wall clock, modeled on the view synchronizer of Bravo, Chockler
+ * and Gotsman (2020). Each announces the epoch that it enters. It follows a third of the stake into a later epoch, and
  * gives up on a proposer only once over two thirds have reached its own. Neither a faulty minority nor a validator that
  * is cut off can therefore run ahead, and the timers of honest validators start within two message delays.
  */
@@ -15,7 +15,7 @@ export class Pacemaker {
   slotBegan: Micros | null = null;
   /** When undecided work is announced again; null while there is none. */
   resendAt: Micros | null = null;
-  /** The latest epoch that each member has announced, including this one. */
+  /** The latest staking epoch that each member has announced, including this one. */
   #entered = new Map<NodeId, number>();
 
   constructor(self: NodeId, members: readonly NodeId[]) {
@@ -26,17 +26,17 @@ export class Pacemaker {
     if (epoch > (this.#entered.get(member) ?? 0)) this.#entered.set(member, epoch);
   }
 
-  /** Returns the latest epoch that an honest validator must have entered. */
+  /** Returns the latest staking epoch that an honest validator must have entered. */
   credibleEpoch(stakes: Stakes): number {
     return this.#latestEpoch(stakes, 1);
   }
 
-  /** Returns the latest epoch that a supermajority has entered. */
+  /** Returns the latest staking epoch that a supermajority has entered. */
   commonEpoch(stakes: Stakes): number {
     return this.#latestEpoch(stakes, 2);
   }
 
-  /** Returns the latest epoch that more than `thirds` thirds of the stake have reached, or 0. */
+  /** Returns the latest staking epoch that more than `thirds` thirds of the stake have reached, or 0. */
   #latestEpoch(stakes: Stakes, thirds: 1 | 2): number {
     const total = totalStake(stakes);
     let stake = 0;

@@ -42,7 +42,7 @@ export function sendTestimony(s: State, to: NodeId, conflictSlot: number | null)
 
 /**
  * Returns the first attestations in our finalized chain from a slot on. They contradict those that finalized the peer's
- * block, and our side may since have passed through more epochs than the slasher remembers.
+ * block, and our side may since have passed through more staking epochs than the slasher remembers.
  */
 function loggedVotes(s: State, slot: number, most: number): Attestation[] {
   const blocks = s.log.values().filter(({ signed }) => signed.block.slot >= slot);

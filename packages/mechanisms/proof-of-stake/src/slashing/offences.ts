@@ -54,6 +54,7 @@ export function decodeEvidence(proof: Uint8Array): governance.Evidence | null {
   return governance.decodeEvidence(proof, offenceOf, MAX_PAYLOAD);
 }
 
+/** Returns the two signed statements to verify for a proof of misbehavior. */
 export function evidenceSigned(evidence: governance.Evidence): readonly Signed[] {
   return governance.signedStatements(evidence);
 }

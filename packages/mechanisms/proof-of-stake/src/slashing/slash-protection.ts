@@ -1,10 +1,11 @@
 import { ByteReader, ByteWriter, invariant, type StateWriter } from '@hypersync/consensus-kit';
+import { cloneFields } from '@hypersync/consensus-kit/replica';
 import type { AttestationData } from '../chain/attestation.ts';
 
 /**
- * Minimal slashing protection (EIP-3076): the highest proposed slot and the highest attested source and target epochs.
- * It is durable before a signature is sent. Targets strictly increase, which prevents double votes, and sources never
- * decrease, which prevents surround votes.
+ * Minimal slashing protection (EIP-3076): the highest proposed slot and the highest attested source and target staking
+ * epochs. It is durable before a signature is sent. Targets strictly increase, which prevents double votes, and sources
+ * never decrease, which prevents surround votes.
  */
 export interface ProtectionRecord {
   /** -1 before the first proposal. */
@@ -13,6 +14,7 @@ export interface ProtectionRecord {
   readonly target: number;
 }
 
+/** Decides from a `ProtectionRecord` what this validator may sign, and keeps that record up to date. */
 export class SlashProtection {
   record: ProtectionRecord = { proposedSlot: -1, source: -1, target: -1 };
 
@@ -45,9 +47,7 @@ export class SlashProtection {
   }
 
   clone(): SlashProtection {
-    const copy = new SlashProtection();
-    copy.record = this.record;
-    return copy;
+    return cloneFields(this);
   }
 
   writeTo(state: StateWriter): void {
@@ -63,6 +63,7 @@ export function encodeProtection({ proposedSlot, source, target }: ProtectionRec
     .finish();
 }
 
+/** Decodes a stored record, or returns null if it is corrupt. */
 export function decodeProtection(bytes: Uint8Array): ProtectionRecord | null {
   const reader = new ByteReader(bytes);
   const record = { proposedSlot: reader.varint() - 1, source: reader.varint() - 1, target: reader.varint() - 1 };

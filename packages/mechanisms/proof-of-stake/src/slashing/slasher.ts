@@ -21,7 +21,7 @@ const HISTORY_SLOTS = 256;
 
 /** Detects slashable offenses in verified statements, with bounded memory per validator. */
 export class Slasher {
-  /** Each validator's first attestation for each target epoch. */
+  /** Each validator's first attestation for each target staking epoch. */
   readonly #attestations = new Map<NodeId, Map<number, Seen>>();
   /** Each proposer's first proposal for each slot. */
   readonly #proposals = new Map<NodeId, Map<number, SignedStatement>>();

@@ -51,12 +51,15 @@ const PAYLOAD_TAG = 0x50;
 const EVIDENCE_TAG = 0x45;
 /** Maximum number of bundles in a block. Each holds up to `MAX_OPERATIONS` operations. */
 export const MAX_BUNDLES = 1024;
+/** Maximum number of proofs in a block. */
 export const MAX_EVIDENCE = 16;
 export const MAX_EVIDENCE_BYTES = 65_536;
+/** Maximum size of an encoded header, in bytes. */
 export const MAX_HEADER = 256;
 
 type HeaderBase = Pick<Header, 'height' | 'parent' | 'time' | 'validatorsHash' | 'nextValidatorsHash'>;
 
+/** Builds an outline, and computes its header and ID. */
 export function makeOutline(
   base: HeaderBase,
   bundleIds: readonly Uint8Array[],
@@ -71,6 +74,7 @@ export function makeOutline(
   return { header, id, key: hashKey(id), bundleIds, evidence };
 }
 
+/** Builds a block, and computes its header and ID. */
 export function makeBlock(base: HeaderBase, bundles: readonly SignedBatch[], evidence: readonly Uint8Array[]): Block {
   const ids = bundles.map(({ id }) => id);
   return withBundles(makeOutline(base, ids, evidence), bundles);
@@ -89,6 +93,7 @@ export function fillIn(outline: Outline, find: (key: string) => SignedBatch | un
   return bundles.includes(undefined) ? null : withBundles(outline, bundles as SignedBatch[]);
 }
 
+/** Returns the hash with which a header commits to its bundles. */
 export function payloadHash(bundleIds: readonly Uint8Array[]): Uint8Array {
   return hashList(PAYLOAD_TAG, bundleIds);
 }

@@ -1,7 +1,6 @@
 import type { Epoch, NodeId } from '@hypersync/interface';
-import { ByteReader, ByteWriter, hashKey, type WeightTable } from '@hypersync/consensus-kit';
+import { ByteReader, ByteWriter, hashKey, sameBytes, type WeightTable } from '@hypersync/consensus-kit';
 import { genesisId, type Block, type ChainRules, type Header } from './block.ts';
-import { bytesSame } from '../bytes-same.ts';
 import { OFFENCES, readEvidence, type Offence } from '../evidence.ts';
 import { decodeMembers, encodeMembers, ProposerRotation, Proposers, ValidatorSet } from './validators.ts';
 
@@ -91,10 +90,10 @@ export class ChainState {
   /** Returns why a header cannot be the next one, or null if it can. */
   headerProblem(header: Header): string | null {
     if (header.height !== this.height + 1) return `height ${header.height} does not follow ${this.height}`;
-    if (!bytesSame(header.parent, this.id)) return 'the parent ID does not match the previous block';
+    if (!sameBytes(header.parent, this.id)) return 'the parent ID does not match the previous block';
     if (header.time <= this.time) return 'the block time does not increase';
-    if (!bytesSame(header.validatorsHash, this.validators.hash)) return 'the validator set hash is wrong';
-    if (!bytesSame(header.nextValidatorsHash, this.nextValidators.hash)) return 'the next validator set hash is wrong';
+    if (!sameBytes(header.validatorsHash, this.validators.hash)) return 'the validator set hash is wrong';
+    if (!sameBytes(header.nextValidatorsHash, this.nextValidators.hash)) return 'the next validator set hash is wrong';
     return null;
   }
 

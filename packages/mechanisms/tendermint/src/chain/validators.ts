@@ -36,8 +36,10 @@ export function decodeMembers(bytes: Uint8Array): ValidatorSet | null {
   if (!reader.done()) return null;
   try {
     return new ValidatorSet(members);
-  } catch {
-    return null; // duplicate ID or weight out of range
+  } catch (error) {
+    // `WeightTable` throws a RangeError for an empty list, a duplicate ID or a weight out of range.
+    if (error instanceof RangeError) return null;
+    throw error;
   }
 }
 

@@ -4,6 +4,7 @@ import { ByteReader, ByteWriter, hashKey, type Signed, type WeightTable } from '
 /** The paper's PREVOTE and PRECOMMIT. */
 export type VoteType = 'prevote' | 'precommit';
 
+/** A prevote or precommit, without its voter and signature. */
 export interface Vote {
   readonly type: VoteType;
   readonly height: number;
@@ -44,9 +45,11 @@ export type Statement =
 const VOTE_TAG = 0x76;
 const PROPOSAL_TAG = 0x70;
 const TYPES: readonly VoteType[] = ['prevote', 'precommit'];
+/** Maximum size of a signature, in bytes. It fits every supported scheme. */
 export const MAX_SIGNATURE = 8192;
 /** Maximum size of a signed payload, in bytes. */
 export const MAX_STATEMENT = 96;
+/** The block ID in a vote for no value, which the paper calls nil. */
 export const NIL = new Uint8Array(0);
 export const NIL_KEY = '';
 /** Upper bound on rounds. The timeouts keep a cluster below it for more than a century. */
@@ -121,6 +124,7 @@ export function readStatement(payload: Uint8Array): Statement | null {
   return reader.done() ? { kind: 'proposal', head } : null;
 }
 
+/** Returns a block ID as a map key. */
 export function keyOf(id: Uint8Array): string {
   return id.length === 0 ? NIL_KEY : hashKey(id);
 }
@@ -131,6 +135,7 @@ export function choiceOf({ type, id, polRound }: Vote): string {
   return type === 'prevote' ? `${hashKey(id)}/${polRound}` : hashKey(id);
 }
 
+/** Builds a certificate from a quorum's signatures. */
 export function makeCertificate(vote: Vote, signatures: ReadonlyMap<NodeId, Uint8Array>): Certificate {
   const { type, height, round, id, polRound } = vote;
   const sorted = [...signatures].sort(([a], [b]) => (a < b ? -1 : 1));
@@ -138,6 +143,7 @@ export function makeCertificate(vote: Vote, signatures: ReadonlyMap<NodeId, Uint
   return { type, height, round, id, polRound, key: keyOf(id), votes };
 }
 
+/** Returns the signed statements to verify in a certificate. */
 export function certificateStatements(certificate: Certificate): Signed[] {
   const payload = voteStatement(certificate);
   return certificate.votes.map(({ signer, signature }) => ({ signer, payload, signature }));

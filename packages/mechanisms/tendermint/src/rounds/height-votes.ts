@@ -1,5 +1,6 @@
 import type { Misbehaviour, NodeId } from '@hypersync/interface';
 import type { StateWriter } from '@hypersync/consensus-kit';
+import { cloneFields } from '@hypersync/consensus-kit/replica';
 import { contradiction, type SignedPayload } from '../evidence.ts';
 import type { ValidatorSet } from '../chain/validators.ts';
 import {
@@ -26,11 +27,7 @@ class Tally {
   any = 0;
 
   clone(): Tally {
-    const copy = new Tally();
-    for (const [voter, cast] of this.casts) copy.casts.set(voter, cast);
-    for (const [choice, weight] of this.weights) copy.weights.set(choice, weight);
-    copy.any = this.any;
-    return copy;
+    return cloneFields(this);
   }
 }
 

@@ -77,6 +77,7 @@ export function proposalSigned(s: State, { payload, signature }: Signed): void {
   sendProposal(s, round, proposal, pending.token);
 }
 
+/** Sends our proposal with the proof of lock that it cites, once the write `after` is durable. */
 export function sendProposal(s: State, round: number, proposal: Proposal, after: Token, to: NodeId = 'all'): void {
   const { polRound, outline, signature } = proposal;
   const pol = polRound < 0 ? null : s.instance.votes.pol(polRound);

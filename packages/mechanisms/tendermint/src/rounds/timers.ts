@@ -1,5 +1,5 @@
 import type { Micros, NodeId } from '@hypersync/interface';
-import { MAX_BUNDLES } from '../chain/block.ts';
+import { MAX_BUNDLES, MAX_EVIDENCE } from '../chain/block.ts';
 import { expireTimeouts, progress, startRound } from './algorithm.ts';
 import { sendVotes } from './voting.ts';
 import { encodeMessage } from '../messages.ts';
@@ -63,7 +63,7 @@ function forwardToProposer(s: State): void {
   const { table } = s.setup;
   if (bundles.length > 0) s.fx.send(proposer, encodeMessage({ t: 'bundles', bundles }, table), { lane: 'bulk' });
   if (s.evidence.size === 0) return;
-  s.fx.send(proposer, encodeMessage({ t: 'evidence', proofs: [...s.evidence.values()].slice(0, 16) }, table));
+  s.fx.send(proposer, encodeMessage({ t: 'evidence', proofs: [...s.evidence.values()].slice(0, MAX_EVIDENCE) }, table));
 }
 
 /**
@@ -102,6 +102,7 @@ function resend(s: State): void {
   sendStatus(s);
 }
 
+/** Tells one peer, or all of them, which blocks and votes we have. A broadcast postpones the next heartbeat. */
 export function sendStatus(s: State, to: NodeId = 'all'): void {
   const { height, id } = s.chain;
   const { round, votes } = s.instance;

@@ -45,6 +45,7 @@ export function signOnce(
   return true;
 }
 
+/** Requests a signature for a vote or proposal, which may be sent once `token` is durable. */
 export function signStatement(s: State, payload: Uint8Array, token: Token): void {
   s.pendingStatements.set(hashKey(payload), { payload, token, signature: null });
   s.authenticator.sign(s.fx, payload);
@@ -60,6 +61,7 @@ export function voteSigned(s: State, statement: Signed): void {
   countOwnVotes(s);
 }
 
+/** Broadcasts our own votes once the write `after` is durable. */
 export function sendVotes(s: State, votes: readonly { vote: Vote; signature: Uint8Array }[], after: Token): void {
   const { table, self } = s.setup;
   const signed = votes.map((one) => ({ voter: self, ...one }));

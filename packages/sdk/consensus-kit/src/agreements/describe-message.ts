@@ -26,8 +26,8 @@ export function describeSeriesMessage(
       return `agreement ${message.round}, from ${message.first}: ${statements.join(', ')}`;
     }
     const { last, frozen, reports } = message;
-    const standing = reports.map(({ round, said, heard }) => `, in ${round} said ${said}, heard ${heard.join(' ')}`);
-    return `status: finished ${last}${frozen ? ', frozen' : ''}${standing.join('')}`;
+    const progress = reports.map(({ round, said, heard }) => `, in ${round} said ${said}, heard ${heard.join(' ')}`);
+    return `status: finished ${last}${frozen ? ', frozen' : ''}${progress.join('')}`;
   }
   return `${bytes.length} unreadable bytes`;
 }

@@ -18,12 +18,14 @@ export interface DurableSeries {
   readonly decided: ReadonlyMap<number, readonly number[]>;
   readonly restore: Restore | null;
   /** See `Readings`. */
-  readonly standing: Uint8Array | null;
+  readonly latest: Uint8Array | null;
   readonly attempts: number;
   readonly sealed: StopSign | null;
   readonly statements: ReadonlyMap<number, readonly Uint8Array[]>;
 }
 
+/** The key of the member's latest reading. Released versions store it under this name. */
+const LATEST_READING = 'standing';
 const MAX_OUTPUT = 65_536;
 const ROUND_DIGITS = 16;
 const INDEX_DIGITS = 7;
@@ -42,10 +44,11 @@ function checksumOf(key: string, value: Uint8Array): Uint8Array {
 }
 
 function put(key: string, value: Uint8Array): StoreOp {
-  const sealed = new ByteWriter(value.length + CHECK_BYTES).raw(value).raw(checksumOf(key, value)).finish();
-  return { op: 'put', key, value: sealed };
+  const record = new ByteWriter(value.length + CHECK_BYTES).raw(value).raw(checksumOf(key, value)).finish();
+  return { op: 'put', key, value: record };
 }
 
+/** Builds the write for each kind of record in a `DurableSeries`. */
 export const writes = {
   /** Records the member, epoch and configuration that the image belongs to. */
   owner: (identity: string): StoreOp => put('owner', new ByteWriter(64).string(identity).finish()),
@@ -56,7 +59,7 @@ export const writes = {
   last: (round: number): StoreOp => put('last', new ByteWriter(8).varint(round).finish()),
   output: (round: number, value: Uint8Array): StoreOp =>
     put('output', new ByteWriter(value.length + 16).varint(round).raw(value).finish()),
-  standing: (reading: Uint8Array): StoreOp => put('standing', reading),
+  latest: (reading: Uint8Array): StoreOp => put(LATEST_READING, reading),
   attempts: (count: number): StoreOp => put('attempts', Uint8Array.of(count)),
   decided: (round: number, contributors: readonly number[]): StoreOp =>
     put(`${roundKey(round)}decided`, encodeMembers(contributors)),
@@ -101,7 +104,7 @@ export function readSeries(stored: DurableImage, identity: string): DurableSerie
     decided,
     restore: restore === undefined ? null : decodeRestore(restore),
     attempts: image.get('attempts')?.[0] ?? 0,
-    standing: image.get('standing') ?? null,
+    latest: image.get(LATEST_READING) ?? null,
     sealed: sealed === undefined ? null : decodeStopSign(sealed),
     statements,
   };

@@ -12,6 +12,7 @@ export interface Output {
   readonly contributors: readonly number[];
 }
 
+/** Decodes the value of an output into its coordinates. */
 export function coordinatesOf(value: Uint8Array): readonly number[] {
   const reader = new ByteReader(value);
   return Array.from({ length: value.length / 8 }, () => reader.f64());

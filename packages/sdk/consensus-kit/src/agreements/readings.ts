@@ -13,7 +13,10 @@ export interface Reading {
   readonly used: boolean;
 }
 
-/** A reading that came too late for one agreement starts another. The bound keeps a slow member from looping. */
+/**
+ * The number of agreements that a member starts for one reading. A reading can arrive too late to count in an
+ * agreement, so the member tries again. The bound keeps a slow member from starting agreements forever.
+ */
 const ATTEMPTS = 2;
 
 /** A FIFO queue of client readings. At most one is active, as the input of the current agreement. */
@@ -21,18 +24,18 @@ export class Readings {
   readonly #limit: number;
   #waiting: Reading[] = [];
   #active: Reading | null = null;
-  #standing: Uint8Array | null;
+  #latest: Uint8Array | null;
   #attempts: number;
 
-  constructor(limit: number, standing: Uint8Array | null, attempts: number) {
+  constructor(limit: number, latest: Uint8Array | null, attempts: number) {
     this.#limit = limit;
-    this.#standing = standing;
+    this.#latest = latest;
     this.#attempts = attempts;
   }
 
   /** This member's input to every agreement until it is replaced, or null if it has never had a reading. */
-  get standing(): Uint8Array | null {
-    return this.#standing;
+  get latest(): Uint8Array | null {
+    return this.#latest;
   }
 
   /** How many more agreements this member starts so that the reading from `replace` counts. */
@@ -40,9 +43,9 @@ export class Readings {
     return this.#attempts;
   }
 
-  /** Replaces the standing reading, for a client that does not wait for the agreement. */
+  /** Replaces the latest reading, for a client that does not wait for the agreement. */
   replace(bytes: Uint8Array): void {
-    this.#standing = bytes;
+    this.#latest = bytes;
     this.#attempts = ATTEMPTS;
   }
 
@@ -68,10 +71,10 @@ export class Readings {
     this.#waiting.push(reading);
   }
 
-  /** Spends an attempt. Makes the oldest waiting reading, if any, the active and standing one, and returns it. */
+  /** Spends an attempt. Makes the oldest waiting reading, if any, the active and latest one, and returns it. */
   take(): Reading | null {
     const oldest = this.#waiting.shift();
-    if (oldest !== undefined) this.#standing = oldest.bytes;
+    if (oldest !== undefined) this.#latest = oldest.bytes;
     this.#attempts = Math.max(0, this.#attempts - 1);
     this.#active = oldest === undefined ? null : { ...oldest, used: true };
     return this.#active;
@@ -114,7 +117,7 @@ export class Readings {
   }
 
   clone(): Readings {
-    const copy = new Readings(this.#limit, this.#standing, this.#attempts);
+    const copy = new Readings(this.#limit, this.#latest, this.#attempts);
     copy.#waiting = [...this.#waiting];
     copy.#active = this.#active;
     return copy;
@@ -122,7 +125,7 @@ export class Readings {
 
   writeTo(state: StateWriter): void {
     const all = this.#active === null ? this.#waiting : [this.#active, ...this.#waiting];
-    state.data([this.#active !== null, this.#standing, this.#attempts]);
+    state.data([this.#active !== null, this.#latest, this.#attempts]);
     state.list(all, (writer, { ticket, bytes, expires, used }) => void writer.data([ticket, bytes, expires, used]));
   }
 }

@@ -30,6 +30,7 @@ const NEEDS_RAISE: Answer = {
   detail: 'This request needs a newer cluster feature version. Run hypersync feature-version raise.',
 };
 
+/** Answers a scan, an import, or a call of `reading.submit` or `result.get`. */
 export function serveRequest(state: SeriesState, { request, session }: RequestInput): Answer {
   const { space } = state.options;
   if (space === undefined) return { type: 'refusal', reason: 'unsupported' };
@@ -59,7 +60,7 @@ function submit(state: SeriesState, value: Json | undefined, space: SeriesSpace)
     return { type: 'refusal', reason: 'overloaded', detail: 'Earlier proposals are still waiting for an agreement.' };
 
   readings.replace(bytes);
-  outbox.rememberDurably(writes.standing(bytes), writes.attempts(readings.attempts));
+  outbox.rememberDurably(writes.latest(bytes), writes.attempts(readings.attempts));
   return { type: 'call', output: { member: options.ids[options.committee.self]! } };
 }
 
@@ -102,7 +103,7 @@ function trustedResult({ restored, output, options }: SeriesState): (Result & { 
 function describeResult(state: SeriesState, space: SeriesSpace): Readonly<Record<string, Json>> {
   const { options, output, readings, restored, present } = state;
   const { n, f, self } = options.committee;
-  const counted = output?.contributors ?? (readings.standing === null ? present : [...present, self]);
+  const counted = output?.contributors ?? (readings.latest === null ? present : [...present, self]);
   const missing = options.ids.filter((_, member) => !counted.includes(member));
   const progress = { missing, required: n - f, round: output?.round ?? 0 };
 

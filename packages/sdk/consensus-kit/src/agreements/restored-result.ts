@@ -15,7 +15,7 @@ export interface Result {
 
 /** A member's statement that a result was restored. */
 export interface Restore extends Result {
-  /** The last agreement before the restore. Any later one replaces it. */
+  /** The last agreement before the restore. Any later agreement replaces the restored result. */
   readonly after: number;
   /** Orders the restores after the same agreement. */
   readonly generation: number;

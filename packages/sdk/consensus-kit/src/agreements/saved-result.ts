@@ -9,6 +9,7 @@ import type { SeriesSpace } from './series-options.ts';
 const KEY = 'value';
 const MAX_JSON_BYTES = 32_768;
 
+/** Answers a backup's scan with the result, or with no entries if there is no result yet. */
 export function scanResult(result: Result | null, request: ScanRequest, space: SeriesSpace): StateResult<'scan'> {
   if (result === null) return { type: 'scan', entries: [], more: false };
   const { point, contributors } = result;

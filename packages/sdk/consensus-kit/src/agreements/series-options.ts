@@ -111,11 +111,11 @@ export interface SeriesSetup {
   readonly start: () => AgreementProtocol;
   /** Encodes a client's reading for the protocol. Returns null if the reading is invalid. */
   readonly admit: (coordinates: readonly number[]) => Uint8Array | null;
-  /** With it, the descriptor may declare `seriesApi()` and `capabilities.exports`. */
+  /** The space of the readings. A mechanism that sets it may declare `seriesApi()` and `capabilities.exports`. */
   readonly space?: SeriesSpace;
   /** `MechanismInit.featureVersion`. */
   readonly featureVersion?: number | undefined;
-  /** @deprecated It is ignored, because a member without a reading gives no input. */
+  /** @deprecated This field is ignored, because a member without a reading gives no input. */
   readonly origin?: Uint8Array;
 }
 

@@ -70,7 +70,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     this.#now = now;
     this.#window = new AgreementWindow(options);
     const known = readSeries(image, this.#identity);
-    this.#readings = new Readings(settings.maxWaiting, known.standing, known.attempts);
+    this.#readings = new Readings(settings.maxWaiting, known.latest, known.attempts);
     this.#claims = new PeerClaims(committee.n, committee.f, committee.self);
     this.#stop = new EpochStop(options.epoch);
     this.#restored = new RestoredResult(committee.f, known.restore);
@@ -268,12 +268,12 @@ export class AgreementSeries implements ConsensusMechanism<G> {
   #join(): void {
     const { current, last } = this.#window;
     if (this.#stop.sealed || current?.joined === true) return;
-    if (this.#readings.standing === null && this.#readings.waiting === 0) return current?.observe?.();
+    if (this.#readings.latest === null && this.#readings.waiting === 0) return current?.observe?.();
     const begun = current?.begun === true && this.#now >= this.#pauseUntil;
     if (!begun && this.#readings.waiting === 0 && this.#readings.attempts === 0) return;
     const reading = this.#readings.take();
-    if (reading !== null) this.#outbox.remember(writes.standing(reading.bytes));
-    this.#window.open(last + 1).protocol.join(this.#now, this.#readings.standing!);
+    if (reading !== null) this.#outbox.remember(writes.latest(reading.bytes));
+    this.#window.open(last + 1).protocol.join(this.#now, this.#readings.latest!);
     this.#statusTimer.noteProgress();
   }
 
@@ -340,7 +340,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
       this.#statusTimer.deadline,
       this.#readings.deadline,
       this.#stop.deadline,
-      waits && this.#readings.standing !== null ? this.#pauseUntil : null,
+      waits && this.#readings.latest !== null ? this.#pauseUntil : null,
     ];
     for (const { protocol } of this.#window.all.values()) wanted.push(protocol.deadline);
     return Math.min(...wanted.filter((time) => time !== null));

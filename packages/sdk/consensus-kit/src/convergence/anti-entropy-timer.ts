@@ -2,6 +2,7 @@ import type { Prng } from '../prng.ts';
 import type { StateWriter } from '../state-writer.ts';
 import type { Micros } from '@hypersync/interface';
 
+/** The intervals of an `AntiEntropyTimer`. */
 export interface AntiEntropyPauses {
   /** Interval between digests while some member may be behind, in ms. */
   readonly antiEntropyIntervalMs: number;

@@ -1,4 +1,4 @@
-import type { ByteReader, ByteWriter } from '../codec.ts';
+import { compareBytes, type ByteReader, type ByteWriter } from '../codec.ts';
 import type { StopSign } from '@hypersync/interface';
 import type { Vector } from './version-vector.ts';
 
@@ -185,7 +185,7 @@ export class FrontierCut {
 }
 
 /**
- * Orders endings. One with more lost members comes first, because its stop sign was created knowing of those losses.
+ * Orders endings. An ending with more lost members comes first, because its stop sign takes those losses into account.
  */
 function compareEndings(a: Ending, b: Ending): number {
   if (a.lost.length !== b.lost.length) return b.lost.length - a.lost.length;
@@ -196,9 +196,5 @@ function compareEndings(a: Ending, b: Ending): number {
 /** Orders stop signs by epoch, then by metadata. The order is arbitrary, but must be the same on all members. */
 export function compareSigns(a: StopSign, b: StopSign): number {
   if (a.nextEpoch !== b.nextEpoch) return a.nextEpoch - b.nextEpoch;
-  const length = Math.min(a.metadata.length, b.metadata.length);
-  for (let i = 0; i < length; i++) {
-    if (a.metadata[i] !== b.metadata[i]) return a.metadata[i]! - b.metadata[i]!;
-  }
-  return a.metadata.length - b.metadata.length;
+  return compareBytes(a.metadata, b.metadata);
 }

@@ -21,14 +21,15 @@ const WRITES_PER_STEP = 1_024;
 /**
  * The writes that a readmitted member has found after the damage in its former log.
  *
- * They cannot keep their counters, because a version vector cannot skip those of the damaged records. The member
- * repeats them as its new writer instead. A write that has reached any member must not be repeated, because it may have
- * been deleted since. So the member first waits until it has all that each peer has reported in this epoch. No further
- * write of a retired writer can arrive after that, and its own vector tells which ones nobody has.
+ * These writes cannot keep their counters, because a version vector cannot skip the counters of the damaged records.
+ * The member therefore repeats the writes under its new writer ID. A write that has reached any member must not be
+ * repeated, because it may have been deleted since. So the member first waits until it has every write that each peer
+ * has reported in this epoch. After that, no further write of a retired writer can arrive, and the member's own vector
+ * shows which writes no member has.
  */
 export class Salvage<Write> {
   readonly #writers: Writers;
-  /** Null once the storage has no list. */
+  /** The salvaged writes, or null if the storage holds none or all have been taken. */
   #writes: readonly Write[] | null;
   #taken: number;
   #discarded = new Set<number>();
@@ -89,7 +90,7 @@ export class Salvage<Write> {
     return awaited.length === 0 ? matrix : matrix.map((row, k) => (awaited.includes(k) ? zeroVector(row.length) : row));
   }
 
-  /** Call with the vector that a peer reports of itself. */
+  /** Records the first version vector that a peer reports for itself. */
   noteReport(peer: number, vector: Vector): void {
     if (this.#writes !== null && !this.#reports.has(peer)) this.#reports = new Map(this.#reports).set(peer, vector);
   }
@@ -106,7 +107,7 @@ export class Salvage<Write> {
 
   /**
    * Returns the next writes that are due, and stores that they are taken. In the same step, the caller must repeat
-   * those that `vector` does not cover. The step in which that becomes durable can take more.
+   * those that `vector` does not cover. The caller can take more writes in the step in which this one becomes durable.
    */
   take<G extends Guarantee>(output: StableOutput<G>, vector: Vector): readonly Write[] {
     const writes = this.#writes;

@@ -6,10 +6,12 @@
 /** An n x n matrix in row-major order. */
 export type Matrix = readonly number[];
 
+/** Returns the n x n identity matrix. */
 export function identity(n: number): Matrix {
   return Array.from({ length: n * n }, (_, i) => (i % (n + 1) === 0 ? 1 : 0));
 }
 
+/** Returns the product of two n x n matrices. */
 export function multiply(a: Matrix, b: Matrix, n: number): number[] {
   const product: number[] = [];
   for (let i = 0; i < n; i++)

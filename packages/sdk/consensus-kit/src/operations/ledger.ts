@@ -30,12 +30,14 @@ export interface Applied {
 }
 
 interface OriginWindow {
+  /** The origin's latest run number. */
   readonly incarnation: number;
   highest: number;
   /** The applied batch numbers above `highest - ORIGIN_WINDOW`. */
   readonly recent: Set<number>;
 }
 
+/** Options for a `Ledger`. */
 export interface LedgerOptions {
   readonly epoch: Epoch;
   /** Whether matching stop requests from these origins are enough to end the epoch. By default, one is enough. */
@@ -43,10 +45,10 @@ export interface LedgerOptions {
 }
 
 /**
- * Turns decided batches into numbered decisions and removes duplicates. It depends only on the decided order, so it is
- * identical on all correct nodes.
+ * The operation log, which turns decided batches into numbered decisions and removes duplicates. It depends only on the
+ * decided order, so it is identical on all correct nodes.
  *
- * A replayed batch is always detected, from its origin's incarnation and a window of batch numbers. A client retry in a
+ * A replayed batch is always detected, from its origin's run number and a window of batch numbers. A client retry in a
  * different batch is detected within the last `SESSION_WINDOW` decisions.
  */
 export class Ledger {
@@ -149,7 +151,7 @@ export class Ledger {
     for (const number of window.recent) if (number <= floor) window.recent.delete(number);
   }
 
-  /** Encodes the ledger canonically, so that members can sign a digest of it. */
+  /** Encodes the operation log canonically, so that members can sign a digest of it. */
   encode(): Uint8Array {
     const writer = new ByteWriter(1024).varint(this.index);
     writer.bytes(this.sealed === null ? new Uint8Array(0) : encodeStopSign(this.sealed));

@@ -15,7 +15,7 @@ export interface ReadProgress {
    * It must cover the votes from before a restart.
    */
   readonly voted: number;
-  /** The position up to which this replica has applied the decisions to its ledger. */
+  /** The position up to which this replica has applied the decisions to its operation log. */
   readonly decided: number;
   /** The members whose votes decide the position after `decided`. */
   readonly voters: WeightTable;
@@ -27,17 +27,18 @@ export interface ReadingReplica {
   readonly fx: EffectsBuilder<'total-order'>;
   readonly ledger: Ledger;
   readonly requestTracker: RequestTracker;
-  /** The write of the incarnation number. No query is sent until it is durable. */
+  /** The write of the run number. No query is sent until it is durable. */
   readonly bootToken: Token;
   /** Whether the replica has seen a safety violation, after which quorums prove nothing. */
   readonly broken: boolean;
   readonly readProgress: ReadProgress;
 }
 
+/** Options for `QuorumReads`. */
 export interface QuorumReadsOptions {
   readonly self: NodeId;
   readonly epoch: Epoch;
-  /** This node's restart counter. */
+  /** This node's run number. */
   readonly incarnation: number;
   /** `MechanismInit.featureVersion`. Below 3, some members may not know the messages, so all reads are ordered. */
   readonly featureVersion: number | undefined;

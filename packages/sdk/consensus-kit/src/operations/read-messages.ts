@@ -1,6 +1,9 @@
 import type { ByteReader, ByteWriter } from '../codec.ts';
 
-/** Identifies a round of queries. The incarnation keeps a restarted node from counting replies to earlier queries. */
+/**
+ * Identifies a round of queries. `incarnation` is the asking node's run number, which keeps a restarted node from
+ * counting replies to earlier queries.
+ */
 interface RoundId {
   readonly incarnation: number;
   readonly round: number;

@@ -24,7 +24,7 @@ type Fx = EffectsBuilder<'total-order'>;
 export interface RequestTrackerOptions {
   readonly self: NodeId;
   readonly epoch: Epoch;
-  /** This node's restart counter. It must be durable before the first batch is sent. */
+  /** This node's run number. It must be durable before the first batch is sent. */
   readonly incarnation: number;
   readonly limits: SignedBatchLimits;
   /** Maximum number of undecided operations. Further ones are rejected as `overloaded`. */

@@ -25,7 +25,7 @@ export class Savepoints<P extends { readonly ledger: Ledger }> {
   }
 
   /**
-   * Reports that the log has been executed up to this ledger. Calls `take` to capture the state if a savepoint is due.
+   * Reports how far the operation log has advanced. Calls `take` to capture the state if a savepoint is due.
    */
   reached({ index }: Ledger, take: () => P): void {
     const last = this.#recent.at(-1) ?? this.#base;

@@ -10,7 +10,7 @@ import { ORIGIN_BYTES, ORIGIN_WINDOW, type Ledger } from './ledger.ts';
  * origin cannot crowd out the others.
  */
 export class SignedBatchPool {
-  /** Each origin's batches, sorted by (incarnation, number). */
+  /** Each origin's batches, sorted by run number and then by batch number. */
   readonly #origins = new Map<NodeId, SignedBatch[]>();
   readonly #byKey = new Map<string, SignedBatch>();
 
@@ -57,7 +57,7 @@ export class SignedBatchPool {
   }
 
   /**
-   * Checks the origin's quota. If it is full, evicts batches from earlier incarnations, which can no longer be applied
+   * Checks the origin's quota. If it is full, evicts batches from earlier runs, which can no longer be applied
    * once a newer batch is decided.
    */
   #ensureCapacity({ origin, incarnation, size }: SignedBatch): boolean {
@@ -76,7 +76,7 @@ export class SignedBatchPool {
     else this.#origins.set(origin, kept);
   }
 
-  /** Removes the batches that the ledger has applied or can no longer apply. */
+  /** Removes the batches that the operation log has applied or can no longer apply. */
   prune(ledger: Ledger): void {
     for (const [origin, list] of this.#origins) {
       const kept = list.filter((batch) => !ledger.isDecided(batch));

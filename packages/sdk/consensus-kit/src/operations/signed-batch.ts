@@ -26,12 +26,12 @@ export interface Operation {
 
 /**
  * Operations that one node, the origin, accepted from its clients, under a single signature. Leaders put these batches
- * into blocks. The signature stops a faulty leader from forging operations in another node's name, and (incarnation,
- * number) identifies replays. The mechanisms also call a signed batch a bundle.
+ * into blocks. The signature stops a faulty leader from forging operations in another node's name, and the run number
+ * and batch number identify replays. The mechanisms also call a signed batch a bundle.
  */
 export interface SignedBatch {
   readonly origin: NodeId;
-  /** Increases with every restart of the origin. `number` then restarts at 1. */
+  /** The origin's run number, which increases with every restart. `number` starts at 1 in each run. */
   readonly incarnation: number;
   readonly number: number;
   readonly operations: readonly Operation[];

@@ -14,7 +14,7 @@ export interface Snapshot {
   readonly place: number;
   /** The mechanism's canonical encoding of its chain state at the boundary. */
   readonly chain: Uint8Array;
-  /** The ledger at the boundary. */
+  /** The operation log at the boundary. */
   readonly ledger: Ledger;
   /** The application's state, as the host provided it. */
   readonly state: Uint8Array;
@@ -24,7 +24,7 @@ export interface Snapshot {
  * Returns the prefix of `log` that a snapshot at decision `index` covers. It ends with the first block that ends at
  * `index`, or else with the last block that ends before it. Later blocks are excluded even if they add no decision (an
  * empty block or a read), because other members may not have them yet and would produce a different snapshot.
- * @param base The ledger before the first entry of `log`.
+ * @param base The operation log before the first entry of `log`.
  */
 export function coveredBy<E extends { readonly endIndex: number }>(
   index: number,
@@ -56,10 +56,12 @@ export interface StableSnapshot extends SnapshotClaim {
   readonly signatures: ReadonlyMap<NodeId, Uint8Array>;
 }
 
+/** Maximum size of an encoded snapshot, in bytes. */
 export const MAX_SNAPSHOT = 1 << 30;
 const MAX_SIGNATURE = 8192;
 const CLAIM_TAG = 0x43;
 
+/** Returns the payload that a member signs for a snapshot. */
 export function claimStatement({ index, size, digest }: SnapshotClaim): Uint8Array {
   return new ByteWriter(64).u8(CLAIM_TAG).varint(index).varint(size).raw(digest).finish();
 }
@@ -68,6 +70,7 @@ export function claimStatement({ index, size, digest }: SnapshotClaim): Uint8Arr
 export const PARTITION = 256 * 1024;
 const PARTITIONS_TAG = 0x4d;
 
+/** Returns the digest of each partition of an encoded snapshot. */
 export function partitionsOf(bytes: Uint8Array): Uint8Array[] {
   const digests: Uint8Array[] = [];
   for (let at = 0; at < bytes.length; at += PARTITION) digests.push(sha256(bytes.subarray(at, at + PARTITION)));
@@ -82,6 +85,7 @@ export function rootOf(partitions: readonly Uint8Array[]): Uint8Array {
   return hashList(PARTITIONS_TAG, partitions);
 }
 
+/** Returns what members sign about an encoded snapshot. */
 export function claimOf(index: number, bytes: Uint8Array, partitions = partitionsOf(bytes)): SnapshotClaim {
   return { index, size: bytes.length, digest: rootOf(partitions) };
 }
@@ -91,6 +95,7 @@ export function encodeSnapshot({ index, place, chain, ledger, state }: Snapshot)
   return writer.bytes(chain).bytes(ledger.encode()).bytes(state).finish();
 }
 
+/** Decodes the output of `encodeSnapshot`. Returns null if it is malformed. */
 export function decodeSnapshot(bytes: Uint8Array, options: LedgerOptions): Snapshot | null {
   const reader = new ByteReader(bytes);
   const [index, place] = [reader.varint(), reader.varint()];

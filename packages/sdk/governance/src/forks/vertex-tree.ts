@@ -1,6 +1,7 @@
 import type { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import type { Vertex } from './branch.ts';
 
+/** The memory limits of a `VertexTree`. */
 export interface TreeLimits {
   /**
    * Maximum number of vertices held.
@@ -14,6 +15,7 @@ export interface TreeLimits {
   readonly maxBranches: number;
 }
 
+/** The reason why a `VertexTree` rejected a vertex. */
 export type TreeRefusal = 'unknown-parent' | 'bad-sequence' | 'too-many-branches' | 'full';
 
 /** Maximum children of one vertex by the same author. Two already prove equivocation. */
@@ -51,7 +53,7 @@ export class VertexTree {
 
   childrenOf(hash: string): readonly string[] {
     const { child, others } = this.#node(hash);
-    return child === null ? [] : others === null ? [child] : [child, ...others];
+    return child === null ? [] : [child, ...(others ?? [])];
   }
 
   #setChildren(hash: string, children: readonly string[]): void {
@@ -153,9 +155,10 @@ export class VertexTree {
 }
 
 function inOrder(a: Vertex, b: Vertex): number {
-  return a.sequence !== b.sequence ? a.sequence - b.sequence : a.hash < b.hash ? -1 : 1;
+  return a.sequence - b.sequence || (a.hash < b.hash ? -1 : 1);
 }
 
+/** Whether all fields of a vertex are within their limits. */
 export function isVertex({ hash, parent, sequence, author, weight }: Vertex): boolean {
   const isNamed = hash.length > 0 && hash.length <= 128 && parent.length <= 128 && author.length <= 64;
   return isNamed && Number.isSafeInteger(sequence) && sequence >= 0 && isWeight(weight);

@@ -1,7 +1,10 @@
 import type { Micros, NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, type StateWriter } from '@hypersync/consensus-kit';
 
-/** The kind of event in an audit entry. All kinds except `convicted` reflect only this node's view. */
+/**
+ * The kind of event in an audit entry. `standing` is a change of a peer's status. All kinds except `convicted` reflect
+ * only this node's view.
+ */
 export type AuditKind = 'suspected' | 'standing' | 'proven' | 'refuted' | 'decided' | 'convicted' | 'released';
 
 const KINDS: readonly AuditKind[] = ['suspected', 'standing', 'proven', 'refuted', 'decided', 'convicted', 'released'];
@@ -12,7 +15,7 @@ export interface AuditEntry {
   readonly sequence: number;
   readonly member: NodeId;
   readonly kind: AuditKind;
-  /** The suspicion, standing or offense. For `refuted`, the falsely accused member. */
+  /** The suspicion, the peer's new status or the offense. For `refuted`, the falsely accused member. */
   readonly detail: string;
   readonly first: Micros;
   readonly last: Micros;

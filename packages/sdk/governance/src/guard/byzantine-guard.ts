@@ -96,10 +96,10 @@ export class ByzantineGuard {
   suspect(now: Micros, peer: NodeId, what: Suspicion, count = 1): void {
     if (peer === this.#options.self || !this.#options.members.has(peer)) return;
     this.#trail.note(now, peer, 'suspected', what, count);
-    const standing = this.#suspicion.charge(now, peer, what, count);
-    if (standing === null) return;
-    this.#trail.note(now, peer, 'standing', standing);
-    if (standing === 'quarantined' && what !== 'equivocation')
+    const status = this.#suspicion.charge(now, peer, what, count);
+    if (status === null) return;
+    this.#trail.note(now, peer, 'standing', status);
+    if (status === 'quarantined' && what !== 'equivocation')
       this.#reports.push({ culprit: peer, kind: `suspected-${what}`, provable: false, proof: new Uint8Array(0) });
   }
 
@@ -184,6 +184,7 @@ export class ByzantineGuard {
     yield* deferred;
   }
 
+  /** Returns a peer's status, which follows from its suspicion points. */
   standingOf(now: Micros, peer: NodeId): Standing {
     return this.#suspicion.standingOf(now, peer);
   }

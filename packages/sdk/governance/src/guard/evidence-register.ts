@@ -185,6 +185,7 @@ export function decodeProvenFaults(bytes: Uint8Array): readonly ProvenFault[] | 
   return reader.done() && open === 0 ? faults : null;
 }
 
+/** Returns the key that identifies encoded evidence. */
 export function digestOf(evidence: Uint8Array): string {
   return hashKey(sha256(evidence));
 }

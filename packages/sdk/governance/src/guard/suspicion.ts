@@ -3,7 +3,10 @@ import type { StateWriter, WeightTable } from '@hypersync/consensus-kit';
 import { decayed } from '../decay.ts';
 import type { GuardConfig } from './config.ts';
 
-/** How a node treats a peer, based on local suspicion. It is reversible and never affects the peer's vote. */
+/**
+ * A peer's status, which says how a node treats it, based on local suspicion. It is reversible and never affects the
+ * peer's vote.
+ */
 export type Standing = 'trusted' | 'slowed' | 'deprioritised' | 'quarantined';
 
 /** Whether to process a message now, defer it until after all others, or drop it. */
@@ -59,7 +62,7 @@ export class SuspicionTracker {
     this.#table = table;
   }
 
-  /** Adds points for a member. Returns its new standing if that changed, otherwise null. */
+  /** Adds points for a member. Returns its new status if that changed, otherwise null. */
   charge(now: Micros, peer: NodeId, what: Suspicion, count: number): Standing | null {
     const before = this.standingOf(now, peer);
     const record = this.#updateRecord(now, peer);
@@ -113,10 +116,10 @@ export class SuspicionTracker {
   admit(now: Micros, peer: NodeId): Admission {
     const record = this.#records.get(peer);
     if (record === undefined) return this.#table.has(peer) ? 'process' : 'drop';
-    const standing = this.standingOf(now, peer);
-    if (standing === 'trusted') return 'process';
-    if (standing === 'deprioritised') return 'defer';
-    if (standing === 'slowed') return this.#spend(now, record, this.#config.slowedPerSecond) ? 'process' : 'defer';
+    const status = this.standingOf(now, peer);
+    if (status === 'trusted') return 'process';
+    if (status === 'deprioritised') return 'defer';
+    if (status === 'slowed') return this.#spend(now, record, this.#config.slowedPerSecond) ? 'process' : 'defer';
     return this.#spend(now, record, this.#config.quarantinedPerSecond) ? 'defer' : 'drop';
   }
 

@@ -19,7 +19,9 @@ export interface AggregatedSignature {
 }
 
 const VERSION = 1;
+/** Maximum size of a message hash, in bytes. */
 export const MAX_HASH = 64;
+/** Size of a committee's digest, in bytes. */
 export const COMMITTEE_BYTES = 32;
 
 /** Encodes the signers as a bitmap, followed by their fixed-length signatures. */

@@ -194,7 +194,7 @@ export class MultiSignatureManager {
   #select(collection: Collection): PartialSignature[] | null {
     const byWeight = collection.accepted().sort((a, b) => {
       const difference = this.#table.weightOf(b.signer) - this.#table.weightOf(a.signer);
-      return difference !== 0 ? difference : a.signer < b.signer ? -1 : 1;
+      return difference || (a.signer < b.signer ? -1 : 1);
     });
     let weight = 0;
     for (const [i, { signer }] of byWeight.entries()) {

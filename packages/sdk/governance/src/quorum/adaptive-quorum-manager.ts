@@ -167,13 +167,7 @@ export class AdaptiveQuorumManager {
       const { numerator, denominator } = QUORUM_THRESHOLDS[level];
       return this.#table.exceeds(weight, numerator, denominator);
     };
-    const confidence = exceeds('high')
-      ? 'high'
-      : exceeds('elevated')
-        ? 'elevated'
-        : exceeds('normal')
-          ? 'normal'
-          : null;
+    const confidence = THREAT_LEVELS.findLast(exceeds) ?? null;
     const full = exceeds(this.#level);
     const fallback = !full && confidence !== null && waited >= this.#config.fallbackAfter;
     return { reached: full || fallback, fallback, confidence };

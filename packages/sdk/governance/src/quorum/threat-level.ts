@@ -13,6 +13,7 @@ export const QUORUM_THRESHOLDS = {
   high: { numerator: 82, denominator: 100 },
 } as const satisfies Readonly<Record<ThreatLevel, { readonly numerator: number; readonly denominator: number }>>;
 
+/** The settings of an `AdaptiveQuorumManager`. */
 export interface AdaptiveQuorumConfig {
   /**
    * The number of epochs for which evidence counts, including the current one.

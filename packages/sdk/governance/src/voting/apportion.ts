@@ -55,6 +55,6 @@ function largestRemainder(claims: readonly Claim[], sum: bigint, total: number, 
     return { id, remainder: product % sum };
   });
   if (left === 0) return;
-  remainders.sort((a, b) => (a.remainder > b.remainder ? -1 : a.remainder < b.remainder ? 1 : a.id < b.id ? -1 : 1));
+  remainders.sort((a, b) => Number(b.remainder - a.remainder) || (a.id < b.id ? -1 : 1));
   for (const { id } of remainders.slice(0, left)) parts.set(id, parts.get(id)! + 1);
 }

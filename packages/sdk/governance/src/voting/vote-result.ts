@@ -1,6 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import type { WeightTable } from '@hypersync/consensus-kit';
 
+/** One member's vote on a proposal. */
 export interface Vote {
   readonly nodeId: NodeId;
   readonly choice: 'yes' | 'no' | 'abstain';
@@ -17,7 +18,7 @@ export interface VoteResult {
   readonly outcome: 'accepted' | 'rejected' | 'open';
   /** Members that cast conflicting votes, sorted by ID. Their votes do not count. */
   readonly equivocators: readonly NodeId[];
-  /** The number of votes from nodes without voting weight. */
+  /** The number of votes from non-members, which have no voting weight. */
   readonly strangers: number;
 }
 
@@ -27,10 +28,10 @@ export interface VoteResult {
  */
 export function tallyVotes(table: WeightTable, votes: Iterable<Vote>): VoteResult {
   const choices = new Map<NodeId, Vote['choice'] | 'both'>();
-  let strangers = 0;
+  let nonMembers = 0;
   for (const { nodeId, choice } of votes) {
     if (!table.has(nodeId)) {
-      strangers++;
+      nonMembers++;
       continue;
     }
     const earlier = choices.get(nodeId);
@@ -43,11 +44,8 @@ export function tallyVotes(table: WeightTable, votes: Iterable<Vote>): VoteResul
     if (choice === 'both') equivocators.push(nodeId);
   }
   const reachable = table.total - sums.no - sums.abstain - sums.both;
-  const outcome = table.isByzantineQuorum(sums.yes)
-    ? 'accepted'
-    : table.isByzantineQuorum(reachable)
-      ? 'open'
-      : 'rejected';
+  const unlessAccepted = table.isByzantineQuorum(reachable) ? 'open' : 'rejected';
+  const outcome = table.isByzantineQuorum(sums.yes) ? 'accepted' : unlessAccepted;
   const { yes, no, abstain } = sums;
-  return { yes, no, abstain, total: table.total, outcome, equivocators: equivocators.sort(), strangers };
+  return { yes, no, abstain, total: table.total, outcome, equivocators: equivocators.sort(), strangers: nonMembers };
 }

@@ -34,6 +34,7 @@ export const REPUTATION_EVENTS: Readonly<
   equivocation: { loss: WHOLE },
 };
 
+/** The settings of a `ReputationTracker`. Its epochs are staking epochs, which the caller numbers. */
 export interface ReputationConfig {
   /**
    * The initial score, to which scores decay. All scores are in parts per million.
@@ -66,7 +67,7 @@ export const DEFAULT_REPUTATION: ReputationConfig = {
   maxMembers: 10_000,
 };
 
-interface Standing {
+interface Reputation {
   score: number;
   /** The epoch up to which decay has been applied. */
   epoch: Epoch;
@@ -88,7 +89,7 @@ const AFTER = 'reputation0';
  */
 export class ReputationTracker {
   readonly #config: ReputationConfig;
-  readonly #members = new Map<NodeId, Standing>();
+  readonly #members = new Map<NodeId, Reputation>();
   /** Members whose record has changed since the last `takeWrites`. */
   readonly #dirty = new Set<NodeId>();
   #epoch: Epoch = 0;
@@ -152,7 +153,7 @@ export class ReputationTracker {
     this.#dirty.add(nodeId);
   }
 
-  #decayedScore({ score, epoch }: Standing): number {
+  #decayedScore({ score, epoch }: Reputation): number {
     const { neutral, halfLifeEpochs, recoveryFactor } = this.#config;
     const elapsed = this.#epoch - epoch;
     return score >= neutral
@@ -185,7 +186,7 @@ export class ReputationTracker {
     const writes = [...this.#dirty].sort().map((nodeId): StoreOp => {
       const known = this.#members.get(nodeId);
       const key = `${PREFIX}${nodeId}`;
-      return known === undefined ? { op: 'delete', key } : { op: 'put', key, value: encodeStanding(known) };
+      return known === undefined ? { op: 'delete', key } : { op: 'put', key, value: encodeReputation(known) };
     });
     this.#dirty.clear();
     return writes;
@@ -200,17 +201,17 @@ export class ReputationTracker {
     this.#dirty.clear();
     for (const [key, value] of image) {
       if (key < PREFIX || key >= AFTER) continue;
-      const standing = decodeStanding(value);
-      if (standing === null || this.#members.size >= this.#config.maxMembers)
+      const reputation = decodeReputation(value);
+      if (reputation === null || this.#members.size >= this.#config.maxMembers)
         throw new RangeError(`Record "${key}" is damaged, or the number of records exceeds maxMembers.`);
-      this.#members.set(key.slice(PREFIX.length), standing);
-      this.#epoch = Math.max(this.#epoch, standing.epoch);
+      this.#members.set(key.slice(PREFIX.length), reputation);
+      this.#epoch = Math.max(this.#epoch, reputation.epoch);
     }
   }
 
   clone(): ReputationTracker {
     const copy = new ReputationTracker(this.#config);
-    for (const [nodeId, standing] of this.#members) copy.#members.set(nodeId, { ...standing });
+    for (const [nodeId, reputation] of this.#members) copy.#members.set(nodeId, { ...reputation });
     for (const nodeId of this.#dirty) copy.#dirty.add(nodeId);
     copy.#epoch = this.#epoch;
     return copy;
@@ -219,17 +220,17 @@ export class ReputationTracker {
   /** Adds the whole state to a fingerprint. */
   writeTo(state: StateWriter): void {
     state.varint(this.#epoch).set(this.#dirty);
-    state.map(this.#members, (writer, standing) => void writer.bytes(encodeStanding(standing)));
+    state.map(this.#members, (writer, reputation) => void writer.bytes(encodeReputation(reputation)));
   }
 }
 
-function encodeStanding({ score, epoch, gained }: Standing): Uint8Array {
+function encodeReputation({ score, epoch, gained }: Reputation): Uint8Array {
   return new ByteWriter(16).u8(VERSION).varint(score).varint(epoch).varint(gained).finish();
 }
 
-function decodeStanding(bytes: Uint8Array): Standing | null {
+function decodeReputation(bytes: Uint8Array): Reputation | null {
   const reader = new ByteReader(bytes);
   if (reader.u8() !== VERSION) reader.fail();
-  const standing = { score: reader.varint(WHOLE), epoch: reader.varint(), gained: reader.varint(WHOLE) };
-  return reader.done() ? standing : null;
+  const reputation = { score: reader.varint(WHOLE), epoch: reader.varint(), gained: reader.varint(WHOLE) };
+  return reader.done() ? reputation : null;
 }

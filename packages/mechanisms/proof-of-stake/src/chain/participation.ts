@@ -3,19 +3,20 @@ import { ByteReader, ByteWriter, type WeightTable } from '@hypersync/consensus-k
 import { ReputationTracker, WeightedVotingSystem, WHOLE } from '@hypersync/governance';
 
 /**
- * The validators' participation record on one branch. It is immutable. Each checkpoint carries the standing at its
+ * The validators' participation record on one branch. It is immutable. Each checkpoint carries the record at its
  * block, so that weights depend only on finalized data.
  */
-export interface Standing {
+export interface Participation {
   /**
-   * Number of epochs scored so far. Reputation decays with this count instead of with time, so idle periods do not
-   * affect it.
+   * Number of staking epochs scored so far. Reputation decays with this count instead of with time, so idle periods do
+   * not affect it.
    */
   readonly scored: number;
-  readonly records: ReadonlyMap<NodeId, StandingRecord>;
+  readonly records: ReadonlyMap<NodeId, ValidatorScores>;
 }
 
-export interface StandingRecord {
+/** The scores of one validator. */
+export interface ValidatorScores {
   /** The reputation, as serialized by `ReputationTracker`. */
   readonly reputation: Uint8Array;
   /** Moving average of participation, in parts per million. */
@@ -23,26 +24,31 @@ export interface StandingRecord {
 }
 
 const PREFIX = 'reputation/';
-/** Each epoch has weight 1/16 in the uptime average. */
+/** Each staking epoch has weight 1/16 in the uptime average. */
 const UPTIME_EPOCHS = 16;
 const MAX_RECORD = 64;
 
-export function genesisStanding(table: WeightTable): Standing {
+/** Returns the record at genesis, in which every member has a neutral reputation and full uptime. */
+export function genesisParticipation(table: WeightTable): Participation {
   const tracker = new ReputationTracker();
   for (const id of table.ids) tracker.track(id);
   return { scored: 0, records: recordsOf(tracker, table, () => WHOLE) };
 }
 
-/** Scores one epoch. Members whose attestation was included in time gain, and all others lose. */
-export function scoreEpoch(standing: Standing, voted: ReadonlySet<NodeId>, table: WeightTable): Standing {
-  const tracker = trackerOf(standing);
-  const scored = standing.scored + 1;
+/** Scores one staking epoch. Members whose attestation was included in time gain, and all others lose. */
+export function scoreEpoch(
+  participation: Participation,
+  voted: ReadonlySet<NodeId>,
+  table: WeightTable,
+): Participation {
+  const tracker = trackerOf(participation);
+  const scored = participation.scored + 1;
   tracker.beginEpoch(scored);
   for (const id of table.ids) tracker.record(id, voted.has(id) ? 'vote-included' : 'vote-missed');
   return {
     scored,
     records: recordsOf(tracker, table, (id) => {
-      const uptime = standing.records.get(id)?.uptime ?? 0;
+      const uptime = participation.records.get(id)?.uptime ?? 0;
       return voted.has(id)
         ? uptime + Math.ceil((WHOLE - uptime) / UPTIME_EPOCHS)
         : uptime - Math.ceil(uptime / UPTIME_EPOCHS);
@@ -55,13 +61,13 @@ export function scoreEpoch(standing: Standing, voted: ReadonlySet<NodeId>, table
  * remainders are dropped so that members with equal inputs get equal weights. Otherwise exactly two thirds of them
  * could count as a supermajority.
  */
-export function cappedWeights(standing: Standing, members: readonly Member[]): ReadonlyMap<NodeId, number> {
-  const tracker = trackerOf(standing);
+export function cappedWeights(participation: Participation, members: readonly Member[]): ReadonlyMap<NodeId, number> {
+  const tracker = trackerOf(participation);
   const voting = new WeightedVotingSystem({ minimumStake: 1n });
   for (const { id, weight } of members) {
     voting.registerNode(id, BigInt(weight));
     voting.updateReputation(id, tracker.scoreOf(id) ?? 0);
-    voting.updateUptime(id, standing.records.get(id)?.uptime ?? 0);
+    voting.updateUptime(id, participation.records.get(id)?.uptime ?? 0);
   }
   const weights = voting.calculateWeights();
   const least = new Map<string, number>();
@@ -72,7 +78,8 @@ export function cappedWeights(standing: Standing, members: readonly Member[]): R
   return new Map(weights.map(({ nodeId }, i) => [nodeId, least.get(facts[i]!)!]));
 }
 
-export function trackerOf({ scored, records }: Standing): ReputationTracker {
+/** Returns a `ReputationTracker` that holds the reputations in a participation record. */
+export function trackerOf({ scored, records }: Participation): ReputationTracker {
   const tracker = new ReputationTracker();
   tracker.restore(new Map([...records].map(([id, { reputation }]) => [`${PREFIX}${id}`, reputation])));
   tracker.beginEpoch(scored);
@@ -83,15 +90,15 @@ function recordsOf(
   tracker: ReputationTracker,
   table: WeightTable,
   uptimeOf: (id: NodeId) => number,
-): ReadonlyMap<NodeId, StandingRecord> {
+): ReadonlyMap<NodeId, ValidatorScores> {
   const written = new Map(
     tracker.takeWrites().flatMap((write) => (write.op === 'put' ? [[write.key, write.value]] : [])),
   );
   return new Map(table.ids.map((id) => [id, { reputation: written.get(`${PREFIX}${id}`)!, uptime: uptimeOf(id) }]));
 }
 
-/** Writes the standing, in member list order. */
-export function writeStanding(writer: ByteWriter, { scored, records }: Standing, table: WeightTable): void {
+/** Writes a participation record, in member list order. */
+export function writeParticipation(writer: ByteWriter, { scored, records }: Participation, table: WeightTable): void {
   writer.varint(scored);
   for (const id of table.ids) {
     const { reputation, uptime } = records.get(id)!;
@@ -99,23 +106,24 @@ export function writeStanding(writer: ByteWriter, { scored, records }: Standing,
   }
 }
 
-/** Reads a standing. Fails on anything that `writeStanding` could not have written. */
-export function readStanding(reader: ByteReader, table: WeightTable): Standing {
+/** Reads a participation record. Fails on anything that `writeParticipation` could not have written. */
+export function readParticipation(reader: ByteReader, table: WeightTable): Participation {
   const scored = reader.varint();
   const records = new Map(
     table.ids.map((id) => [id, { reputation: reader.bytes(MAX_RECORD), uptime: reader.varint(WHOLE) }]),
   );
-  const standing = { scored, records };
-  if (reader.ok && !isReadable(standing)) reader.fail();
-  return standing;
+  const participation = { scored, records };
+  if (reader.ok && !isReadable(participation)) reader.fail();
+  return participation;
 }
 
 /** Checks untrusted records. `ReputationTracker.restore` expects local data and throws if it is corrupt. */
-function isReadable(standing: Standing): boolean {
+function isReadable(participation: Participation): boolean {
   try {
-    trackerOf(standing);
+    trackerOf(participation);
     return true;
-  } catch {
-    return false;
+  } catch (error) {
+    if (error instanceof RangeError) return false;
+    throw error;
   }
 }

@@ -4,6 +4,7 @@ import { checkAmount, MAX_AMOUNT, readAmount, shareOf, writeAmount } from '../am
 
 const WHOLE = 1_000_000;
 
+/** The settings of a `StakeManager`. Its epochs are staking epochs, which the caller numbers. */
 export interface StakeConfig {
   /**
    * The smallest stake that can be registered and that counts as active.
