@@ -140,7 +140,7 @@ export abstract class Snapshots<
     const restored = decodeStable(encoded, s.setup.ledger);
     const point = restored === null ? null : this.decode(s, restored.snapshot);
     if (restored === null || point === null || !restoreAccusations(s, point))
-      throw new RangeError(`${this.mechanism}: the stored checkpoint is damaged`);
+      throw new RangeError(`${this.mechanism}: the stored snapshot is damaged`);
     s.compaction.settle(restored.stable);
     s.savepoints.rebase(point);
     adopt(s, restored.snapshot);
