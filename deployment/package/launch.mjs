@@ -38,6 +38,7 @@ async function runOn(node) {
   try {
     await once(child, 'spawn');
   } catch {
+    // Whatever kept that binary from starting, the caller falls back to the running Node.js.
     return false;
   }
   for (const signal of FORWARDED_SIGNALS) process.on(signal, () => child.kill(signal));

@@ -39,7 +39,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
         unsupportedPlatform: platform.support === 'none' ? platform.name : null,
         isForDevelopment: platform.support === 'development',
         isAdministrator: process.getuid?.() === 0,
-        identity: () => `${machineId()}\n${os.hostname()}`,
+        identity: () => `${machineId() ?? ''}\n${os.hostname()}`,
       },
       nodePath: process.execPath,
       nodeLink: nodeLink(),

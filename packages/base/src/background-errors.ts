@@ -1,4 +1,5 @@
 import { codes, errorFrom, isHyperSyncError, redact, type ErrorCode } from './index.ts';
+import { isSystemCallError } from './system-error.ts';
 
 /** The errors of a request while the cluster is not committing or the node is stopping. */
 const TRANSIENT: ReadonlySet<ErrorCode> = new Set([
@@ -24,7 +25,7 @@ export function backgroundErrorHandler(task: string): (thrown: unknown) => void 
 export function bestEffortErrorHandler(task: string): (thrown: unknown) => void {
   return warnUnless(task, (thrown) => {
     if (isHyperSyncError(thrown)) return thrown.code !== codes.unexpected;
-    return thrown instanceof Error && ('syscall' in thrown || thrown.name === 'AbortError');
+    return isSystemCallError(thrown) || (thrown instanceof Error && thrown.name === 'AbortError');
   });
 }
 

@@ -1,8 +1,9 @@
 /** @file Exponential backoff. */
 import type { Random } from './clock-and-random.ts';
 
+/** The bounds of the delay between retries. */
 export interface Backoff {
-  /** The delay before the first retry, in ms. It doubles with each further one. */
+  /** The delay before the first retry, in ms. The delay doubles with each further retry. */
   readonly firstMs: number;
   /** The longest delay, in ms. */
   readonly maxMs: number;

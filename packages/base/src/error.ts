@@ -2,6 +2,7 @@ import { codes } from './errors/codes.ts';
 import { ERRORS, type ErrorCode, type ExitCode } from './errors/table.ts';
 import { InvariantError } from './invariant.ts';
 import { redact } from './redact.ts';
+import { hasSystemCode, isMissingFile } from './system-error.ts';
 
 /** Machine-readable context of an error, printed under `details` in JSON output. It must not contain secrets. */
 export type ErrorDetails = Readonly<Record<string, unknown>>;
@@ -59,17 +60,15 @@ function redactValues(details: ErrorDetails): ErrorDetails {
   return Object.fromEntries(entries.map(([key, value]) => [key, typeof value === 'string' ? redact(value) : value]));
 }
 
-const NO_SPACE = new Set<unknown>(['ENOSPC', 'EDQUOT', 'EROFS', 'EMLINK']);
-const NO_DIRECTORY = new Set<unknown>(['ENOENT', 'ENOTDIR']);
-const PATH = new Set<unknown>(['EACCES', 'EPERM', 'EEXIST', 'ENOENT', 'ENOTDIR', 'EISDIR', 'ENAMETOOLONG']);
+const NO_SPACE = ['ENOSPC', 'EDQUOT', 'EROFS', 'EMLINK'];
+const BAD_PATH = ['EACCES', 'EPERM', 'EEXIST', 'ENOENT', 'ENOTDIR', 'EISDIR', 'ENAMETOOLONG'];
 
 /** Maps a failed write's system error to an error code: no space, unwritable path, or disk error. */
 export function writeErrorCode(
   thrown: unknown,
 ): typeof codes.noSpace | typeof codes.fileUnwritable | typeof codes.diskError {
-  const system = thrown instanceof Error ? (thrown as { code?: unknown }).code : undefined;
-  if (NO_SPACE.has(system)) return codes.noSpace;
-  return PATH.has(system) ? codes.fileUnwritable : codes.diskError;
+  if (hasSystemCode(thrown, ...NO_SPACE)) return codes.noSpace;
+  return hasSystemCode(thrown, ...BAD_PATH) ? codes.fileUnwritable : codes.diskError;
 }
 
 /**
@@ -78,9 +77,8 @@ export function writeErrorCode(
  */
 export function cannotWrite(path: string, cause: unknown, hint?: string): HyperSyncError {
   const message = cause instanceof Error ? cause.message : String(cause);
-  const lacksDirectory = cause instanceof Error && NO_DIRECTORY.has((cause as { code?: unknown }).code);
   const advice =
-    hint ?? (lacksDirectory ? 'Create the directory first, or choose a path in an existing one.' : undefined);
+    hint ?? (isMissingFile(cause) ? 'Create the directory first, or choose a path in an existing one.' : undefined);
   const options = advice === undefined ? { cause } : { cause, hint: advice };
   return new HyperSyncError(writeErrorCode(cause), `Cannot write ${path}: ${message}.`, options);
 }

@@ -1,16 +1,17 @@
 /**
  * @file Keeps root from following a link in a folder that another user can write, such as a node's data directory.
- * `refuseForeignLinks` finds the links that are there. `actAsOwnerOf` also makes those harmless that appear later.
+ * `refuseForeignLinks` finds the links that are there. `actAsOwnerOf` also protects against links that appear later.
  */
 import { lstatSync, readdirSync, statSync, type Stats } from 'node:fs';
 import { HyperSyncError } from './error.ts';
 import { codes } from './errors/codes.ts';
+import { hasSystemCode } from './system-error.ts';
 
 const isRoot = (): boolean => process.geteuid?.() === 0;
 
 /**
- * When run as root, checks these paths and everything below them. Root's own links may lead anywhere. Those of another
- * user may lead only to what that user owns, as for a folder that was moved to another disk.
+ * When run as root, checks these paths and everything below them. Root's own links may lead anywhere. Another user's
+ * link may lead only to something that the same user owns, such as a folder that was moved to another disk.
  *
  * @throws HS-2924 for any other link.
  */
@@ -19,9 +20,9 @@ export function refuseForeignLinks(...paths: readonly string[]): void {
   const seen = new Set<string>();
   const pending = [...paths];
   for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
-    const entry = unlessMissing<Stats>(lstatSync, path);
+    const entry = unlessUnreachable<Stats>(lstatSync, path);
     if (entry === null) continue;
-    const target = entry.isSymbolicLink() ? unlessMissing<Stats>(statSync, path) : entry;
+    const target = entry.isSymbolicLink() ? unlessUnreachable<Stats>(statSync, path) : entry;
     if (entry.uid !== 0 && target?.uid !== entry.uid)
       throw new HyperSyncError(
         codes.foreignLink,
@@ -29,18 +30,18 @@ export function refuseForeignLinks(...paths: readonly string[]): void {
       );
     if (target?.isDirectory() !== true || seen.has(`${target.dev}:${target.ino}`)) continue;
     seen.add(`${target.dev}:${target.ino}`);
-    // A folder of root's that nobody else can write is no node's, and may be as large as the whole system.
+    // A folder that only root can write belongs to no node, and is skipped because it may hold the whole system.
     if (target.uid === 0 && (target.mode & 0o022) === 0) continue;
-    for (const name of unlessMissing((one) => readdirSync(one), path) ?? []) pending.push(`${path}/${name}`);
+    for (const name of unlessUnreachable((one) => readdirSync(one), path) ?? []) pending.push(`${path}/${name}`);
   }
 }
 
 /** A running node deletes files at any time, and a confined root cannot follow what it cannot reach. */
-function unlessMissing<T>(read: (path: string) => T, path: string): T | null {
+function unlessUnreachable<T>(read: (path: string) => T, path: string): T | null {
   try {
     return read(path);
   } catch (thrown) {
-    if (['ENOENT', 'ENOTDIR', 'ELOOP', 'EACCES'].includes((thrown as NodeJS.ErrnoException).code ?? '')) return null;
+    if (hasSystemCode(thrown, 'ENOENT', 'ENOTDIR', 'ELOOP', 'EACCES')) return null;
     throw thrown;
   }
 }
@@ -50,7 +51,7 @@ function unlessMissing<T>(read: (path: string) => T, path: string): T | null {
  * null, and changes nothing, if the owner cannot reach the folder at this path or the process may not change its user.
  */
 export function actAsOwnerOf(folder: string): Disposable | null {
-  const owner = isRoot() ? unlessMissing<Stats>(statSync, folder) : null;
+  const owner = isRoot() ? unlessUnreachable<Stats>(statSync, folder) : null;
   using undo = new DisposableStack();
   if (owner === null || owner.uid === 0) return undo.move();
   const [groups, group] = [process.getgroups!(), process.getegid!()];
@@ -62,11 +63,11 @@ export function actAsOwnerOf(folder: string): Disposable | null {
     process.seteuid!(owner.uid);
     undo.defer(() => process.seteuid!(0));
   } catch (thrown) {
-    if ((thrown as NodeJS.ErrnoException).code === 'EPERM') return null;
+    if (hasSystemCode(thrown, 'EPERM')) return null;
     throw thrown;
   }
   // The folder's own mode does not count, because its owner could change that to keep the process root.
-  return unlessMissing<Stats>(statSync, folder) === null ? null : undo.move();
+  return unlessUnreachable<Stats>(statSync, folder) === null ? null : undo.move();
 }
 
 /** Does some work with the rights of a folder's owner, as far as `actAsOwnerOf` can give them. */

@@ -29,13 +29,13 @@ export interface HostReport {
   readonly pinned: boolean;
   readonly release: number | null;
   readonly packages: Readonly<Record<string, string>>;
-  /** The recent outcomes, oldest first. One that has occurred repeatedly is listed once, with its last time. */
+  /** The recent outcomes, oldest first. A repeated outcome is listed once, with its latest time. */
   readonly outcomes: readonly Outcome[];
 }
 
 /**
- * Recognizes the last report of a host, which names the tier that it had but no release. There is no field for this,
- * because released registries and publishers refuse unknown fields.
+ * Whether a host has sent this report when it was uninstalled. Such a report names a tier but no release. It has no
+ * field of its own for that, because released registries and publishers refuse unknown fields.
  */
 export function isUninstalled({ tier, release }: HostReport): boolean {
   return tier !== null && release === null;

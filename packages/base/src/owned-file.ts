@@ -1,5 +1,6 @@
 import fs from 'node:fs';
 import { dirname } from 'node:path';
+import { hasSystemCode } from './system-error.ts';
 
 const { O_CREAT, O_EXCL, O_NOFOLLOW, O_WRONLY } = fs.constants;
 
@@ -22,13 +23,13 @@ export function createOwnedFile(path: string, chunks: Iterable<Uint8Array>, mode
   }
 }
 
-/** Returns false if this user may not give a file to that group. */
+/** Gives an open file the group of a folder. Returns false if this user may not give a file to that group. */
 function takeGroupOf(folder: string, handle: number): boolean {
   try {
     fs.fchownSync(handle, -1, fs.statSync(folder).gid);
     return true;
   } catch (thrown) {
-    if (['EPERM', 'EINVAL'].includes((thrown as NodeJS.ErrnoException).code ?? '')) return false;
+    if (hasSystemCode(thrown, 'EPERM', 'EINVAL')) return false;
     throw thrown;
   }
 }

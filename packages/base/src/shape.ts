@@ -6,6 +6,7 @@ import { isHyperSyncError } from './error.ts';
 import { LIMITS } from './limits.ts';
 import { parseJson } from './encoding/parse-json.ts';
 
+/** A type guard for one JSON value. */
 export type Shape<T> = (value: unknown) => value is T;
 
 const MAX_TEXT_LENGTH = 1000;
@@ -17,6 +18,7 @@ export function clip(value: string, maxLength = MAX_TEXT_LENGTH): string {
   return value.slice(0, maxLength).replaceAll(CONTROLS, ' ').toWellFormed();
 }
 
+/** Accepts a string of at most this length that has no control characters, so that it is safe to print. */
 export function textUpTo(maxLength: number): Shape<string> {
   return (value): value is string => typeof value === 'string' && value === clip(value, maxLength);
 }
@@ -51,12 +53,14 @@ export function isObject(value: unknown): value is Readonly<Record<string, unkno
 /** A check for each field of an object. */
 export type Fields<T> = { readonly [Name in keyof T]-?: Shape<T[Name]> };
 
+/** Accepts an object whose listed fields pass their checks. */
 export function record<T>(fields: Fields<T>): Shape<T> {
   const checks = Object.entries<Shape<unknown>>(fields);
   return (value): value is T =>
     typeof value === 'object' && value !== null && checks.every(([name, check]) => check(Reflect.get(value, name)));
 }
 
+/** Encodes a value as JSON in UTF-8. */
 export const encode = (value: object): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
 
 /** Parses JSON. Returns null if it is malformed, too large or of another shape. */

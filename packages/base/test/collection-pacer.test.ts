@@ -1,6 +1,6 @@
 import { getHeapStatistics } from 'node:v8';
 import { expect, it, vi } from 'vitest';
-import { CollectionPacer } from '../src/collection-pacer.ts';
+import { CollectionPacer } from '../src/memory/collection-pacer.ts';
 
 it('starts one collection at a time, once the heap and its buffers have outgrown the live data', () => {
   const collect = vi.fn(() => new Promise<void>(() => {}));

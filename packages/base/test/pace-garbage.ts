@@ -1,7 +1,7 @@
 /** @file Produces 400 MiB of garbage that outlives the young generation, and prints the heap's peak in MiB. */
 import { setImmediate } from 'node:timers/promises';
 import { getHeapStatistics } from 'node:v8';
-import { CollectionPacer } from '../src/collection-pacer.ts';
+import { CollectionPacer } from '../src/memory/collection-pacer.ts';
 
 const pacer = new CollectionPacer({ limit: Infinity, isProportional: true });
 const live = [];

@@ -2,6 +2,7 @@ import { readlink } from 'node:fs/promises';
 import { codes, HyperSyncError } from '../index.ts';
 import { requireLinux } from '../platform/index.ts';
 import { findHostTools, NO_OPERATION, probe, SHELL, type HostTools } from './host-tools.ts';
+import { fallbackIf, isSystemCallError } from '../system-error.ts';
 
 const CONTAINMENTS = ['process-tree', 'pid-namespace', 'strongest'] as const;
 
@@ -27,7 +28,10 @@ const USER_NAMESPACE = ['--user', '--map-current-user'];
 /** The init process of a namespace must reap orphans, which a waiting shell does and Node.js does not. */
 const INIT = [SHELL, '-c', '"$@"; exit', 'guard-init'];
 
-/** @throws HS-2563 if the choice is unknown, or the host does not permit it; HS-1620 outside Linux. */
+/**
+ * Finds out how this host can provide the chosen containment.
+ * @throws HS-2563 if the choice is unknown, or the host does not permit it; HS-1620 outside Linux.
+ */
 export async function resolveContainment(choice: ContainmentChoice = 'process-tree'): Promise<Containment> {
   if (!CONTAINMENTS.includes(choice))
     throw new HyperSyncError(
@@ -52,7 +56,7 @@ export async function resolveContainment(choice: ContainmentChoice = 'process-tr
 
 /** The PIDs in the /proc of another PID namespace would name unrelated processes in this one. */
 async function checkProcMount(): Promise<void> {
-  const ownPid = await readlink('/proc/self').catch(() => undefined);
+  const ownPid = await readlink('/proc/self').catch(fallbackIf(isSystemCallError, undefined));
   if (ownPid === String(process.pid)) return;
   throw new HyperSyncError(codes.containmentUnavailable, '/proc is missing or belongs to another PID namespace.', {
     hint: 'Mount the proc file system in this container or chroot.',

@@ -191,6 +191,7 @@ export class GuardedCommand {
   async #drainOutput(): Promise<void> {
     for (const stream of [this.#watchdog?.stdout, this.#watchdog?.stderr]) {
       if (stream?.closed !== false) continue;
+      // The command has ended, so a timeout or an error of the stream can only cost output that nobody waits for.
       await once(stream, 'close', { signal: AbortSignal.timeout(OUTPUT_WAIT_MS) }).catch(() => stream.destroy());
     }
   }

@@ -1,6 +1,7 @@
 import { access, constants, open, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { HostTools } from './host-tools.ts';
+import { fallbackIf, isSystemCallError } from '../system-error.ts';
 
 const DEFAULT_PATH = '/usr/bin:/bin';
 /** How much of a script's first line Linux reads. */
@@ -19,7 +20,7 @@ export async function withParentDeathSignal(
   if (setpriv === undefined) return argv;
   const [file = ''] = argv;
   for (const folder of file.includes('/') ? ['.'] : searchPath.split(':')) {
-    const isStartable = await checkProgram(resolve(cwd, folder, file)).catch(() => false);
+    const isStartable = await checkProgram(resolve(cwd, folder, file)).catch(fallbackIf(isSystemCallError, false));
     if (isStartable) return [setpriv, '--pdeathsig', 'KILL', '--', ...argv];
   }
   return argv;

@@ -11,6 +11,7 @@ import { SHELL, withLockLimit, type HostTools } from './host-tools.ts';
 import type { Marker } from './process-table.ts';
 import { interpreter } from '../platform/processes.ts';
 import { killProgram, LOADER } from './programs.ts';
+import { fallbackIf, isSystemCallError } from '../system-error.ts';
 
 /** Each line on descriptor 3 is `done`, or the seconds within which the next must arrive, where 0 means no limit. */
 const SCRIPT = `
@@ -41,6 +42,7 @@ if [ "$ORPHAN" = true ]; then supervise & else supervise; fi
 /** Each deadline costs the shell two processes, so one is sent only if it differs by this part of the time left. */
 const MIN_CHANGE = 0.1;
 
+/** This process's connection to one such shell. */
 export class Sentinel {
   readonly socket: Socket;
   /** Resolves when the shell has ended, or this side of the socket was closed. */
@@ -52,11 +54,11 @@ export class Sentinel {
     this.closed = new Promise((resolve) => socket.on('error', resolve).on('close', resolve).resume());
   }
 
-  /** Returns undefined on a host without a shell. */
+  /** Starts the shell for the processes that have this marker. Returns undefined on a host without a shell. */
   static async start(tools: HostTools, marker: Marker): Promise<Sentinel | undefined> {
     if (tools.sh === undefined) return undefined;
     // Where Node.js is the init process of a container, an orphan would remain as a zombie.
-    const init = await readlink('/proc/1/exe').catch(() => undefined);
+    const init = await readlink('/proc/1/exe').catch(fallbackIf(isSystemCallError, undefined));
     const env = {
       SCRIPT,
       PROGRAM: killProgram(marker),

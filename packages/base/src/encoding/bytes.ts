@@ -17,10 +17,12 @@ export function fromUtf8(bytes: Uint8Array): string {
 /** JSON form of bytes: a string if they are valid UTF-8, otherwise base64. */
 export type JsonBytes = string | { readonly base64: string };
 
+/** Converts bytes to their JSON form. */
 export function bytesToJson(bytes: Uint8Array): JsonBytes {
   try {
     return fromUtf8(bytes);
   } catch {
+    // Decoding fails only for bytes that are not valid UTF-8.
     return { base64: Buffer.from(bytes).toString('base64') };
   }
 }
@@ -52,6 +54,7 @@ export function bytesEqual(a: Uint8Array, b: Uint8Array): boolean {
   return true;
 }
 
+/** Copies several byte arrays into one new array. */
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   let length = 0;
   for (const part of parts) length += part.length;

@@ -10,6 +10,7 @@ import { describeError, type ErrorCode } from '../errors/table.ts';
 import { LIMITS } from '../limits.ts';
 import { decode, optional, record, text, textUpTo, type Shape } from '../shape.ts';
 import { authorityHash } from './invitation.ts';
+import { hasSystemCode } from '../system-error.ts';
 
 /** The name in the issuer's certificate. The CA also signs for members, which must not receive any secret. */
 export const ISSUER_URI = 'urn:hypersync:issuer';
@@ -35,6 +36,7 @@ interface Answer {
   readonly localHost: string;
 }
 
+/** A client of the service that issues a cluster's certificates. It talks only to a server with the given CA. */
 export class IssuerClient {
   /** The issuer's `host:port`. */
   readonly address: string;
@@ -100,10 +102,10 @@ export async function whileIssuerRestarts<T>(signal: AbortSignal, ask: () => Pro
     try {
       return await ask();
     } catch (thrown) {
-      const cause = isHyperSyncError(thrown) ? (thrown.cause as NodeJS.ErrnoException | undefined) : undefined;
+      const isRestarting =
+        isHyperSyncError(thrown) && hasSystemCode(thrown.cause, 'ECONNREFUSED', 'ECONNRESET', 'EPIPE');
       deadline ??= performance.now() + RESTART_MS;
-      if (!['ECONNREFUSED', 'ECONNRESET', 'EPIPE'].includes(cause?.code ?? '') || performance.now() > deadline)
-        throw thrown;
+      if (!isRestarting || performance.now() > deadline) throw thrown;
     }
   }
 }
@@ -118,11 +120,12 @@ export function requireUnexpired({ validToDate }: X509Certificate, now: number):
   throw new HyperSyncError(codes.invalidCredentials, message, { hint: NEW_CA_STEPS });
 }
 
-/** Drops any further certificates, which the hash does not cover. */
+/** Returns the first certificate of a PEM text. An invitation's hash covers only that one, so the rest are dropped. */
 function firstCertificate(pem: string): string | null {
   try {
     return new X509Certificate(pem).toString();
   } catch {
+    // The constructor only parses, so any error means that the text is not a certificate.
     return null;
   }
 }

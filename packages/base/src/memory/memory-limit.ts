@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { formatSize, parseSize } from '../encoding/size.ts';
 import { HyperSyncError } from '../error.ts';
 import { codes } from '../errors/codes.ts';
+import { orElse } from '../platform/proc.ts';
 
 const MIB = 2 ** 20;
 
@@ -34,7 +35,7 @@ export function allowedMemory(systemRoot = '/'): number {
   return Math.min(totalmem(), controlGroupLimit(systemRoot));
 }
 
-/** Returns the lowest limit of this process's group and those above it. */
+/** Returns the lowest memory limit of this process's control group and its ancestors, or Infinity if none has one. */
 export function controlGroupLimit(systemRoot = '/'): number {
   const groups = readIfPresent(join(systemRoot, 'proc/self/cgroup'));
   const inVersion1 = /^\d+:memory:(\/.*)$/m.exec(groups)?.[1];
@@ -49,9 +50,5 @@ export function controlGroupLimit(systemRoot = '/'): number {
 
 /** Other systems, and containers that hide the groups above their own, lack some of these files. */
 function readIfPresent(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
+  return orElse(() => readFileSync(path, 'utf8'), '');
 }

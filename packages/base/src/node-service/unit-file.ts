@@ -2,6 +2,7 @@
 import { accessSync, constants, existsSync, readdirSync, statSync } from 'node:fs';
 import { LIMITS } from '../limits.ts';
 import { readUserText } from '../user-file.ts';
+import { isSystemCallError } from '../system-error.ts';
 
 /** The folders of system units, by falling precedence. */
 const UNIT_FOLDERS = ['/etc', '/run', '/usr/local/lib', '/usr/lib', '/lib'].map((top) => `${top}/systemd/system`);
@@ -33,7 +34,7 @@ export function readUnitCommand(systemRoot: string, template: string, instance: 
   return words.length === 0 ? null : { words, variables };
 }
 
-/** Lists the unit's file and then its drop-ins, as systemd applies them. Files that are private are left out. */
+/** Lists the unit's file and then its drop-ins, in the order in which systemd applies them, except unreadable files. */
 function unitFiles(systemRoot: string, names: readonly string[]): readonly string[] {
   const folders = UNIT_FOLDERS.map((folder) => `${systemRoot}${folder}`);
   const main = names.flatMap((name) => folders.map((folder) => `${folder}/${name}`)).find((path) => existsSync(path));
@@ -47,17 +48,19 @@ function unitFiles(systemRoot: string, names: readonly string[]): readonly strin
   return [main, ...[...dropIns.keys()].sort().map((name) => dropIns.get(name)!)].filter(isReadable);
 }
 
-/** Lists a folder. One that is missing or private is empty. */
+/** Lists the names in a folder. The list is empty if the folder is missing, or if this user may not read it. */
 export function namesIn(folder: string): readonly string[] {
   return isReadable(folder) && statSync(folder).isDirectory() ? readdirSync(folder).sort() : [];
 }
 
+/** Whether this user can read a path. */
 export function isReadable(path: string): boolean {
   try {
     accessSync(path, constants.R_OK);
     return true;
-  } catch {
-    return false;
+  } catch (thrown) {
+    if (isSystemCallError(thrown)) return false;
+    throw thrown;
   }
 }
 

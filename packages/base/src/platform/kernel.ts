@@ -1,6 +1,7 @@
 /** @file The counters and tables that only Linux offers. Elsewhere, the tables are empty. */
 import { readFile } from 'node:fs/promises';
 import { readProc } from './proc.ts';
+import { fallbackIf, isSystemCallError } from '../system-error.ts';
 
 /** Returns the resident memory that the kernel cannot drop, or else all resident memory. */
 export function anonymousBytes(): number {
@@ -13,7 +14,7 @@ export function bytesRead(): number {
   return Number(/^rchar: (\d+)$/m.exec(readProc('self/io'))?.[1] ?? 0);
 }
 
-/** Returns infinity if there is no limit, or the system does not tell it. */
+/** Returns how many files this process may have open, which is Infinity if the system has no limit or does not say. */
 export function openFileLimit(): number {
   return Number(/^Max open files +(\d+)/m.exec(readProc('self/limits'))?.[1] ?? Number.POSITIVE_INFINITY);
 }
@@ -30,7 +31,9 @@ export function routeTable(): string {
 
 /** Returns the TCP sockets of this network namespace, one in each line. */
 export async function tcpTable(): Promise<string> {
-  const tables = ['tcp', 'tcp6'].map((name) => readFile(`/proc/self/net/${name}`, 'latin1').catch(() => ''));
+  const tables = ['tcp', 'tcp6'].map((name) =>
+    readFile(`/proc/self/net/${name}`, 'latin1').catch(fallbackIf(isSystemCallError, '')),
+  );
   return (await Promise.all(tables)).join('');
 }
 

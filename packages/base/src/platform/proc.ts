@@ -1,11 +1,12 @@
 import { readFileSync } from 'node:fs';
+import { isSystemCallError } from '../system-error.ts';
 
-/** Returns `fallback` if a system call fails, as it does without /proc, or for a process that is gone or foreign. */
+/** Returns `fallback` if a system call fails. Reads of /proc fail for a process that has ended or is another user's. */
 export function orElse<T>(read: () => T, fallback: T): T {
   try {
     return read();
   } catch (thrown) {
-    if ((thrown as NodeJS.ErrnoException).syscall === undefined) throw thrown;
+    if (!isSystemCallError(thrown)) throw thrown;
     return fallback;
   }
 }

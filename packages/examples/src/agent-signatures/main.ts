@@ -35,6 +35,7 @@ const hash = hashOf(statement);
 const verifier = newDriver();
 
 async function collectFrom(signer: string): Promise<string> {
+  // A signer that fails in any way counts as absent, because the others can still reach the threshold.
   const signature = await collector.request(signer, statement, { timeoutMs: 3000 }).catch(() => null);
   if (signature === null) return `${signer}: no reply`;
   const check = committee.addPartialSignature(hash, { signer, signature });

@@ -1,5 +1,5 @@
 import { getHeapStatistics, type HeapInfo } from 'node:v8';
-import { anonymousBytes } from './platform/kernel.ts';
+import { anonymousBytes } from '../platform/kernel.ts';
 
 const MIB = 1024 * 1024;
 /** The growth that is always allowed. It covers the young generation, which V8 collects often by itself. */
