@@ -39,11 +39,20 @@ const GENERATORS: readonly (() => Promise<Files>)[] = [
     ];
   },
   async () => {
-    const { buildPages } = await import('../packages/runtime/web/src/build-pages.ts');
-    const pagesIn = (folder: string): string => buildPages(new URL(`../${folder}/`, import.meta.url));
+    const { routesModule, typesModule } = await import('../packages/runtime/api/src/contract/typescript.ts');
     return [
-      ['packages/runtime/api/src/generated/dashboard-files.ts', pagesIn('packages/runtime/api/src/dashboard')],
-      ['packages/services/federation/src/generated/view-files.ts', pagesIn('packages/services/federation/src/view')],
+      ['packages/runtime/api/src/generated/rest-routes.ts', routesModule()],
+      ['packages/runtime/api/src/generated/rest-types.ts', typesModule()],
+    ];
+  },
+  async () => {
+    const { buildPages } = await import('../packages/runtime/web/src/build-pages.ts');
+    const api = new URL('../packages/runtime/api/src/', import.meta.url);
+    const restModules = [new URL('rest.ts', api), new URL('generated/rest-routes.ts', api)];
+    const view = new URL('../packages/services/federation/src/view/', import.meta.url);
+    return [
+      ['packages/runtime/api/src/generated/dashboard-files.ts', buildPages(new URL('dashboard/', api), restModules)],
+      ['packages/services/federation/src/generated/view-files.ts', buildPages(view)],
     ];
   },
   async () => {

@@ -1,5 +1,6 @@
+import type { StateUsage } from '@hypersync/api/rest';
 import { formatSize } from '@hypersync/base';
-import type { Finding, StateUsage, TransferProgress } from '@hypersync/host';
+import type { Finding, TransferProgress } from '@hypersync/host';
 import { plain, type Style } from './report.ts';
 
 /** Describes the size of the state and its quota, as a sentence. */

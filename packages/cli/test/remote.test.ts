@@ -30,7 +30,7 @@ describe('a frozen node that accepts connections and stops responding', () => {
 
   it.each(['', '{"node":'])('times out, even in the middle of a response: %j', async (words) => {
     partialBody = words;
-    await expect(remote().request('GET', '/v1/cluster')).rejects.toMatchObject(silent);
+    await expect(remote().call('getCluster')).rejects.toMatchObject(silent);
   });
 
   it('times out in the middle of a stream', async () => {
@@ -38,7 +38,7 @@ describe('a frozen node that accepts connections and stops responding', () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     onTestFinished(() => void vi.useRealTimers());
     partialBody = 'one\ntw';
-    const lines = remote().lines('/v1/snapshot');
+    const lines = remote().lines('getSnapshot');
     expect(await lines.next()).toEqual({ done: false, value: 'one' });
     await Promise.all([expect(lines.next()).rejects.toMatchObject(silent), vi.advanceTimersByTimeAsync(50)]);
   });

@@ -119,7 +119,7 @@ describe('a node of hypersync serve', () => {
         interrupted: new AbortController().signal,
       });
       const found: Record<string, number> = {};
-      for await (const line of remote.lines('/metrics')) {
+      for await (const line of remote.lines('getMetrics')) {
         const [, name = '', value] = /^hypersync_certificate_expiry_\w+\{certificate="(\w+)"\} (\d+)$/.exec(line) ?? [];
         if (value !== undefined) found[name] = Number(value);
       }

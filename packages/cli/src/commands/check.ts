@@ -1,5 +1,5 @@
+import type { ClusterCheck, MemberCheck } from '@hypersync/api/rest';
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { ClusterCheck, MemberCheck } from '@hypersync/host';
 import { secondsFlag, type Context } from '../context.ts';
 import { remoteOf, type NodeFlags } from '../remote/endpoints.ts';
 import { plain, quotedList, table, type Style } from '../report.ts';
@@ -16,12 +16,7 @@ export async function check(context: Context, flags: CheckFlags): Promise<number
   const timeoutMs = 1000 * secondsFlag(flags.timeout ?? '5m', '--timeout', { least: 1, most: 3600 });
   const remote = remoteOf(context, flags);
   report.note('The members are verifying their files.');
-  const result = await remote.request<ClusterCheck>(
-    'POST',
-    `/v1/cluster/check?timeoutMs=${timeoutMs}`,
-    undefined,
-    timeoutMs,
-  );
+  const result = await remote.withExtraTime(timeoutMs).call('checkCluster', { query: { timeoutMs } });
   report.result({ schemaVersion: 1, kind: 'check', ...result }, checkText(result, report.style));
   const problem = problemOf(result);
   if (problem === null) return 0;

@@ -1,5 +1,5 @@
+import type { DataLoss, Migration, MigrationPlan, MigrationTarget } from '@hypersync/api/rest';
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { DataLoss, JoinProgress } from '@hypersync/host';
 import type { AuthorizerFlags, EpochChange } from '../remote/authorizers.ts';
 import { jsonObjectFlag, usageError, type Context } from '../context.ts';
 import { remoteOf } from '../remote/endpoints.ts';
@@ -17,20 +17,6 @@ export interface MigrateFlags extends AuthorizerFlags {
   readonly allowWeaker?: boolean;
 }
 
-interface Plan {
-  readonly from: { readonly epoch: number; readonly mechanism: string };
-  readonly to: { readonly epoch: number; readonly mechanism: string };
-  readonly kind: 'direct' | 'consent' | 'refused';
-  readonly losses: readonly string[];
-  /** Nodes of earlier releases do not report these two. */
-  readonly data?: readonly DataLoss[];
-  readonly stoppedOperations?: readonly string[];
-  readonly problems: Readonly<Record<string, string>>;
-  readonly askers: number;
-  readonly possible: boolean;
-  readonly reason: string | null;
-}
-
 /**
  * Runs a migration subcommand. `plan` is a dry run, `start` migrates the running cluster, `status` shows progress,
  * `verify` checks that all members started the epoch with the same state, and `abort` stops it while that is still
@@ -46,7 +32,7 @@ export async function migrate(context: Context, flags: MigrateFlags, action: Mig
   const { to, protocolConfig, allowWeaker } = flags;
   const change = { words: ['migrate', 'start'], flags: { to, protocolConfig, allowWeaker } };
   if (action === 'start') return migrateTo(context, flags, change, target);
-  const plan = await remote.request<Plan>('POST', '/v1/cluster/migration/plan', target);
+  const plan = await remote.call('planMigration', { body: target });
   const { kind: move, ...facts } = plan;
   const { api, config, tokenFile, ca, cert, key } = flags;
   const access = { api, config, tokenFile, ca, cert, key };
@@ -60,11 +46,13 @@ export async function migrateTo(
   context: Context,
   flags: MigrateFlags,
   change: EpochChange,
-  wanted: object,
+  wanted: MigrationTarget,
 ): Promise<number> {
   const { report } = context;
   const target = flags.allowWeaker === true ? { ...wanted, allowWeaker: true } : wanted;
-  const { epoch, mechanism, effect, savedTo } = await changeEpoch(context, flags, change, target);
+  const { epoch, mechanism, effect, savedTo } = await changeEpoch(context, flags, change, 'startMigration', {
+    body: target,
+  });
   const outcome = change.words[0] === 'members' ? 'The members are changed' : 'The migration is complete';
   const summary = effect === 'unchanged' ? 'The cluster already matches the target' : outcome;
   const saved = savedTo === undefined ? '' : `\nThe node has saved the dropped and changed data in ${plain(savedTo)}.`;
@@ -75,45 +63,34 @@ export async function migrateTo(
   return 0;
 }
 
-interface Progress {
-  readonly phase: string;
-  readonly epoch: number;
-  readonly mechanism: string;
-  readonly behind: readonly string[];
-  readonly joining?: readonly JoinProgress[];
-  readonly agreement: Readonly<Record<string, boolean | null>>;
-  readonly certificate: {
-    readonly confidence: string;
-    readonly signatures: readonly { readonly member: string }[];
-  } | null;
-}
-
 async function verifyMigration({ report }: Context, remote: Remote): Promise<number> {
-  const found = await remote.request<Progress>('GET', '/v1/cluster/migration');
+  const found = await remote.call('getMigration');
   const reporting = (what: boolean | null): readonly string[] =>
     Object.keys(found.agreement).filter((member) => found.agreement[member] === what);
   const [other, silent] = [reporting(false), reporting(null)];
-  const summary =
-    other.length > 0
-      ? `These members started with a different state: ${quotedList(other)}. That is expected only under quorum, with faultyStores or with members of a release before 0.5.0.`
-      : silent.length > 0
-        ? `No member reported a different state, but these have not reported yet: ${quotedList(silent)}.`
-        : 'Every member started with the same state.';
   report.result(
     { schemaVersion: 1, kind: 'migration', ...found },
-    `Epoch ${found.epoch} of ${found.mechanism}: ${summary}${signedBy(found)}`,
+    `Epoch ${found.epoch} of ${found.mechanism}: ${agreementText({ other, silent })}${signedBy(found)}`,
   );
   return other.length > 0 ? new HyperSyncError(codes.invalidEpoch, '').exitCode : 0;
 }
 
-function signedBy({ certificate }: Progress): string {
+function agreementText({ other, silent }: Readonly<Record<'other' | 'silent', readonly string[]>>): string {
+  if (other.length > 0)
+    return `These members started with a different state: ${quotedList(other)}. That is expected only under quorum, with faultyStores or with members of a release before 0.5.0.`;
+  if (silent.length > 0)
+    return `No member reported a different state, but these have not reported yet: ${quotedList(silent)}.`;
+  return 'Every member started with the same state.';
+}
+
+function signedBy({ certificate }: Migration): string {
   if (certificate === null) return '';
   const names = quotedList(certificate.signatures.map(({ member }) => member));
   return ` The epoch certificate is signed by ${names} (${certificate.confidence} confidence).`;
 }
 
 async function cancelMigration({ report }: Context, remote: Remote): Promise<number> {
-  const { cancelled } = await remote.request<{ readonly cancelled: boolean }>('POST', '/v1/cluster/migration/cancel');
+  const { cancelled } = await remote.call('cancelMigration');
   const summary = cancelled
     ? 'The migration was cancelled. Nothing has changed.'
     : 'Nothing was cancelled: this node has no migration in progress, or its epoch is already ending. To revert, start another migration.';
@@ -122,21 +99,24 @@ async function cancelMigration({ report }: Context, remote: Remote): Promise<num
 }
 
 async function migrationStatus({ report }: Context, remote: Remote): Promise<number> {
-  const found = await remote.request<Progress>('GET', '/v1/cluster/migration');
+  const found = await remote.call('getMigration');
   const { phase, epoch, mechanism, behind, joining = [] } = found;
   const late = behind.length === 0 ? '' : `; members still entering it: ${quotedList(behind)}`;
-  // `draining` also occurs just after a cluster forms or a node starts.
-  const summary =
-    { idle: 'No migration is in progress', draining: 'Not every member has confirmed the current epoch yet' }[phase] ??
-    `The migration is in the ${phase} phase`;
   report.result(
     { schemaVersion: 1, kind: 'migration', ...found },
-    [`${summary}. Epoch ${epoch} runs ${mechanism}${late}.`, ...joining.map(describeJoining)].join('\n'),
+    [`${phaseText(phase)}. Epoch ${epoch} runs ${mechanism}${late}.`, ...joining.map(describeJoining)].join('\n'),
   );
   return 0;
 }
 
-function planText(plan: Plan, command: string): string {
+function phaseText(phase: Migration['phase']): string {
+  if (phase === 'idle') return 'No migration is in progress';
+  // `draining` also occurs just after a cluster forms or a node starts.
+  if (phase === 'draining') return 'Not every member has confirmed the current epoch yet';
+  return `The migration is in the ${phase} phase`;
+}
+
+function planText(plan: MigrationPlan, command: string): string {
   const { from, to, kind, losses, askers, problems, possible, reason, data = [], stoppedOperations = [] } = plan;
   const notReady = Object.entries(problems).map(([member, why]) => `  node "${member}" ${why}`);
   return [
@@ -168,6 +148,8 @@ function byzantineHint(askers: number): readonly string[] {
       ];
 }
 
-function targetOf(mechanism: string, { protocolConfig: config }: MigrateFlags): object {
-  return { mechanism, ...(config === undefined ? {} : { config: jsonObjectFlag(config, '--protocol-config') }) };
+function targetOf(mechanism: string, { protocolConfig: config }: MigrateFlags): MigrationTarget {
+  if (config === undefined) return { mechanism };
+  // The node checks the values against the contract, and names a wrong one in its error.
+  return { mechanism, config: jsonObjectFlag(config, '--protocol-config') as MigrationTarget['config'] };
 }

@@ -4,12 +4,13 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { codes, HyperSyncError, shellWord, type ErrorCode } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, shellWord, type ErrorCode } from '@hypersync/base';
 import { checkNodes } from '@hypersync/host';
 import { formatAddress, freePort, loopbackHost } from '@hypersync/network';
 import { clusterFiles } from '../cluster-files.ts';
 import { aborted, integerFlag, type Context } from '../context.ts';
 import { withInstallation } from '../installation.ts';
+import { Remote } from '../remote/remote.ts';
 import { table } from '../report.ts';
 import { defaultInstalledMechanism } from '../default-mechanism.ts';
 import { writeFiles } from './certs.ts';
@@ -44,13 +45,19 @@ export async function demo(context: Context, flags: DemoFlags): Promise<number> 
     report.note(`Starting ${count} nodes with ${mechanism}, each in its own process, connected by mutual TLS.`);
     for (const id of ids) processes.push(startNode(context, join(folder, id, 'node.yaml')));
     const nodes = await Promise.all(processes.map((process, i) => ready(process, ids[i]!)));
-    const value = await firstDecision(nodes[0]!.api);
+    const remote = new Remote({
+      api: nodes[0]!.api,
+      token: null,
+      credentials: null,
+      interrupted: environment.interrupted,
+    });
+    const value = await firstDecision(remote);
     const client = {
       addresses: members.map(({ clientAddress }) => clientAddress),
       folder: join(folder, 'clients/app'),
     };
     const info = { mechanism, folder, nodes, client, value };
-    const text = demoText(context, info, await leaderOf(nodes[0]!.api));
+    const text = demoText(context, info, (await remote.call('getCluster')).leader);
     report.item({ schemaVersion: 1, kind: 'demo', ...info, value: value ?? '' }, text);
     await aborted(environment.interrupted);
     return 0;
@@ -129,25 +136,17 @@ async function ready(process: ChildProcess, id: string): Promise<DemoNode> {
 }
 
 /** Writes a key and returns its value, or null if the mechanism has no keys. */
-async function firstDecision(api: string): Promise<string | null> {
-  const answer = await fetch(`${api}/v1/proposals`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ key: 'hello', value: 'world', timeoutMs: 30_000 }),
-  });
-  const { value, code, detail } = (await answer.json()) as { value?: string; code?: string; detail?: string };
-  if (answer.ok && value !== undefined) return value;
-  if (code === codes.unsupportedOperation) return null;
-  throw new HyperSyncError(
-    codes.requestTimeout,
-    `The cluster started, but its first proposal failed: ${code ?? answer.status} ${detail ?? ''}`,
-  );
-}
-
-/** Returns null if the mechanism has no leader. */
-async function leaderOf(api: string): Promise<string | null> {
-  const answer = await fetch(`${api}/v1/cluster`);
-  return ((await answer.json()) as { leader?: string | null }).leader ?? null;
+async function firstDecision(remote: Remote): Promise<string | null> {
+  const body = { key: 'hello', value: 'world', timeoutMs: 30_000 };
+  try {
+    await remote.call('propose', { body });
+    return body.value;
+  } catch (cause) {
+    if (!isHyperSyncError(cause)) throw cause;
+    if (cause.code === codes.unsupportedOperation) return null;
+    const message = `The cluster started, but its first proposal failed: ${cause.code} ${cause.message}`;
+    throw new HyperSyncError(codes.requestTimeout, message, { cause });
+  }
 }
 
 interface DemoInfo {

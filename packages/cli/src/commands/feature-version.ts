@@ -1,3 +1,4 @@
+import type { CurrentMechanism, MigrationPlan } from '@hypersync/api/rest';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { FEATURE_VERSION } from '@hypersync/host';
 import type { AuthorizerFlags } from '../remote/authorizers.ts';
@@ -12,16 +13,6 @@ export interface FeatureVersionFlags extends AuthorizerFlags {
   readonly allowWeaker?: boolean;
 }
 
-interface InUse {
-  readonly mechanism: string;
-  readonly epoch: number;
-  /** Nodes of release 0.1.0 do not report it. */
-  readonly featureVersion?: number;
-  /** The mechanism's own format, and the newest of the node's plugin. Nodes of earlier releases report neither. */
-  readonly format?: number;
-  readonly newestFormat?: number;
-}
-
 /** What a raise changes. */
 interface Raise {
   readonly target: { readonly mechanism: string; readonly featureVersion: number; readonly format?: number };
@@ -30,14 +21,11 @@ interface Raise {
   readonly consequence: string;
 }
 
-interface Readiness {
-  /** The kind of the plan. A raise keeps the mechanism, so it is `refused` only if that cannot end an epoch. */
-  readonly kind?: 'direct' | 'consent' | 'refused';
-  /** Why each member is not ready, worded to follow its name. */
-  readonly problems: Readonly<Record<string, string>>;
-  /** What prevents the raise; null if nothing does. */
-  readonly reason: string | null;
-}
+/**
+ * Whether the members are ready for a raise. A raise keeps the mechanism, so its kind is `refused` only if the
+ * mechanism cannot end an epoch.
+ */
+type Readiness = Pick<MigrationPlan, 'problems' | 'reason'> & Partial<Pick<MigrationPlan, 'kind'>>;
 
 const READY: Readiness = { problems: {}, reason: null };
 const NO_EPOCH_END_REMEDY =
@@ -66,7 +54,7 @@ export async function featureVersion(
   action: 'show' | 'raise',
 ): Promise<number> {
   const remote = remoteOf(context, flags);
-  const inUse = await remote.request<InUse>('GET', '/v1/cluster/mechanism');
+  const inUse = await remote.call('getMechanismInUse');
   const { epoch, featureVersion: current = 1, format = 1, newestFormat = format } = inUse;
   const print = (changed: boolean, { problems, reason }: Readiness, text: string): number => {
     const versions = changed
@@ -98,13 +86,19 @@ export async function featureVersion(
     );
   const { allowWeaker } = flags;
   const change = { words: ['feature-version', 'raise'], flags: { yes: true, allowWeaker } };
-  const target = { ...raise.target, fromEpoch: epoch };
-  await changeEpoch(context, flags, change, allowWeaker === true ? { ...target, allowWeaker } : target);
+  await changeEpoch(context, flags, change, 'startMigration', {
+    body: { ...raise.target, fromEpoch: epoch, allowWeaker },
+  });
   return print(true, READY, `The cluster is now at ${raise.subject}.`);
 }
 
 /** Returns null if the cluster has the newest of both. */
-function raiseOf({ mechanism, featureVersion: current = 1, format = 1, newestFormat = format }: InUse): Raise | null {
+function raiseOf({
+  mechanism,
+  featureVersion: current = 1,
+  format = 1,
+  newestFormat = format,
+}: CurrentMechanism): Raise | null {
   const steps: (readonly [subject: string, tooOld: string])[] = [];
   if (current < FEATURE_VERSION) steps.push([`feature version ${FEATURE_VERSION}`, 'a release before 0.5.0']);
   if (newestFormat > format)
@@ -118,7 +112,7 @@ function raiseOf({ mechanism, featureVersion: current = 1, format = 1, newestFor
   };
 }
 
-function formatLines({ mechanism, format = 1, newestFormat = format }: InUse): readonly string[] {
+function formatLines({ mechanism, format = 1, newestFormat = format }: CurrentMechanism): readonly string[] {
   if (newestFormat === 1) return [];
   const newest =
     newestFormat > format ? `. The plugin on this node also has format ${newestFormat}` : ', the newest on this node';
@@ -126,10 +120,14 @@ function formatLines({ mechanism, format = 1, newestFormat = format }: InUse): r
 }
 
 /** Has every member run its preflight checks for the raise. */
-async function readinessOf(remote: Remote, { featureVersion: current }: InUse, { target }: Raise): Promise<Readiness> {
+async function readinessOf(
+  remote: Remote,
+  { featureVersion: current }: CurrentMechanism,
+  { target }: Raise,
+): Promise<Readiness> {
   if (current === undefined) return outdatedNode(remote);
   try {
-    return await remote.request('POST', '/v1/cluster/migration/plan', target);
+    return await remote.call('planMigration', { body: target });
   } catch (error) {
     // The version is the only setting in the request that a node can find invalid.
     if (isHyperSyncError(error) && error.code === codes.invalidConfiguration) return outdatedNode(remote);
@@ -139,7 +137,7 @@ async function readinessOf(remote: Remote, { featureVersion: current }: InUse, {
 
 /** Returns the readiness of a cluster whose answering node does not know the newest feature version. */
 async function outdatedNode(remote: Remote): Promise<Readiness> {
-  const { node } = await remote.request<{ readonly node: string }>('GET', '/v1/cluster');
+  const { node } = await remote.call('getCluster');
   const problem = `runs a release that does not support feature version ${FEATURE_VERSION}, and cannot check the other members`;
   return { problems: { [node]: problem }, reason: `Node "${node}" ${problem}` };
 }
@@ -150,7 +148,7 @@ function remedyFor({ kind, problems }: Readiness): string {
   return 'Upgrade and start every member, and remove those that are permanently lost.';
 }
 
-function readinessText(inUse: InUse, { consequence }: Raise, { kind, problems, reason }: Readiness): string {
+function readinessText(inUse: CurrentMechanism, { consequence }: Raise, { kind, problems, reason }: Readiness): string {
   const { featureVersion: current = 1 } = inUse;
   const additions = [...ADDITIONS].flatMap(([version, what]) =>
     version > current ? `Version ${version} ${what}.` : [],

@@ -1,3 +1,4 @@
+import type { Members, MigrationTarget, Peer } from '@hypersync/api/rest';
 import { codes, errorFrom, isHyperSyncError } from '@hypersync/base';
 import { site, steps } from '@hypersync/base/steps';
 import { survives } from '@hypersync/manifest';
@@ -13,38 +14,12 @@ import { readSecurity } from './access/change.ts';
 import { migrateTo } from './cluster.ts';
 import { licenseLines } from './status/licenses.ts';
 import { isInProgress } from './upgrade/format.ts';
-import { memberRelease, upgradeLines, type ReportedUpgrades } from './upgrade/summary.ts';
+import { memberRelease, upgradeLines } from './upgrade/summary.ts';
 
 /** The same limit as for `weight` in the configuration file. */
 const MAX_WEIGHT = 2 ** 32;
 
-interface Member {
-  readonly id: string;
-  readonly weight: number;
-  /** Nodes of earlier releases do not report it. */
-  readonly address?: string;
-  readonly publicKey?: string;
-  readonly peer: {
-    readonly connected: boolean;
-    readonly phi: number | null;
-    readonly roundTripMicros: number | null;
-    readonly problem: string | null;
-  } | null;
-}
-
-interface Members extends ReportedUpgrades {
-  readonly epoch: number;
-  readonly members: readonly Member[];
-  readonly mayStillFail: number;
-  readonly haveKeys: boolean;
-}
-
-interface NewMember {
-  readonly id: string;
-  readonly address: string;
-  readonly publicKey?: string;
-  readonly weight?: number;
-}
+type NewMember = NonNullable<MigrationTarget['members']>[number];
 
 export type MembersAction = 'list' | 'add' | 'update' | 'replace' | 'remove';
 
@@ -68,26 +43,13 @@ export async function members(
     if (action !== 'remove' || errorFrom(thrown).code !== codes.notFounded) throw thrown;
     return (await import('./hosts/founders.ts')).removeFounders(context, named);
   }
-  const present = await remote.request<Members>('GET', '/v1/cluster/members');
-  if (action === 'list') {
-    const { epoch, mayStillFail } = present;
-    const all = present.members.map(({ id, weight, peer, address }) => ({
-      id,
-      weight,
-      peer,
-      ...(address !== undefined && { address }),
-      ...memberRelease(present, id),
-    }));
-    const upgrade = present.upgrades?.upgrade ?? null;
-    const body = { schemaVersion: 1, kind: 'members', epoch, members: all, mayStillFail, upgrade } as const;
-    context.report.result(body, membersText(present, context.report.style));
-    return 0;
-  }
+  const present = await remote.call('listMembers');
+  if (action === 'list') return printMembers(context, present);
   if (action === 'update') return updateAddresses(context, flags, named, present);
   const removes: readonly string[] = { add: [], replace: named.slice(0, 1), remove: named }[action];
   if (action === 'replace') requireNotReplaced(named, flags, present);
-  const stranger = removes.find((name) => !present.members.some(({ id }) => id === name));
-  if (stranger !== undefined) throw usageError(`Node ${JSON.stringify(stranger)} is not a member.`);
+  const nonMember = removes.find((name) => !present.members.some(({ id }) => id === name));
+  if (nonMember !== undefined) throw usageError(`Node ${JSON.stringify(nonMember)} is not a member.`);
   const { added, ...inPlace } =
     action === 'replace'
       ? replacementOf(named, flags, present)
@@ -96,7 +58,7 @@ export async function members(
   const staying = present.members.filter(({ id }) => !removes.includes(id)).map(({ id }) => ({ id, address: '' }));
   if (staying.length === 0) throw usageError('At least one member must remain.');
   const next = [...staying, ...added];
-  const { mechanism } = await remote.request<{ readonly mechanism: string }>('GET', '/v1/cluster/mechanism');
+  const { mechanism } = await remote.call('getMechanismInUse');
   const target = { mechanism, members: next, ...inPlace, fromEpoch: present.epoch };
   const { publicKey, weight, allowWeaker } = flags;
   const change = {
@@ -118,6 +80,21 @@ export async function members(
   return exitCode;
 }
 
+function printMembers(context: Context, present: Members): number {
+  const { epoch, mayStillFail } = present;
+  const all = present.members.map(({ id, weight, peer, address }) => ({
+    id,
+    weight,
+    peer,
+    ...(address !== undefined && { address }),
+    ...memberRelease(present, id),
+  }));
+  const upgrade = present.upgrades?.upgrade ?? null;
+  const body = { schemaVersion: 1, kind: 'members', epoch, members: all, mayStillFail, upgrade } as const;
+  context.report.result(body, membersText(present, context.report.style));
+  return 0;
+}
+
 function retireStep(node: string): string {
   const here = site();
   if (here.kind === 'service')
@@ -136,10 +113,7 @@ async function updateAddresses(
     throw usageError('members update changes only addresses, so it takes neither --public-key nor --weight.');
   const moved = named.map(parseMember);
   requireDistinct(moved);
-  const { mechanism } = await remoteOf(context, flags).request<{ readonly mechanism: string }>(
-    'GET',
-    '/v1/cluster/mechanism',
-  );
+  const { mechanism } = await remoteOf(context, flags).call('getMechanismInUse');
   const addresses = Object.fromEntries(moved.map(({ id, address }) => [id, address]));
   const change = { words: ['members', 'update', ...named], flags: { allowWeaker: flags.allowWeaker } };
   const exitCode = await migrateTo(context, flags, change, { mechanism, addresses, fromEpoch: present.epoch });
@@ -156,7 +130,7 @@ async function updateAddresses(
 
 async function hasPersonalData(remote: Remote): Promise<boolean> {
   try {
-    await remote.request('GET', '/v1/personal-data');
+    await remote.call('getDataKeys');
     return true;
   } catch (thrown) {
     if (isHyperSyncError(thrown)) return false;
@@ -287,6 +261,11 @@ function newMember(
   };
 }
 
+function connectionText(peer: Peer | null): string {
+  if (peer === null) return 'this node';
+  return peer.connected ? 'connected' : `unreachable: ${peer.problem ?? 'never connected'}`;
+}
+
 function membersText(present: Members, style: Style): string {
   const { epoch, members: all, mayStillFail } = present;
   const upgrade = present.upgrades?.upgrade ?? null;
@@ -298,7 +277,7 @@ function membersText(present: Members, style: Style): string {
   const rows = all.map(({ id, weight, peer, address }) => [
     id,
     String(weight),
-    peer === null ? 'this node' : peer.connected ? 'connected' : `unreachable: ${peer.problem ?? 'never connected'}`,
+    connectionText(peer),
     peer?.roundTripMicros == null ? '' : `${(peer.roundTripMicros / 1000).toFixed(1)} ms`,
     peer?.phi == null ? '' : peer.phi.toFixed(1),
     releaseCell(id),

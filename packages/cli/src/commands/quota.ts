@@ -1,5 +1,6 @@
+import type { Cluster } from '@hypersync/api/rest';
 import { codes, formatSize, HyperSyncError, parseSize } from '@hypersync/base';
-import { STORE_SETTING_RANGES, type NodeReport, type StoreSettings } from '@hypersync/host';
+import { STORE_SETTING_RANGES, type StoreSettings } from '@hypersync/host';
 import { hasFeature } from '@hypersync/kv-model';
 import type { AuthorizerFlags } from '../remote/authorizers.ts';
 import { integerFlag, usageError, type Context } from '../context.ts';
@@ -23,12 +24,14 @@ export async function setQuota(context: Context, flags: QuotaFlags, size?: strin
       'No limit was given.',
       'Give a size such as 4GiB, or run hypersync quota set --help for the others.',
     );
-  const cluster = await remoteOf(context, flags).request<NodeReport>('GET', '/v1/cluster');
+  const cluster = await remoteOf(context, flags).call('getCluster');
   requireStore(cluster);
   if ((store.requestBytes ?? store.txnOperations) !== undefined) requireRequestLimits(cluster);
   const given = { history: flags.history, 'request-size': flags.requestSize, 'txn-operations': flags.txnOperations };
   const change = { words: ['quota', 'set', ...(size === undefined ? [] : [size])], flags: given };
-  await changeEpoch(context, flags, change, { mechanism: cluster.mechanism.id, fromEpoch: cluster.epoch, store });
+  await changeEpoch(context, flags, change, 'startMigration', {
+    body: { mechanism: cluster.mechanism.id, fromEpoch: cluster.epoch, store },
+  });
   return showQuota(context, flags);
 }
 
@@ -37,8 +40,8 @@ export async function showQuota(context: Context, flags: QuotaFlags): Promise<nu
   const { report } = context;
   const remote = remoteOf(context, flags);
   const [{ state = null, mechanism }, inUse] = await Promise.all([
-    remote.request<NodeReport>('GET', '/v1/cluster'),
-    remote.request<{ readonly store?: StoreSettings }>('GET', '/v1/cluster/mechanism'),
+    remote.call('getCluster'),
+    remote.call('getMechanismInUse'),
   ]);
   const store = mechanism.guarantee === 'total-order' ? inUse.store : undefined;
   const facts = {
@@ -88,7 +91,7 @@ function sizeIn(size: string, setting: keyof StoreSettings, subject: string, exa
   );
 }
 
-function requireRequestLimits({ featureVersion = 1 }: NodeReport): void {
+function requireRequestLimits({ featureVersion = 1 }: Cluster): void {
   if (hasFeature(featureVersion, 'etcdLimits')) return;
   throw new HyperSyncError(
     codes.unsupportedOperation,
@@ -101,7 +104,7 @@ function settingsHint(id: string): string {
   return `hypersync info ${id} lists its settings. Change them with hypersync migrate start --to ${id} --protocol-config JSON.`;
 }
 
-function requireStore({ mechanism: { id, guarantee }, featureVersion = 1 }: NodeReport): void {
+function requireStore({ mechanism: { id, guarantee }, featureVersion = 1 }: Cluster): void {
   if (guarantee !== 'total-order')
     throw new HyperSyncError(codes.unsupportedOperation, `Mechanism "${id}" has its own limits on the state.`, {
       hint: settingsHint(id),

@@ -28,7 +28,7 @@ export async function select(context: Context, flags: SelectFlags, mechanism: st
   if (!hasNode && context.root !== null) return selectForInstallation(context, wanted);
   const selected: { readonly api: string; readonly effect: string }[] = [];
   for (const remote of remotesOf(context, flags)) {
-    const { effect } = await remote.request<{ readonly effect: string }>('PUT', '/v1/cluster/mechanism', wanted);
+    const { effect } = await remote.call('selectMechanism', { body: wanted });
     selected.push({ api: remote.address, effect });
   }
   const lines = selected.map(({ api, effect }) =>

@@ -1,6 +1,6 @@
 /** @file The settings with which a running cluster uses a mechanism, as `info` and `status` show them. */
+import type { Setting } from '@hypersync/api/rest';
 import { isHyperSyncError } from '@hypersync/base';
-import type { SettingInForce } from '@hypersync/host';
 import type { Context } from '../context.ts';
 import { namedApis, ownNode, remoteOf, type NodeFlags } from '../remote/endpoints.ts';
 import { plain, table } from '../report.ts';
@@ -8,7 +8,7 @@ import { shellCommand } from '../shell-command.ts';
 
 export interface InForce {
   readonly epoch: number;
-  readonly settings: readonly SettingInForce[];
+  readonly settings: readonly Setting[];
 }
 
 /** `info` also works without a cluster, so it does not wait long for the node of this host. */
@@ -24,8 +24,7 @@ export async function askInForce(context: Context, flags: NodeFlags, id: string)
     if (!isNamed && ownNode(context, flags) === null) return null;
     const remote = isNamed ? remoteOf(context, flags) : remoteOf(context, flags).withTimeout(LOCAL_TIMEOUT_MS);
     // Nodes of earlier releases do not report the owners of their settings.
-    type Answer = Partial<InForce> & Pick<InForce, 'epoch'> & { readonly mechanism: string };
-    const { mechanism, epoch, settings } = await remote.request<Answer>('GET', '/v1/cluster/mechanism');
+    const { mechanism, epoch, settings } = await remote.call('getMechanismInUse');
     return mechanism === id && settings !== undefined ? { epoch, settings } : null;
   } catch (thrown) {
     if (flags.api !== undefined || !isHyperSyncError(thrown)) throw thrown;
@@ -45,11 +44,7 @@ export function inForceText(id: string, { epoch, settings }: InForce): string {
 }
 
 /** Says which defaults the cluster has yet to apply, and what the plugin objects to. */
-export function settingsLines(
-  id: string,
-  pending: readonly SettingInForce[],
-  problem: string | null,
-): readonly string[] {
+export function settingsLines(id: string, pending: readonly Setting[], problem: string | null): readonly string[] {
   const changes = pending.map((one) => `${one.name} ${valueText(one.value)} -> ${valueText(one.default)}`);
   const lines =
     pending.length === 0 ? [] : [`This node's release has other defaults for ${id}: ${changes.join(', ')}.`];
@@ -65,16 +60,16 @@ export function settingsLines(
   return lines.map(plain);
 }
 
-function sourceText({ source, value, default: installed }: SettingInForce): string {
+function sourceText({ source, value, default: installed }: Setting): string {
   const other = installed === null ? 'has no default' : `has the default ${valueText(installed)}`;
   if (source === 'operator') return `chosen by the operator; this release ${other}`;
   if (value === installed) return "the vendor's default";
   return `${value === null ? 'left to the plugin' : 'the default of another release'}; this release ${other}`;
 }
 
-const valueText = (value: SettingInForce['value']): string => (value === null ? 'none' : JSON.stringify(value));
+const valueText = (value: Setting['value']): string => (value === null ? 'none' : JSON.stringify(value));
 
-function resetCommand(id: string, settings: readonly SettingInForce[]): string {
+function resetCommand(id: string, settings: readonly Setting[]): string {
   const protocolConfig = JSON.stringify(Object.fromEntries(settings.map(({ name }) => [name, null])));
   return shellCommand(['migrate', 'start'], { to: id, protocolConfig });
 }

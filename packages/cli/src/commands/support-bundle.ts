@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import { cannotWrite, errorFrom, type JsonValue } from '@hypersync/base';
+import { cannotWrite, errorFrom } from '@hypersync/base';
 import { uncheckedOffer } from '../configuration.ts';
 import { absolute, type Context } from '../context.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../remote/endpoints.ts';
@@ -11,6 +11,16 @@ import { locateNode } from './data-directory/locate.ts';
 export interface BundleFlags extends NodeFlags {
   readonly out?: string;
 }
+
+/** The sections that hold a response of the node, each with the operation that returns it. */
+const API_SECTIONS = [
+  ['node', 'getInstallation'],
+  ['cluster', 'getCluster'],
+  ['cluster/mechanism', 'getMechanismInUse'],
+  ['cluster/migration', 'getMigration'],
+  ['cluster/activity', 'getActivity'],
+  ['cluster/events', 'listEvents'],
+] as const;
 
 /** Fields that are always redacted. The sender reviews the rest before sharing the file. */
 const REDACTED = new Set(['customer', 'serial', 'token', 'key']);
@@ -28,9 +38,7 @@ export async function supportBundle(context: Context, flags: BundleFlags): Promi
     ['configuration', () => configurationOf(context, flags)],
     ['units', () => describeUnits(environment.env)],
     ['installation', () => installationOf(context)],
-    ...['node', 'cluster', 'cluster/mechanism', 'cluster/migration', 'cluster/activity', 'cluster/events'].map(
-      (path) => [path, () => remoteOf(context, flags).request<JsonValue>('GET', `/v1/${path}`)] as const,
-    ),
+    ...API_SECTIONS.map(([name, id]) => [name, () => remoteOf(context, flags).call(id)] as const),
   ];
   // Collect concurrently, so that an unresponsive node costs only one timeout.
   const sections = Object.fromEntries(

@@ -2,8 +2,9 @@
  * @file Finds the members that must each receive a request to change the cluster. Byzantine members do not trust a
  * relayed request, so one member's API is not enough.
  */
+import type { CurrentMechanism } from '@hypersync/api/rest';
 import { codes, errorFrom, type HyperSyncError } from '@hypersync/base';
-import { quorumOf, type Epoch } from '@hypersync/host';
+import { quorumOf } from '@hypersync/host';
 import { hasFeature } from '@hypersync/kv-model';
 import { activeCatalog } from '../catalog.ts';
 import { usageError, type Context } from '../context.ts';
@@ -27,13 +28,6 @@ export interface EpochChange {
   readonly addsMembers?: boolean;
   /** Whether the runtime counts the requests, instead of the mechanism that is asked to end its epoch. */
   readonly isCountedByHosts?: boolean;
-}
-
-interface MechanismInUse {
-  readonly mechanism: string;
-  readonly config: Epoch['config'];
-  /** Nodes of release 0.1.0 do not report it. */
-  readonly featureVersion?: number;
 }
 
 /**
@@ -89,17 +83,17 @@ export async function askAuthorizers<T>(remotes: readonly Remote[], ask: (remote
 }
 
 /** Returns the mechanism with the settings that it runs with. Under governance, the weights are already capped. */
-async function mechanismInUse(remote: Remote): Promise<MechanismInUse> {
-  const inUse = await remote.request<MechanismInUse>('GET', '/v1/cluster/mechanism');
+async function mechanismInUse(remote: Remote): Promise<CurrentMechanism> {
+  const inUse = await remote.call('getMechanismInUse');
   if (inUse.config['weighting'] !== 'capped' || !hasFeature(inUse.featureVersion, 'cappedVotes')) return inUse;
-  const { state } = await remote.request<{ readonly state: string }>('GET', '/v1/cluster/governance');
+  const { state } = await remote.call('getGovernance');
   return state === 'off' ? inUse : { ...inUse, config: { ...inUse.config, weighting: 'stake' } };
 }
 
 /** Returns the test of whether some members include an honest one, which is when the others believe them. */
 function authorizationRule(
   context: Context,
-  { mechanism, config, featureVersion }: MechanismInUse,
+  { mechanism, config, featureVersion }: CurrentMechanism,
   members: readonly Member[],
   { isCountedByHosts = false }: EpochChange,
 ): (asked: readonly Member[]) => boolean {

@@ -1,7 +1,7 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { KEY_RECORD, type KeyRecord } from '@hypersync/base/key-records';
 import { count, list, record, text } from '@hypersync/base/shape';
-import type { RevokedKey, SecuritySettings } from '@hypersync/host';
+import type { RevokedKey } from '@hypersync/host';
 import type { Remote } from './remote.ts';
 
 /** What a cluster has recorded about credentials. */
@@ -16,15 +16,16 @@ const RECORD = record<CredentialRecord>({
   revoked: list(record<RevokedKey>({ name: text, sha256: text, expires: count })),
 });
 
+/** Asks a node for the record. The response is validated, because the issuer stores what a member reports. */
 export async function readCredentialRecord(api: Remote): Promise<CredentialRecord> {
   try {
-    const answer = await api.request<unknown>('GET', '/v1/cluster/credentials');
+    const answer: unknown = await api.call('getCredentials');
     if (RECORD(answer)) return answer;
     throw new HyperSyncError(codes.connectionLost, `${api.address} has sent an invalid record of credentials.`);
   } catch (thrown) {
     if (!isHyperSyncError(thrown) || thrown.code !== codes.routeNotFound) throw thrown;
     // A node of release 0.4.0 has only the revocations.
-    const { settings } = await api.request<{ readonly settings: SecuritySettings }>('GET', '/v1/cluster/security');
+    const { settings } = await api.call('getSecuritySettings');
     return { keys: [], revoked: settings.revoked ?? [] };
   }
 }

@@ -1,12 +1,15 @@
+import type { Migration } from '@hypersync/api/rest';
 import { formatSize, isHyperSyncError } from '@hypersync/base';
-import type { JoinProgress } from '@hypersync/host';
 import { plain } from '../report.ts';
 import type { Remote } from './remote.ts';
+
+type JoinProgress = NonNullable<Migration['joining']>[number];
 
 const POLL_MS = 2000;
 /** How long the rest of a migration may take after the new members have caught up. */
 const FINISH_MS = 60_000;
 
+/** Describes how much of the state a new member has fetched. */
 export function describeJoining({ id, bytes, totalBytes }: JoinProgress): string {
   const amount = totalBytes === 0 ? '' : `: ${formatSize(bytes)} of ${formatSize(totalBytes)}`;
   return `Node "${plain(id)}" is fetching the state${amount}.`;
@@ -26,7 +29,7 @@ export class JoinMonitor {
     this.#note = note;
   }
 
-  /** Whether the node has recently waited for new members. It gives up by itself if they stall. */
+  /** Whether the node has recently waited for new members. The node gives up by itself if they stall. */
   get isWorking(): boolean {
     return performance.now() - this.#seenAt < FINISH_MS;
   }
@@ -47,7 +50,7 @@ export class JoinMonitor {
 
   async #read(): Promise<readonly JoinProgress[]> {
     try {
-      const { joining = [] } = await this.#remote.request<{ joining?: JoinProgress[] }>('GET', '/v1/cluster/migration');
+      const { joining = [] } = await this.#remote.call('getMigration');
       return joining;
     } catch (thrown) {
       // The request for the migration reports what is wrong with the node.

@@ -4,13 +4,13 @@ import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { codes, isHyperSyncError, type HyperSyncError } from '@hypersync/base';
 import { API_PORT_OFFSET } from '@hypersync/enrollment/ports';
-import type { Health } from '@hypersync/host';
 import { splitAddress } from '@hypersync/network';
 import { findConfiguration } from '../configuration.ts';
 import type { Context } from '../context.ts';
 import { namedApis, remoteOf, type NodeFlags } from './endpoints.ts';
 import type { Remote } from './remote.ts';
 
+/** A member with its voting weight. */
 export interface Member {
   readonly id: string;
   readonly weight: number;
@@ -34,9 +34,9 @@ const PROBE_TIMEOUT_MS = 2000;
  * those that listen on the same port as `known`, on the hosts of their peer addresses.
  */
 export async function discoverMembers(context: Context, flags: NodeFlags, known: Remote): Promise<readonly Remote[]> {
-  type Reported = { readonly node: string; readonly members: readonly Member[]; readonly health: Health };
-  const cluster = await unlessUnavailable(() => known.request<Reported>('GET', '/v1/cluster'));
-  if (cluster === null) return [];
+  const cluster = await unlessUnavailable(() => known.call('getCluster'));
+  // A node of release 0.1.0 does not report the addresses of its peers.
+  if (cluster?.health === undefined) return [];
   const members = cluster.members.map(({ id, weight }) => ({ id, weight }));
   const isLocal = namedApis(context, flags) === null;
   const others = cluster.health.members.filter(({ id }) => id !== cluster.node);
@@ -67,9 +67,9 @@ export async function distantMember(
   return null;
 }
 
+/** Asks a node for its own ID and for the members of its cluster. */
 export async function contactOf(remote: Remote): Promise<Contact> {
-  type Listed = Member & { readonly peer: { readonly connected: boolean } | null; readonly address?: string };
-  const { members } = await remote.request<{ readonly members: readonly Listed[] }>('GET', '/v1/cluster/members');
+  const { members } = await remote.call('listMembers');
   const id = members.find(({ peer }) => peer === null)?.id;
   const unreachable = members.filter(({ peer }) => peer?.connected === false).map((one) => one.id);
   const addresses = new Map(members.map((one) => [one.id, one.address]));

@@ -1,6 +1,7 @@
 import { request as plainRequest, type IncomingMessage, type RequestOptions } from 'node:http';
 import { request as tlsRequest } from 'node:https';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
+import { httpRequestOf, type CallArguments, type HttpRequest, type Results } from '@hypersync/api/rest';
 import {
   codes,
   describeError,
@@ -34,14 +35,16 @@ export interface RemoteOptions {
   readonly nodeCertificate?: string | undefined;
   /** Whether the user has named the certificate. It is then presented to an `http:` URL too, if the node allows. */
   readonly namesCertificate?: boolean;
-  /** Whether the node is known to have no token file. One before release 0.3.0 does not say that it ignores a token. */
+  /** Whether the node is known to have no token file. Before release 0.3.0, a node ignores a token silently. */
   readonly lacksTokens?: boolean;
   /** Called if the node does not use the token or the named certificate, with a clause that says why. */
   readonly credentialIgnored?: (reason: string) => void;
   readonly interrupted: AbortSignal;
   /** Lowers the idle timeout to this many ms. */
   readonly timeoutMs?: number;
-  /** Asked when the idle timeout expires. If the node is known to be working on the request, it starts anew. */
+  /** How much longer than usual the node may take to answer. */
+  readonly extraMs?: number;
+  /** Called when the idle timeout expires. The timeout restarts if the node is known to be working on the request. */
   readonly isWorking?: () => boolean;
 }
 
@@ -76,6 +79,11 @@ export class Remote {
     return new Remote({ ...this.#options, timeoutMs });
   }
 
+  /** Returns a client for the same node that waits longer, for an operation that is known to be slow. */
+  withExtraTime(extraMs: number): Remote {
+    return new Remote({ ...this.#options, extraMs });
+  }
+
   /** Returns a client for the same node whose requests do not time out while `isWorking` holds. */
   waitingWhile(isWorking: () => boolean): Remote {
     return new Remote({ ...this.#options, isWorking });
@@ -96,20 +104,22 @@ export class Remote {
   }
 
   /**
-   * Sends a request and parses the JSON response.
-   * @param workMs How much longer than usual the node may take to answer.
+   * Calls an operation of the REST contract, and returns its JSON response.
    * @throws HS-2213 if the node is unreachable or stops responding.
    */
-  async request<T>(method: 'GET' | 'POST' | 'PUT', path: string, body?: object, workMs = 0): Promise<T> {
-    const timeout = this.#timeout(workMs + (method === 'GET' ? LOCAL_TIMEOUT_MS : CLUSTER_TIMEOUT_MS));
-    return (await this.#json(await this.#send(method, path, timeout, body), path, timeout)) as T;
+  async call<Id extends keyof Results>(id: Id, ...request: CallArguments<Id>): Promise<Results[Id]> {
+    const http = httpRequestOf(id, ...request);
+    const { extraMs = 0 } = this.#options;
+    const timeout = this.#timeout(extraMs + (http.method === 'GET' ? LOCAL_TIMEOUT_MS : CLUSTER_TIMEOUT_MS));
+    return (await this.#json(await this.#send(http, timeout), http.path, timeout)) as Results[Id];
   }
 
-  /** Streams a text response line by line. */
-  async *lines(path: string): AsyncGenerator<string> {
+  /** Calls an operation that responds with text, and streams the response line by line. */
+  async *lines<Id extends 'getSnapshot' | 'getMetrics'>(id: Id, ...request: CallArguments<Id>): AsyncGenerator<string> {
+    const http = httpRequestOf(id, ...request);
     const timeout = this.#timeout(CLUSTER_TIMEOUT_MS);
-    const answer = await this.#send('GET', path, timeout);
-    if ((answer.statusCode ?? 500) >= 400) await this.#json(answer, path, timeout);
+    const answer = await this.#send(http, timeout);
+    if ((answer.statusCode ?? 500) >= 400) await this.#json(answer, http.path, timeout);
     yield* linesOf(chunksOf(answer, timeout), this.address);
   }
 
@@ -129,20 +139,20 @@ export class Remote {
     throw problemFrom(value, source);
   }
 
-  async #send(method: string, path: string, timeout: IdleTimeout, body?: object): Promise<IncomingMessage> {
+  async #send({ method, path, headers, body }: HttpRequest, timeout: IdleTimeout): Promise<IncomingMessage> {
     const { api, token, namesCertificate, interrupted } = this.#options;
     const url = new URL(path, api);
     const triesTls = url.protocol === 'http:' && namesCertificate === true && token === null;
     const socket = triesTls ? await this.#presentCertificate(url, timeout) : null;
-    const text = body === undefined ? null : JSON.stringify(body);
     const options: RequestOptions = {
       method,
       signal: interrupted,
       ...(socket !== null && { createConnection: () => socket }),
       headers: {
+        ...headers,
         ...(triesTls && socket === null && { [CREDENTIAL_HEADER]: 'certificate' }),
         ...(token === null ? {} : { authorization: `Bearer ${token}` }),
-        ...(text === null ? {} : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) }),
+        ...(body === null ? {} : { 'content-length': Buffer.byteLength(body) }),
       },
     };
     const sent =
@@ -152,7 +162,7 @@ export class Remote {
     const answered = new Promise<IncomingMessage>((resolve, reject) => {
       sent.once('response', resolve).on('error', reject);
     });
-    sent.end(text ?? undefined);
+    sent.end(body ?? undefined);
     const answer = await timeout
       .with(answered, sent)
       .catch((error: HyperSyncError) =>
@@ -162,7 +172,7 @@ export class Remote {
     return answer;
   }
 
-  /** Returns a TLS connection to a plain API. If there is none to be had, it reports why and returns null. */
+  /** Returns a TLS connection to a plain API. If the handshake fails, it reports why and returns null. */
   async #presentCertificate(url: URL, timeout: IdleTimeout): Promise<TLSSocket | null> {
     const { interrupted: signal, credentialIgnored } = this.#options;
     const options = { ...tlsOf(this.#options), signal };
@@ -258,7 +268,7 @@ async function rethrowWithCause(error: HyperSyncError, url: URL, mayNeedTls: boo
 
 function foreignResponse(source: string, status: number): HyperSyncError {
   const evidence = `It has answered with status ${status} and without JSON.`;
-  // A proxy answers so while its node is down.
+  // A proxy responds with such a status while its node is down.
   if (status >= 500)
     return new HyperSyncError(
       codes.connectionLost,

@@ -35,8 +35,8 @@ export async function restoreRevocations(
 
     const credentials = keys.filter((key) => isOfSameCa(key, present.keys));
     if (isDeepStrictEqual(mergeKeyRecords(present.keys, credentials), mergeKeyRecords(present.keys))) return;
-    const { mechanism } = await remote.request<{ readonly mechanism: string }>('GET', '/v1/cluster/mechanism');
-    await changeEpoch(context, flags, command, { mechanism, credentials });
+    const { mechanism } = await remote.call('getMechanismInUse');
+    await changeEpoch(context, flags, command, 'startMigration', { body: { mechanism, credentials } });
   } catch (thrown) {
     if (!isHyperSyncError(thrown) || context.environment.interrupted.aborted) throw thrown;
     context.report.note(

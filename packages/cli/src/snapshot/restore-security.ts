@@ -1,13 +1,8 @@
 /** @file Brings back the security settings of a backup, before its data. */
+import type { SecurityState } from '@hypersync/api/rest';
 import { codes, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { isSecuritySettings, withRevocations, type SecuritySettings } from '@hypersync/host';
-import {
-  commitChange,
-  planChange,
-  readSecurity,
-  type ChangeFlags,
-  type SecurityState,
-} from '../commands/access/change.ts';
+import { commitChange, planChange, readSecurity, type ChangeFlags } from '../commands/access/change.ts';
 import { differenceLines } from '../commands/access/settings-text.ts';
 import type { Context } from '../context.ts';
 import { namedApis, remoteOf, type NodeFlags } from '../remote/endpoints.ts';

@@ -32,7 +32,8 @@ export interface SaveFlags {
 /** Requests a new snapshot. */
 export async function* requestSnapshot(remote: Remote, { local = false }: SaveFlags): AsyncGenerator<string> {
   try {
-    yield* remote.lines(local ? '/v1/snapshot?local=true' : '/v1/snapshot');
+    // A node of an earlier release refuses the parameter even if it is false.
+    yield* remote.lines('getSnapshot', { query: local ? { local } : {} });
   } catch (cause) {
     if (!local || errorFrom(cause).code !== codes.invalidRequest) throw cause;
     throw new HyperSyncError(codes.unsupportedOperation, `The node at ${remote.address} does not know --local.`, {
@@ -118,8 +119,8 @@ async function resume(context: Context, remote: Remote, partial: string): Promis
     const { revision, hold, at, localMember } = reader.head ?? {};
     if (revision === undefined || localMember !== undefined) return null;
     context.report.note(`Continuing the backup of ${at}, after ${keysText(reader.entries)}.`);
-    const query = `revision=${revision}&skip=${reader.entries}${hold === undefined ? '' : `&hold=${hold}`}`;
-    const lines = continuation(remote.lines(`/v1/snapshot?${query}`), reader, entryDigest);
+    const query = { revision, skip: reader.entries, hold };
+    const lines = continuation(remote.lines('getSnapshot', { query }), reader, entryDigest);
     return await append(context, { partial, length, reader }, lines);
   } catch (thrown) {
     const { code, message } = errorFrom(thrown);

@@ -130,8 +130,8 @@ describe('retention', () => {
     await member.succeed('backups schedule --keep 1');
     await member.succeed('backups run');
     const { lines } = Remote.prototype;
-    const cut = vi.spyOn(Remote.prototype, 'lines').mockImplementationOnce(async function* (this: Remote, path) {
-      for await (const line of lines.call(this, path)) if (!line.includes('"sha256"')) yield line;
+    const cut = vi.spyOn(Remote.prototype, 'lines').mockImplementationOnce(async function* (this: Remote) {
+      for await (const line of lines.call(this, 'getSnapshot')) if (!line.includes('"sha256"')) yield line;
     });
     onTestFinished(() => cut.mockRestore());
 

@@ -155,5 +155,5 @@ it.each<[Given, string, string]>([
   const credentials = CREDENTIALS[given];
   const api = `${credentials === null ? 'http' : 'https'}://${ports[port]}`;
   const remote = new Remote({ api, token: null, credentials, interrupted: new AbortController().signal });
-  await expect(remote.request('GET', '/v1/cluster')).rejects.toThrow(cause);
+  await expect(remote.call('getCluster')).rejects.toThrow(cause);
 });

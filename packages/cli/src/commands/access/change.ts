@@ -1,16 +1,14 @@
 /** @file Plans a change of the cluster's security settings, shows it, and makes it. */
+import type { SecurityChange, SecurityChanged, SecurityPlan, SecurityState } from '@hypersync/api/rest';
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { SecurityChange, SecurityPlan, SecurityReport, SecuritySettings } from '@hypersync/host';
 import { confirm } from '../../confirm.ts';
 import type { Context } from '../../context.ts';
 import type { AuthorizerFlags, EpochChange } from '../../remote/authorizers.ts';
 import { remoteOf } from '../../remote/endpoints.ts';
-import { changeEpoch, type Migrated } from '../../remote/epoch-change.ts';
+import { changeEpoch } from '../../remote/epoch-change.ts';
 import type { Remote } from '../../remote/remote.ts';
 import { plain } from '../../report.ts';
 import { differenceLines } from './settings-text.ts';
-
-const PATH = '/v1/cluster/security';
 
 export interface ChangeFlags extends AuthorizerFlags {
   readonly dryRun?: boolean;
@@ -21,26 +19,19 @@ export interface ChangeFlags extends AuthorizerFlags {
   readonly fromBackup?: true;
 }
 
-export interface SecurityState extends SecurityReport {
-  readonly sha256: string | null;
-  readonly settings: SecuritySettings;
-}
-
-export interface Planned extends SecurityPlan {
-  readonly replaces: string | null;
-}
-
-interface Changed extends Migrated {
-  readonly revision: number | null;
-}
-
+/** Returns the security settings in force on a node. */
 export function readSecurity(remote: Remote): Promise<SecurityState> {
-  return remote.request<SecurityState>('GET', PATH).catch(explainOlderNode);
+  return remote.call('getSecuritySettings').catch(explainOlderNode);
 }
 
-export function planChange(context: Context, flags: ChangeFlags, settings: SecurityChange): Promise<Planned> {
+/** Asks a node what a change of the settings would do. */
+export function planChange(
+  context: Context,
+  flags: ChangeFlags,
+  settings: SecurityChange['settings'],
+): Promise<SecurityPlan> {
   const body = { settings, override: flags.override === true, fromBackup: flags.fromBackup };
-  return remoteOf(context, flags).request<Planned>('POST', `${PATH}/plan`, body).catch(explainOlderNode);
+  return remoteOf(context, flags).call('planSecuritySettings', { body }).catch(explainOlderNode);
 }
 
 /** Sends all settings, so that Byzantine members propose the same whatever their own files say. */
@@ -48,10 +39,10 @@ export function commitChange(
   context: Context,
   flags: ChangeFlags,
   command: EpochChange,
-  plan: Planned,
-): Promise<Changed> {
+  plan: SecurityPlan,
+): Promise<SecurityChanged> {
   const body = { settings: plan.after, replaces: plan.replaces, override: true, fromBackup: flags.fromBackup };
-  return changeEpoch<Changed>(context, flags, command, body, PATH);
+  return changeEpoch(context, flags, command, 'changeSecuritySettings', { body });
 }
 
 /** Runs a command that changes the settings. On a terminal it asks first. */
@@ -59,7 +50,7 @@ export async function changeSettings(
   context: Context,
   flags: ChangeFlags,
   command: EpochChange,
-  plan: Planned,
+  plan: SecurityPlan,
 ): Promise<number> {
   const { environment, report } = context;
   const { source, before, after, warnings } = plan;
@@ -72,7 +63,7 @@ export async function changeSettings(
       },
     );
   const difference = differenceLines(before, after);
-  const finish = (effect: string, text: string, { epoch, revision }: Partial<Changed> = {}): number => {
+  const finish = (effect: string, text: string, { epoch, revision }: Partial<SecurityChanged> = {}): number => {
     const position = { epoch: epoch ?? null, revision: revision ?? null };
     const result = { effect, ...position, difference, warnings, settings: after };
     report.result({ schemaVersion: 1, kind: 'access-change', ...result }, text);

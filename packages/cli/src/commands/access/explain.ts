@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
+import type { SecurityState } from '@hypersync/api/rest';
 import { isHyperSyncError, parseInstant, systemClock, toUtf8 } from '@hypersync/base';
 import { describeVerdict, Policy } from '@hypersync/compliance/access';
 import {
@@ -18,7 +19,7 @@ import type { NodeConfiguration } from '@hypersync/settings';
 import { absolute, usageError, type Context } from '../../context.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';
-import { readSecurity, type SecurityState } from './change.ts';
+import { readSecurity } from './change.ts';
 
 export interface ExplainFlags extends Omit<NodeFlags, 'key' | 'clients'> {
   readonly policy?: string;

@@ -1,19 +1,11 @@
-/** @file Asks the node of which cluster it would give a backup, and whether that would be current. */
+/** @file Asks a node which cluster its backups belong to, and whether a backup would be current. */
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Cluster } from '@hypersync/api/rest';
 import { codes, errorFrom, HyperSyncError, sha256Hex, toUtf8, type ErrorCode } from '@hypersync/base';
-import type { Health, IdentityStatus } from '@hypersync/host';
 import { hasFeature } from '@hypersync/kv-model';
 import type { Context } from '../../context.ts';
 import type { Remote } from '../../remote/remote.ts';
 import { memberFolderOf, type Series } from './backup.ts';
-
-interface ClusterAnswer {
-  readonly node: string;
-  readonly epoch: number;
-  readonly featureVersion?: number;
-  readonly health?: Health;
-  readonly identity?: IdentityStatus;
-}
 
 const POLL_MS = 500;
 /** A node that is starting, or whose cluster is being founded, answers with these. */
@@ -36,7 +28,7 @@ export async function awaitSeries({ environment }: Context, remote: Remote, requ
   for (;;) {
     let obstacle: string | null;
     try {
-      const answer = await remote.request<ClusterAnswer>('GET', '/v1/cluster');
+      const answer = await remote.call('getCluster');
       obstacle = obstacleIn(answer, request.mustBeReady);
       if (obstacle === null) return seriesOf(answer, request.authority);
     } catch (thrown) {
@@ -49,17 +41,14 @@ export async function awaitSeries({ environment }: Context, remote: Remote, requ
   }
 }
 
-function obstacleIn(
-  { epoch, featureVersion = 1, identity, health }: ClusterAnswer,
-  mustBeReady: boolean,
-): string | null {
+function obstacleIn({ epoch, featureVersion = 1, identity, health }: Cluster, mustBeReady: boolean): string | null {
   // Under a mechanism that needs no quorum, a founder is ready before it knows the ID.
   if (epoch === 1 && hasFeature(featureVersion, 'clusterIdentity') && identity?.clusterId === null)
     return 'The cluster has not been founded yet.';
   return mustBeReady ? (identity?.waiting ?? health?.reason?.message ?? null) : null;
 }
 
-function seriesOf({ node, identity }: ClusterAnswer, authority: string): Series {
+function seriesOf({ node, identity }: Cluster, authority: string): Series {
   const id = identity?.clusterId ?? null;
   // Under a Byzantine mechanism, a faulty founder may have proposed any text as the ID.
   const cluster = id !== null && /^[\w-]{4,64}$/.test(id) ? id : sha256Hex(toUtf8(id ?? authority)).slice(0, 32);

@@ -37,7 +37,7 @@ export async function takeBackup(
     }
     // The size is measured first, so that no backup is deleted for one that would not fit anyway.
     let bytes = 0;
-    for await (const line of remote.lines('/v1/snapshot')) bytes += Buffer.byteLength(line) + 1;
+    for await (const line of remote.lines('getSnapshot')) bytes += Buffer.byteLength(line) + 1;
     displaced.push(...(await makeRoom(context, destination, await destination.list(next), bytes)));
   }
 }
@@ -51,7 +51,7 @@ async function save(
 ): Promise<Taken> {
   const file = await destination.begin(next);
   try {
-    await downloadSnapshot(context, remote.address, whileRoom(remote.lines('/v1/snapshot'), dirname(file)), file);
+    await downloadSnapshot(context, remote.address, whileRoom(remote.lines('getSnapshot'), dirname(file)), file);
     const { head, entries } = await verifyFile(context, await fileInput(file));
 
     const at = new Date(head.at).toISOString().replace(/\.\d+Z$/, 'Z');

@@ -1,11 +1,10 @@
 import { existsSync } from 'node:fs';
+import type { EpochPeriod, Epochs } from '@hypersync/api/rest';
 import { cannotWrite } from '@hypersync/base';
 import { replaceFileSync } from '@hypersync/base/durable-write';
-import type { EpochPage, EpochPeriod } from '@hypersync/host';
 import { absolute, integerFlag, usageError, type Context } from '../../context.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain, table } from '../../report.ts';
-import { GOVERNANCE_PATH } from './queries.ts';
 
 export interface EpochsFlags extends NodeFlags {
   readonly epoch?: string;
@@ -41,16 +40,16 @@ export async function epochs(context: Context, flags: EpochsFlags): Promise<numb
   return 0;
 }
 
-async function fetchPeriods(context: Context, flags: EpochsFlags): Promise<Omit<EpochPage, 'next'>> {
+async function fetchPeriods(context: Context, flags: EpochsFlags): Promise<Omit<Epochs, 'next'>> {
   const remote = remoteOf(context, flags);
-  const ask = (query: string): Promise<EpochPage> => remote.request('GET', `${GOVERNANCE_PATH}/epochs?${query}`);
   const range = { most: Number.MAX_SAFE_INTEGER };
-  if (flags.epoch !== undefined) return ask(`epoch=${integerFlag(flags.epoch, '--epoch', range)}`);
-  let page = await ask(`since=${integerFlag(flags.since ?? '1', '--since', range)}`);
+  if (flags.epoch !== undefined)
+    return remote.call('getEpochs', { query: { epoch: integerFlag(flags.epoch, '--epoch', range) } });
+  let page = await remote.call('getEpochs', { query: { since: integerFlag(flags.since ?? '1', '--since', range) } });
   const { recordedSince } = page;
   const periods = [...page.periods];
   while (page.next !== null) {
-    page = await ask(`since=${page.next}`);
+    page = await remote.call('getEpochs', { query: { since: page.next } });
     periods.push(...page.periods);
   }
   return { recordedSince, periods };

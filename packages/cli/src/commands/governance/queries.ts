@@ -1,19 +1,18 @@
-import type { EpochPeriod, GovernanceReport, MemberStanding, StakeHistoryEntry } from '@hypersync/host';
+import type { Governance, MemberStanding } from '@hypersync/api/rest';
 import type { Context } from '../../context.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain, quotedList, table } from '../../report.ts';
 
-export const GOVERNANCE_PATH = '/v1/cluster/governance';
-
+/** Prints the stakes, the voting weights, the threat level and any forks. */
 export async function status(context: Context, flags: NodeFlags): Promise<number> {
-  const report = await remoteOf(context, flags).request<GovernanceReport>('GET', GOVERNANCE_PATH);
+  const report = await remoteOf(context, flags).call('getGovernance');
   context.report.result({ schemaVersion: 1, kind: 'governance', ...report }, plain(statusText(report)));
   return 0;
 }
 
+/** Prints the recorded changes to stakes. */
 export async function history(context: Context, flags: NodeFlags): Promise<number> {
-  type History = { readonly changes: readonly StakeHistoryEntry[]; readonly epochs?: readonly EpochPeriod[] };
-  const { changes, epochs = [] } = await remoteOf(context, flags).request<History>('GET', `${GOVERNANCE_PATH}/history`);
+  const { changes, epochs = [] } = await remoteOf(context, flags).call('getStakeHistory');
   const rows = changes.map((one) => [String(one.epoch), one.member, one.change, String(one.amount), one.offence]);
   const text = table([['EPOCH', 'NODE', 'CHANGE', 'AMOUNT', 'REASON'], ...rows]);
   context.report.result(
@@ -23,7 +22,7 @@ export async function history(context: Context, flags: NodeFlags): Promise<numbe
   return 0;
 }
 
-function statusText(report: GovernanceReport): string {
+function statusText(report: Governance): string {
   const { threat, members, forks, diverged } = report;
   const heads = ['NODE', 'STAKE', 'REPUTATION', 'UPTIME', 'WEIGHT', 'QUARANTINED', 'EVIDENCE'];
   const findings = [
@@ -45,15 +44,15 @@ function statusText(report: GovernanceReport): string {
   ].join('\n');
 }
 
-function headline({ state, epoch, mechanism, settings }: GovernanceReport): string {
+function headline({ state, epoch, mechanism, settings }: Governance): string {
   if (settings === null) return `Governance is off in epoch ${epoch}, so the configured weights apply.`;
   if (state === 'suspended')
     return `Governance is suspended in epoch ${epoch}, because ${mechanism} is not a Byzantine total-order mechanism.`;
   return `Governance is active in epoch ${epoch}: the minimum stake is ${settings.minimumStake}, a slash takes ${settings.slashPercent}%, and an epoch lasts ${settings.epochSeconds} s.`;
 }
 
-function rowOf(standing: MemberStanding): readonly string[] {
-  const { id, isMember, stake, unbonding, reputation, uptime, weight, isQuarantined, evidence } = standing;
+function rowOf(member: MemberStanding): readonly string[] {
+  const { id, isMember, stake, unbonding, reputation, uptime, weight, isQuarantined, evidence } = member;
   return [
     id,
     `${stake ?? '-'}${(unbonding ?? 0) > 0 ? ` (+${unbonding} unbonding)` : ''}`,

@@ -227,8 +227,7 @@ export async function revokeClient(context: Context, given: RevokeFlags, name: s
 }
 
 async function requireNoMember(remote: Remote, keys: readonly RevokedKey[]): Promise<void> {
-  type Listed = { readonly members: readonly { readonly id: string }[] };
-  const { members } = await remote.request<Listed>('GET', '/v1/cluster/members');
+  const { members } = await remote.call('listMembers');
   const member = members.find(({ id }) => keys.some((key) => key.name === id));
   if (member === undefined) return;
   throw usageError(

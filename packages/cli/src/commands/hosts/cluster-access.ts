@@ -1,5 +1,6 @@
 /** @file How the issuer asks and changes its cluster, through the members' REST APIs. */
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Installation, Members, MigrationTarget } from '@hypersync/api/rest';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { KeyRecord } from '@hypersync/base/key-records';
 import { count, list, number, record } from '@hypersync/base/shape';
@@ -30,17 +31,12 @@ const RELOAD_MS = 8000;
 /** While a member is down, as it is at every replacement, a mechanism may need longer than one request waits. */
 const ADMISSION_ATTEMPTS = 4;
 
-const LISTED = record<Pick<ClusterView, 'epoch' | 'members'> & { mayStillFail: number }>({
+/** The issuer stores the members that a node lists, so it validates them. */
+const LISTED = record<Pick<ClusterView, 'epoch' | 'members'> & Pick<Members, 'mayStillFail'>>({
   epoch: count,
   mayStillFail: number,
   members: list(MEMBER),
 });
-
-interface Installation {
-  readonly tier: string;
-  readonly release: number;
-  readonly maxNodes: number;
-}
 
 interface Contact {
   readonly member: Member;
@@ -58,7 +54,7 @@ export function clusterAccess(context: Context, root: string, credentials: () =>
       .map((member) => ({ member, api: new Remote({ ...shared, api: `https://${apiAddressOf(member.address)}` }) }));
   };
   const installation = async (known: readonly Member[]): Promise<Installation> =>
-    (await askAll(contactsOf(known), (api) => api.request<Installation>('GET', '/v1/node')))[0]!.answer;
+    (await askAll(contactsOf(known), (api) => api.call('getInstallation')))[0]!.answer;
   return {
     view: (known) => readView(context, contactsOf(known.toSorted((a, b) => distance(a) - distance(b)))),
     async release(known) {
@@ -92,7 +88,7 @@ export function clusterAccess(context: Context, root: string, credentials: () =>
       // A request that is bound to fail would raise the alert for failed migrations at every attempt.
       if (reason !== null) throw new HyperSyncError(codes.migrationNotPossible, `${reason}.`);
       if (recorded === null) await revoke(asked, keys, context.environment.clock.now());
-      else await askAuthorizers(asked, (api) => api.request('POST', '/v1/cluster/migration', target));
+      else await askAuthorizers(asked, (api) => api.call('startMigration', { body: target }));
     },
     async refuses(member, own) {
       const [contact] = contactsOf([member], own);
@@ -107,7 +103,7 @@ export function clusterAccess(context: Context, root: string, credentials: () =>
 
 async function authenticates(api: Remote): Promise<boolean> {
   try {
-    await api.withTimeout(ANSWER_MS).request('GET', '/v1/node');
+    await api.withTimeout(ANSWER_MS).call('getInstallation');
     return true;
   } catch (thrown) {
     if (!isHyperSyncError(thrown)) throw thrown;
@@ -139,8 +135,8 @@ async function askAll<T>(
 async function readView(context: Context, contacts: readonly Contact[]): Promise<ClusterView> {
   const answers = await askAll(contacts, async (api) => {
     const [listed, { mechanism, featureVersion }, { keys, revoked }] = await Promise.all([
-      api.request<unknown>('GET', '/v1/cluster/members'),
-      api.request<{ readonly mechanism: string; readonly featureVersion?: number }>('GET', '/v1/cluster/mechanism'),
+      api.call('listMembers') as Promise<unknown>,
+      api.call('getMechanismInUse'),
       readCredentialRecord(api),
     ]);
     if (!LISTED(listed))
@@ -162,11 +158,10 @@ interface Plan {
   readonly reason: string | null;
 }
 
-async function planWith(contacts: readonly Contact[], target: object): Promise<Plan> {
+async function planWith(contacts: readonly Contact[], target: MigrationTarget): Promise<Plan> {
   const all = contacts.map(({ api }) => api);
   if (all.length === 0) throw new HyperSyncError(codes.connectionLost, 'No other member answers the issuer.');
-  type Answer = Pick<Plan, 'reason'> & { askers: number; from: { epoch: number } };
-  const { askers, from, reason } = await all[0]!.request<Answer>('POST', '/v1/cluster/migration/plan', target);
+  const { askers, from, reason } = await all[0]!.call('planMigration', { body: target });
   // Such a request could only time out. A new CA's issuer meets this until enough members trust it.
   if (all.length < askers)
     throw new HyperSyncError(
@@ -201,7 +196,7 @@ async function add(
 
   using monitor = new JoinMonitor(asked[0]!, onProgress);
   const request = (api: Remote): Promise<unknown> =>
-    api.waitingWhile(() => monitor.isWorking).request('POST', '/v1/cluster/migration', { ...target, fromEpoch });
+    api.waitingWhile(() => monitor.isWorking).call('startMigration', { body: { ...target, fromEpoch } });
   for (let attempt = 1; ; attempt++) {
     try {
       await askAuthorizers(asked, request);
@@ -222,7 +217,7 @@ async function revoke(asked: readonly Remote[], keys: readonly KeyRecord[], now:
     now,
   );
   await askAuthorizers(asked, (api) =>
-    api.request('POST', '/v1/cluster/security', { settings: { revoked }, replaces }),
+    api.call('changeSecuritySettings', { body: { settings: { revoked }, replaces } }),
   );
 }
 
@@ -234,7 +229,7 @@ async function adoptSettings(asked: readonly Remote[]): Promise<number | null> {
   const { source, settings } = await readSecurity(asked[0]!);
   if (source === 'cluster' || securityDigest(settings) === securityDigest(DEFAULT_SECURITY)) return null;
   const { epoch } = await askAuthorizers(asked, (api) =>
-    api.request<{ readonly epoch: number }>('POST', '/v1/cluster/security', { settings: {}, replaces: null }),
+    api.call('changeSecuritySettings', { body: { settings: {}, replaces: null } }),
   );
   return epoch;
 }

@@ -1,6 +1,7 @@
 /** @file Makes a host a founder or a member. Each step can be repeated, and a failure takes them all back. */
 import { existsSync, rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Cluster } from '@hypersync/api/rest';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import { whileIssuerRestarts, type Invitation } from '@hypersync/base/enrollment';
 import type { Place, PlaceAnswer } from '@hypersync/enrollment';
@@ -228,12 +229,6 @@ function progressOf({ report }: Context): (message: string) => void {
   };
 }
 
-interface Reported {
-  readonly mechanism: { readonly id: string };
-  readonly members: readonly { readonly id: string }[];
-  readonly mayStillFail: number;
-}
-
 /** Prints the result of `init` or `join`. */
 export async function reportOutcome(
   context: Context,
@@ -275,9 +270,9 @@ export async function reportOutcome(
 }
 
 /** Returns null if the access policy does not let the node's certificate ask. */
-async function describeCluster(context: Context, node: HostNode): Promise<Reported | null> {
+async function describeCluster(context: Context, node: HostNode): Promise<Cluster | null> {
   try {
-    return await apiOf(context, node).request<Reported>('GET', '/v1/cluster');
+    return await apiOf(context, node).call('getCluster');
   } catch (thrown) {
     if (!isHyperSyncError(thrown) || thrown.code !== codes.apiForbidden) throw thrown;
     context.report.note(

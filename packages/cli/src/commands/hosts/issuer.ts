@@ -194,10 +194,7 @@ async function knownCluster(context: Context, node: HostNode): Promise<KnownClus
     isCurrent,
   });
   try {
-    const { members, mayStillFail } = await apiOf(context, node).request<{ members: Listed; mayStillFail: number }>(
-      'GET',
-      '/v1/cluster/members',
-    );
+    const { members, mayStillFail } = await apiOf(context, node).call('listMembers');
     return known(members, mayStillFail >= 0);
   } catch (thrown) {
     if (!isHyperSyncError(thrown)) throw thrown;

@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { codes, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { steps } from '@hypersync/base/steps';
-import type { IdentityStatus } from '@hypersync/host';
 import { confirm } from '../../confirm.ts';
 import { usageError, type Context } from '../../context.ts';
 import { serviceNames } from '../../host-nodes.ts';
@@ -129,7 +128,7 @@ async function requireNoCopy(api: Remote, { name }: HostNode): Promise<void> {
   const alarms = await Promise.all(
     peers.map(async ({ id }) => {
       const peer = await distantMember(api, { id, address: addresses.get(id) ?? '' }, all);
-      return (await peer?.request<{ identity?: IdentityStatus }>('GET', '/v1/cluster'))?.identity?.alarms ?? [];
+      return (await peer?.call('getCluster'))?.identity?.alarms ?? [];
     }),
   );
   if (!alarms.flat().some(({ kind, peer }) => kind === 'duplicate-member' && peer === name)) return;

@@ -82,13 +82,13 @@ export function stopNode(context: Context, node: HostNode): Promise<string> {
 /** Waits until the node listens for peers. */
 export function awaitStarted(context: Context, node: HostNode): Promise<void> {
   return awaitNode(context, node, async (api) => {
-    const { node: id } = await api.request<{ readonly node: string | null }>('GET', '/v1/node');
+    const { node: id } = await api.call('getInstallation');
     if (id === null) throw new HyperSyncError(codes.nodeNotReady, 'The node is starting.');
   });
 }
 
 export function awaitReady(context: Context, node: HostNode): Promise<void> {
-  return awaitNode(context, node, async (api) => void (await api.request('GET', '/readyz')));
+  return awaitNode(context, node, async (api) => void (await api.call('readyz')));
 }
 
 /** @throws HS-2907 if the service fails, or the check does not pass in time. */

@@ -1,10 +1,8 @@
-import type { LeaderMove, LeaderStatus } from '@hypersync/host';
+import type { Leader } from '@hypersync/api/rest';
 import type { Context } from '../../context.ts';
 import { askAuthorizers, authorizersOf, type AuthorizerFlags } from '../../remote/authorizers.ts';
 import { remotesOf } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';
-
-const PATH = '/v1/cluster/leader';
 
 /** Shows the leader. The action `move` moves it to a member, by default the next healthy one. */
 export async function leader(
@@ -14,9 +12,9 @@ export async function leader(
   member?: string,
 ): Promise<number> {
   const remote = remotesOf(context, flags)[0]!;
-  const status = await remote.request<LeaderStatus>('GET', PATH);
+  const status = await remote.call('getLeader');
   // A node of an earlier release names no mode, and cannot move its leader.
-  const mode = Object.hasOwn(status, 'mode') ? status.mode : 'fixed';
+  const { mode = 'fixed', successor } = status;
   const print = (current: string | null, text: string): number => {
     const facts = { mode, leader: current, previous: status.leader, changed: current !== status.leader };
     context.report.result({ schemaVersion: 1, kind: 'leader', ...facts }, plain(text));
@@ -25,19 +23,17 @@ export async function leader(
   if (action === 'show') return print(status.leader, statusText(status));
 
   // With a named target, a request that arrives late does not move the leadership a second time.
-  const to = member ?? status.successor;
-  const change = { words: ['leader', 'move', ...(to === null ? [] : [to])], flags: {} };
+  const to = member ?? successor ?? undefined;
+  const change = { words: ['leader', 'move', ...(to === undefined ? [] : [to])], flags: {} };
   const remotes = mode === 'movable' ? await authorizersOf(context, flags, change) : [remote];
-  const moved = await askAuthorizers(remotes, (one) =>
-    one.request<LeaderMove>('POST', PATH, to === null ? {} : { to }),
-  );
+  const moved = await askAuthorizers(remotes, (one) => one.call('moveLeader', { body: { to } }));
   return print(
     moved.leader,
     `Node "${moved.leader}" is ${moved.leader === status.leader ? 'already' : 'now'} the leader.`,
   );
 }
 
-function statusText({ mode, leader: current }: LeaderStatus): string {
+function statusText({ mode, leader: current }: Leader): string {
   if (mode === 'none') return 'The mechanism has no leader.';
   if (mode === 'rotating') return 'The members lead in turns.';
   return current === null ? 'No leader is known at the moment.' : `Node "${current}" is the leader.`;

@@ -1,6 +1,6 @@
 /** @file The `personal-data` commands. They call the REST API. */
-import { bytesToJson, formatSize, LIMITS, type JsonBytes } from '@hypersync/base';
-import type { BackupStatus, Erasure, KeyReport, KeyStatus } from '@hypersync/compliance/personal-data';
+import type { PersonalAddress, PersonalValue, PersonalValues, Retention } from '@hypersync/api/rest';
+import { bytesToJson, formatSize, LIMITS } from '@hypersync/base';
 import { SHARED_DATA } from '@hypersync/kv-model';
 import { usageError, type Context } from '../../context.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
@@ -8,7 +8,7 @@ import { forTerminal, keyInLine } from '../../escape.ts';
 import { allOf } from '../../remote/read-stream.ts';
 import { quotedList } from '../../report.ts';
 import { missingValuesText } from './missing-values.ts';
-import { backupLines, post, print, secondsIn } from './shared.ts';
+import { backupLines, print, secondsIn } from './shared.ts';
 
 export interface PersonalDataFlags extends NodeFlags {
   readonly tenant?: string;
@@ -19,24 +19,17 @@ export interface PersonalDataFlags extends NodeFlags {
 
 type Command = (context: Context, flags: PersonalDataFlags, args: readonly string[]) => Promise<number>;
 
-interface Retention {
-  readonly purpose: string;
-  readonly expiresAt: string | null;
-}
-
-interface Value extends Retention {
-  readonly name: string;
-  readonly value?: JsonBytes;
-  readonly bytes: number;
-  readonly writtenAt: string;
-}
-
 /** Returns the fields that select data. Every request is built from it, so that none can leave out a flag. */
-const selectorOf = ({ tenant, purpose }: PersonalDataFlags, subject: string | undefined) => ({
+const selectorOf = ({ tenant, purpose }: PersonalDataFlags, subject: string) => ({
   subject,
   tenant,
   purpose,
 });
+
+/** Returns the fields that identify one value, from the first three arguments of a command. */
+function addressOf(flags: PersonalDataFlags, [subject, purpose, name]: readonly string[]): PersonalAddress {
+  return { ...selectorOf(flags, subject!), purpose: purpose!, name: name! };
+}
 
 /** Names the purpose and the tenant to which a request was limited, for the end of a sentence. */
 function scopeText(tenant: string | undefined, purpose: string | undefined): string {
@@ -50,17 +43,17 @@ const nothingText = (flags: PersonalDataFlags): string =>
 
 const until = ({ expiresAt }: Retention): string => `kept until ${expiresAt ?? 'it is erased'}`;
 
-async function allValues(context: Context, flags: PersonalDataFlags, action: string, subject: string) {
-  const values: Value[] = [];
+async function allValues(
+  context: Context,
+  flags: PersonalDataFlags,
+  operation: 'listPersonalValues' | 'exportPersonalValues',
+  subject: string,
+) {
+  const values: PersonalValue[] = [];
   let missingValues: number | undefined;
   for (let after: string | null = ''; after !== null;) {
-    const query = { ...selectorOf(flags, subject), after };
-    const page: { values: Value[]; next: string | null; missingValues?: number } = await post(
-      context,
-      flags,
-      action,
-      query,
-    );
+    const body = { ...selectorOf(flags, subject), after };
+    const page: PersonalValues = await remoteOf(context, flags).call(operation, { body });
     values.push(...page.values);
     after = page.next;
     missingValues ??= page.missingValues;
@@ -71,59 +64,59 @@ async function allValues(context: Context, flags: PersonalDataFlags, action: str
   return { values, missingValues };
 }
 
-export const put: Command = async (context, flags, [subject, purpose, name, given]) => {
+/** Writes one value. The value `-` stands for standard input. */
+export const put: Command = async (context, flags, args) => {
+  const given = args[3];
   const retainSeconds = flags.retain === undefined ? undefined : secondsIn(flags.retain);
   const { stdin } = context.environment;
   const value = given === '-' ? bytesToJson(await allOf(stdin(), LIMITS.personalValueBytes, 'Standard input')) : given;
-  const retention = await post<Retention>(context, flags, 'put', {
-    ...selectorOf(flags, subject),
-    purpose,
-    name,
-    value,
-    retainSeconds,
-  });
+  const body = { ...addressOf(flags, args), value, retainSeconds };
+  const retention = await remoteOf(context, flags).call('putPersonalValue', { body });
   return print(context, { purposes: [retention] }, `The value is stored, and is ${until(retention)}.`);
 };
 
-export const get: Command = async (context, flags, [subject, purpose, name]) => {
-  const found = await post<Required<Value>>(context, flags, 'get', { ...selectorOf(flags, subject), purpose, name });
-  const { value } = found;
+/** Prints one value. A pipe or file gets its exact bytes. */
+export const get: Command = async (context, flags, args) => {
+  const found = await remoteOf(context, flags).call('getPersonalValue', { body: addressOf(flags, args) });
+  // Only a list leaves the values out.
+  const value = found.value!;
   const bytes = typeof value === 'string' ? Buffer.from(value) : Buffer.from(value.base64, 'base64');
   return print(context, { values: [found] }, context.environment.stdout.isTTY === true ? forTerminal(bytes) : bytes);
 };
 
-export const remove: Command = async (context, flags, [subject, purpose, name]) => {
-  const { deleted } = await post<{ deleted: boolean }>(context, flags, 'delete', {
-    ...selectorOf(flags, subject),
-    purpose,
-    name,
-  });
+/** Deletes one value. */
+export const remove: Command = async (context, flags, args) => {
+  const body = addressOf(flags, args);
+  const { deleted } = await remoteOf(context, flags).call('deletePersonalValue', { body });
   return print(
     context,
     { deleted },
-    deleted ? 'The value is deleted.' : `There is no such value${scopeText(flags.tenant, purpose)}.`,
+    deleted ? 'The value is deleted.' : `There is no such value${scopeText(flags.tenant, body.purpose)}.`,
   );
 };
 
+/** Lists what is stored about a subject, without the values. */
 export const list: Command = async (context, flags, [subject]) => {
-  const found = await allValues(context, flags, 'list', subject!);
+  const found = await allValues(context, flags, 'listPersonalValues', subject!);
   const lines = found.values.map(
     (one) => `${one.purpose} ${keyInLine(one.name)}: ${formatSize(one.bytes)}, ${until(one)}`,
   );
   return print(context, found, lines.join('\n') || nothingText(flags));
 };
 
+/** Prints all values of a subject as JSON. */
 export const exportValues: Command = async (context, flags, [subject]) => {
-  const facts = { subject, ...(await allValues(context, flags, 'export', subject!)) };
+  const facts = { subject, ...(await allValues(context, flags, 'exportPersonalValues', subject!)) };
   return print(context, facts, JSON.stringify(facts, null, 2));
 };
 
+/** Sets when the data of a subject is erased. */
 export const retention: Command = async (context, flags, [subject, period]) => {
   const request = {
-    ...selectorOf(flags, subject),
+    ...selectorOf(flags, subject!),
     retainSeconds: period === 'none' ? null : secondsIn(period!),
   };
-  const { purposes } = await post<{ purposes: Retention[] }>(context, flags, 'retention', request);
+  const { purposes } = await remoteOf(context, flags).call('setRetention', { body: request });
   return print(
     context,
     { purposes },
@@ -131,15 +124,11 @@ export const retention: Command = async (context, flags, [subject, period]) => {
   );
 };
 
+/** Destroys the data keys of a subject, or of one of its purposes. */
 export const erase: Command = async (context, flags, [subject]) => {
   if (flags.yes !== true)
     throw usageError('An erasure cannot be undone, not even from a backup.', 'Add --yes to erase the subject.');
-  const erasure = await post<Erasure & { backups?: BackupStatus[] }>(
-    context,
-    flags,
-    'erase',
-    selectorOf(flags, subject),
-  );
+  const erasure = await remoteOf(context, flags).call('eraseSubject', { body: selectorOf(flags, subject!) });
   const { keyIds, unconfirmed, missingValues, backups = [] } = erasure;
   if (missingValues !== undefined)
     context.report.note(`The erasure may be incomplete. ${missingValuesText(missingValues)} Then repeat the erasure.`);
@@ -153,9 +142,10 @@ export const erase: Command = async (context, flags, [subject]) => {
   return print(context, erasure, lines.join('\n'));
 };
 
+/** Prints the state of the node's data keys and of their backups. */
 export const status: Command = async (context, flags) => {
   // A node of release 0.2.0 reports only its own keys.
-  const keys = await remoteOf(context, flags).request<KeyStatus & Partial<KeyReport>>('GET', '/v1/personal-data');
+  const keys = await remoteOf(context, flags).call('getDataKeys');
   const { liveKeys, destroyedKeys, complete, unsynchronized, missingValues = 0, backups } = keys;
   const comparison =
     unsynchronized?.length === 0

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { open, readdir, realpath, rename, rm, type FileHandle } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { basename, dirname, join } from 'node:path';
+import type { DataKeyPage, KeyBackup, RestoredKeys } from '@hypersync/api/rest';
 import { cannotWrite, codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { flush } from '@hypersync/base/durable-write';
 import {
@@ -12,19 +13,13 @@ import {
   encryptBackup,
   ENTRY_BYTES,
 } from '@hypersync/compliance/personal-data';
-import type {
-  BackupHead,
-  BackupRecord,
-  BackupStatus,
-  KeyEntry,
-  RestoreCounts,
-} from '@hypersync/compliance/personal-data';
+import type { BackupHead, BackupRecord, KeyEntry } from '@hypersync/compliance/personal-data';
 import { absolute, type Context } from '../../context.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { progressOf } from '../../snapshot/file.ts';
 import { askMissingValues, missingValuesText } from './missing-values.ts';
 import { checkStrength, readPassphrase, type PassphraseFlags } from './passphrase.ts';
-import { backupLines, counted, post, print, secondsIn } from './shared.ts';
+import { backupLines, counted, print, secondsIn } from './shared.ts';
 
 export interface BackupFlags extends NodeFlags, PassphraseFlags {
   readonly validFor?: string;
@@ -123,7 +118,7 @@ async function* checkedBuckets(
   const progress = progressOf(context, 'Saved');
   const erasures: Buffer[] = [];
   for (let from: number | null = 0; from !== null;) {
-    const page: { buckets: string[]; next: number | null } = await post(context, flags, 'keys/read', { from });
+    const page: DataKeyPage = await remoteOf(context, flags).call('readDataKeys', { body: { from } });
     for (const text of page.buckets) {
       const oldBucket = await oldBuckets?.next();
       const oldEntries = oldBucket?.done === false ? decodeEntries(oldBucket.value) : [];
@@ -179,14 +174,14 @@ async function sendKeys(
   flags: NodeFlags,
   head: BackupHead,
   buckets: AsyncIterable<Buffer> | Iterable<Buffer>,
-): Promise<RestoreCounts> {
+): Promise<RestoredKeys> {
   const total = { restored: 0, present: 0, erased: 0, expired: 0 };
   const progress = progressOf(context, 'Restored');
   const { id: backup, expiresAt } = head;
   const send = async (page: Buffer): Promise<void> => {
     const request = { backup, expiresAt, entries: page.toString('base64') };
-    const counts = await post<RestoreCounts>(context, flags, 'keys/restore', request);
-    for (const name of Object.keys(total) as (keyof RestoreCounts)[]) total[name] += counts[name];
+    const counts = await remoteOf(context, flags).call('restoreDataKeys', { body: request });
+    for (const name of Object.keys(total) as (keyof RestoredKeys)[]) total[name] += counts[name];
     progress(total.restored);
   };
   let pending = Buffer.alloc(0);
@@ -208,7 +203,7 @@ async function resolveLinks(path: string): Promise<string> {
 const locationOf = (file: string): string => `${hostname()}:${file}`.slice(0, 1024);
 
 /** A copy is on record under another ID than the one in its header. */
-function idOnRecord(backups: readonly BackupStatus[], head: BackupHead, file: string): string {
+function idOnRecord(backups: readonly KeyBackup[], head: BackupHead, file: string): string {
   const location = locationOf(file);
   return backups.findLast((one) => one.location === location && one.takenAt === head.takenAt)?.id ?? head.id;
 }
@@ -217,8 +212,8 @@ function recordOf(head: BackupHead, file: string, { destroyedKeys }: Contents): 
   return { ...head, location: locationOf(file), destroyedKeys };
 }
 
-async function registerBackup(context: Context, flags: NodeFlags, record: BackupRecord): Promise<BackupStatus[]> {
-  return (await post<{ backups: BackupStatus[] }>(context, flags, 'keys/register', record)).backups;
+async function registerBackup(context: Context, flags: NodeFlags, record: BackupRecord): Promise<readonly KeyBackup[]> {
+  return (await remoteOf(context, flags).call('registerKeyBackup', { body: record })).backups;
 }
 
 async function warnOfMissingValues(context: Context, flags: NodeFlags): Promise<number | null> {

@@ -1,7 +1,8 @@
 /** @file The `personal-data keys` commands. */
 import { usageError, type Context } from '../../context.ts';
+import { remoteOf } from '../../remote/endpoints.ts';
 import { backUpKeys, restoreKeys, type BackupFlags } from './key-backup.ts';
-import { counted, post, print } from './shared.ts';
+import { counted, print } from './shared.ts';
 
 export type KeysAction = 'save' | 'restore' | 'forget' | 'discard-missing';
 
@@ -29,7 +30,7 @@ export async function keys(context: Context, flags: KeysFlags, action: KeysActio
 async function forget(context: Context, flags: KeysFlags, id: string): Promise<number> {
   if (!/^[0-9a-f]{16}$/.test(id))
     throw usageError('The ID of a key backup has 16 hex digits.', 'Run hypersync personal-data status to list them.');
-  const { deleted } = await post<{ deleted: boolean }>(context, flags, 'keys/forget', { id });
+  const { deleted } = await remoteOf(context, flags).call('forgetKeyBackup', { body: { id } });
   return print(context, { deleted }, `Key backup ${id} is ${deleted ? 'no longer' : 'not'} on record.`);
 }
 
@@ -39,6 +40,6 @@ async function discardMissing(context: Context, flags: KeysFlags): Promise<numbe
       'This erases every personal value whose data key is missing. No key backup brings them back to this cluster.',
       'Restore the newest key backup first. Add --yes to erase what remains unreadable.',
     );
-  const result = await post<{ discardedValues: number }>(context, flags, 'keys/discard-missing');
+  const result = await remoteOf(context, flags).call('discardMissingKeys');
   return print(context, result, `Erased ${counted(result.discardedValues, 'personal value')} without a data key.`);
 }

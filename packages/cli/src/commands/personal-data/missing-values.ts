@@ -17,7 +17,7 @@ export function missingValuesText(count: number): string {
 /** Returns the number of values whose key a node lacks; null if it cannot tell, as one of release 0.2.0 cannot. */
 export async function askMissingValues(remote: Remote): Promise<number | null> {
   try {
-    const { missingValues } = await remote.request<{ missingValues?: number | null }>('GET', '/v1/personal-data');
+    const { missingValues } = await remote.call('getDataKeys');
     return missingValues ?? null;
   } catch (thrown) {
     if (!isHyperSyncError(thrown)) throw thrown;

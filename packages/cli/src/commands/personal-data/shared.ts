@@ -1,15 +1,11 @@
 /** @file What the `personal-data` commands have in common. */
+import type { KeyBackup } from '@hypersync/api/rest';
 import { LIMITS } from '@hypersync/base';
 import { parseDuration } from '@hypersync/base/duration';
-import type { BackupStatus } from '@hypersync/compliance/personal-data';
 import { integerFlag, usageError, type Context } from '../../context.ts';
-import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';
 
-export function post<T>(context: Context, flags: NodeFlags, action: string, body?: object): Promise<T> {
-  return remoteOf(context, flags).request<T>('POST', `/v1/personal-data/${action}`, body);
-}
-
+/** Prints the result of a command, and returns its exit code. */
 export function print({ report }: Context, facts: object, text: string | Buffer): number {
   report.result({ schemaVersion: 1, kind: 'personal-data', ...facts }, text);
   return 0;
@@ -22,6 +18,7 @@ export function secondsIn(period: string, what = 'A retention period'): number {
   return integerFlag(String(ms / 1000), `${what} in seconds`, { most: LIMITS.retentionSeconds });
 }
 
+/** Returns a number with its noun, such as "2 data keys". */
 export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
 function pendingText(count: number | null): string {
@@ -31,7 +28,7 @@ function pendingText(count: number | null): string {
 }
 
 /** Describes the backups, and says what to do about those that an erasure has not reached. */
-export function backupLines(backups: readonly BackupStatus[]): readonly string[] {
+export function backupLines(backups: readonly KeyBackup[]): readonly string[] {
   const lines = backups.map(({ id, location, takenAt, expiresAt, pendingErasures }) => {
     const state = pendingText(pendingErasures);
     return plain(`Key backup ${id} at ${location} is from ${takenAt} and expires at ${expiresAt}. ${state}`);

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import { NEW_CA_STEPS } from '@hypersync/base/enrollment';
 import { hintHere, rebuildSteps, sentence, site, steps } from '@hypersync/base/steps';
 import type { Unreadiness } from '@hypersync/host';
@@ -10,6 +10,7 @@ import { timeoutFlag, type Context } from '../../context.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { withInstallation } from '../../installation.ts';
 import { withProgramPaths } from '../../program-paths.ts';
+import { mentionsCode } from '../../remote/problem-text.ts';
 import type { Remote } from '../../remote/remote.ts';
 import { quotedList } from '../../report.ts';
 import { findBackupPaths } from '../backups/paths.ts';
@@ -145,7 +146,7 @@ function remedyFor({ kind }: Unreadiness, running: Running): string {
     return `Use another member meanwhile, and check the disk and the network of this one. It recovers without a restart when they do. ${ASK_OTHERS}`;
   if (isInProgress(running.upgrade) && running.upgrade?.isStuck === false)
     return 'An upgrade is restarting members, so leave them to it. Follow it with hypersync upgrade watch.';
-  const refusing = (code: string) => running.members.find(({ problem }) => problem?.includes(code) === true);
+  const refusing = (code: ErrorCode) => running.members.find(({ problem }) => mentionsCode(problem, code));
   const [witness, refuser] = [refusing(codes.duplicateProcess), refusing(codes.peerNotAMember)];
   if (witness !== undefined)
     return `Node "${witness.id}" is connected to another process under this node's name. Stop the node on the host that is the copy, which is the one that is not at the member's address. If that is this host, ${steps().retire}.`;

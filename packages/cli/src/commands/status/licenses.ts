@@ -1,9 +1,10 @@
 /** @file What commands say about the members' licenses. */
+import type { UpgradeStatus } from '@hypersync/api/rest';
 import { steps } from '@hypersync/base/steps';
-import type { LicenseWarning } from '@hypersync/host';
 import { plain, quotedList, type Style } from '../../report.ts';
 
-export type MemberLicense = LicenseWarning & { readonly member: string };
+/** A member's license that needs attention. */
+export type MemberLicense = NonNullable<UpgradeStatus['licenses']>[number];
 
 export const renewalAdvice = (): string => `Get a new license from your vendor, and ${steps().renewLicense}.`;
 

@@ -1,23 +1,8 @@
+import type { Cluster, Finding, Identity, Quarantine, Unreadiness, UpgradeProgress } from '@hypersync/api/rest';
 import { codes, isHyperSyncError } from '@hypersync/base';
-import type {
-  Finding,
-  GovernanceReport,
-  Health,
-  IdentityStatus,
-  IntegrityReport,
-  MultiSignatureStatus,
-  Quarantine,
-  SecurityReport,
-  SettingInForce,
-  StateUsage,
-  TransferProgress,
-  Unreadiness,
-  UpgradeProgress,
-} from '@hypersync/host';
 import type { Remote } from '../../remote/remote.ts';
-import { GOVERNANCE_PATH } from '../governance/queries.ts';
 import { askMissingValues } from '../personal-data/missing-values.ts';
-import { memberRelease, type MemberRelease, type ReportedUpgrades } from '../upgrade/summary.ts';
+import { memberRelease, type MemberRelease } from '../upgrade/summary.ts';
 import type { MemberLicense } from './licenses.ts';
 
 /** A member that does not count toward the quorum is shown as not `connected`, with the reason in `problem`. */
@@ -29,16 +14,33 @@ interface RunningMember extends MemberRelease {
   readonly lag: number | null;
 }
 
+/** The fields of a node's report that `status` passes on. Those that an earlier release omits get a default. */
+type ReportedFields = Required<
+  Pick<
+    Cluster,
+    | 'node'
+    | 'epoch'
+    | 'leader'
+    | 'mayStillFail'
+    | 'migration'
+    | 'featureVersion'
+    | 'availableFeatureVersion'
+    | 'formats'
+    | 'pendingDefaults'
+    | 'settingsProblem'
+    | 'crashingOn'
+    | 'state'
+    | 'transfer'
+    | 'security'
+    | 'multiSignatures'
+  >
+>;
+
 /** What the running node reports. */
-export interface Running {
-  readonly node: string;
+export interface Running extends ReportedFields {
   readonly generation: number;
-  readonly epoch: number;
-  readonly mechanism: { readonly id: string; readonly version: string };
-  readonly leader: string | null;
+  readonly mechanism: Pick<Cluster['mechanism'], 'id' | 'version'>;
   readonly ready: boolean;
-  readonly mayStillFail: number;
-  readonly migration: string;
   /** Why the node is not ready; null if it is. */
   readonly reason: Unreadiness | null;
   readonly members: readonly RunningMember[];
@@ -48,19 +50,6 @@ export interface Running {
   readonly quarantined: readonly Quarantine[];
   /** The members whose licenses need attention. */
   readonly licenses: readonly MemberLicense[];
-  readonly featureVersion: number;
-  readonly availableFeatureVersion: number;
-  /** The mechanism's own format, and the highest that every member is known to support. */
-  readonly formats: { readonly current: number; readonly available: number };
-  /** The defaults of the node's release that the cluster has not applied yet. */
-  readonly pendingDefaults: readonly SettingInForce[];
-  /** Why the node's plugin rejects the settings in force or the pending defaults; null if it accepts them. */
-  readonly settingsProblem: string | null;
-  /** The reachable members on which the plugin keeps crashing. */
-  readonly crashingOn: readonly string[];
-  readonly state: StateUsage | null;
-  /** Null unless the node is fetching the state from its peers. */
-  readonly transfer: TransferProgress | null;
   /** The damage that the node has found and not repaired yet. */
   readonly damage: readonly Finding[];
   /** The number of findings that it has repaired since it started. */
@@ -72,45 +61,12 @@ export interface Running {
   /** The upgrade in progress, or else the last one. */
   readonly upgrade: UpgradeProgress | null;
   /** Null for a node of an earlier release. */
-  readonly security: SecurityReport | null;
-  readonly identity: IdentityStatus | null;
-  /** Null unless multi-signatures are on. */
-  readonly multiSignatures: MultiSignatureStatus | null;
+  readonly identity: Identity | null;
 }
 
-interface ClusterAnswer
-  extends ReportedUpgrades, Partial<Pick<Running, 'formats' | 'pendingDefaults' | 'settingsProblem' | 'crashingOn'>> {
-  readonly node: string;
-  readonly epoch: number;
-  readonly mechanism: { readonly id: string; readonly version: string };
-  readonly leader: string | null;
-  readonly status: { readonly ready: boolean } | null;
-  readonly mayStillFail: number;
-  readonly migration: string;
-  readonly fault: { readonly code: string; readonly message: string; readonly hint?: string } | null;
-  readonly members: readonly {
-    readonly id: string;
-    readonly peer: Pick<RunningMember, 'connected' | 'problem'> | null;
-  }[];
-  /** Nodes of release 0.1.0 do not report this and the following fields. */
-  readonly health?: Health;
-  readonly featureVersion?: number;
-  readonly availableFeatureVersion?: number;
-  readonly state?: StateUsage | null;
-  /** Nodes of release 0.2.0 do not report this either. */
-  readonly integrity?: Pick<IntegrityReport, 'damage' | 'repaired'>;
-  readonly transfer?: TransferProgress | null;
-  readonly security?: SecurityReport | null;
-  readonly identity?: IdentityStatus;
-  readonly multiSignatures?: MultiSignatureStatus | null;
-}
-
+/** Asks a node for everything that `status` shows about it and its cluster. */
 export async function runningOf(remote: Remote): Promise<Running> {
-  const [cluster, installation] = await Promise.all([
-    remote.request<ClusterAnswer>('GET', '/v1/cluster'),
-    // Nodes of release 0.1.0 do not report quarantines.
-    remote.request<{ readonly generation: number; readonly quarantined?: readonly Quarantine[] }>('GET', '/v1/node'),
-  ]);
+  const [cluster, installation] = await Promise.all([remote.call('getCluster'), remote.call('getInstallation')]);
   const { node, epoch, leader, mayStillFail, migration, fault, mechanism } = cluster;
   const reason =
     cluster.health === undefined ? inferredReason(cluster) : (cluster.health.reason ?? fullReason(cluster));
@@ -157,7 +113,7 @@ export async function runningOf(remote: Remote): Promise<Running> {
 /** Returns none if the node is of an earlier release, or does not give this report. */
 async function askViolators(remote: Remote): Promise<readonly string[]> {
   try {
-    const { forks } = await remote.request<GovernanceReport>('GET', GOVERNANCE_PATH);
+    const { forks } = await remote.call('getGovernance');
     return forks.filter(({ status }) => status === 'active').map(({ member }) => member);
   } catch (thrown) {
     if (!isHyperSyncError(thrown)) throw thrown;
@@ -166,13 +122,13 @@ async function askViolators(remote: Remote): Promise<readonly string[]> {
 }
 
 /** A full node stays in service for reads and deletes, so its own judgement and `/readyz` do not report it. */
-function fullReason({ node, state }: ClusterAnswer): Unreadiness | null {
+function fullReason({ node, state }: Cluster): Unreadiness | null {
   if (state?.isFull !== true) return null;
   return { kind: 'waiting', message: `Node "${node}" refuses writes, because its state has reached its limit.` };
 }
 
 /** Derives the reason from the fields that every release reports. */
-function inferredReason({ node, status: mechanism, fault }: ClusterAnswer): Unreadiness | null {
+function inferredReason({ node, status: mechanism, fault }: Cluster): Unreadiness | null {
   if (fault !== null)
     return { kind: fault.code === codes.nodeNotInCluster ? 'removed' : 'not-running', message: fault.message };
   return mechanism?.ready === true ? null : { kind: 'no-quorum', message: `Node "${node}" cannot reach a quorum.` };

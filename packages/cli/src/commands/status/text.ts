@@ -1,7 +1,9 @@
+import type { Identity } from '@hypersync/api/rest';
 import type { HyperSyncError } from '@hypersync/base';
 import { codes } from '@hypersync/base';
 import { adaptCommands, LOST_ISSUER, site, steps } from '@hypersync/base/steps';
-import { describeQuarantine, type IdentityStatus } from '@hypersync/host';
+import { describeQuarantine } from '@hypersync/host';
+import { mentionsCode } from '../../remote/problem-text.ts';
 import { findingLines } from '../access/settings-text.ts';
 import { moreFailures, plain, quotedList, table, type Style } from '../../report.ts';
 import { multiSignatureLines } from '../multisig/status-text.ts';
@@ -64,7 +66,7 @@ export function statusText(
     .join('\n');
 }
 
-function identityLines(identity: IdentityStatus | null, style: Style): readonly string[] {
+function identityLines(identity: Identity | null, style: Style): readonly string[] {
   if (identity === null) return [];
   const alarms = identity.alarms.map(({ message }) => style.red(`${plain(message)}.`));
   return identity.clusterId === null ? alarms : [`The cluster's ID is ${plain(identity.clusterId)}.`, ...alarms];
@@ -120,9 +122,7 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
 
 /** A node cannot tell that a member is down if it has no quorum itself, or if a clone holds a connection. */
 function lostHostLines({ ready, members, upgrade, identity }: Running): readonly string[] {
-  const down = members.find(
-    ({ connected, problem }) => !connected && problem?.includes(codes.duplicateProcess) !== true,
-  );
+  const down = members.find(({ connected, problem }) => !connected && !mentionsCode(problem, codes.duplicateProcess));
   const { kind } = site();
   const isSure = ready && !isInProgress(upgrade) && !identity?.alarms.length;
   if (down === undefined || !isSure || (kind !== 'enrolled' && kind !== 'service')) return [];

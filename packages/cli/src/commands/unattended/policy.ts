@@ -1,23 +1,18 @@
 /** @file `hypersync upgrade auto`, which shows and changes the policy of unattended upgrades. */
 import { setTimeout as delay } from 'node:timers/promises';
+import type { UnattendedUpgrades, UpgradePolicy } from '@hypersync/api/rest';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import {
-  requireUpgradePolicySupport,
-  UPGRADE_POLICY_RULES as RULES,
-  type NodeReport,
-  type UnattendedReport,
-  type UpgradePlan,
-  type UpgradePolicy,
-} from '@hypersync/host';
+import { requireUpgradePolicySupport, UPGRADE_POLICY_RULES as RULES } from '@hypersync/host';
 import { secondsFlag, usageError, type Context } from '../../context.ts';
 import type { AuthorizerFlags } from '../../remote/authorizers.ts';
 import { remoteOf, remotesOf } from '../../remote/endpoints.ts';
 import { changeEpoch } from '../../remote/epoch-change.ts';
+import { mentionsCode } from '../../remote/problem-text.ts';
 import type { Remote } from '../../remote/remote.ts';
 import { plain } from '../../report.ts';
 import { formatWindow, parseWindow } from './window-text.ts';
 
-const PATH = '/v1/cluster/upgrade/auto';
+/** How long the hosts may take to tell what they would install. */
 const PLAN_MS = 60_000;
 /** How long to wait for the election that follows a change of the policy. */
 const SETTLE_MS = 5000;
@@ -40,35 +35,35 @@ export async function auto(context: Context, flags: AutoFlags, action: 'show' | 
   const policy = action === 'enable' ? parsePolicy(flags) : null;
   if (action === 'show') return show(context, await firstReport(remotesOf(context, flags)));
   const remote = remoteOf(context, flags);
-  const cluster = await remote.request<NodeReport>('GET', '/v1/cluster');
+  const cluster = await remote.call('getCluster');
   if (policy !== null) {
     requireUpgradePolicySupport(cluster);
     await checkChannel(context, remote, policy.channel);
   }
   const change = { words: ['upgrade', 'auto', action], flags: settings };
-  await changeEpoch(context, flags, change, { fromEpoch: cluster.epoch, policy }, PATH);
+  await changeEpoch(context, flags, change, 'changeUnattendedUpgrades', { body: { fromEpoch: cluster.epoch, policy } });
   return show(context, await settledReport(context, remote));
 }
 
-function show({ report }: Context, found: UnattendedReport): number {
+function show({ report }: Context, found: UnattendedUpgrades): number {
   report.result({ schemaVersion: 1, kind: 'upgrade-auto', ...found }, describe(found).join('\n'));
   return 0;
 }
 
 /** Returns the report of the first member that can be reached. */
-async function firstReport([remote, ...others]: readonly Remote[]): Promise<UnattendedReport> {
+async function firstReport([remote, ...others]: readonly Remote[]): Promise<UnattendedUpgrades> {
   try {
-    return await remote!.request<UnattendedReport>('GET', PATH);
+    return await remote!.call('getUnattendedUpgrades');
   } catch (thrown) {
     if (others.length === 0 || !isHyperSyncError(thrown) || thrown.code !== codes.connectionLost) throw thrown;
     return firstReport(others);
   }
 }
 
-async function settledReport({ environment }: Context, remote: Remote): Promise<UnattendedReport> {
+async function settledReport({ environment }: Context, remote: Remote): Promise<UnattendedUpgrades> {
   const deadline = performance.now() + SETTLE_MS;
   for (;;) {
-    const found = await remote.request<UnattendedReport>('GET', PATH);
+    const found = await remote.call('getUnattendedUpgrades');
     if (found.policy === null || found.scheduler !== null || performance.now() >= deadline) return found;
     await delay(POLL_MS, undefined, { signal: environment.interrupted });
   }
@@ -77,12 +72,13 @@ async function settledReport({ environment }: Context, remote: Remote): Promise<
 /** Refuses a channel that the vendor does not have. Other problems may be gone by the next window, and are warnings. */
 async function checkChannel({ report }: Context, remote: Remote, channel: string): Promise<void> {
   const { problems } = await remote
-    .request<UpgradePlan>('POST', '/v1/cluster/upgrade/plan', { channel }, PLAN_MS)
+    .withExtraTime(PLAN_MS)
+    .call('planUpgrade', { body: { channel } })
     .catch((thrown: unknown) => {
       if (!isHyperSyncError(thrown)) throw thrown;
       return { problems: [thrown.message] };
     });
-  if (problems.some((problem) => problem.includes(codes.channelNotFound)))
+  if (problems.some((problem) => mentionsCode(problem, codes.channelNotFound)))
     throw new HyperSyncError(codes.channelNotFound, `The vendor has no channel "${channel}".`);
   for (const problem of problems) report.note(plain(`An upgrade could not start now. ${problem}`));
 }
@@ -100,7 +96,7 @@ function parsePolicy({ channel, window, onRecall = 'window', allowDowntime = fal
   return { channel, window: parseWindow(window), onRecall, allowDowntime, ...soaking };
 }
 
-function describe({ policy, window, scheduler, reason }: UnattendedReport): readonly string[] {
+function describe({ policy, window, scheduler, reason }: UnattendedUpgrades): readonly string[] {
   if (policy === null) return ['Unattended upgrades are off.'];
   const lines = [`The cluster follows channel "${policy.channel}" in the window ${formatWindow(policy.window)}.`];
   if (window?.isOpen === true) lines.push(`The window is open until ${window.closesAt}.`);

@@ -1,9 +1,8 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { UpgradeStatus } from '@hypersync/host';
 import type { Context } from '../../context.ts';
 import { authorizersOf, type AuthorizerFlags, type EpochChange } from '../../remote/authorizers.ts';
 import type { Remote } from '../../remote/remote.ts';
-import { UPGRADE_PATH, type Sighting } from './watcher.ts';
+import type { Sighting } from './watcher.ts';
 
 /** Returns the members that must each receive a request to start or abort an upgrade. */
 export async function upgradeAuthorizers(
@@ -21,7 +20,7 @@ export async function upgradeAuthorizers(
 export async function requireJointStart(remotes: readonly Remote[]): Promise<void> {
   if (remotes.length === 1) return;
   for (const remote of remotes) {
-    const { requests } = await remote.request<UpgradeStatus>('GET', UPGRADE_PATH);
+    const { requests } = await remote.call('getUpgrade');
     if (requests === undefined)
       throw new HyperSyncError(
         codes.upgradeNotPossible,

@@ -1,5 +1,11 @@
 /** @file Describes upgrades and their plans as text. */
-import type { MemberUpgradeStatus, PlannedMember, UpgradePlan, UpgradeProgress, UpgradeStatus } from '@hypersync/host';
+import type {
+  MemberUpgradeStatus,
+  PlannedMember,
+  UpgradePlan,
+  UpgradeProgress,
+  UpgradeStatus,
+} from '@hypersync/api/rest';
 import { plain, quotedList, table } from '../../report.ts';
 
 const IN_PROGRESS: ReadonlySet<UpgradeProgress['state']> = new Set(['preparing', 'restarting', 'rolling-back']);

@@ -1,6 +1,6 @@
 /** @file The commands that start, watch and abort an upgrade of the cluster. */
+import type { UpgradePlan, UpgradeProgress, UpgradeRequest, UpgradeStatus, UpgradeTarget } from '@hypersync/api/rest';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import type { UpgradePlan, UpgradeProgress, UpgradeStatus, UpgradeTarget } from '@hypersync/host';
 import { confirm } from '../../confirm.ts';
 import { secondsFlag, usageError, type Context } from '../../context.ts';
 import { askAuthorizers, type AuthorizerFlags } from '../../remote/authorizers.ts';
@@ -19,7 +19,7 @@ import {
   statusText,
   upgradeSentences,
 } from './format.ts';
-import { UPGRADE_PATH, UpgradeWatcher, type FollowedStatus, type Sighting } from './watcher.ts';
+import { UpgradeWatcher, type FollowedStatus, type Sighting } from './watcher.ts';
 
 export interface UpgradeFlags extends AuthorizerFlags, UpgradeTarget {
   readonly dryRun?: boolean;
@@ -47,7 +47,7 @@ export async function upgrade(context: Context, flags: UpgradeFlags): Promise<nu
   if (status.upgrade !== null && isInProgress(status.upgrade))
     throw new HyperSyncError(codes.upgradeInProgress, upgradeSentences(status.upgrade).join(' '));
   report.note('Asking every host what it would install.');
-  const plan = await remote.request<UpgradePlan>('POST', `${UPGRADE_PATH}/plan`, target, PLAN_MS);
+  const plan = await remote.withExtraTime(PLAN_MS).call('planUpgrade', { body: target });
   const obstacle = obstacleOf(plan);
   if (obstacle === null && !plan.isPending) return finish(context, { status, plan }, nothingToDoText(plan));
   if (flags.dryRun === true) return finish(context, { status, plan, error: obstacle }, planText(plan));
@@ -60,7 +60,7 @@ export async function upgrade(context: Context, flags: UpgradeFlags): Promise<nu
   await requireConsent(context, flags, plan);
   watcher.add(await discoverMembers(context, flags, remote));
   const last = await explainInterruption(context, flags, async () => {
-    const started = await start(watcher, authorizers, status, { ...target, ...options, expected: plan.release });
+    const started = await start(watcher, authorizers, status, { ...target, ...options, expected: plan.release! });
     return watcher.follow(started);
   });
   const error = failureOf(last);
@@ -107,7 +107,7 @@ export async function abortUpgrade(context: Context, flags: AbortFlags): Promise
   const authorizers = await upgradeAuthorizers(context, flags, sighting, command);
   const last = await explainInterruption(context, flags, async () => {
     const body = { keep: flags.keep === true };
-    const abort = (remote: Remote): Promise<UpgradeProgress> => remote.request('POST', `${UPGRADE_PATH}/abort`, body);
+    const abort = (remote: Remote): Promise<UpgradeProgress> => remote.call('abortUpgrade', { body });
     return watcher.follow(await askAuthorizers(authorizers, abort));
   });
   return finish(context, { status: last, error: abortFailureOf(last) }, statusText(last));
@@ -127,7 +127,7 @@ function targetOf({ release, channel }: UpgradeFlags): UpgradeTarget {
   return { ...(release === undefined ? {} : { release }), ...(channel === undefined ? {} : { channel }) };
 }
 
-function startOptionsOf({ allowDowntime, soak, stepTimeout }: UpgradeFlags): object {
+function startOptionsOf({ allowDowntime, soak, stepTimeout }: UpgradeFlags): UpgradeRequest {
   return {
     ...(allowDowntime === true ? { allowDowntime } : {}),
     ...(soak === undefined ? {} : { soakSeconds: secondsFlag(soak, '--soak', { least: 0, most: 3600 }) }),
@@ -165,11 +165,11 @@ async function start(
   watcher: UpgradeWatcher,
   authorizers: readonly Remote[],
   before: UpgradeStatus,
-  request: { readonly expected: number | null },
+  request: UpgradeRequest,
 ): Promise<UpgradeProgress> {
   try {
     return await askAuthorizers(authorizers, (one) =>
-      one.request<UpgradeProgress>('POST', UPGRADE_PATH, request, PLAN_MS),
+      one.withExtraTime(PLAN_MS).call('startUpgrade', { body: request }),
     );
   } catch (thrown) {
     if (!isHyperSyncError(thrown) || thrown.code !== codes.connectionLost) throw thrown;

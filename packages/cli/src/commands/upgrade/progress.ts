@@ -1,4 +1,5 @@
-import type { UpgradeStatus, UpgradeStep } from '@hypersync/host';
+import type { UpgradeStatus } from '@hypersync/api/rest';
+import type { UpgradeStep } from '@hypersync/host';
 import { plain } from '../../report.ts';
 import { isInProgress, upgradeSentences } from './format.ts';
 

@@ -1,13 +1,7 @@
 /** @file What `status` and `members` show about releases and upgrades. */
-import type { MemberUpgradeStatus, UpgradeProgress, UpgradeStatus } from '@hypersync/host';
+import type { Cluster, MemberUpgradeStatus, UpgradeProgress } from '@hypersync/api/rest';
 import type { Style } from '../../report.ts';
 import { isInProgress, upgradeSentences } from './format.ts';
-
-/** The part of a node's answer that is about upgrades. */
-export interface ReportedUpgrades {
-  /** Null for an embedded node, and absent before 0.3.0. */
-  readonly upgrades?: UpgradeStatus | null;
-}
 
 export interface MemberRelease extends Pick<MemberUpgradeStatus, 'release' | 'hasUpdater'> {
   /** Its step in the latest upgrade. */
@@ -15,7 +9,7 @@ export interface MemberRelease extends Pick<MemberUpgradeStatus, 'release' | 'ha
 }
 
 /** Returns what a node knows about the release of a member. Whatever it does not know is null. */
-export function memberRelease({ upgrades }: ReportedUpgrades, id: string): MemberRelease {
+export function memberRelease({ upgrades }: Pick<Cluster, 'upgrades'>, id: string): MemberRelease {
   const { release = null, hasUpdater = null, step = null } = upgrades?.members.find((one) => one.id === id) ?? {};
   return { release, hasUpdater, upgradeStep: step };
 }

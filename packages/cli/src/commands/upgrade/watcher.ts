@@ -1,16 +1,15 @@
 /** @file Follows an upgrade through the APIs of members, each of which the upgrade restarts. */
 import { setTimeout as delay } from 'node:timers/promises';
+import type { UpgradeProgress, UpgradeStatus } from '@hypersync/api/rest';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { backoffDelay, type Backoff } from '@hypersync/base/backoff';
-import type { UpgradeProgress, UpgradeStatus } from '@hypersync/host';
 import type { Context } from '../../context.ts';
 import type { Remote } from '../../remote/remote.ts';
 import { plain } from '../../report.ts';
 import { isInProgress, releaseText } from './format.ts';
 import { ProgressPrinter } from './progress.ts';
 
-export const UPGRADE_PATH = '/v1/cluster/upgrade';
-
+/** How often and for how long a watcher asks the members. */
 export interface Timing {
   readonly pollMs: number;
   /** The delays between rounds in which no member reported the upgrade. */
@@ -33,6 +32,7 @@ export interface Sighting {
 /** A status that includes an upgrade. */
 export type FollowedStatus = UpgradeStatus & { readonly upgrade: UpgradeProgress };
 
+/** Reads the status of an upgrade from whichever member answers. */
 export class UpgradeWatcher {
   readonly #context: Context;
   readonly #timing: Timing;
@@ -132,7 +132,7 @@ export class UpgradeWatcher {
 
   async #ask(remote: Remote): Promise<Sighting | HyperSyncError> {
     try {
-      const status = await remote.withTimeout(REQUEST_TIMEOUT_MS).request<UpgradeStatus>('GET', UPGRADE_PATH);
+      const status = await remote.withTimeout(REQUEST_TIMEOUT_MS).call('getUpgrade');
       return { remote, status };
     } catch (thrown) {
       this.#context.environment.interrupted.throwIfAborted();

@@ -15,7 +15,11 @@ export const choice = (values: readonly string[], description: string): Schema =
 export const moment = (description: string): Schema => ({ type: 'string', format: 'date-time', description });
 export const ref = (name: string): Schema => ({ $ref: `#/components/schemas/${name}` });
 /** Makes a schema nullable. Its description should say what null means. */
-export const orNull = (schema: Schema): Schema => ({ ...schema, type: [schema['type'], 'null'].flat() });
+export const orNull = (schema: Schema): Schema => ({
+  ...schema,
+  type: [schema['type'], 'null'].flat(),
+  ...('enum' in schema && { enum: [schema['enum'], null].flat() }),
+});
 export const refOrNull = (name: string, description: string): Schema => ({
   oneOf: [ref(name), { type: 'null' }],
   description,

@@ -52,8 +52,13 @@ export function memberDots(
         'g',
         { transform: `translate(${i * size + size / 2} 20)` },
         leads ? g('circle', { class: 'ring', r: 7.5 }) : null,
-        g('circle', { class: !here ? 'away' : spare === true ? 'spare' : 'here', r: 4.5 }),
+        g('circle', { class: dotClass({ here, spare }), r: 4.5 }),
       ),
     ),
   );
+}
+
+function dotClass({ here, spare }: { readonly here: boolean; readonly spare: boolean | undefined }): string {
+  if (!here) return 'away';
+  return spare === true ? 'spare' : 'here';
 }

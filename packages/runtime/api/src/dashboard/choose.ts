@@ -1,7 +1,10 @@
 import { command, quiet, section, table } from '@hypersync/web/components';
 import { h, type Child } from '@hypersync/web/dom';
-import type { Comparison, Recommendation } from './api-types.ts';
+import type { Comparison, Requests, Results } from '../rest.ts';
 import type { Feed, FeedState } from './feed.ts';
+import { isProblem } from './node-api.ts';
+
+type Recommendation = Results['recommendMechanism']['mechanisms'][number];
 
 const CONSISTENCY = [
   ['order', 'total order'],
@@ -12,7 +15,12 @@ const CONSISTENCY = [
 ] as const;
 
 /** The latest query and its results. The form elements keep their own input. */
-let needs = { nodes: '5', failures: '1', consistency: 'order', faults: 'crash' };
+let needs: NonNullable<Requests['recommendMechanism']['query']> = {
+  nodes: 5,
+  failures: 1,
+  consistency: 'order',
+  faults: 'crash',
+};
 let results: readonly Recommendation[] | null = null;
 let pair: readonly [string, string] = ['raft', 'pbft'];
 let comparison: Comparison | null = null;
@@ -21,19 +29,20 @@ let comparison: Comparison | null = null;
 export function choose(known: FeedState, feed: Feed, redraw: () => void): Child {
   const ask = async (): Promise<void> => {
     const [recommended, compared] = await Promise.all([
-      feed.get<{ mechanisms: readonly Recommendation[] }>(`/v1/recommendation?${new URLSearchParams(needs)}`),
-      feed.get<Comparison>(`/v1/comparison?mechanisms=${pair.join(',')}`).catch(() => null),
+      feed.api.call('recommendMechanism', { query: needs }),
+      feed.api.call('compareMechanisms', { query: { mechanisms: pair.join(',') } }).catch(nullIfRefused),
     ]);
     results = recommended.mechanisms;
     comparison = compared;
     redraw();
   };
+  // After any failure the page keeps its last results: the banner reports an outage, and the browser marks bad input.
   const refresh = (): void => void ask().catch(() => undefined);
   if (results === null) refresh();
   const need = (name: keyof typeof needs) => (event: Event) => {
-    const { value } = event.target as HTMLInputElement;
+    const { value, type } = event.target as HTMLInputElement;
     if (value === '') return;
-    needs = { ...needs, [name]: value };
+    needs = { ...needs, [name]: type === 'number' ? Number(value) : value };
     refresh();
   };
   const compareWith = (place: 0 | 1) => (event: Event) => {
@@ -58,15 +67,21 @@ export function choose(known: FeedState, feed: Feed, redraw: () => void): Child 
   ];
 }
 
+/** The node refuses to compare a mechanism with itself, or with one that the vendor does not offer. */
+function nullIfRefused(thrown: unknown): null {
+  if (isProblem(thrown)) return null;
+  throw thrown;
+}
+
 function needsForm(need: (name: keyof typeof needs) => (event: Event) => void): HTMLElement {
-  const options = (all: readonly (readonly [string, string])[], chosen: string): Child =>
+  const options = (all: readonly (readonly [string, string])[], chosen: string | undefined): Child =>
     all.map(([value, text]) => h('option', { value, selected: value === chosen }, text));
   const faults = [
     ['crash', 'crash faults'],
     ['byzantine', 'Byzantine faults'],
   ] as const;
   const number = (name: 'nodes' | 'failures', least: number): HTMLElement =>
-    h('input', { type: 'number', min: least, max: 1000, value: needs[name], oninput: need(name) });
+    h('input', { type: 'number', min: least, max: 1000, value: needs[name] ?? null, oninput: need(name) });
   return h(
     'form',
     { class: 'needs', onsubmit: (event) => event.preventDefault() },

@@ -1,7 +1,7 @@
 import { quiet } from '@hypersync/web/components';
 import { h, type Child } from '@hypersync/web/dom';
 import { ago, clock } from '@hypersync/web/format';
-import type { NodeEvent } from './api-types.ts';
+import type { Event as NodeEvent } from '../rest.ts';
 import type { FeedState } from './feed.ts';
 
 const MARKS = { info: '', warn: 'warning', error: 'error' } as const;
@@ -37,6 +37,7 @@ export function events({ events: all }: FeedState, now: number, redraw: () => vo
   ];
 }
 
+/** Lists events, newest first. */
 export function eventList(some: readonly NodeEvent[], now: number): HTMLElement {
   return h(
     'ol',

@@ -1,21 +1,25 @@
-import type {
-  Cluster,
-  Governance,
-  NodeEvent,
-  Installation,
-  Mechanism,
-  Migration,
-  Problem,
-  Second,
-  Tier,
-} from './api-types.ts';
+import {
+  httpRequestOf,
+  type Event as NodeEvent,
+  type Governance,
+  type Installation,
+  type Mechanism,
+  type Migration,
+  type Problem,
+  type Results,
+  type Tier,
+} from '../rest.ts';
+import { authorization, isProblem, NodeApi, storeToken } from './node-api.ts';
+
+/** The node that serves this page is of the same release, so it reports every field that earlier releases omit. */
+export type Cluster = Required<Results['getCluster']>;
 
 /** All data that the pages show, and its age. */
 export interface FeedState {
   readonly cluster: Cluster | null;
   /** Time of the node's last response, in ms since the Unix epoch; null before the first. */
   readonly heardAt: number | null;
-  readonly seconds: readonly Second[];
+  readonly seconds: Results['getActivity']['seconds'];
   readonly events: readonly NodeEvent[];
   readonly migration: Migration | null;
   readonly governance: Governance | null;
@@ -32,13 +36,13 @@ export function titleOf({ mechanisms }: FeedState, id: string): string {
 }
 
 const EVERY_MS = 1000;
-const CATALOG_EVERY = 30;
+const CATALOG_EVERY_ROUNDS = 30;
 const TIMEOUT_MS = 3000;
 const MAX_EVENTS = 1000;
-const TOKEN = 'hypersync token';
 
 /** Polls the node that served this page every second, and follows its event stream. */
 export class Feed {
+  readonly api = new NodeApi({ timeoutMs: TIMEOUT_MS });
   #known: FeedState = {
     cluster: null,
     heardAt: null,
@@ -68,33 +72,15 @@ export class Feed {
 
   /** Stores the token until the tab is closed. */
   signIn(token: string): void {
-    sessionStorage.setItem(TOKEN, token);
+    storeToken(token);
     this.#update({ problem: null });
-  }
-
-  /** @throws The `Problem` of an error response, or the network error. */
-  get<T>(path: string, timeoutMs = TIMEOUT_MS): Promise<T> {
-    return this.request(path, {}, timeoutMs);
-  }
-
-  /** Like `get`, for any method. */
-  async request<T>(
-    path: string,
-    init: { readonly method?: string; readonly headers?: Readonly<Record<string, string>>; readonly body?: string },
-    timeoutMs: number,
-  ): Promise<T> {
-    const headers = { ...this.#headers(), ...init.headers };
-    const answer = await fetch(path, { ...init, headers, signal: AbortSignal.timeout(timeoutMs) });
-    const body: unknown = await answer.json();
-    if (answer.ok) return body as T;
-    throw body;
   }
 
   async #poll(): Promise<void> {
     for (let round = 0; ; round++) {
       await Promise.all([
         this.#pollStatus(),
-        round % CATALOG_EVERY === 0 || this.#known.tiers.length === 0 ? this.#pollCatalog() : null,
+        round % CATALOG_EVERY_ROUNDS === 0 || this.#known.tiers.length === 0 ? this.#pollCatalog() : null,
       ]);
       this.#changed();
       await pause(EVERY_MS);
@@ -103,12 +89,12 @@ export class Feed {
 
   async #pollStatus(): Promise<void> {
     try {
-      const cluster = await this.get<Cluster>('/v1/cluster');
+      const cluster = (await this.api.call('getCluster')) as Cluster;
       this.#update({ cluster, heardAt: Date.now(), problem: null });
       const [{ seconds }, migration, governance] = await Promise.all([
-        this.get<{ seconds: readonly Second[] }>('/v1/cluster/activity'),
-        this.get<Migration>('/v1/cluster/migration'),
-        this.get<Governance>('/v1/cluster/governance'),
+        this.api.call('getActivity'),
+        this.api.call('getMigration'),
+        this.api.call('getGovernance'),
       ]);
       this.#update({ seconds, migration, governance });
     } catch (thrown) {
@@ -119,14 +105,12 @@ export class Feed {
 
   async #pollCatalog(): Promise<void> {
     try {
-      const installation = await this.get<Installation>('/v1/node');
-      const { tiers } = await this.get<{ tiers: readonly Tier[] }>('/v1/tiers');
-      const { mechanisms } = await this.get<{ mechanisms: readonly Mechanism[] }>(
-        `/v1/tiers/${tiers.at(-1)?.id}/mechanisms`,
-      );
+      const installation = await this.api.call('getInstallation');
+      const { tiers } = await this.api.call('listTiers');
+      const { mechanisms } = await this.api.call('listMechanisms', { params: { tier: tiers.at(-1)!.id } });
       this.#update({ installation, tiers, mechanisms });
     } catch {
-      // The status poll reports the error.
+      // Any failure here also makes the status poll fail, which reports it. A later round loads the catalog.
     }
   }
 
@@ -135,7 +119,7 @@ export class Feed {
       try {
         await this.#read();
       } catch {
-        // Retried for as long as the page is open.
+        // The status poll reports an outage. Whatever has ended the stream, it is opened again.
       }
       await pause(EVERY_MS);
     }
@@ -143,8 +127,8 @@ export class Feed {
 
   async #read(): Promise<void> {
     const last = this.#known.events.at(-1)?.number ?? 0;
-    const headers = { ...this.#headers(), accept: 'text/event-stream', 'last-event-id': String(last) };
-    const answer = await fetch('/v1/cluster/events', { headers });
+    const headers = { ...authorization(), accept: 'text/event-stream', 'last-event-id': String(last) };
+    const answer = await fetch(httpRequestOf('listEvents').path, { headers });
     if (!answer.ok || answer.body === null) return;
     const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
     for (let text = ''; ;) {
@@ -168,20 +152,6 @@ export class Feed {
   #update(changes: Partial<FeedState>): void {
     this.#known = { ...this.#known, ...changes };
   }
-
-  #headers(): Record<string, string> {
-    const token = sessionStorage.getItem(TOKEN);
-    return token === null ? {} : { authorization: `Bearer ${token}` };
-  }
-}
-
-export function isProblem(value: unknown): value is Problem {
-  return typeof (value as Problem | null)?.code === 'string';
-}
-
-/** Describes what a request has thrown. */
-export function problemText(thrown: unknown): string {
-  return isProblem(thrown) ? `${thrown.code}: ${thrown.detail}` : 'The node did not respond.';
 }
 
 function pause(ms: number): Promise<void> {

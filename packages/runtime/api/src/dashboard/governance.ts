@@ -1,7 +1,7 @@
 import { command, facts, quiet, section, table } from '@hypersync/web/components';
 import { h, type Child } from '@hypersync/web/dom';
 import { figure, quoted } from '@hypersync/web/format';
-import type { Governance, MemberStanding } from './api-types.ts';
+import type { Governance, MemberStanding } from '../rest.ts';
 import type { FeedState } from './feed.ts';
 
 const STATES: Readonly<Record<Governance['state'], Child>> = {
@@ -10,6 +10,7 @@ const STATES: Readonly<Record<Governance['state'], Child>> = {
   off: ['Off. The configured weights apply. To opt in, run ', command('hypersync governance enable')],
 };
 
+/** Page with the stakes, the voting weights and any forks. */
 export function governance({ governance: report }: FeedState): Child {
   if (report === null) return quiet('The node has not reported on governance yet.');
   const { node, epoch, state, threat, members } = report;
@@ -20,13 +21,13 @@ export function governance({ governance: report }: FeedState): Child {
       ['Governance', STATES[state]],
       ['Threat level', [level, `; certificates wait for more than ${percent(threat.threshold)} of the votes`]],
     ]),
-    table(`Standing in epoch ${epoch}. Quarantine is as seen by node "${node}".`, heads, members.map(rowOf)),
+    table(`Stakes and votes in epoch ${epoch}. Quarantine is as seen by node "${node}".`, heads, members.map(rowOf)),
     section('Forks', forks(report)),
   ];
 }
 
-function rowOf(standing: MemberStanding): readonly Child[] {
-  const { id, isMember, stake, reputation, uptime, weight, isQuarantined, evidence } = standing;
+function rowOf(member: MemberStanding): readonly Child[] {
+  const { id, isMember, stake, reputation, uptime, weight, isQuarantined, evidence } = member;
   return [
     h('span', { class: evidence.length > 0 && 'bad' }, id, isMember ? null : h('em', { class: 'tag' }, 'no member')),
     stake === null ? '–' : stake.toLocaleString('en-US'),

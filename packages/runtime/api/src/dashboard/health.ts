@@ -1,6 +1,5 @@
 import { ago, plural, quoted, word } from '@hypersync/web/format';
-import type { Cluster } from './api-types.ts';
-import { titleOf, type FeedState } from './feed.ts';
+import { titleOf, type Cluster, type FeedState } from './feed.ts';
 import { leaderOf } from './members.ts';
 import { activeUpgrade, describeUpgrade } from './upgrade.ts';
 

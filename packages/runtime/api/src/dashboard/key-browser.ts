@@ -1,7 +1,7 @@
-import type { Entry, Lease, Permissions, Value } from './api-types.ts';
-import { problemText } from './feed.ts';
+import type { Entry, Permissions, Value } from '../rest.ts';
 import type { Place } from './key-links.ts';
-import { SHOWN_LEASES, type KeyReads, type Listing, type Lock } from './key-reads.ts';
+import { SHOWN_LEASES, type KeyReads, type Lease, type Listing, type Lock } from './key-reads.ts';
+import { problemText } from './node-api.ts';
 
 const EVERY_MS = 1000;
 /** After a slow refresh, the next one waits this many times as long, so that a large range does not occupy the node. */

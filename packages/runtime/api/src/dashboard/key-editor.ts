@@ -1,6 +1,6 @@
-import type { Entry, Value } from './api-types.ts';
-import { isProblem, problemText, type Feed } from './feed.ts';
-import { TIMEOUT_MS, type KeyReads } from './key-reads.ts';
+import type { Entry, Value } from '../rest.ts';
+import type { KeyReads } from './key-reads.ts';
+import { isProblem, problemText, type NodeApi } from './node-api.ts';
 import { base64UrlOf } from './stored-bytes.ts';
 
 /** A change that the user is preparing. */
@@ -18,6 +18,9 @@ export interface Draft {
   readonly error: string | null;
 }
 
+const PRECONDITION_FAILED = 'HS-2317';
+const UNSUPPORTED_OPERATION = 'HS-2019';
+
 const CHANGED = 'Nothing was changed, because the key is no longer as it was when you began.';
 const EXISTS = 'Nothing was changed, because the key already has a value.';
 
@@ -29,14 +32,14 @@ export function isSameEntry(a: Entry | null, b: Entry | null): boolean {
 
 /** Writes and deletes keys, on the condition that nobody else has changed them in the meantime. */
 export class KeyEditor {
-  readonly #feed: Feed;
+  readonly #api: NodeApi;
   readonly #reads: KeyReads;
   readonly #changed: () => void;
   #draft: Draft | null = null;
   #drafts = 0;
 
-  constructor(feed: Feed, reads: KeyReads, changed: () => void) {
-    this.#feed = feed;
+  constructor(api: NodeApi, reads: KeyReads, changed: () => void) {
+    this.#api = api;
     this.#reads = reads;
     this.#changed = changed;
   }
@@ -79,21 +82,17 @@ export class KeyEditor {
   /** Resolves to false if the key is not `base` any more. */
   async #change(key: Value, value: Value | null, base: Entry | null): Promise<boolean> {
     // A write without `keepLease` would detach the key from its lease.
-    const write = { method: 'PUT', body: JSON.stringify({ value, ...(base?.lease ? { keepLease: true } : {}) }) };
-    const request = (condition: Readonly<Record<string, string>>): Promise<unknown> =>
-      this.#feed.request(
-        `/v1/values/${base64UrlOf(key)}?keyEncoding=base64url`,
-        {
-          ...(value === null ? { method: 'DELETE' } : write),
-          headers: { 'content-type': 'application/json', ...condition },
-        },
-        TIMEOUT_MS,
-      );
+    const body = { value, ...(base?.lease ? { keepLease: true } : {}) };
+    const target = { params: { key: base64UrlOf(key) }, query: { keyEncoding: 'base64url' } } as const;
+    const request = (headers: Readonly<Record<string, string>>): Promise<unknown> =>
+      value === null
+        ? this.#api.call('deleteValue', { ...target, headers })
+        : this.#api.call('putValue', { ...target, headers, body });
     try {
       await request(base === null ? { 'if-none-match': '*' } : { 'if-match': `"${base.modRevision}"` });
     } catch (thrown) {
-      if (isProblem(thrown) && thrown.code === 'HS-2317') return false;
-      if (!isProblem(thrown) || thrown.code !== 'HS-2019') throw thrown;
+      if (isProblem(thrown) && thrown.code === PRECONDITION_FAILED) return false;
+      if (!isProblem(thrown) || thrown.code !== UNSUPPORTED_OPERATION) throw thrown;
       // The cluster has no conditional writes, as the form says. Reading first is the most that can be done.
       if (!isSameEntry(base, await this.#reads.entry(key))) return false;
       await request({});

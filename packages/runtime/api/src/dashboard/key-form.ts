@@ -1,6 +1,6 @@
 import { quiet } from '@hypersync/web/components';
 import { h, type Child } from '@hypersync/web/dom';
-import type { Value } from './api-types.ts';
+import type { Value } from '../rest.ts';
 import type { BrowserState } from './key-browser.ts';
 import { isSameEntry, type Draft, type KeyEditor } from './key-editor.ts';
 import { base64Of, base64UrlOf, bytesOf, isPlainText, keyText } from './stored-bytes.ts';

@@ -1,5 +1,5 @@
 /** @file The URL fragments of the key page, such as `#/keys?prefix=app/&key=app/color`. */
-import type { Value } from './api-types.ts';
+import type { Value } from '../rest.ts';
 import { base64UrlOf } from './stored-bytes.ts';
 
 /** What the key page shows. */
@@ -10,6 +10,7 @@ export interface Place {
   readonly key: Value | null;
 }
 
+/** Returns the URL fragment that shows a prefix and a key. */
 export function linkTo({ prefix, key }: Place): string {
   const query = new URLSearchParams();
   if (prefix) query.set('prefix', prefix);
@@ -18,6 +19,7 @@ export function linkTo({ prefix, key }: Place): string {
   return query.size === 0 ? '#/keys' : `#/keys?${String(query).replaceAll('%2F', '/')}`;
 }
 
+/** Parses a URL fragment from `linkTo`. */
 export function placeIn(fragment: string): Place {
   const query = new URLSearchParams(fragment.replace(/^[^?]*/, ''));
   const encoded = query.get('key64') ?? '';

@@ -1,13 +1,16 @@
 /** @file The requests with which the key page reads keys, leases and locks. */
-import type { Entry, Lease, Page, Permissions, Value } from './api-types.ts';
-import { isProblem, type Feed } from './feed.ts';
+import type { Entry, Leases, Page, Permissions, Requests, Value } from '../rest.ts';
+import { isProblem, type NodeApi } from './node-api.ts';
 import { base64Of, base64UrlOf, bytesOf } from './stored-bytes.ts';
 
 const PAGE_KEYS = 50;
 /** The page reads the keys of this many leases, and the queues of this many locks, with one request each. */
 export const SHOWN_LEASES = 20;
-/** Longer than the node's own timeout, so that the page can show the node's error. */
-export const TIMEOUT_MS = 15_000;
+
+/** A lease, as the list of all leases describes it. */
+export type Lease = Leases['leases'][number];
+
+type ListQuery = NonNullable<Requests['listValues']['query']>;
 
 /** One page of the keys with a prefix. */
 export interface Listing {
@@ -27,46 +30,46 @@ export interface Lock {
   readonly isComplete: boolean;
 }
 
+/** Reads what the key page shows. */
 export class KeyReads {
-  readonly #feed: Feed;
+  readonly #api: NodeApi;
 
-  constructor(feed: Feed) {
-    this.#feed = feed;
+  constructor(api: NodeApi) {
+    this.#api = api;
   }
 
   /** Returns the prefixes that the user may read. The empty one means all keys. */
   async readablePrefixes(): Promise<readonly string[]> {
-    return (await this.#get<{ prefixes: readonly string[] }>('/v1/prefixes')).prefixes;
+    return (await this.#api.call('listReadablePrefixes')).prefixes;
   }
 
   /** Lists the keys that follow `after`. The API's cursor would keep every later page at the revision of the first. */
   async listing(prefix: string, after: Value | undefined): Promise<Listing> {
-    const query = { keysOnly: 'true', count: 'true', limit: String(PAGE_KEYS) };
-    const first = await this.#get<Page>('/v1/values', { ...query, prefix });
+    const query = { keysOnly: true, count: true, limit: PAGE_KEYS };
+    const first = await this.#list({ ...query, prefix });
     const total = first.count ?? 0;
-    const page =
-      after === undefined ? first : await this.#get<Page>('/v1/values', { ...query, ...rest(prefix, after) });
+    const page = after === undefined ? first : await this.#list({ ...query, ...rest(prefix, after) });
     return { entries: page.entries, revision: page.revision, total, before: Math.max(0, total - (page.count ?? 0)) };
   }
 
   /** Returns null if the key has no value. */
   async entry(key: Value): Promise<Entry | null> {
-    return (await this.#get<Page>('/v1/values', selecting(key))).entries[0] ?? null;
+    return (await this.#list(selecting(key))).entries[0] ?? null;
   }
 
   /** Returns what the user may do with a key, or for null with some key. */
   permissions(key: Value | null): Promise<Permissions> {
-    return this.#get('/v1/permissions', key === null ? {} : selecting(key));
+    return this.#api.call('getPermissions', { query: key === null ? {} : selecting(key) });
   }
 
   /** Returns null if the cluster has no leases, or the user may not list them. */
-  leases(): Promise<{ readonly leases: readonly Lease[]; readonly revision: number } | null> {
-    return unlessRefused(this.#get('/v1/leases'));
+  leases(): Promise<Leases | null> {
+    return unlessRefused(this.#api.call('listLeases'));
   }
 
   /** Returns null if the lease has ended, or the user may not read its keys. */
   async keysOf({ lease }: Lease): Promise<readonly Value[] | null> {
-    const found = await unlessRefused(this.#get<{ keys: readonly Value[] }>(`/v1/leases/${lease}`, { keys: 'true' }));
+    const found = await unlessRefused(this.#api.call('getLease', { params: { lease }, query: { keys: true } }));
     return found?.keys ?? null;
   }
 
@@ -80,7 +83,7 @@ export class KeyReads {
   }
 
   async #lock(name: string): Promise<Lock> {
-    const { entries, next } = await this.#get<Page>('/v1/values', { prefix: `${name}/`, keysOnly: 'true' });
+    const { entries, next } = await this.#list({ prefix: `${name}/`, keysOnly: true });
     const contenders = entries.filter((entry) => lockNameOf(entry) === name);
     return {
       name,
@@ -89,8 +92,8 @@ export class KeyReads {
     };
   }
 
-  #get<T>(path: string, query: Readonly<Record<string, string>> = {}): Promise<T> {
-    return this.#feed.get<T>(`${path}?${new URLSearchParams(query)}`, TIMEOUT_MS);
+  #list(query: ListQuery): Promise<Page> {
+    return this.#api.call('listValues', { query });
   }
 }
 
@@ -100,10 +103,10 @@ function lockNameOf({ key, lease }: Pick<Entry, 'key' | 'lease'>): string | null
   return lease !== 0 && typeof key === 'string' && key.endsWith(tail) ? key.slice(0, -tail.length) : null;
 }
 
-const selecting = (key: Value): Record<string, string> => ({ key: base64UrlOf(key), keyEncoding: 'base64url' });
+const selecting = (key: Value) => ({ key: base64UrlOf(key), keyEncoding: 'base64url' }) as const;
 
 /** Selects the keys with a prefix that follow a key. */
-function rest(prefix: string, after: Value): Record<string, string> {
+function rest(prefix: string, after: Value): ListQuery {
   const encoded = (bytes: Uint8Array): string => base64UrlOf({ base64: base64Of(bytes) });
   // UTF-8 never contains the byte 0xff, so the increment cannot overflow.
   const end = bytesOf(prefix).map((byte, i, all) => (i === all.length - 1 ? byte + 1 : byte));

@@ -1,7 +1,7 @@
 import { facts, quiet, table } from '@hypersync/web/components';
 import { h, type Child } from '@hypersync/web/dom';
 import { bytes, figure } from '@hypersync/web/format';
-import type { Entry, Value } from './api-types.ts';
+import type { Entry, Value } from '../rest.ts';
 import type { BrowserState, KeyBrowser, OpenKey } from './key-browser.ts';
 import type { KeyEditor } from './key-editor.ts';
 import { keyForm } from './key-form.ts';

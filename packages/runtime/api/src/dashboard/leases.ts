@@ -2,9 +2,9 @@
 import { quiet, section, table } from '@hypersync/web/components';
 import { h, type Child } from '@hypersync/web/dom';
 import { ago, figure } from '@hypersync/web/format';
-import type { Entry, Lease, Value } from './api-types.ts';
+import type { Entry, Value } from '../rest.ts';
 import type { BrowserState } from './key-browser.ts';
-import { SHOWN_LEASES, type Lock } from './key-reads.ts';
+import { SHOWN_LEASES, type Lease, type Lock } from './key-reads.ts';
 import { keyText } from './stored-bytes.ts';
 
 /** The most keys in one cell. */
@@ -12,10 +12,12 @@ const SHOWN_KEYS = 5;
 
 type Link = (key: Value) => Child;
 
+/** Describes how much of the TTL of a lease remains. */
 export function timeLeft({ remainingSeconds, ttlSeconds }: Lease): string {
   return `${ago(remainingSeconds * 1000)} of ${ago(ttlSeconds * 1000)}`;
 }
 
+/** Lists the locks and elections with their holders and waiters. */
 export function lockSection({ locks, leases }: BrowserState, link: Link): Child {
   if (locks.length === 0) return null;
   const links = (entries: readonly Entry[]): Child =>
@@ -37,6 +39,7 @@ export function lockSection({ locks, leases }: BrowserState, link: Link): Child 
   );
 }
 
+/** Lists the oldest leases with their keys. */
 export function leaseSection({ leases, leaseKeys }: BrowserState, link: Link): Child {
   if (leases === null) return null;
   if (leases.length === 0) return section('Leases', quiet('There are no leases.'));

@@ -13,6 +13,7 @@ import { keys } from './keys.ts';
 import { mechanism } from './mechanism.ts';
 import { members } from './members.ts';
 import { migration } from './migration.ts';
+import { NodeApi } from './node-api.ts';
 import { overview } from './overview.ts';
 import { tiers } from './tiers.ts';
 import { trust } from './trust.ts';
@@ -32,9 +33,11 @@ const PAGES: readonly (readonly [path: string, title: string, draw: (now: number
 ];
 
 const feed = new Feed(draw);
-const reads = new KeyReads(feed);
+// The timeout is longer than the node's own, so that the key page can show the node's error.
+const keyApi = new NodeApi({ timeoutMs: 15_000 });
+const reads = new KeyReads(keyApi);
 const browser = new KeyBrowser(reads, draw);
-const editor = new KeyEditor(feed, reads, draw);
+const editor = new KeyEditor(keyApi, reads, draw);
 const root = document.querySelector('#app')!;
 
 const pathIn = (fragment: string): string => fragment.replace(/^#\/?|\?.*/g, '');

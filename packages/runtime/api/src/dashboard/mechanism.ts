@@ -2,7 +2,7 @@ import { facts, quiet, section, table } from '@hypersync/web/components';
 import type { Child } from '@hypersync/web/dom';
 import { ago, clock, figure } from '@hypersync/web/format';
 import { leaderTimeline, type LeaderTerm } from '@hypersync/web/timeline';
-import type { NodeEvent } from './api-types.ts';
+import type { Event as NodeEvent } from '../rest.ts';
 import { titleOf, type FeedState } from './feed.ts';
 import { figures } from './overview.ts';
 
@@ -14,6 +14,7 @@ const GUARANTEES: Readonly<Record<string, string>> = {
   approximate: 'approximate agreement',
 };
 
+/** Page with the running mechanism, its status and the history of its leaders. */
 export function mechanism(known: FeedState, now: number): Child {
   const { cluster, events } = known;
   if (cluster === null) return quiet('The node has not reported its mechanism yet.');

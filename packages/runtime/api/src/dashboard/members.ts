@@ -1,10 +1,11 @@
 import { quiet, section, table } from '@hypersync/web/components';
 import { g, h, type Child } from '@hypersync/web/dom';
 import { bytes, duration, figure, plural } from '@hypersync/web/format';
-import type { Cluster, MemberHealth, Peer } from './api-types.ts';
-import type { FeedState } from './feed.ts';
+import type { MemberHealth, Peer } from '../rest.ts';
+import type { Cluster, FeedState } from './feed.ts';
 import { releaseCell, upgradeSection } from './upgrade.ts';
 
+/** Page with the state of each member, and this node's connections to them. */
 export function members({ cluster }: FeedState): Child {
   if (cluster === null) return quiet('The node has not reported its members yet.');
   const heads = ['Peer', 'Suspicion', '>Round trip', '>Queued', '>Dropped'];
@@ -64,15 +65,18 @@ function peerCells({ connected, phi, roundTripMicros, queuedBytes, droppedMessag
   ];
 }
 
-/** Draws the suspicion bar. A full bar is phi 8, the default `suspect_threshold`. */
+/** The default `suspect_threshold`, at which the suspicion bar is full. */
+const SUSPECT_PHI = 8;
+
+/** Draws the suspicion bar. A peer that has never sent a heartbeat gets a full bar. */
 function suspicion(phi: number | null): Child {
-  const value = phi ?? 16;
+  const share = Math.min(1, (phi ?? SUSPECT_PHI) / SUSPECT_PHI);
   const label = phi === null ? 'no heartbeat received' : `phi ${figure(phi)}`;
   return g(
     'svg',
     { class: 'bar', viewBox: '0 0 80 6', width: 80, height: 6, role: 'img', 'aria-label': label },
     g('title', {}, label),
     g('rect', { class: 'base', width: 80, height: 6 }),
-    g('rect', { class: value >= 8 ? 'full' : 'part', width: Math.min(80, value * 10).toFixed(1), height: 6 }),
+    g('rect', { class: share === 1 ? 'full' : 'part', width: (80 * share).toFixed(1), height: 6 }),
   );
 }

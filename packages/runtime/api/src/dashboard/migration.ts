@@ -1,9 +1,8 @@
 import { command, quiet, section, table } from '@hypersync/web/components';
 import { h, type Child } from '@hypersync/web/dom';
 import { plural, quoted, sentence } from '@hypersync/web/format';
-import type { Cluster } from './api-types.ts';
 import { eventList } from './events.ts';
-import { titleOf, type FeedState } from './feed.ts';
+import { titleOf, type Cluster, type FeedState } from './feed.ts';
 
 const PHASES: readonly (readonly [Cluster['migration'], string, string])[] = [
   ['preparing', 'Prepare', 'Every member loads the target mechanism and reports whether it is ready.'],
@@ -11,6 +10,7 @@ const PHASES: readonly (readonly [Cluster['migration'], string, string])[] = [
   ['draining', 'Catch up', 'The new epoch is running, and lagging members are catching up.'],
 ];
 
+/** Page with the progress of a migration, and the epochs since the node started. */
 export function migration(known: FeedState, now: number): Child {
   const { cluster, migration: progress, events } = known;
   if (cluster === null) return quiet('The node has not reported its epoch yet.');

@@ -1,10 +1,10 @@
 import { measure, quiet, section } from '@hypersync/web/components';
 import { h, type Child } from '@hypersync/web/dom';
 import { ago, bytes, day, duration, figure, plural } from '@hypersync/web/format';
-import type { Cluster, MemberHealth, Second } from './api-types.ts';
+import type { MemberHealth } from '../rest.ts';
 import { memberDots, sparkline } from './charts.ts';
 import { eventList } from './events.ts';
-import type { FeedState } from './feed.ts';
+import type { Cluster, FeedState } from './feed.ts';
 import { leaderOf, memberTable } from './members.ts';
 import { upgradeSection } from './upgrade.ts';
 
@@ -29,6 +29,7 @@ export function overview(known: FeedState, now: number): Child {
   ];
 }
 
+/** Shows the decision rate, the latency, the members that are up and the fault tolerance. */
 export function figures({ cluster, seconds }: FeedState): HTMLElement {
   const { health, mayStillFail, fault } = cluster!;
   const { members } = health;
@@ -89,7 +90,7 @@ function inWindow(values: readonly (number | null)[]): readonly (number | null)[
 }
 
 /** Returns the latency of the most recent second that had proposals. */
-function latest(seconds: readonly Second[], which: 'median' | 'p99'): number | null {
+function latest(seconds: FeedState['seconds'], which: 'median' | 'p99'): number | null {
   return seconds.findLast((second) => second[which] !== null)?.[which] ?? null;
 }
 

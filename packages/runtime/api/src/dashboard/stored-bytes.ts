@@ -1,6 +1,6 @@
 /** @file Shows keys and values, which any writer controls. They only ever become text nodes. */
 import { h, type Child } from '@hypersync/web/dom';
-import type { Value } from './api-types.ts';
+import type { Value } from '../rest.ts';
 
 /** Characters that are invisible or reorder the text around them. Tabs and line feeds are left to the caller. */
 const HIDDEN = /([^\P{C}\t\n]|[\u2028\u2029])/u;

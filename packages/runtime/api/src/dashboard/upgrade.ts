@@ -1,9 +1,10 @@
 import { quiet, section } from '@hypersync/web/components';
 import { h, type Child } from '@hypersync/web/dom';
-import type { Cluster, Upgrade } from './api-types.ts';
+import type { UpgradeProgress } from '../rest.ts';
+import type { Cluster } from './feed.ts';
 
 /** What each state means, worded to follow "The upgrade to release 8". */
-const STATES: Readonly<Record<Upgrade['state'], string>> = {
+const STATES: Readonly<Record<UpgradeProgress['state'], string>> = {
   preparing: 'is being prepared',
   restarting: 'is restarting the members',
   'rolling-back': 'is being rolled back',
@@ -14,13 +15,13 @@ const STATES: Readonly<Record<Upgrade['state'], string>> = {
 };
 
 /** Returns the upgrade in progress; null if there is none. */
-export function activeUpgrade({ upgrades }: Cluster): Upgrade | null {
+export function activeUpgrade({ upgrades }: Cluster): UpgradeProgress | null {
   const upgrade = upgrades?.upgrade ?? null;
   return upgrade?.endedAt === null ? upgrade : null;
 }
 
 /** Puts the state of an upgrade into words. `reason` is empty if there is no more to say. */
-export function describeUpgrade(upgrade: Upgrade): { readonly headline: string; readonly reason: string } {
+export function describeUpgrade(upgrade: UpgradeProgress): { readonly headline: string; readonly reason: string } {
   const { release, name, state, isStuck, reason, waitingFor } = upgrade;
   const target = name === null ? `release ${release}` : `release ${release} (${name})`;
   return {

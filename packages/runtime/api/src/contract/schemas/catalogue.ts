@@ -127,7 +127,7 @@ export const CATALOGUE_SCHEMAS: Readonly<Record<string, Schema>> = {
           title: text('Display name.'),
           fits: flag('Whether it meets all requirements.'),
           reasons: list(text('A reason.'), 'Why it fits, or every requirement that it fails.'),
-          tier: { ...orNull(TIER), enum: [...(TIER['enum'] as string[]), null] },
+          tier: orNull(TIER),
           survives: count('Number of simultaneous node failures that it tolerates.'),
           messages: orNull(amount('Measured number of messages per decision, over all nodes.')),
           nearestIn: {

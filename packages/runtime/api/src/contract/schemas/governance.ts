@@ -45,7 +45,7 @@ export const GOVERNANCE_SCHEMAS: Readonly<Record<string, Schema>> = {
     ),
     diverged: list(text('Node ID.'), 'Peers that started this epoch with another record or state than this node.'),
   }),
-  MemberStanding: object('The standing of one node.', {
+  MemberStanding: object('The stake, reputation and voting weight of one node.', {
     id: text('Node ID.'),
     isMember: flag('Whether it is a member of the current epoch.'),
     stake: orNull(count('Bonded stake; null without an account.')),

@@ -1,10 +1,13 @@
 import type { Schema } from '../operation.ts';
-import { count, flag, object, orNull, text } from '../schema.ts';
+import { choice, count, flag, object, orNull, text } from '../schema.ts';
 
 /** Schemas for the leader of the cluster. */
 export const LEADER_SCHEMAS: Readonly<Record<string, Schema>> = {
   Leader: object('The leader, as seen by the responding node.', {
-    mode: text('`movable`, `fixed` if the leader cannot hand over, `rotating` if the members take turns, or `none`.'),
+    mode: choice(
+      ['movable', 'fixed', 'rotating', 'none'],
+      '`movable`, `fixed` if the leader cannot hand over, `rotating` if the members take turns, or `none`.',
+    ),
     leader: orNull(text('Node ID of the leader; null if there is none.')),
     term: count('Current term.'),
     self: flag('Whether the responding node is the leader.'),

@@ -60,6 +60,8 @@ export const NODE_SCHEMAS: Readonly<Record<string, Schema>> = {
     provenance: orNull({
       type: 'object',
       description: 'Builder and source of the plugin; null if there is no provenance.',
+      properties: { builder: text('ID of the builder.'), source: text('The source from which it was built.') },
+      required: ['builder', 'source'],
     }),
     additionalEvidence: refOrNull('AdditionalEvidence', 'Null if the installation has no evidence policy.'),
   }),

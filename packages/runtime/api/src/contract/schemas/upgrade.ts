@@ -110,7 +110,8 @@ export const UPGRADE_SCHEMAS: Readonly<Record<string, Schema>> = {
     release: orNull(count('The release that it last reported; null if it has not, as with a runtime before 0.3.0.')),
     hasUpdater: orNull(flag('Whether its updater is connected; null if that is unknown.')),
     step: orNull(
-      text(
+      choice(
+        ['preparing', 'prepared', 'restarting', 'soaking', 'upgraded', 'reverting', 'reverted', 'unchanged'],
         'Its last reported step; null if that is unknown. The usual order is `preparing`, `prepared`, `restarting`, `soaking` and `upgraded`. After a stop, a member ends as `unchanged`, or goes through `reverting` to `reverted`.',
       ),
     ),
@@ -126,7 +127,10 @@ export const UPGRADE_SCHEMAS: Readonly<Record<string, Schema>> = {
       licenses: list(
         object('A license that needs attention, as its member last reported it.', {
           member: text('Node ID.'),
-          state: text('`expiring`, `grace`, `expired`, or `unusable` if the node cannot start again with it.'),
+          state: choice(
+            ['expiring', 'grace', 'expired', 'unusable'],
+            'A node cannot start again with a license that is `unusable`.',
+          ),
           message: text('What is wrong, and what follows from it.'),
         }),
         'Present only if there is such a license.',
@@ -134,7 +138,7 @@ export const UPGRADE_SCHEMAS: Readonly<Record<string, Schema>> = {
       requests: list(
         object('A request that a member has received, and that too few others have so far.', {
           member: text('Node ID.'),
-          action: text('`start` or `abort`.'),
+          action: choice(['start', 'abort'], 'What the request asks for.'),
           by: text('Who asked.'),
         }),
         'Present only if members with more than a third of the weight must each receive a request.',
