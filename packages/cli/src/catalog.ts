@@ -31,7 +31,7 @@ export function catalogOfHost(compiled: Catalog, host: Host): Catalog {
 export function activeCatalog({ environment, root }: Pick<Context, 'environment' | 'root'>): Catalog {
   const compiled = environment.catalog();
   const source = `${root}/current/manifest.json`;
-  const bytes = root === null ? null : readIfPresent(source);
+  const bytes = root === null ? null : readIfPossible(source);
   if (bytes === null) return compiled;
   return installedCatalog(compiled, parseTierManifest(bytes, source), (id) =>
     findDescriptor(`${root}/current/plugins/${id}/descriptor.json`),
@@ -40,7 +40,7 @@ export function activeCatalog({ environment, root }: Pick<Context, 'environment'
 
 /** A damaged descriptor counts as missing. Verification reports it, and it must not stop commands such as `status`. */
 function findDescriptor(path: string): Descriptor | null {
-  const file = readIfPresent(path);
+  const file = readIfPossible(path);
   try {
     return file === null ? null : readDescriptor(file, path).descriptor;
   } catch (thrown) {
@@ -69,10 +69,11 @@ export function noteOtherTiers({ report }: Context, { installed }: Catalog, show
   );
 }
 
-function readIfPresent(path: string): Buffer | null {
+function readIfPossible(path: string): Buffer | null {
   try {
     return readFileSync(path);
   } catch {
+    // Commands such as `status` must work in a damaged or private installation. Verification reports the error.
     return null;
   }
 }

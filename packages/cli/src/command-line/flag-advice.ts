@@ -57,7 +57,10 @@ const GUESSES: readonly Guess[] = [
 
 const SEPARATOR_ADVICE = 'Put -- before a command that has flags of its own.';
 
-/** Adds advice to the parser's message if that is about an unknown flag or too many arguments. */
+/**
+ * Adds advice to the parser's message if the message is about an unknown flag or too many arguments. Commander passes
+ * only the text of the message to its output hook, so this function has to match that text.
+ */
 export function adviseOnUsageError(command: Command, message: string): string {
   const typed = message.includes(EXCESS) ? EXCESS : /unknown option '([^'=]+)/.exec(message)?.[1];
   if (typed === undefined) return message;

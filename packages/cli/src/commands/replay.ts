@@ -18,6 +18,7 @@ import { resolveDataDir, type DataDirFlags } from './audit/flags.ts';
 
 export interface ReplayFlags extends DataDirFlags {
   readonly epoch?: string;
+  /** The number of the mechanism's run. */
   readonly incarnation?: string;
   readonly generation?: string;
   readonly save?: string;
@@ -40,8 +41,8 @@ export async function replay(context: Context, flags: ReplayFlags, named: readon
     for (const source of sources) {
       const record = await recordAt(source, flags);
       const summary = await summarizeRecord(record);
-      const incarnation = which.incarnation ?? summary.incarnations.at(-1);
-      report.note(plain(`${source} contains ${contents(summary)}. Replaying incarnation ${incarnation}:`));
+      const run = which.incarnation ?? summary.incarnations.at(-1);
+      report.note(plain(`${source} contains ${contents(summary)}. Replaying run ${run}:`));
       for await (const call of replayNode(host, record, { decided, ...which })) {
         if (environment.interrupted.aborted) break;
         counts[call.verdict]++;
@@ -69,7 +70,7 @@ async function recordAt(source: string, { epoch }: ReplayFlags): Promise<EpochRe
   return unpackRecord(source, bytes);
 }
 
-/** Returns false on any error, which `readBytes` then reports. */
+/** Returns false on any error, because the caller then reads the path as a file, which reports the error. */
 function isFolder(path: string): boolean {
   try {
     return statSync(path).isDirectory();
@@ -83,7 +84,7 @@ async function save(context: Context, flags: ReplayFlags, sources: readonly stri
   const [source = ''] = sources;
   if (sources.length > 1 || flags.incarnation !== undefined)
     throw usageError(
-      '--save writes all incarnations of one epoch of one node, so it takes one source and no --incarnation.',
+      '--save writes all runs of one epoch of one node, so it takes one source and no --incarnation.',
       'Save one file per node. hypersync replay accepts several files.',
     );
   const bytes = await asOwnerOf(source, async () => packRecord(await recordAt(source, flags)));
@@ -112,11 +113,8 @@ function writePrivately(file: string, bytes: Uint8Array): void {
   }
 }
 
-function contents({ plugin, version, incarnations }: Awaited<ReturnType<typeof summarizeRecord>>): string {
-  const which =
-    incarnations.length === 1
-      ? `incarnation ${incarnations[0]}`
-      : `incarnations ${incarnations[0]} to ${incarnations.at(-1)}`;
+function contents({ plugin, version, incarnations: runs }: Awaited<ReturnType<typeof summarizeRecord>>): string {
+  const which = runs.length === 1 ? `run ${runs[0]}` : `runs ${runs[0]} to ${runs.at(-1)}`;
   return `the recorded calls to ${plugin} ${version}, ${which}`;
 }
 

@@ -1,5 +1,5 @@
 /** @file Tells the faults that can pass by themselves from those that need an operator. */
-import { codes, type ErrorCode, type HyperSyncError } from '@hypersync/base';
+import { codes, isHyperSyncError, type ErrorCode, type HyperSyncError } from '@hypersync/base';
 
 /** What a service can wait for. */
 export type Awaited = 'its address' | 'a file' | 'a mount' | 'a valid certificate' | 'the right time' | 'a resource';
@@ -25,4 +25,13 @@ export function awaitedAfter({ code, exitCode, cause }: HyperSyncError): Awaited
   // Without a failed system call, the address is malformed.
   if (code === codes.invalidAddress) return null;
   return AWAITED.get(code) ?? (PASSING_EXITS.has(exitCode) ? 'a resource' : null);
+}
+
+/** Returns the paths that an error and its causes are about, as their details and failed system calls name them. */
+export function pathsOf(error: unknown): readonly string[] {
+  if (!(error instanceof Error)) return [];
+  const named = isHyperSyncError(error)
+    ? [error.details['path'], error.details['source']]
+    : [(error as NodeJS.ErrnoException).path];
+  return [...named.filter((path) => typeof path === 'string'), ...pathsOf(error.cause)];
 }

@@ -7,7 +7,9 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { replaceFileSync } from '@hypersync/base/durable-write';
 import { mountTable } from '@hypersync/base/platform';
+import { cannotRead, hasSystemCode, isMissing } from '../files/system-errors.ts';
 
+/** The directories whose mounts are checked or recorded. */
 export interface MountCheck {
   /** The directories that the process writes. */
   readonly directories: readonly string[];
@@ -17,9 +19,23 @@ export interface MountCheck {
   readonly systemRoot?: string | undefined;
 }
 
-/** Returns the mount points that this process sees. */
-export function mountPoints(systemRoot = ''): ReadonlySet<string> {
-  return new Set(mountPointsIn(mountTable(systemRoot)));
+/** Notices the mounts that appear or disappear after its creation. */
+export class MountWatch {
+  readonly #systemRoot: string;
+  readonly #initial: ReadonlySet<string>;
+
+  constructor(systemRoot = '') {
+    this.#systemRoot = systemRoot;
+    this.#initial = new Set(mountPointsIn(mountTable(systemRoot)));
+  }
+
+  /** Returns a mount point that has changed and contains one of the paths; null if there is none. */
+  changeAbove(paths: readonly string[]): string | null {
+    const before = this.#initial;
+    const after = new Set(mountPointsIn(mountTable(this.#systemRoot)));
+    const changed = [...before, ...after].filter((point) => before.has(point) !== after.has(point));
+    return changed.find((point) => paths.some((path) => contains(point, path))) ?? null;
+  }
 }
 
 /** @throws HS-2921 if a directory belongs on a file system that is not mounted. */
@@ -35,6 +51,7 @@ export function checkMounted({ directories, record, systemRoot = '' }: MountChec
     if (before !== undefined && !mounted.includes(before))
       throw new HyperSyncError(codes.notMounted, `${directory} was on the mount ${before}, which is not mounted.`, {
         hint: `Mount ${before}. If the directory is no longer on a mount of its own, delete ${record}.`,
+        details: { path: before },
       });
 
     // An entry that was never mounted does not stop a node that has its data.
@@ -45,6 +62,7 @@ export function checkMounted({ directories, record, systemRoot = '' }: MountChec
         `${directory} belongs on the mount ${missing}, which is not mounted.`,
         {
           hint: `Mount ${missing}, or remove it from /etc/fstab or its mount unit.`,
+          details: { path: missing },
         },
       );
   }
@@ -64,11 +82,13 @@ export function recordMounts({ directories, record, systemRoot = '' }: MountChec
 
 /** A damaged record counts as none. */
 function readRecord(path: string | null): ReadonlyMap<string, string> {
+  if (path === null) return new Map();
   try {
-    const entries = Object.entries(JSON.parse(textOf(path ?? '')) as object);
-    return new Map(entries.filter(([, point]) => typeof point === 'string'));
-  } catch {
-    return new Map();
+    const entries = Object.entries(JSON.parse(textOf(path)) ?? {});
+    return new Map(entries.filter((entry): entry is [string, string] => typeof entry[1] === 'string'));
+  } catch (thrown) {
+    if (thrown instanceof SyntaxError) return new Map();
+    throw thrown;
   }
 }
 
@@ -135,6 +155,7 @@ function isLink(path: string): boolean {
   try {
     return lstatSync(path).isSymbolicLink();
   } catch {
+    // A path that cannot be inspected cannot be followed either. Opening the directory reports the error later.
     return false;
   }
 }
@@ -145,15 +166,20 @@ function isBlank(directory: string): boolean {
   try {
     return readdirSync(directory).every((name) => name === 'lock' || name === 'lost+found');
   } catch {
+    // A directory that cannot be listed does not prove that the data is there, so the missing mount is reported.
     return true;
   }
 }
 
-/** Reads a file that may be missing or private. */
+/**
+ * Reads a file. One that is missing, private or a directory has no entries, and so reads as empty.
+ * @throws HS-1004 for an I/O error.
+ */
 function textOf(path: string): string {
   try {
     return readFileSync(path, 'utf8');
-  } catch {
-    return '';
+  } catch (thrown) {
+    if (isMissing(thrown) || hasSystemCode(thrown, 'EACCES', 'EPERM', 'EISDIR')) return '';
+    throw cannotRead(path, thrown);
   }
 }

@@ -93,6 +93,7 @@ export class SystemdNotifier implements Notifier {
       for (const pipe of [relay.stdin, relay.stdout]) (pipe as Socket).unref();
       return relay;
     } catch {
+      // `spawn` throws only if the system cannot create a process. A lost notice must not stop the node.
       return null;
     }
   }

@@ -1,10 +1,13 @@
-/** @file What a process does because it is a service of systemd: it reports its state, and waits out a bad boot. */
+/**
+ * @file Runs a command as a service of systemd. A service reports its state, and waits for what is not there yet during
+ * a boot, such as a mount or an address.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, formatSize, HyperSyncError } from '@hypersync/base';
 import { bytesRead } from '@hypersync/base/platform';
 import type { Context } from '../context.ts';
-import { awaitedAfter, type Awaited } from './faults.ts';
-import { mountPoints } from './mounts.ts';
+import { awaitedAfter, pathsOf, type Awaited } from './faults.ts';
+import { MountWatch } from './mounts.ts';
 import { SystemdNotifier, type Notifier } from './notifier.ts';
 import { ServiceState } from './service-state.ts';
 
@@ -36,8 +39,26 @@ const PACE: Pace = {
   pauseMs: 30_000,
 };
 
+/** A slow check is followed by a pause this many times as long, so that it takes at most a fifth of the time. */
+const PAUSE_PER_CHECK = 4;
+/** The longest pause between two checks, as a multiple of `retryMs`. */
+const MAX_PAUSE_RETRIES = 10;
+
+/** The waits that a change of the mounts can end. */
 const ON_A_PATH: ReadonlySet<Awaited> = new Set(['a file', 'a mount', 'a resource']);
 
+/** The outcome of one check during a wait. */
+type Attempt<T> =
+  | { readonly kind: 'passed'; readonly result: T }
+  | { readonly kind: 'failed'; readonly fault: TransientFault; readonly tookMs: number };
+
+/** A failure that can pass by itself. */
+interface TransientFault {
+  readonly awaited: Awaited;
+  readonly error: HyperSyncError;
+}
+
+/** What tests replace. */
 export interface ServiceOptions {
   readonly notifier?: Notifier;
   readonly pace?: Pace;
@@ -61,16 +82,18 @@ export async function runService(
   }
 }
 
+/** Reports the state of a long-lived command to systemd and to the log. */
 export class Service implements AsyncDisposable {
   /** Whether systemd has started this very process, and starts it again when it fails. */
   readonly isManaged: boolean;
-  /** May be replaced once the configuration is known. */
+  /** The command may replace the log once the configuration is known. */
   log: ServiceLog;
   readonly #signal: AbortSignal;
   readonly #state: ServiceState | null;
   readonly #pace: Pace;
   readonly #systemRoot: string | undefined;
   #progress: NodeJS.Timeout | undefined;
+  #loggedWait: { readonly text: string; readonly at: number } | null = null;
   #hasRun = false;
   #hasFailed = false;
 
@@ -105,11 +128,13 @@ export class Service implements AsyncDisposable {
     this.#state?.release();
   }
 
+  /** Reports that the start is complete. `describe` is called regularly for the status line. */
   running(describe: () => string): void {
     this.#hasRun = true;
     this.#enter('running', describe);
   }
 
+  /** Reports that the service is shutting down. */
   stopping(text: string): void {
     this.#enter('stopping', () => text);
   }
@@ -120,41 +145,19 @@ export class Service implements AsyncDisposable {
    */
   async waitFor<T>(check: () => T | Promise<T>): Promise<T> {
     if (!this.isManaged) return check();
-    const { retryMs, graceMs, reminderMs, sandboxMs } = this.#pace;
     const since = performance.now();
-    const mounts = mountPoints(this.#systemRoot);
-    let logged = { text: '', at: since };
-    for (;;) {
-      const began = performance.now();
-      let error: HyperSyncError;
-      try {
-        const result = await check();
-        if (logged.text !== '') this.log('info', 'service.resumed', 'The wait is over, and the start goes on.');
-        return result;
-      } catch (thrown) {
-        error = errorFrom(thrown);
+    const mounts = new MountWatch(this.#systemRoot);
+    for (let hasWaited = false; ; hasWaited = true) {
+      const attempt = await attemptCheck(check);
+      if (attempt.kind === 'passed') {
+        if (hasWaited) this.#logResumption();
+        return attempt.result;
       }
-      const awaited = awaitedAfter(error);
-      if (awaited === null) throw error;
-
-      const now = performance.now();
-      const text = waitingText(awaited, error);
-      if (text !== logged.text || now - logged.at >= reminderMs) {
-        this.#logWait(text, error);
-        logged = { text, at: now };
-      }
-      this.#enter('starting', () => text);
-      if (now - since >= graceMs) this.#state?.release();
-
-      // An expensive check gets at most a fifth of the time.
-      await delay(Math.max(retryMs, Math.min(4 * (now - began), 10 * retryMs)), undefined, { signal: this.#signal });
-      if (!ON_A_PATH.has(awaited)) continue;
-      // Other mounts change all the time on a host with containers.
-      const current = mountPoints(this.#systemRoot);
-      const changed = [...mounts, ...current].filter((one) => mounts.has(one) !== current.has(one));
-      const point = changed.find((one) => error.message.includes(one));
-      if (point !== undefined) throw retryError(`The mount ${point} has changed.`, error);
-      if (now - since >= sandboxMs) throw retryError(text, error);
+      const waitedMs = performance.now() - since;
+      this.#reportWait(attempt.fault);
+      if (waitedMs >= this.#pace.graceMs) this.#state?.release();
+      await this.#pauseAfter(attempt.tookMs);
+      this.#requireCurrentMounts(attempt.fault, mounts, waitedMs);
     }
   }
 
@@ -172,12 +175,12 @@ export class Service implements AsyncDisposable {
       throw thrown;
     }
     // The start itself is not repeated in this process, because it may have left something open.
-    const text = waitingText(awaited, error);
-    this.#logWait(text, error);
-    this.waiting(text);
+    this.#reportWait({ awaited, error });
+    this.#state?.release();
+    // The delay fails only if the service is stopped, which the next line handles.
     await Promise.allSettled([delay(this.#pace.pauseMs, undefined, { signal: this.#signal })]);
     if (this.#signal.aborted) return 0;
-    throw retryError(text, error);
+    throw retryError(waitingText({ awaited, error }), error);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -192,13 +195,61 @@ export class Service implements AsyncDisposable {
     this.#state?.enter(...change);
   }
 
-  #logWait(text: string, { hint }: HyperSyncError): void {
-    this.log('error', 'service.waiting', `${text} The service keeps trying. If this does not pass: ${hint}`);
+  /** Shows a wait in the status line. The log gets the same text only once in `reminderMs`. */
+  #reportWait(fault: TransientFault): void {
+    const text = waitingText(fault);
+    const now = performance.now();
+    const last = this.#loggedWait;
+    if (last?.text !== text || now - last.at >= this.#pace.reminderMs) {
+      this.log(
+        'error',
+        'service.waiting',
+        `${text} The service keeps trying. If this does not pass: ${fault.error.hint}`,
+      );
+      this.#loggedWait = { text, at: now };
+    }
+    this.#enter('starting', () => text);
+  }
+
+  #logResumption(): void {
+    this.#loggedWait = null;
+    this.log('info', 'service.resumed', 'The wait is over, and the start goes on.');
+  }
+
+  #pauseAfter(checkMs: number): Promise<void> {
+    const { retryMs } = this.#pace;
+    const pauseMs = Math.min(PAUSE_PER_CHECK * checkMs, MAX_PAUSE_RETRIES * retryMs);
+    return delay(Math.max(retryMs, pauseMs), undefined, { signal: this.#signal });
+  }
+
+  /**
+   * Ends a wait for a path if this process may never see the path, because systemd sets up the unit's sandbox from the
+   * mounts at the start of the process. Unrelated mounts are ignored, because containers change those all the time.
+   * @throws HS-2920, after which systemd starts a new process.
+   */
+  #requireCurrentMounts(fault: TransientFault, mounts: MountWatch, waitedMs: number): void {
+    if (!ON_A_PATH.has(fault.awaited)) return;
+    const point = mounts.changeAbove(pathsOf(fault.error));
+    if (point !== null) throw retryError(`The mount ${point} has changed.`, fault.error);
+    if (waitedMs >= this.#pace.sandboxMs) throw retryError(waitingText(fault), fault.error);
   }
 }
 
-function waitingText(awaited: Awaited, { code, message }: HyperSyncError): string {
-  return `Waiting for ${awaited} (${code}): ${message}`;
+/** Runs a check once. It throws the check's error if waiting would not help. */
+async function attemptCheck<T>(check: () => T | Promise<T>): Promise<Attempt<T>> {
+  const began = performance.now();
+  try {
+    return { kind: 'passed', result: await check() };
+  } catch (thrown) {
+    const error = errorFrom(thrown);
+    const awaited = awaitedAfter(error);
+    if (awaited === null) throw error;
+    return { kind: 'failed', fault: { awaited, error }, tookMs: performance.now() - began };
+  }
+}
+
+function waitingText({ awaited, error }: TransientFault): string {
+  return `Waiting for ${awaited} (${error.code}): ${error.message}`;
 }
 
 function retryError(message: string, cause: HyperSyncError): HyperSyncError {

@@ -12,6 +12,7 @@ const BOLT_MAGIC = { at: 16, value: 0xed0cdaed };
  */
 export type FileKind = 'snapshot' | 'etcd' | 'key-backup' | 'other' | 'special' | 'unknown';
 
+/** Returns what a path holds. Every error gives `unknown`, because the read or write that follows reports the error. */
 export async function detectFileKind(path: string): Promise<FileKind> {
   const found = await stat(path).catch(() => null);
   if (found === null) return 'unknown';
@@ -26,6 +27,7 @@ export async function detectFileKind(path: string): Promise<FileKind> {
 /** The number of bytes that `kindOfStart` needs, unless the data is shorter. */
 export const START_BYTES = SNAPSHOT_START.length;
 
+/** Returns the kind of file that begins with these bytes. */
 export function kindOfStart(start: Buffer): FileKind {
   if (start.length >= BOLT_MAGIC.at + 4 && start.readUInt32LE(BOLT_MAGIC.at) === BOLT_MAGIC.value) return 'etcd';
   return SNAPSHOT_START.startsWith(start.toString('latin1', 0, START_BYTES)) ? 'snapshot' : 'other';

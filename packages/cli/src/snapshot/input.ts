@@ -40,6 +40,7 @@ export async function withInput<T>(
   { path, isReadOnce }: { readonly path: string; readonly isReadOnce: boolean },
   use: (input: SnapshotInput) => Promise<T>,
 ): Promise<T> {
+  // If `stat` fails for any reason, `fileInput` reports the error.
   const isPiped = STDIN.test(path) || (await stat(path).catch(() => null))?.isFIFO() === true;
   if (!isPiped) return use(await fileInput(path));
 

@@ -31,6 +31,7 @@ const descriptorOf = (output: Output): number | undefined => (output as Partial<
 /** Returns the kind of stream that a path leads to, or null if it is to be saved as an ordinary file. */
 export async function detectStream({ environment }: Context, path: string): Promise<StreamKind | null> {
   if (STDOUT.test(path)) return 'stdout';
+  // If `stat` fails for any reason, the path is saved as a file, and that write reports any error.
   const found = await stat(path).catch(() => null);
   if (found === null || found.isCharacterDevice()) return null;
   const fd = descriptorOf(environment.stdout);

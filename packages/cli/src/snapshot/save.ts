@@ -91,9 +91,11 @@ async function start(context: Context, remote: Remote, partial: string, flags: S
     await writing(partial, () => rm(partial, { force: true }));
     return await append(context, { partial, length: 0, reader }, requestSnapshot(remote, flags));
   } catch (thrown) {
-    if (flags.local === true || reader.head?.revision === undefined || UNRESUMABLE.has(errorFrom(thrown).code))
-      await rm(partial, { force: true }).catch(() => {});
-    else context.report.note(`${partial} is kept. Run the same command within an hour to continue it.`);
+    const isResumable =
+      flags.local !== true && reader.head?.revision !== undefined && !UNRESUMABLE.has(errorFrom(thrown).code);
+    if (isResumable) context.report.note(`${partial} is kept. Run the same command within an hour to continue it.`);
+    // A failure to remove the file is ignored, because the download's error is the one to report.
+    else await rm(partial, { force: true }).catch(() => {});
     // The status line has been sent by then, so a node can report its own error only by breaking off.
     if (reader.head !== null && errorFrom(thrown).code === codes.connectionLost)
       context.report.note('A node also breaks a backup off when it finds damaged data; hypersync status shows that.');
@@ -103,6 +105,7 @@ async function start(context: Context, remote: Remote, partial: string, flags: S
 
 /** Returns null if there is no partial file that can be completed. */
 async function resume(context: Context, remote: Remote, partial: string): Promise<SnapshotSummary | null> {
+  // If `stat` fails for any reason, the download starts again, and its first write reports any error.
   const found = await stat(partial).catch(() => null);
   if (found?.isFile() !== true || systemClock.now() - found.mtimeMs > RESUMABLE_MS) return null;
   const reader = new SnapshotReader(partial);

@@ -41,15 +41,13 @@ it('saves a recording without an installation, readable only by its owner, and n
   expect((await replay('--save', join(folder, 'two'), dataDir, dataDir)).code).toBe(64);
 });
 
-it('replays a saved file like the data directory, including earlier incarnations', async () => {
+it('replays a saved file like the data directory, including earlier runs', async () => {
   const [ofFolder, last, first] = [await replay(dataDir), await replay(file), await replay(file, '--incarnation', '1')];
   expect([last.code, last.out]).toEqual([0, ofFolder.out]);
   expect(last.out).toContain('decides {"index":2}');
   expect(first.out).toContain('decides {"index":1}');
   expect(first.out).not.toContain('decides {"index":2}');
-  expect(first.err).toMatch(
-    /incarnations 1 to 2. Replaying incarnation 1:\n[1-9]\d* results match the recording, 0 differ/,
-  );
+  expect(first.err).toMatch(/runs 1 to 2. Replaying run 1:\n[1-9]\d* results match the recording, 0 differ/);
 });
 
 it('refuses a plugin build other than the recorded one', async () => {

@@ -117,6 +117,21 @@ describe('the data of a trial run', () => {
   });
 });
 
+describe('an I/O error in the directory of a trial run', () => {
+  // A link to itself fails with ELOOP, even for root.
+  beforeEach(() => symlinkSync('epochs', `${system.folder('/etc/hypersync/n1/data')}/epochs`));
+
+  it('is not taken for an empty directory, and keeps a new service from starting', async () => {
+    const { err } = await run(`serve --signing-key missing --data-dir ${system.folder(DATA)}`);
+    expect(err).toMatch(/^error HS-1004.*n1\/data\/epochs cannot be read: ELOOP/);
+  });
+
+  it('gets only a warning from a service that has run', async () => {
+    system.folder(`${DATA}/audit`);
+    expect((await run('serve --signing-key missing')).err).toMatch(/^Warning: .*n1\/data cannot be read, and may hold/);
+  });
+});
+
 describe.runIf(process.getuid?.() === 0)("a link of the node's user", () => {
   function link(target: string, path: string): void {
     for (const folder of [DATA, `${DATA}/audit`]) chownSync(system.folder(folder), 4711, 4711);

@@ -64,3 +64,8 @@ it('a mount of the last start is needed again, whatever lies below it, and may b
   mount(`8:32 / ${escaped(data)}`);
   expect(() => checkMounted(check)).not.toThrow();
 });
+
+it('an I/O error in the record of the mounts is not taken for an empty record', () => {
+  symlinkSync(check.record!, check.record!);
+  expect(() => checkMounted(check)).toThrow(expect.objectContaining({ code: codes.fileUnreadable }));
+});

@@ -86,10 +86,12 @@ describe('a service whose check fails', () => {
     const { ended, system } = start((service) =>
       service.waitFor(() => {
         checks++;
-        throw new HyperSyncError(codes.fileUnreadable, '/srv/keys/node.key cannot be read.');
+        throw new HyperSyncError(codes.fileUnreadable, 'The key cannot be read.', {
+          details: { path: '/srv/keys/node.key' },
+        });
       }),
     );
-    system.write('/proc/self/mountinfo', '2 1 0:9 / /run/container');
+    system.write('/proc/self/mountinfo', '2 1 0:9 / /run/container\n3 1 0:8 / /srv/key');
     await expect.poll(() => checks).toBeGreaterThan(5);
     system.write('/proc/self/mountinfo', '2 1 0:9 / /srv/keys');
     await expect(ended).rejects.toMatchObject({

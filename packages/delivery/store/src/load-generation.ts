@@ -82,7 +82,8 @@ export async function loadGeneration(options: {
   const { root, anchor, fs, keptFiles } = options;
   const layout = layoutOf(root);
   const id = options.generation ?? readCurrent(fs, layout);
-  if (id === null) throw new HyperSyncError(codes.notInstalled, `There is no installation in ${root}.`);
+  if (id === null)
+    throw new HyperSyncError(codes.notInstalled, `There is no installation in ${root}.`, { details: { path: root } });
   if (!generationIds(fs, layout).includes(id)) {
     throw new HyperSyncError(
       options.generation === undefined ? codes.generationRecordModified : codes.generationNotFound,

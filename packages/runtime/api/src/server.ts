@@ -268,7 +268,7 @@ class Pipeline {
     };
     if (this.#early.has(request) && needsNode(operation) && this.#context.nodeOrNull() === null)
       throw new HyperSyncError(codes.nodeNotReady, 'The node is starting.');
-    // The policy and the certificate's standing may have changed while the body arrived.
+    // The policy may have changed, or the certificate may have been revoked, while the body arrived.
     this.#connections.requireAccepted(socket);
     if (body !== undefined || this.#early.has(request)) admitted.guard.require(admitted.held);
     if (idempotencyKey !== null) this.#idempotency.register(caller, idempotencyKey, requestOf(call));

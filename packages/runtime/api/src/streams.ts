@@ -73,6 +73,7 @@ export class Streams {
   answerWhileReady<T>(reader: Reader, open: () => Source<T>, toEvent: ToEvent<T>): RawResponse {
     const { source, out } = this.#start(reader, open, toEvent, []);
     const closed = new Promise((resolve) => out.once('close', resolve));
+    // `whileReady` rejects when the node stops being ready. The stream then ends, and the client tries another node.
     this.whileReady(closed).catch(() => void source.return?.());
     return new RawResponse(MEDIA_TYPE, out);
   }
@@ -114,6 +115,7 @@ export class Streams {
       void source.return?.();
     });
     out.write(`: hello\n\n${past.map((item) => lineOf(toEvent(item))).join('')}`);
+    // The status line has been sent, so breaking the connection is the only way to report any error.
     pump(source, toEvent, out).catch(() => out.destroy());
     return { source, out };
   }

@@ -191,7 +191,10 @@ export class FollowLeader implements StoreConnection {
   }
 }
 
-/** Returns the node's status, or an empty object on error or timeout. */
+/**
+ * Returns the node's status, or an empty object after a timeout or any error. Following the leader only saves a hop, so
+ * a failure here just leaves the client with its current node.
+ */
 async function statusOf(
   connection: StoreConnection,
 ): Promise<{ readonly node?: unknown; readonly forwardsTo?: unknown }> {

@@ -29,12 +29,12 @@ export interface Entry extends Omit<KeyEntry, 'key' | 'value' | 'siblings'> {
 /** @throws HS-2019 for text that is not valid Unicode, HS-2406 for anything that is not a key. */
 export function keyBytes(key: Key): Uint8Array {
   if (isValue(key) || isUint8Array(key)) return bytesOf(key);
-  checkTextKey(key, Number.MAX_SAFE_INTEGER);
+  checkTextKey(key);
   return textBytes(key);
 }
 
-/** @internal Throws like `keyBytes`, and HS-1008 if the key is too long. */
-export function checkTextKey(key: string, maxBytes: number): void {
+/** @internal Throws like `keyBytes`, and HS-1008 if the key is longer than `maxBytes`. */
+export function checkTextKey(key: string, maxBytes = Infinity): void {
   if (typeof key === 'string') return assertValidKey(key, maxBytes);
   const hint = 'A key is text; client.kv also takes a Uint8Array or a Value. To read a range, use kv.list.';
   throw invalidArgument(`The key cannot be ${kindOf(key)}.`, hint);

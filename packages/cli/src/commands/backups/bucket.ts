@@ -4,6 +4,7 @@ import { appendFile, mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codes, HyperSyncError, isHyperSyncError, LIMITS, systemClock, toUtf8 } from '@hypersync/base';
 import { deleteUnlessLocked, type ObjectStore } from '@hypersync/object-store';
+import { unlessMissing } from '../../files/system-errors.ts';
 import { parsePath, pathOf, prefixOf, type Backup, type Series } from './backup.ts';
 import type { Destination } from './destination.ts';
 import { DOWNLOAD, requireRoom, writing } from './local-files.ts';
@@ -140,7 +141,7 @@ export class BucketDestination implements Destination {
 async function removeAbandonedDownloads(spool: string): Promise<void> {
   for (const name of (await readdir(spool)).filter((one) => one.startsWith(DOWNLOAD))) {
     // A restore that ends meanwhile removes its own.
-    const found = await stat(join(spool, name)).catch(() => null);
+    const found = await unlessMissing(join(spool, name), (path) => stat(path));
     if (found !== null && systemClock.now() - found.mtimeMs > ABANDONED_MS)
       await rm(join(spool, name), { recursive: true, force: true });
   }

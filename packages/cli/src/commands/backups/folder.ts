@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { refuseForeignLinks } from '@hypersync/base/foreign-folder';
 import { flush, replaceFileSync } from '@hypersync/base/durable-write';
+import { unlessMissing } from '../../files/system-errors.ts';
 import { parsePath, pathOf, prefixOf, type Backup, type Series } from './backup.ts';
 import type { Destination } from './destination.ts';
 import { roomIn, writing } from './local-files.ts';
@@ -42,8 +43,8 @@ export class FolderDestination implements Destination {
     for (const prefix of series === undefined ? await this.#prefixes() : [prefixOf(series)]) {
       this.#refuseLinks(prefix);
       for (const { name } of await this.#entries(prefix)) {
-        // Another member may have deleted it meanwhile.
-        const found = await stat(join(this.location, prefix, name)).catch(() => null);
+        // Another member may have deleted the backup meanwhile.
+        const found = await unlessMissing(join(this.location, prefix, name), (path) => stat(path));
         const backup = found?.isFile() === true ? parsePath(prefix + name, found.size) : null;
         if (backup !== null) backups.push(backup);
       }

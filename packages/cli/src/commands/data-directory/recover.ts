@@ -148,7 +148,10 @@ function memberChoice({ environment: { env } }: Context, { members }: RecoverFla
   return env['CONSENSUS_PEERS'] ? 'peers' : 'last-epoch';
 }
 
-/** Returns whether the audit log records the node's removal, and no later epoch. An unreadable log records nothing. */
+/**
+ * Returns whether the audit log records the node's removal, and no later epoch. Any error in reading the log is ignored,
+ * because the answer only decides a warning, and a damaged log must not prevent a recovery.
+ */
 async function wasRemoved(dataDir: string): Promise<boolean> {
   const { directory } = nodeAuditPaths(dataDir);
   const names = (await readdir(directory).catch(() => [])).filter((name) => name.endsWith('.ndjson'));

@@ -22,6 +22,8 @@ import { checkedName, lifetimeFlag } from './flags.ts';
 import { hasIssuer, HOST_ISSUER, requireIssuer, syncIssuer } from './host-issuer.ts';
 import { CLIENT_PORT_OFFSET, HostNode } from './host-node.ts';
 
+const DAY_MS = 86_400_000;
+
 export interface IssueFlags {
   readonly role: Role;
   readonly out?: string;
@@ -35,6 +37,7 @@ export interface RevokeFlags extends ChangeFlags {
   readonly member?: boolean;
 }
 
+/** Issues a certificate for a client, and writes it to a folder with its key and the CA. */
 export async function issueClient(context: Context, flags: IssueFlags, name: string): Promise<number> {
   const { environment, report } = context;
   checkedName(name, 'The client name');
@@ -95,6 +98,7 @@ export async function issueClient(context: Context, flags: IssueFlags, name: str
   return 0;
 }
 
+/** Lists the certificates that the issuer and the cluster have on record, with their state. */
 export async function listClients(context: Context, flags: NodeFlags): Promise<number> {
   using cleanup = new DisposableStack();
   const recorded = await readIfUp(context, () => reachCluster(context, flags, cleanup));
@@ -209,7 +213,7 @@ export async function revokeClient(context: Context, given: RevokeFlags, name: s
 
   const now = context.environment.clock.now();
   // A recorded expiry can be out of date. The bound is a whole day, because Byzantine members need equal requests.
-  const today = now - (now % 86_400_000);
+  const today = now - (now % DAY_MS);
   const keys = known.map((key) => ({
     name: key.name,
     sha256: key.sha256,
@@ -242,6 +246,7 @@ function keyInFile({ environment }: Context, file: string): RevokedKey {
   try {
     certificate = new X509Certificate(pem);
   } catch {
+    // The constructor only parses, so every error means that the text is no certificate.
     throw usageError(`${file} does not contain a certificate in PEM format.`);
   }
   if (certificate.ca) throw usageError(`${file} is the certificate of a CA, not of a client.`);

@@ -1,10 +1,10 @@
-/** @file Makes a host a founder or a member. Each step can be repeated, and a failure takes them all back. */
+/** @file Makes a host a founder or a member. Each step can be repeated, and a failure undoes all of them. */
 import { existsSync, rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster } from '@hypersync/api/rest';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import { whileIssuerRestarts, type Invitation } from '@hypersync/base/enrollment';
-import type { Place, PlaceAnswer } from '@hypersync/enrollment';
+import type { Place } from '@hypersync/enrollment';
 import type { Context } from '../../context.ts';
 import { withInstallation } from '../../installation.ts';
 import { plain } from '../../report.ts';
@@ -26,7 +26,7 @@ import { applySettings, multisigKeyOf } from './settings/index.ts';
 const POLL_MS = 300;
 const FOUNDING_POLL_MS = 1000;
 
-/** After these, the cluster may still add the host, so its files must stay. */
+/** After these errors, the cluster may still add the host, so its files must stay. */
 const UNDECIDED: ReadonlySet<ErrorCode> = new Set([
   codes.connectionLost,
   codes.requestTimeout,
@@ -34,46 +34,64 @@ const UNDECIDED: ReadonlySet<ErrorCode> = new Set([
   codes.interrupted,
 ]);
 
-/** Where a host stands when its command ends. */
+/** The state of a host when its command ends. */
 export type Outcome = { readonly kind: 'member' } | { readonly kind: 'founding'; readonly message: string };
 
+/** What the issuer says about a host that asks to withdraw. It is `unknown` if the issuer refuses or is unreachable. */
+export type Withdrawal = 'withdrawn' | 'still-member' | 'unknown';
+
+/** The issuer's answer to a host whose turn has come. */
+type Turn =
+  | { readonly kind: 'granted'; readonly place: Place }
+  | { readonly kind: 'founders-missing'; readonly message: string };
+
+/** A host's state before an attempt to enroll, which decides what a failed attempt may delete. */
+interface Attempt {
+  readonly node: HostNode;
+  readonly hadDataDir: boolean;
+}
+
 /** Takes a host whose keys exist into the cluster. */
-export async function enroll(context: Context, node: HostNode, { id, secret }: Invitation): Promise<Outcome> {
-  const { interrupted: signal } = context.environment;
-  const issuer = node.issuerClient(signal);
-  const { address } = node.enrollment;
-  // The files of an attempt that was cut off may belong to a member by now.
-  let mayBeMember = existsSync(node.configuration);
-  const hadDataDir = existsSync(node.dataDir);
+export async function enroll(context: Context, node: HostNode, invitation: Invitation): Promise<Outcome> {
+  const attempt = { node, hadDataDir: existsSync(node.dataDir) };
+  // The cluster may have added the node during an earlier attempt that was cut off.
+  const isRepeated = existsSync(node.configuration);
+  let place: Place;
   try {
-    if (mayBeMember) await stopNode(context, node);
-    {
-      await using _ = await holdPorts(Object.values(listenAddressesOf(address)));
-      await whileIssuerRestarts(signal, () => issuer.enroll({ invitation: { id, secret }, name: node.name, address }));
-    }
-    const { place, message } = await awaitTurn(context, node);
-    if (place === null) return await leaveFounding(context, node, message);
-    if (place.joins) await requirePlugin(context, place.mechanism);
-    node.configure(place);
-    await takeOverSettings(context, node, place);
-    await startNode(context, node);
-    await awaitStarted(context, node);
-    if (place.joins) {
-      context.report.note(
-        place.isReplacement === true
-          ? `Replacing the member "${node.name}", and revoking the keys of its old host.`
-          : `Adding node "${node.name}" to the cluster.`,
-      );
-      mayBeMember = true;
-      await awaitAdmission(context, node);
-    }
+    if (isRepeated) await stopNode(context, node);
+    await redeemInvitation(context, node, invitation);
+    const turn = await awaitTurn(context, node);
+    if (turn.kind === 'founders-missing') return await leaveFounding(context, node, turn.message);
+    place = turn.place;
+    await startIn(context, node, place);
   } catch (thrown) {
-    const error = await takeBack(context, node, thrown, mayBeMember);
-    if (!existsSync(node.folder) && !hadDataDir) rmSync(node.dataDir, { recursive: true, force: true });
-    throw error;
+    throw await undo(context, attempt, thrown, { mayBeMember: isRepeated });
+  }
+  try {
+    if (place.joins) await awaitAdmission(context, node, place);
+  } catch (thrown) {
+    throw await undo(context, attempt, thrown, { mayBeMember: true });
   }
   node.updateEnrollment({ stage: 'member' });
   return completeMembership(context, node);
+}
+
+/** Registers the host with the issuer. The host listens on its ports meanwhile, so that the issuer can probe them. */
+async function redeemInvitation(context: Context, node: HostNode, { id, secret }: Invitation): Promise<void> {
+  const { interrupted: signal } = context.environment;
+  const { address } = node.enrollment;
+  const issuer = node.issuerClient(signal);
+  await using _ = await holdPorts(Object.values(listenAddressesOf(address)));
+  await whileIssuerRestarts(signal, () => issuer.enroll({ invitation: { id, secret }, name: node.name, address }));
+}
+
+/** Configures the node for the place that the issuer has granted, and starts it. */
+async function startIn(context: Context, node: HostNode, place: Place): Promise<void> {
+  if (place.joins) await requirePlugin(context, place.mechanism);
+  node.configure(place);
+  await takeOverSettings(context, node, place);
+  await startNode(context, node);
+  await awaitStarted(context, node);
 }
 
 /** Starts what a member runs, and waits until its node serves. */
@@ -81,20 +99,21 @@ export async function completeMembership(context: Context, node: HostNode): Prom
   await startAll(context, node);
   await awaitReady(context, node);
   node.markFounded();
-  // This records a founder's key, and leaves the host's settings with the issuer.
-  await renewOrWarn(context, node, false);
+  // The renewal request gives the issuer a founder's key and a copy of the host's settings.
+  await renewOrWarn(context, node, { isForced: false });
   const founding = await systemctl(context, 'show', '--value', '--property=UnitFileState', foundingUnit(node));
   if (founding === 'enabled') await systemctl(context, 'disable', '--quiet', foundingUnit(node));
   return { kind: 'member' };
 }
 
-/** Returns the host's place, or what it waits for if founders are missing. */
-async function awaitTurn(context: Context, node: HostNode): Promise<PlaceAnswer> {
+/** Polls the issuer until it grants the host a place, or says that other founders have yet to join. */
+async function awaitTurn(context: Context, node: HostNode): Promise<Turn> {
   const { interrupted: signal } = context.environment;
   const [issuer, say] = [node.issuerClient(signal), progressOf(context)];
   for (;;) {
     const answer = await whileIssuerRestarts(signal, () => issuer.place({ tlsKey: node.tlsKey }));
-    if (answer.place !== null || answer.isFounding) return answer;
+    if (answer.place !== null) return { kind: 'granted', place: answer.place };
+    if (answer.isFounding) return { kind: 'founders-missing', message: answer.message };
     say(answer.message);
     await delay(POLL_MS, undefined, { signal });
   }
@@ -132,7 +151,13 @@ async function takeOverSettings(context: Context, node: HostNode, place: Place):
     context.report.note(note);
 }
 
-async function awaitAdmission(context: Context, node: HostNode): Promise<void> {
+/** Has the issuer add the running node to the cluster, and waits until the node is a member. */
+async function awaitAdmission(context: Context, node: HostNode, { isReplacement }: Place): Promise<void> {
+  context.report.note(
+    isReplacement === true
+      ? `Replacing the member "${node.name}", and revoking the keys of its old host.`
+      : `Adding node "${node.name}" to the cluster.`,
+  );
   const { interrupted: signal } = context.environment;
   const [issuer, say] = [node.issuerClient(signal), progressOf(context)];
   for (;;) {
@@ -144,11 +169,15 @@ async function awaitAdmission(context: Context, node: HostNode): Promise<void> {
     await delay(POLL_MS, undefined, { signal });
   }
   // The first certificate is short-lived.
-  await renewOrWarn(context, node, true);
+  await renewOrWarn(context, node, { isForced: true });
 }
 
-/** The timer repeats a renewal that fails. */
-async function renewOrWarn(context: Context, node: HostNode, isForced: boolean): Promise<void> {
+/** Renews the node's certificate. Any failure is only a warning, because the host's timer repeats the renewal. */
+async function renewOrWarn(
+  context: Context,
+  node: HostNode,
+  { isForced }: { readonly isForced: boolean },
+): Promise<void> {
   await renewCertificate(context, node, isForced).catch((thrown: unknown) => {
     context.report.note(plain(`Warning: ${errorFrom(thrown).message} The host will ask for its certificate again.`));
   });
@@ -163,9 +192,13 @@ async function leaveFounding(context: Context, node: HostNode, message: string):
 
 /**
  * Starts the node once all founders have joined.
- * @param waits Whether to wait for that, also while the issuer is away.
+ * @param waits Whether to wait for the missing founders, even while the issuer is unreachable.
  */
-export async function followFounding(context: Context, node: HostNode, waits: boolean): Promise<Outcome> {
+export async function followFounding(
+  context: Context,
+  node: HostNode,
+  { waits }: { readonly waits: boolean },
+): Promise<Outcome> {
   const { interrupted: signal } = context.environment;
   const say = progressOf(context);
   while (node.enrollment.stage === 'founding') {
@@ -188,34 +221,42 @@ export async function followFounding(context: Context, node: HostNode, waits: bo
   return completeMembership(context, node);
 }
 
-/** Removes the node and gives the invitation back, unless the cluster may count on the node. Returns what to throw. */
-async function takeBack(context: Context, node: HostNode, thrown: unknown, mayBeMember: boolean): Promise<Error> {
+/**
+ * Undoes a failed attempt: it gives the invitation back and removes the node, unless the cluster may count on the node.
+ * @param mayBeMember Whether the issuer may have been asked to add the node.
+ * @returns The error that the command ends with.
+ */
+async function undo(
+  context: Context,
+  { node, hadDataDir }: Attempt,
+  cause: unknown,
+  { mayBeMember }: { readonly mayBeMember: boolean },
+): Promise<HyperSyncError> {
   const isInterrupted = context.environment.interrupted.aborted;
-  const error = isInterrupted
+  const { code, message, hint } = isInterrupted
     ? new HyperSyncError(codes.interrupted, 'The command was interrupted.')
-    : errorFrom(thrown);
-  const isUndecided = mayBeMember && UNDECIDED.has(error.code);
-  const isMember = isUndecided ? null : await withdraw(node);
-  if (isMember === true || (isMember === null && mayBeMember)) {
+    : errorFrom(cause);
+  const withdrawal = mayBeMember && UNDECIDED.has(code) ? 'unknown' : await withdraw(node);
+  if (withdrawal === 'still-member' || (withdrawal === 'unknown' && mayBeMember)) {
     if (existsSync(node.configuration)) await startAll(context, node);
-    return new HyperSyncError(error.code, `${error.message} The cluster may count on this host, so its node stays.`, {
-      hint: `Repeat the command to complete the join, or undo it with sudo hypersync leave. ${isInterrupted ? '' : error.hint}`,
-      cause: thrown,
+    return new HyperSyncError(code, `${message} The cluster may count on this host, so its node stays.`, {
+      hint: `Repeat the command to complete the join, or undo it with sudo hypersync leave. ${isInterrupted ? '' : hint}`,
+      cause,
     });
   }
   await removeNode(context, node);
-  return new HyperSyncError(error.code, `${error.message} This host has not joined.`, {
-    hint: error.hint,
-    cause: thrown,
-  });
+  if (!hadDataDir) rmSync(node.dataDir, { recursive: true, force: true });
+  return new HyperSyncError(code, `${message} This host has not joined.`, { hint, cause });
 }
 
-/** Returns whether the host is a member after all; null if the issuer cannot tell. */
-export async function withdraw(node: HostNode): Promise<boolean | null> {
+/** Asks the issuer to forget a host that has not become a member. */
+export async function withdraw(node: HostNode): Promise<Withdrawal> {
   try {
-    return (await node.issuerClient(new AbortController().signal).withdraw()).isMember;
+    // The request has its own signal, because it must also be sent after the command was interrupted.
+    const { isMember } = await node.issuerClient(new AbortController().signal).withdraw();
+    return isMember ? 'still-member' : 'withdrawn';
   } catch (thrown) {
-    if (isHyperSyncError(thrown)) return null;
+    if (isHyperSyncError(thrown)) return 'unknown';
     throw thrown;
   }
 }
@@ -240,19 +281,11 @@ export async function reportOutcome(
   const cluster = outcome.kind === 'member' ? await describeCluster(context, node) : null;
   const members = cluster?.members.map(({ id }) => id) ?? null;
   const mechanism = cluster?.mechanism.id ?? null;
-  const size = members?.length === 1 ? 'one member' : `${members?.length} members`;
-  const lines =
+  const state =
     outcome.kind === 'founding'
-      ? [
-          `Node "${node.name}" at ${address} is a founder. ${outcome.message} The nodes start by themselves when all have.`,
-        ]
-      : [
-          `Node "${node.name}" at ${address} ${changed ? 'is ready' : 'was already set up, and is ready'}.`,
-          ...(cluster === null ? [] : [`The cluster runs ${mechanism} with ${size}.`]),
-          ...(cluster?.mayStillFail === 0 && cluster.members.length < 3
-            ? ['It tolerates no failure until more hosts have joined.']
-            : []),
-        ];
+      ? `is a founder. ${outcome.message} The nodes start by themselves when all have.`
+      : `${changed ? 'is ready' : 'was already set up, and is ready'}.`;
+  const lines = [`Node "${node.name}" at ${address} ${state}`, ...(cluster === null ? [] : clusterSentences(cluster))];
   context.report.result(
     {
       schemaVersion: 1,
@@ -267,6 +300,18 @@ export async function reportOutcome(
     [lines.join(' '), ...advice].map(plain).join('\n'),
   );
   return 0;
+}
+
+/** The smallest cluster that can tolerate a failure. */
+const FAULT_TOLERANT_SIZE = 3;
+
+function clusterSentences({ mechanism, members, mayStillFail }: Cluster): readonly string[] {
+  const size = members.length === 1 ? 'one member' : `${members.length} members`;
+  const isFragile = mayStillFail === 0 && members.length < FAULT_TOLERANT_SIZE;
+  return [
+    `The cluster runs ${mechanism.id} with ${size}.`,
+    ...(isFragile ? ['It tolerates no failure until more hosts have joined.'] : []),
+  ];
 }
 
 /** Returns null if the access policy does not let the node's certificate ask. */

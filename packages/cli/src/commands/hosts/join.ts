@@ -37,7 +37,7 @@ export async function join(context: Context, flags: JoinFlags, file: string | un
   if (node.enrollment.stage === 'joining')
     throw usageError(`Node "${node.name}" has not finished joining.`, 'Repeat hypersync join with its invitation.');
   if (outcome === null || (outcome.kind === 'founding' && flags.wait === true))
-    outcome = await followFounding(context, node, true);
+    outcome = await followFounding(context, node, { waits: true });
   if (changed && node.checkpointDir !== null)
     context.report.note(
       `The cluster requires signed audit checkpoints. Give ${node.path('audit.pub')} to your auditor, and copy ${node.checkpointDir}/${node.name} to another host regularly.`,
@@ -102,12 +102,12 @@ export async function resume(
     throw new HyperSyncError(codes.hostNotReady, `This host already has the node "${node.name}" at ${ownAddress}.`, {
       hint: 'To start over, run sudo hypersync leave. To change only the address, run hypersync members update, and follow what it prints.',
     });
-  if (stage === 'left' || (stage === 'member' && (await withdraw(node)) === false))
+  if (stage === 'left' || (stage === 'member' && (await withdraw(node)) === 'withdrawn'))
     throw new HyperSyncError(codes.enrollmentRefused, `Node "${node.name}" is no longer a member of its cluster.`, {
       hint: 'Run sudo hypersync leave to delete it. The host can then join with a new invitation.',
     });
   if (stage === 'joining') return enroll(context, node, invitation!);
-  return stage === 'founding' ? followFounding(context, node, false) : completeMembership(context, node);
+  return stage === 'founding' ? followFounding(context, node, { waits: false }) : completeMembership(context, node);
 }
 
 /** Runs every check that changes nothing, and then installs the cluster's release and creates the node's keys. */

@@ -79,7 +79,7 @@ async function depart(context: Context, node: HostNode, isForced: boolean): Prom
     if (context.environment.interrupted.aborted) throw thrown;
     // The node may have been removed earlier.
     const { code, message, hint: usual } = errorFrom(thrown);
-    if (code === codes.nodeNotInCluster || (await withdraw(node)) === false) return 'removed';
+    if (code === codes.nodeNotInCluster || (await withdraw(node)) === 'withdrawn') return 'removed';
     const hints: Partial<Record<ErrorCode, string>> = {
       [codes.unsupportedClusterSize]: `First invite another host, or migrate to a mechanism that needs fewer. To replace this host, stop its node, and ${steps().replaceMember(node.name)}.`,
       [codes.apiForbidden]: `Let the access policy list "${node.name}", or have another member remove this node. Then repeat this command.`,
@@ -140,8 +140,8 @@ async function requireNoCopy(api: Remote, { name }: HostNode): Promise<void> {
 /** Handles a founder that still waits, and a host whose `join` was cut off. */
 async function withdrawEarly(context: Context, node: HostNode): Promise<Departure> {
   if (HOST_ISSUER.exists && HOST_ISSUER.readState().members.length === 0) return 'last';
-  const isMember = await withdraw(node);
-  if (isMember === false) return 'removed';
-  if (isMember === true && existsSync(node.configuration)) return removeMember(context, node);
+  const withdrawal = await withdraw(node);
+  if (withdrawal === 'withdrawn') return 'removed';
+  if (withdrawal === 'still-member' && existsSync(node.configuration)) return removeMember(context, node);
   throw new HyperSyncError(codes.issuerUnreachable, 'The issuer has not confirmed that this host may withdraw.');
 }

@@ -15,6 +15,7 @@ import {
 } from '@hypersync/compliance/personal-data';
 import type { BackupHead, BackupRecord, KeyEntry } from '@hypersync/compliance/personal-data';
 import { absolute, type Context } from '../../context.ts';
+import { cannotRead } from '../../files/system-errors.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { progressOf } from '../../snapshot/file.ts';
 import { askMissingValues, missingValuesText } from './missing-values.ts';
@@ -73,7 +74,7 @@ export async function backUpKeys(context: Context, flags: BackupFlags, name: str
 export async function restoreKeys(context: Context, flags: BackupFlags, name: string): Promise<number> {
   const passphrase = await readPassphrase(context, flags);
   const file = await resolveLinks(absolute(context.environment, name));
-  await using handle = await open(file, 'r').catch((cause: unknown) => Promise.reject(unreadable(file, cause)));
+  await using handle = await open(file, 'r').catch((cause: unknown) => Promise.reject(cannotRead(file, cause)));
   if (!(await handle.stat()).isFile()) throw notAFile(file);
   const reader = await BackupReader.open(handle, file, passphrase);
   const contents = new Contents();
@@ -196,6 +197,7 @@ async function sendKeys(
 
 /** The record tells files apart by their paths, so a file must have the same path before and after it is created. */
 async function resolveLinks(path: string): Promise<string> {
+  // A path that cannot be resolved is used as it is. Opening the file then reports what is wrong with it.
   const directory = await realpath(dirname(path)).catch(() => dirname(path));
   return realpath(path).catch(() => join(directory, basename(path)));
 }
@@ -254,6 +256,7 @@ async function replaceFile(
     await rename(temporary, file);
     await flush(directory);
   } catch (thrown) {
+    // The first error is the one to report. The next run removes a temporary file that remains.
     await rm(temporary, { force: true }).catch(() => {});
     throw isHyperSyncError(thrown) ? thrown : cannotWrite(file, thrown);
   }
@@ -270,8 +273,3 @@ async function wipe(handle: FileHandle): Promise<void> {
 
 const notAFile = (file: string): HyperSyncError =>
   new HyperSyncError(codes.keyBackupUnusable, `${file} is not a regular file. Nothing was changed.`);
-
-const unreadable = (file: string, cause: unknown): HyperSyncError =>
-  new HyperSyncError(codes.fileUnreadable, `${file} cannot be read: ${(cause as NodeJS.ErrnoException).code}.`, {
-    cause,
-  });

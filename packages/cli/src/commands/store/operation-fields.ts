@@ -43,7 +43,8 @@ function typesOf({ type, enum: choices }: JsonObject): readonly string[] {
 function parseValue(name: string, text: string, types: readonly string[]): JsonValue {
   try {
     return JSON.parse(text) as JsonValue;
-  } catch {
+  } catch (thrown) {
+    if (!(thrown instanceof SyntaxError)) throw thrown;
     throw usageError(
       `The field ${name} takes a value of the type ${types.join(' or ')}, and ${JSON.stringify(text)} is none.`,
       `Write it as JSON, such as 5, true or '["a","b"]'.`,

@@ -47,7 +47,8 @@ function parseOutput(text: string): Readonly<Record<string, unknown>> {
   let json: unknown;
   try {
     json = JSON.parse(text);
-  } catch {
+  } catch (thrown) {
+    if (!(thrown instanceof SyntaxError)) throw thrown;
     throw invalidProof('The input is not JSON.');
   }
   const output = isObject(json) && 'output' in json ? json['output'] : json;

@@ -51,7 +51,9 @@ export const propose: Handler = async ({ body, caller, guard, idempotencyKey, tr
   };
   // A comparison that fails returns the current value.
   if (expected !== undefined) await node().store.roomFor({ type: 'range', key: toUtf8(key ?? '') }, memory.room);
-  const committed = await guard.perform(permissions, (readmit) => node().propose(proposal, { ...options, readmit }));
+  const committed = await guard.perform(permissions, (reauthorize) =>
+    node().propose(proposal, { ...options, readmit: reauthorize }),
+  );
   const { answer, position, certificate, node: answered, attempts, current } = committed;
   return {
     success: expected === undefined || answer?.[0] !== UNCHANGED,
@@ -94,8 +96,8 @@ export const read: Handler = async (call, context) => {
   const needsStore = (): boolean => node.store.isAvailable || revision !== undefined;
   if (needsStore()) {
     try {
-      const { entry, ...reading } = await call.guard.perform(permissions, (readmit) =>
-        readEntry(node, { key: bytes, revision }, { ...options, readmit }, call.memory.room),
+      const { entry, ...reading } = await call.guard.perform(permissions, (reauthorize) =>
+        readEntry(node, { key: bytes, revision }, { ...options, readmit: reauthorize }, call.memory.room),
       );
       return answerRead(call.preconditions, tagOfEntry(entry), () => {
         const values = entry === undefined ? [] : [toJson(entry.value)];
@@ -107,8 +109,8 @@ export const read: Handler = async (call, context) => {
     }
   }
   await node.store.roomFor({ type: 'range', key: bytes }, call.memory.room);
-  const { values, typed, position } = await call.guard.perform(permissions, (readmit) =>
-    node.read(keyAsText(bytes), { ...options, readmit }),
+  const { values, typed, position } = await call.guard.perform(permissions, (reauthorize) =>
+    node.read(keyAsText(bytes), { ...options, readmit: reauthorize }),
   );
   return answerRead(call.preconditions, tagOfValues(values), () => ({
     key,

@@ -83,8 +83,8 @@ export const deleteValue: Handler = async (call, context) => {
   if (node.store.isKeyed) keyAsText(key);
   if (node.store.isAvailable || node.store.isKeyed || previous || call.preconditions !== null)
     return deleteValues(call, context);
-  await call.guard.perform(permissionsFor('keys:delete', { key }), (readmit) =>
-    node.propose({ key: keyAsText(key), value: null }, { ...optionsOf(call), readmit }),
+  await call.guard.perform(permissionsFor('keys:delete', { key }), (reauthorize) =>
+    node.propose({ key: keyAsText(key), value: null }, { ...optionsOf(call), readmit: reauthorize }),
   );
   return { more: false, previous: [], revision: 0 };
 };

@@ -70,11 +70,11 @@ export function execute<Request extends StoreRequest>(
   request: Request,
 ): Promise<StoreResponse<Request>> {
   return call.guard.execute(request, {
-    run: (actor, readmit) =>
+    run: (actor, reauthorize) =>
       executeFor({ by: call.caller.name, audit }, node(), request, {
         ...optionsOf(call),
         actor,
-        readmit,
+        readmit: reauthorize,
         poolsBytes: true,
         room: call.memory.room,
       }),

@@ -21,35 +21,45 @@ import { checkTextKey } from '../keys.ts';
 import type { Retrier } from '../retry.ts';
 import type { CommandOptions, RequestOptions } from '../store-access.ts';
 
-/** Sends a client's reads and writes. It retries them, keeps a write from taking effect twice, and tracks causality. */
+/**
+ * Sends a client's reads and writes, and retries them. Two unrelated kinds of session take part:
+ *
+ * - A write session from the pool numbers each write, so that the cluster applies a retried write only once.
+ * - The causal session names the writes that the client has seen, so that no later request sees an older state. Only
+ *   a mechanism with causal consistency starts one.
+ */
 export class Dispatcher {
   readonly #connection: StoreConnection;
   readonly #retrier: Retrier;
-  readonly #sessions: SessionPool;
-  #session: SessionToken;
-  /** How many sessions have ended because they named a lost write. */
+  readonly #writeSessions: SessionPool;
+  /** Null while the client has seen no causal write. */
+  #causalSession: SessionToken | null;
+  /** How many causal sessions have ended because they named a lost write. */
   #lostSessions = 0;
 
   constructor(connection: StoreConnection, retrier: Retrier, random: Random, session: SessionToken) {
     this.#connection = connection;
     this.#retrier = retrier;
-    this.#sessions = new SessionPool(random);
-    this.#session = session;
+    this.#writeSessions = new SessionPool(random);
+    this.#causalSession = session.epoch === NEW_SESSION.epoch ? null : session;
   }
 
+  /** The token with which another client can continue the causal session. */
   get session(): SessionToken {
-    return this.#session;
+    return this.#causalSession ?? NEW_SESSION;
   }
 
+  /** Reads the values of one key. */
   async read(key: string, options: RequestOptions): ReturnType<StoreConnection['read']> {
-    checkTextKey(key, Number.MAX_SAFE_INTEGER);
+    checkTextKey(key);
     const answer = await this.#retrier.query(options, () =>
-      this.#inSession(() => this.#connection.read({ key, ...this.#readOptions(options.level) })),
+      this.#inCausalSession(() => this.#connection.read({ key, ...this.#readOptions(options.level) })),
     );
-    this.#follow(answer.position);
+    this.#observe(answer.position);
     return answer;
   }
 
+  /** Validates and sends a request to the key-value store. */
   async execute<Request extends StoreRequest>(
     request: Request,
     options: RequestOptions,
@@ -59,19 +69,20 @@ export class Dispatcher {
     const send = (envelope: ExecuteOptions): Promise<StoreResponse<Request>> =>
       this.#connection.execute(request, envelope) as Promise<StoreResponse<Request>>;
     const response = isStoreQuery(request)
-      ? await this.#retrier.query(options, () => this.#inSession(() => send(this.#readOptions(options.level))))
+      ? await this.#retrier.query(options, () => this.#inCausalSession(() => send(this.#readOptions(options.level))))
       : await this.#once(options, send);
-    if (response.position !== undefined) this.#follow(response.position);
+    if (response.position !== undefined) this.#observe(response.position);
     return response;
   }
 
-  /** The node knows whether the operation writes, and refuses a retry only then. */
+  /** Calls one of the mechanism's own operations. It is sent like a write, because only the node knows if it writes. */
   async call(call: OperationCall, options: CommandOptions): Promise<OperationAnswer> {
     const answer = await this.#once(options, (operation) => this.#connection.call(call, operation));
-    this.#follow(answer.position);
+    this.#observe(answer.position);
     return answer;
   }
 
+  /** Proposes a value, and waits for the decision. */
   async write(request: Omit<ProposeRequest, 'session'>, options: CommandOptions): Promise<CommittedAnswer> {
     const { value, expected } = request;
     const bytes = value.length + (expected?.length ?? 0);
@@ -81,33 +92,34 @@ export class Dispatcher {
         `The write is ${bytes} bytes long; no cluster accepts more than ${LIMITS.storeRequestBytes}.`,
       );
     const answer = await this.#once(options, (operation) => this.#connection.propose({ ...operation, ...request }));
-    this.#follow(answer.position);
+    this.#observe(answer.position);
     return answer;
   }
 
-  /** Retries `send` with one session and sequence, so that it takes effect at most once. */
+  /** Retries `send` with one write session and sequence number, so that it takes effect at most once. */
   #once<T>(options: CommandOptions, send: (operation: ExecuteOptions) => Promise<T>): Promise<T> {
-    const attempt = (session: NonNullable<ExecuteOptions['session']>, repeats: number): Promise<T> => {
-      const isPlain = repeats === 0 && this.#session.epoch === 0;
-      return send(isPlain ? { session } : { session, ...(repeats > 0 && { repeats }), ...this.#after });
-    };
-    return this.#sessions.use((id, sequence) =>
-      this.#retrier.write(options, (repeats) => this.#inSession(() => attempt({ id, sequence }, repeats))),
+    const attempt = (session: NonNullable<ExecuteOptions['session']>, repeats: number): Promise<T> =>
+      send({ session, ...(repeats > 0 && { repeats }), ...this.#after });
+    return this.#writeSessions.use((id, sequence) =>
+      this.#retrier.write(options, (repeats) => this.#inCausalSession(() => attempt({ id, sequence }, repeats))),
     );
   }
 
-  /** Sends a request. If the session names a lost write, the request has had no effect and is sent in a new session. */
-  #inSession<T>(send: () => Promise<T>): Promise<T> {
-    if (this.#session.epoch === 0) return send();
+  /**
+   * Sends a request. If the causal session names a write that the cluster has lost, the request has had no effect, and
+   * is sent again without that session.
+   */
+  #inCausalSession<T>(send: () => Promise<T>): Promise<T> {
+    if (this.#causalSession === null) return send();
     const lostBefore = this.#lostSessions;
     return send().catch((thrown: unknown) => {
       if (!isHyperSyncError(thrown) || thrown.code !== codes.sessionLost) throw thrown;
-      // Only the caller can replace a context, by reading the key again.
+      // The lost write is in the causal context that the caller has passed. The caller must read the key again.
       if (thrown.details['reason'] === 'context') throw thrown;
       // Concurrent calls all fail, and only the first of them ends the session.
       if (this.#lostSessions === lostBefore) {
         this.#lostSessions++;
-        this.#session = NEW_SESSION;
+        this.#causalSession = null;
         warn(`${thrown.code}: ${thrown.message} They are lost, and the client goes on in a new session.`);
       }
       return send();
@@ -121,10 +133,11 @@ export class Dispatcher {
   }
 
   get #after(): { readonly after?: SessionToken } {
-    return this.#session.epoch === 0 ? {} : { after: this.#session };
+    return this.#causalSession === null ? {} : { after: this.#causalSession };
   }
 
-  #follow(position: Position): void {
-    if (position.class === 'causal') this.#session = extended(this.#session, position);
+  /** Adds the position of a response to the causal session. */
+  #observe(position: Position): void {
+    if (position.class === 'causal') this.#causalSession = extended(this.session, position);
   }
 }
