@@ -19,6 +19,11 @@ export interface MountCheck {
   readonly systemRoot?: string | undefined;
 }
 
+/** Returns the mount points that this process sees. */
+export function mountPoints(systemRoot = ''): ReadonlySet<string> {
+  return new Set(mountPointsIn(mountTable(systemRoot)));
+}
+
 /** Notices the mounts that appear or disappear after its creation. */
 export class MountWatch {
   readonly #systemRoot: string;
@@ -26,13 +31,13 @@ export class MountWatch {
 
   constructor(systemRoot = '') {
     this.#systemRoot = systemRoot;
-    this.#initial = new Set(mountPointsIn(mountTable(systemRoot)));
+    this.#initial = mountPoints(systemRoot);
   }
 
   /** Returns a mount point that has changed and contains one of the paths; null if there is none. */
   changeAbove(paths: readonly string[]): string | null {
     const before = this.#initial;
-    const after = new Set(mountPointsIn(mountTable(this.#systemRoot)));
+    const after = mountPoints(this.#systemRoot);
     const changed = [...before, ...after].filter((point) => before.has(point) !== after.has(point));
     return changed.find((point) => paths.some((path) => contains(point, path))) ?? null;
   }

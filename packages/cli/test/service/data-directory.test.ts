@@ -123,7 +123,7 @@ describe('an I/O error in the directory of a trial run', () => {
 
   it('is not taken for an empty directory, and keeps a new service from starting', async () => {
     const { err } = await run(`serve --signing-key missing --data-dir ${system.folder(DATA)}`);
-    expect(err).toMatch(/^error HS-1004.*n1\/data\/epochs cannot be read: ELOOP/);
+    expect(err).toMatch(/^error HS-1004.*\n.*n1\/data\/epochs cannot be read: ELOOP/);
   });
 
   it('gets only a warning from a service that has run', async () => {

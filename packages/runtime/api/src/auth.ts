@@ -94,7 +94,7 @@ export class Authenticator {
 
   /**
    * Whether a request that `admit` has accepted runs as `local` although it has a credential.
-   * @throws HS-2301 if so, and a policy has come into force since.
+   * @throws HS-2301 if the credential is ignored, but a policy has come into force since the request was accepted.
    */
   ignoresCredential(request: RequestHead, caller: ClientIdentity): boolean {
     if (caller !== LOCAL_CALLER || !hasCredential(request)) return false;
@@ -133,7 +133,7 @@ export class Authenticator {
 
   /**
    * Identifies the caller of an open API, which knows no tokens. Under a policy, a credential is used or refused.
-   * Without one, no caller gets less than it would without a credential, because released programs rely on that.
+   * Without a policy, a credential never reduces a caller's rights, because released programs rely on that.
    */
   #identifyIfPossible(request: RequestHead, role: Role): ClientIdentity {
     if (!hasCredential(request)) return LOCAL_CALLER;

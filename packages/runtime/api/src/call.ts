@@ -31,6 +31,7 @@ export interface ApiContext {
   readonly memory: ClientMemory;
 }
 
+/** The part of the personal data service that a program attaches to the API. */
 export type PersonalDataSource = Pick<PersonalDataService, 'data' | 'status'>;
 
 /** The mechanism that a new cluster will start with. */

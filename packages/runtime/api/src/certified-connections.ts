@@ -8,6 +8,7 @@ import { RawResponse } from './raw-response.ts';
 export class CertifiedConnections {
   readonly #objections = new WeakMap<Socket, Objection | null>();
 
+  /** Starts to follow the certificate of a connection. A second call for the same connection does nothing. */
   watch(socket: Socket): void {
     if (this.#objections.has(socket)) return;
     this.#objections.set(socket, null);
@@ -32,11 +33,11 @@ export class CertifiedConnections {
   monitor(socket: Socket, answer: unknown): void {
     const body = answer instanceof RawResponse ? answer.body : null;
     if (!(body instanceof Readable)) return;
-    if (this.#objections.get(socket) == null)
-      return void body.once(
-        'close',
-        onCertificateRefused(socket, () => body.destroy()),
-      );
+    if (this.#objections.get(socket) == null) {
+      const stopMonitoring = onCertificateRefused(socket, () => body.destroy());
+      body.once('close', stopMonitoring);
+      return;
+    }
     body.destroy();
     this.requireAccepted(socket);
   }

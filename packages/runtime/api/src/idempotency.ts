@@ -15,7 +15,7 @@ import { IdempotentOperation } from '@hypersync/host';
 import type { Call } from './call.ts';
 
 /** Lowest derived session ID, above the 48-bit range from which nodes and clients draw their own. */
-const FIRST = 2 ** 52;
+const FIRST_SESSION_ID = 2 ** 52;
 
 /**
  * Derives the session of a proposal from its Idempotency-Key. Every node derives the same one, so the cluster
@@ -29,7 +29,8 @@ export function sessionOf(
   const digest = createHash('sha256')
     .update(JSON.stringify([name, key, textOf(body)]))
     .digest();
-  return new IdempotentOperation(name, FIRST + digest.readUIntBE(0, 6) + (digest[6]! & 0x07) * 2 ** 48);
+  // The offset has 51 bits of the digest, so that the ID stays a safe integer.
+  return new IdempotentOperation(name, FIRST_SESSION_ID + digest.readUIntBE(0, 6) + (digest[6]! & 0x07) * 2 ** 48);
 }
 
 /** Returns everything that tells a request from another one with the same Idempotency-Key. */
@@ -40,7 +41,7 @@ export function requestOf({ operation, parameters, body = {}, preconditions }: C
 
 /**
  * Returns the canonical form of a body, without `timeoutMs`, which a retry may change.
- * @throws HS-2306 if it has none.
+ * @throws HS-2306 if the body has no canonical form.
  */
 function textOf(body: unknown): string {
   const { timeoutMs: _, ...request } = body as Readonly<Record<string, JsonValue>>;

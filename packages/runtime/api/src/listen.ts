@@ -1,6 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { bindableHost, isLoopback, splitAddress } from '@hypersync/network';
 
+/** The host and port on which the API listens. */
 export interface ListenAddress {
   readonly host: string;
   readonly port: number;

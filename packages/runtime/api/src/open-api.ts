@@ -13,6 +13,7 @@ import { safeListenAddress } from './listen.ts';
 import { createServer, secureContext, type ApiLogger, type ApiServer, type TlsPem } from './server.ts';
 import { Streams } from './streams.ts';
 
+/** The options of `openApi`. */
 export interface ApiOptions {
   readonly host: Host;
   /** The catalog of tiers and mechanisms, from `loadCatalog()`. */
@@ -41,12 +42,13 @@ export interface ApiOptions {
   readonly certificates?: MetricsOptions['certificates'];
   /** The state of the host's scheduled backups, for their metrics. */
   readonly backups?: MetricsOptions['backups'];
-  /** The memory for clients. The listeners of a node should share one. By default, this one has its own. */
+  /** The memory for clients. The listeners of a node should share one. By default, the API has its own. */
   readonly memory?: ClientMemory;
   readonly logger?: ApiLogger;
   readonly clock?: Clock;
 }
 
+/** A REST API that is listening. */
 export interface Api {
   /** Base URL, such as `http://127.0.0.1:8080`. */
   readonly address: string;
@@ -124,7 +126,7 @@ export async function openApi(options: ApiOptions): Promise<Api> {
     attachPersonalData: (source) => void (personalData = source),
     attachMetrics: (source) => void otherMetrics.push(source),
     reload: (next) => {
-      renew(server, next);
+      replaceCertificate(server, next);
       if (tls !== undefined) certificate = next.certificate;
     },
     changeTokens: (next) => {
@@ -141,6 +143,8 @@ export async function openApi(options: ApiOptions): Promise<Api> {
 
 /** How long requests in progress may take during shutdown. */
 const DRAIN_MS = 5000;
+/** The interval at which idle connections are closed during shutdown. */
+const SWEEP_MS = 20;
 
 /**
  * Closes the server gracefully. Idle connections are swept repeatedly, because keep-alive would otherwise hold a
@@ -150,7 +154,7 @@ async function closeGracefully({ app, optionalTls }: ApiServer): Promise<void> {
   const sweep = setInterval(() => {
     app.server.closeIdleConnections();
     optionalTls?.closePending();
-  }, 20);
+  }, SWEEP_MS);
   const deadline = setTimeout(() => app.server.closeAllConnections(), DRAIN_MS);
   try {
     await app.close();
@@ -160,7 +164,7 @@ async function closeGracefully({ app, optionalTls }: ApiServer): Promise<void> {
   }
 }
 
-function renew({ app, optionalTls }: ApiServer, tls: TlsPem): void {
+function replaceCertificate({ app, optionalTls }: ApiServer, tls: TlsPem): void {
   try {
     (optionalTls ?? (app.server as unknown as Server)).setSecureContext(secureContext(tls));
   } catch (cause) {

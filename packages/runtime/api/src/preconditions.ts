@@ -8,6 +8,7 @@ import type { Operation } from './contract/operation.ts';
 /** `*`, or entity tags with their quotes and without `W/`. */
 export type Tags = '*' | readonly string[];
 
+/** The If-Match and If-None-Match headers of a request. A header that is absent is null. */
 export interface Preconditions {
   /** The key must match. Weak tags are left out, because If-Match compares strongly. */
   readonly match: Tags | null;
@@ -56,6 +57,7 @@ export function notConditional(reason: string): HyperSyncError {
   });
 }
 
+/** Returns HS-2317, for a key that does not meet this header. */
 export function preconditionFailed(header: 'If-Match' | 'If-None-Match'): HyperSyncError {
   return new HyperSyncError(codes.preconditionFailed, `The key does not meet the ${header} header.`, {
     details: { header },

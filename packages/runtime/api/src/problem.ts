@@ -1,16 +1,6 @@
 import { codes, ERRORS, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { hintHere } from '@hypersync/base/steps';
-
-/** Body of every error response (RFC 9457). */
-export interface Problem {
-  readonly type: string;
-  readonly title: string;
-  readonly status: number;
-  readonly detail: string;
-  readonly code: string;
-  readonly hint: string;
-  readonly details?: Readonly<Record<string, unknown>>;
-}
+import type { Problem } from './rest.ts';
 
 /** Maps the errors that Fastify throws before a handler runs to HyperSync errors. */
 const FRAMEWORK: Readonly<Record<string, () => HyperSyncError>> = {

@@ -26,7 +26,10 @@ function tooLarge(operation: Operation, maxBytes: number): HyperSyncError {
   return new HyperSyncError(codes.limitExceeded, message, operation.body?.carries === undefined ? {} : { hint });
 }
 
-/** The route must have its operation in its `config`. */
+/**
+ * Reads and parses the body of a request, and returns undefined if it is empty. The operation comes from the `config`
+ * of the route.
+ */
 export async function readBody(
   request: FastifyRequest,
   intake: Intake,
@@ -48,7 +51,7 @@ export async function readBody(
 const cutOff = (): HyperSyncError =>
   new HyperSyncError(codes.invalidRequest, 'The connection closed before the request was read.');
 
-/** Resolves with null if the body is too long. After that or an error, it drops the rest. */
+/** Returns the chunks of a body, or null if the body is too long. Then, or after an error, the rest is discarded. */
 function receive(request: IncomingMessage, intake: Intake, maxBytes: number): Promise<Buffer[] | null> {
   const { promise, resolve, reject } = Promise.withResolvers<Buffer[] | null>();
   const chunks: Buffer[] = [];

@@ -39,7 +39,7 @@ export function httpRequestOf<Id extends keyof Requests>(id: Id, ...[request]: C
   for (const [name, value] of Object.entries(query)) if (value !== undefined) search.set(name, String(value));
   return {
     method,
-    path: search.size === 0 ? path : `${path}?${search}`,
+    path: search.size === 0 ? path : `${path}?${search.toString()}`,
     headers: body === undefined ? headers : { ...headers, 'content-type': 'application/json' },
     body: body === undefined ? null : JSON.stringify(body),
   };

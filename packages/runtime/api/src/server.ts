@@ -51,6 +51,7 @@ export interface ApiLogger {
   error(facts: object, message: string): void;
 }
 
+/** What `createServer` needs. */
 export interface ServerDeps {
   readonly context: ApiContext;
   readonly authenticator: Authenticator;
@@ -71,6 +72,7 @@ const HEADERS = {
   'cache-control': 'no-store',
 } as const;
 
+/** Returns the TLS options of the API for a certificate. */
 export function secureContext({ ca, certificate: cert, key }: TlsPem): SecureContextOptions {
   return {
     cert,
@@ -90,6 +92,7 @@ function tlsOptionsOf(tls: TlsPem): TlsOptions {
   };
 }
 
+/** An HTTP server that is not listening yet. */
 export interface ApiServer {
   readonly app: FastifyInstance;
   /** Null unless a plain server also accepts TLS. */
@@ -160,8 +163,8 @@ export function createServer(deps: ServerDeps): ApiServer {
 }
 
 /**
- * Refuses a request and closes its connection, whose place the next one of a burst may be waiting for. It discards a
- * small body first, because closing a connection with unread data can make the client miss the refusal.
+ * Refuses a request and closes its connection, because a queued connection may be waiting for the slot. A small body is
+ * discarded first, because closing a connection with unread data can make the client miss the refusal.
  */
 async function refuseConnection({ raw, headers }: FastifyRequest, reply: FastifyReply): Promise<never> {
   const isSmall = headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) <= PIECE_BYTES;

@@ -27,10 +27,13 @@ const KEEPALIVE_MS = 5000;
 
 /** How long a client waits before it reconnects to a node that was unavailable. */
 const RECONNECT_MS = 1000;
-/** The same for a client that is over a limit. */
+/** How long a client that is over a limit waits before it reconnects. */
 const OVER_LIMIT_RECONNECT_MS = 3000;
 
-/** A client gets another stream only while it has fewer than are free, so one alone gets half of these. */
+/**
+ * The most streams on a node. A client may open a stream only if it holds fewer streams than the node has left, so a
+ * single client can use half of them.
+ */
 const MAX_STREAMS = 2 * LIMITS.eventReaders;
 
 interface Reader {

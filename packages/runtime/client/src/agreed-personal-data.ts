@@ -4,6 +4,7 @@ import type { PersonalDataRequest, PersonalDataResult, PersonalEntry } from '@hy
 
 type Ask = (request: PersonalDataRequest) => Promise<PersonalDataResult>;
 
+/** Returns a text that is equal for the results that correct nodes give to one read of personal data. */
 export function personalFingerprintOf({ values, next, missingValues }: PersonalDataResult): string {
   return JSON.stringify([values.map((entry) => ({ ...entry, value: toHex(entry.value) })), next, missingValues]);
 }

@@ -229,7 +229,7 @@ export class ByzantineConnection implements StoreConnection {
 }
 
 function errorFingerprint(error: unknown): string {
-  return isHyperSyncError(error) ? `${error.code} ${error.details['retryable'] === true}` : '';
+  return isHyperSyncError(error) ? `${error.code} ${error.details['retryable'] === true}` : 'unexpected';
 }
 
 /**

@@ -99,6 +99,7 @@ export class Client implements AsyncDisposable {
   readonly #retrier: Retrier;
   readonly #dispatcher: Dispatcher;
   readonly #options: ConnectOptions;
+  /** The leases of lock contenders that wait or are leaving. `close` revokes them. */
   readonly #idleLeases = new Set<number>();
   #closed: Promise<void> | undefined;
 
@@ -339,7 +340,7 @@ export class Client implements AsyncDisposable {
     await this.close();
   }
 
-  /** The queues are left over a connection of its own, so that this one closes at once and is never half open. */
+  /** Closes the connection at once, so that it is never half open. A second client then leaves the lock queues. */
   async #close(): Promise<void> {
     const idle = [...this.#idleLeases];
     const { address } = this.#connection;

@@ -6,6 +6,7 @@ import { checkOptions, type Signature } from './arguments/options.ts';
 import { ByzantineConnection } from './byzantine-connection.ts';
 import { FollowLeader } from './follow-leader.ts';
 
+/** The options of `connect`. */
 export type ConnectOptions = ClientOptions & {
   /**
    * Deadline for a call, including retries, in ms. Without one, a call times out after 30 s in which no large request

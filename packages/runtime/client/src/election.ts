@@ -9,6 +9,7 @@ import { isClosed } from './retry.ts';
 import type { CommandOptions, RequestOptions } from './store-access.ts';
 import type { Value, Writable } from './value.ts';
 
+/** The current leader of an election. */
 export interface Leader {
   /** What the leader has published, such as its address. */
   readonly value: Value;
@@ -33,7 +34,10 @@ export class Election {
     return Lock.acquire(this.#deps, value, options);
   }
 
-  /** Returns the current leader, or undefined if there is no candidate. It may still be waiting for a former one. */
+  /**
+   * Returns the current leader, or undefined if there is no candidate. A new leader may still be waiting for its
+   * predecessor to stop.
+   */
   async leader(options: RequestOptions = {}): Promise<Leader | undefined> {
     return leaderOf((await this.#read(checkOptions(LEADER, options))).entries[0]);
   }

@@ -48,7 +48,9 @@ export class FollowLeader implements StoreConnection {
   readonly #others = new Map<string, StoreConnection>();
   #chosen: StoreConnection;
   #calls = 0;
+  /** The earliest time of the next lookup. */
   #nextLookup = 0;
+  #isLookingUp = false;
   /** Calls are the first to detect a partitioned node, so once a watch is open, calls stay on the watched node. */
   #watches = false;
   #closed = false;
@@ -70,13 +72,13 @@ export class FollowLeader implements StoreConnection {
   }
 
   propose(request: ProposeRequest): Promise<CommittedAnswer> {
-    this.#count();
+    this.#countCall();
     return this.#ask((connection) => connection.propose(request));
   }
 
   read(request: ReadRequest): Promise<ValuesAnswer> {
     // Weaker reads are served locally and gain nothing from the leader.
-    if ((request.level ?? 'linearizable') === 'linearizable') this.#count();
+    if ((request.level ?? 'linearizable') === 'linearizable') this.#countCall();
     return this.#ask((connection) => connection.read(request));
   }
 
@@ -86,7 +88,7 @@ export class FollowLeader implements StoreConnection {
   }
 
   execute(request: StoreRequest, options: ExecuteOptions = {}): Promise<StoreResponse> {
-    if ((options.level ?? 'linearizable') === 'linearizable') this.#count();
+    if ((options.level ?? 'linearizable') === 'linearizable') this.#countCall();
     return this.#ask((connection) => connection.execute(request, options));
   }
 
@@ -95,7 +97,7 @@ export class FollowLeader implements StoreConnection {
   }
 
   personalData(request: PersonalDataRequest): Promise<PersonalDataResult> {
-    this.#count();
+    this.#countCall();
     return this.#ask((connection) => connection.personalData(request));
   }
 
@@ -159,10 +161,13 @@ export class FollowLeader implements StoreConnection {
     return this.#chosen;
   }
 
-  #count(): void {
-    if (++this.#calls % CALLS !== 0 || this.#watches || this.#now() < this.#nextLookup) return;
-    this.#nextLookup = Number.POSITIVE_INFINITY;
-    void this.#findLeader().finally(() => (this.#nextLookup = this.#now() + PAUSE_MS));
+  #countCall(): void {
+    if (++this.#calls % CALLS !== 0 || this.#watches || this.#isLookingUp || this.#now() < this.#nextLookup) return;
+    this.#isLookingUp = true;
+    void this.#findLeader().finally(() => {
+      this.#isLookingUp = false;
+      this.#nextLookup = this.#now() + PAUSE_MS;
+    });
   }
 
   async #findLeader(): Promise<void> {

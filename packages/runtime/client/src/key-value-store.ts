@@ -12,11 +12,13 @@ import type { CommandOptions, RequestOptions, StoreAccess } from './store-access
 import { putOperation, Transaction, type PutOptions } from './transaction.ts';
 import { comparisonOf, Value, type Writable } from './value.ts';
 
+/** The options of `kv.get` and `kv.count`. */
 export interface GetOptions extends RequestOptions {
   /** Reads the keys as they were at this revision. By default it is the current one. */
   readonly revision?: number | undefined;
 }
 
+/** The options of `kv.list` and `kv.pages`. */
 export interface ListOptions extends GetOptions {
   /** The most entries to return in all. By default there is no limit. */
   readonly limit?: number | undefined;
@@ -35,14 +37,17 @@ export interface Listing {
   readonly revision: number;
 }
 
+/** The options of `kv.watch`. */
 export interface KeyWatchOptions
   extends Pick<KeyWatchRequest, 'revision' | 'previous' | 'progressMs'>, CommandOptions {}
 
+/** The options of `kv.put`. */
 export interface KeyPutOptions extends PutOptions, WriteOptions {
   /** Deletes the key after this many seconds, by attaching it to a new lease that nobody renews. */
   readonly ttlSeconds?: number | undefined;
 }
 
+/** A change to one key, as a watch reports it. */
 export interface Change {
   readonly type: 'put' | 'delete';
   /** For a delete, only `key` and `modRevision` are meaningful. */
@@ -56,13 +61,16 @@ export interface Changes extends Pick<KeyWatchBatch, 'revision'> {
   readonly changes: readonly Change[];
 }
 
-/** `success` and `current` are present only with the option `expected`, and mean the same as for `propose`. */
+/**
+ * The result of `kv.put`. `success` and `current` are present only with the option `expected`, and mean the same as for
+ * `propose`.
+ */
 export interface KeyPutResult extends Partial<Pick<Written<unknown>, 'success' | 'current'>> {
   readonly revision: number;
   readonly previous: Entry | undefined;
 }
 
-/** `success` and `current` are as in {@link KeyPutResult}. */
+/** The result of `kv.delete`. `success` and `current` are as in {@link KeyPutResult}. */
 export interface KeyDeleteResult extends Partial<Pick<Written<unknown>, 'success' | 'current'>> {
   readonly deleted: number;
   readonly revision: number;

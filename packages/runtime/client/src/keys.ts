@@ -26,7 +26,10 @@ export interface Entry extends Omit<KeyEntry, 'key' | 'value' | 'siblings'> {
   readonly siblings?: readonly TypedValue[];
 }
 
-/** @throws HS-2019 for text that is not valid Unicode, HS-2406 for anything that is not a key. */
+/**
+ * Encodes a key.
+ * @throws HS-2019 for text that is not valid Unicode, HS-2406 for anything that is not a key.
+ */
 export function keyBytes(key: Key): Uint8Array {
   if (isValue(key) || isUint8Array(key)) return bytesOf(key);
   checkTextKey(key);
@@ -67,6 +70,7 @@ export function rangeToDelete(keys: Keys): KeyRange {
   return range;
 }
 
+/** Converts a key, a prefix or a range to the bounds that the store takes. */
 export function rangeOf(keys: Keys): KeyRange {
   if (!isRange(keys)) return { key: keyBytes(keys) };
   const stray = describeStrayField(keys);
@@ -79,6 +83,7 @@ export function rangeOf(keys: Keys): KeyRange {
   return end.length > 0 ? { key, end } : { key: Uint8Array.of(0), end: Uint8Array.of(0) };
 }
 
+/** Wraps the bytes of an entry in `Value` objects. */
 export function entryOf({ siblings, ...fields }: KeyEntry): Entry {
   const entry = { ...fields, key: new Value(fields.key), value: new Value(fields.value) };
   return siblings === undefined ? entry : { ...entry, siblings: siblings.map(typedValueOf) };

@@ -9,6 +9,7 @@ const RENEWALS_PER_TTL = 4;
 /** The part of the TTL that is given up, to allow for clocks that run at different rates and for work to stop. */
 export const LEASE_MARGIN = 0.1;
 
+/** When a request was sent, by both clocks. */
 export interface SendTime {
   /** When the confirmed request was first sent, by `performance.now()`. No node starts the TTL before then. */
   readonly sentAt: number;
@@ -16,6 +17,7 @@ export interface SendTime {
   readonly sentAtWall: number;
 }
 
+/** Returns the send time of a request that is sent now. */
 export const sentNow = (): SendTime => ({ sentAt: performance.now(), sentAtWall: Date.now() });
 
 /** A lease as the cluster has confirmed it. */
@@ -56,6 +58,7 @@ export async function disposeWith(revocation: Promise<void>, what: string): Prom
 
 const REVOKE = command('lease.revoke');
 
+/** An error handler that ignores HS-2403, for a lease that has already ended, and rethrows anything else. */
 export function ignoreMissingLease(error: unknown): void {
   if (errorFrom(error).code !== codes.leaseNotFound) throw error;
 }

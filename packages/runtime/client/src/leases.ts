@@ -13,6 +13,7 @@ export interface LeaseDetails extends LeaseInfo {
   readonly more: boolean;
 }
 
+/** The options of `leases.revoke`. */
 export interface RevokeOptions extends CommandOptions {
   /**
    * States that the holder of a lock on this lease has stopped, so that its successor need not wait for it. That also
@@ -87,6 +88,7 @@ export class Leases {
     return { deleted, revision };
   }
 
+  /** Returns the remaining time and the keys of a lease. */
   async get(id: LeaseReference, options: RequestOptions = {}): Promise<LeaseDetails> {
     const request = { type: 'lease', lease: leaseIdOf(id), keys: true } as const;
     const found = await this.#store.execute(request, checkOptions(GET, options));
@@ -94,6 +96,7 @@ export class Leases {
     return { lease, ttlSeconds, remainingSeconds, keys: keys.map((key) => new Value(key)), more };
   }
 
+  /** Returns the leases that the client may read. */
   async list(options: RequestOptions = {}): Promise<readonly LeaseInfo[]> {
     return (await this.#store.execute({ type: 'leases' }, checkOptions(LIST, options))).leases;
   }

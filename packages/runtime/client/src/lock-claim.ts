@@ -16,7 +16,7 @@ export class LockClaim {
   readonly #claimLease: number;
   /** Whether this contender has the claim in the form of feature version 2. */
   #hasClaimLease = false;
-  /** From when on that lease may be a successor's, by `performance.now()` and by `Date.now()`. */
+  /** The time from which the claim's lease may belong to a successor, by `performance.now()` and by `Date.now()`. */
   #claimLeaseEnd = { monotonic: 0, wall: 0 };
   #isReleased = false;
 
@@ -44,7 +44,7 @@ export class LockClaim {
     return result;
   }
 
-  /** Revokes the contender's lease, and gives up the claim if it has it. */
+  /** Revokes the contender's lease, and gives up the claim if the contender holds it. */
   async release(options: CommandOptions): Promise<void> {
     const { monotonic, wall } = this.#claimLeaseEnd;
     const ownsClaimLease = this.#hasClaimLease && performance.now() < monotonic && Date.now() < wall;

@@ -1,6 +1,6 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
-import type { ClaimResult, Comparison } from '@hypersync/kv-model';
+import type { ClaimRequest, ClaimResult, Comparison } from '@hypersync/kv-model';
 import { withDeadline } from '@hypersync/network';
 import { abortable, anySignal, pause } from './abort.ts';
 import { checkOptions, command, type Signature } from './arguments/options.ts';
@@ -16,6 +16,7 @@ import { bytesOf, type Writable } from './value.ts';
 
 const onLeaveFailed = bestEffortErrorHandler('Leaving the queue of a lock');
 
+/** The options of `Client.lock` and `Election.campaign`. */
 export interface LockOptions {
   /** How long the lock outlives a holder that has died, in seconds. @default 60 */
   readonly ttlSeconds?: number | undefined;
@@ -33,6 +34,7 @@ export interface LockOptions {
   readonly onDelay?: ((ms: number, lease: number) => void) | undefined;
 }
 
+/** The parts of a client that a lock uses. */
 export interface LockDeps {
   readonly kv: KeyValueStore;
   readonly leases: Leases;
@@ -83,19 +85,19 @@ export class Lock implements AsyncDisposable {
 
   /** @private Joins the queue with `value`, and resolves at its head once no former holder can be acting. */
   static async acquire(deps: LockDeps, value: Writable, options: LockOptions): Promise<Lock> {
-    return (await Lock.#contendInTime(deps, value, options, true))!;
+    return (await Lock.#contendInTime(deps, value, options, { waits: true }))!;
   }
 
   /** @internal Like `acquire`, but leaves the queue and returns undefined where that would wait for another client. */
   static tryAcquire(deps: LockDeps, value: Writable, options: LockOptions): Promise<Lock | undefined> {
-    return Lock.#contendInTime(deps, value, options, false);
+    return Lock.#contendInTime(deps, value, options, { waits: false });
   }
 
   static async #contendInTime(
     deps: LockDeps,
     value: Writable,
     options: LockOptions,
-    waits: boolean,
+    { waits }: { readonly waits: boolean },
   ): Promise<Lock | undefined> {
     const { timeoutMs, signal } = checkOptions(ACQUIRE, options);
     const bytes = bytesOf(value);
@@ -207,12 +209,12 @@ export class Lock implements AsyncDisposable {
 
   /** @param waits Whether to wait for other contenders and for a former holder. */
   async #awaitClaim(signal: AbortSignal, onDelay: LockOptions['onDelay'], waits: boolean): Promise<Outcome> {
-    let reportedLease = 0;
+    let reportedLease: number | null = null;
     for (let pauseMs = MIN_CLAIM_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_CLAIM_PAUSE_MS)) {
       const revision = await this.#awaitTurn(signal, waits);
       if (revision === null) return 'busy';
       const { sent, result } = await persist(
-        async () => ({ sent: sentNow(), result: await this.#takeClaim(false) }),
+        async () => ({ sent: sentNow(), result: await this.#takeClaim({ isHolder: false }) }),
         signal,
       );
       switch (result.state) {
@@ -232,14 +234,14 @@ export class Lock implements AsyncDisposable {
     }
   }
 
-  #takeClaim(isHolder: boolean, options?: CommandOptions): Promise<ClaimResult> {
+  #takeClaim({ isHolder }: Pick<ClaimRequest, 'isHolder'>, options?: CommandOptions): Promise<ClaimResult> {
     return this.#claim.take({ key: keyBytes(this.key), fencingToken: this.fencingToken, isHolder }, options);
   }
 
   /** From now on, a renewal counts only if it also confirms the key and the claim. */
   #hold(claimed: SendTime, revision: number): void {
     const renew = async (options: CommandOptions): Promise<void> => {
-      const { state } = await this.#takeClaim(true, options);
+      const { state } = await this.#takeClaim({ isHolder: true }, options);
       if (state !== 'held') this.#lose(state === 'lost' ? this.#keyDeleted() : this.#displaced());
     };
     this.lease.continueWith({ renew, revoke: (options) => this.#claim.release(options) }, claimed);
@@ -278,6 +280,7 @@ export class Lock implements AsyncDisposable {
         revision = current.revision;
       }
     } catch (error) {
+      // After any error, the holder can no longer tell that it has the lock. The error becomes the signal's reason.
       this.#lose(error);
     }
   }

@@ -23,16 +23,19 @@ export interface PersonalAddress extends PersonalSubject {
 /** What is known about a personal value without reading it. Times are in Unix ms. */
 export type PersonalValueInfo = Omit<PersonalEntry, 'value'>;
 
+/** A personal value with its metadata. */
 export interface PersonalValue extends PersonalValueInfo {
   readonly value: Value;
 }
 
+/** Everything that is stored about a subject. */
 export interface PersonalValues<T> {
   readonly values: readonly T[];
   /** The values in the cluster whose key is missing. Unless it is 0, the subject may have more data. */
   readonly missingValues: number;
 }
 
+/** The result of an erasure. */
 export type PersonalErasure = Pick<PersonalDataResult, 'keyIds' | 'unconfirmed' | 'outdatedBackups' | 'missingValues'>;
 
 const REQUEST = query('personalData');

@@ -20,6 +20,7 @@ export interface CommandOptions {
   readonly onRecovery?: (() => void) | undefined;
 }
 
+/** The options of a call that may read. */
 export interface RequestOptions extends CommandOptions {
   /** The consistency level of a query. The default is the mechanism's strongest. */
   readonly level?: ReadLevel | undefined;

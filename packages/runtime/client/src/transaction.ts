@@ -6,6 +6,7 @@ import { leaseIdOf, type LeaseReference } from './lease.ts';
 import type { CommandOptions, StoreAccess } from './store-access.ts';
 import { bytesOf, operandOf, type Writable } from './value.ts';
 
+/** The options of `op.put`, which `kv.put` takes too. */
 export interface PutOptions {
   /** The lease, or its ID, whose end deletes the key. `keep` keeps the key's lease. By default the key has none. */
   readonly lease?: LeaseReference | 'keep' | undefined;
@@ -69,6 +70,7 @@ export function putOperation(key: Key, value: Writable, { lease, previous }: Put
   return { type: 'put', key: keyBytes(key), value: bytesOf(value), lease: id, previous };
 }
 
+/** The result of a committed transaction. */
 export interface TransactionResult {
   /** Whether all conditions held, so that the `success` operations ran. */
   readonly succeeded: boolean;

@@ -149,8 +149,8 @@ function memberChoice({ environment: { env } }: Context, { members }: RecoverFla
 }
 
 /**
- * Returns whether the audit log records the node's removal, and no later epoch. Any error in reading the log is ignored,
- * because the answer only decides a warning, and a damaged log must not prevent a recovery.
+ * Returns whether the audit log records the node's removal, and no later epoch. Any error in reading the log is
+ * ignored, because the answer only decides a warning, and a damaged log must not prevent a recovery.
  */
 async function wasRemoved(dataDir: string): Promise<boolean> {
   const { directory } = nodeAuditPaths(dataDir);

@@ -4,6 +4,7 @@ import { type Role, permissionsFor, type Action, type Permission } from '@hypers
 /** A JSON Schema 2020-12 object. */
 export type Schema = Readonly<Record<string, unknown>>;
 
+/** A parameter in the path or the query string of an operation. */
 export interface Parameter {
   readonly in: 'path' | 'query';
   readonly description: string;
@@ -14,6 +15,7 @@ export interface Parameter {
   readonly spansSegments?: true;
 }
 
+/** A successful response of an operation. */
 export interface Answer {
   readonly description: string;
   /** Name of a schema component; null if the response has no JSON schema. */

@@ -17,7 +17,7 @@ export class RequestValidator {
   async body(operation: Operation, value: unknown): Promise<void> {
     if (operation.body === undefined) return refuseRestrictions(operation, value);
     const { schema } = operation.body;
-    this.#bodies ??= openAjv(false);
+    this.#bodies ??= openAjv({ coerceTypes: false });
     const ajv = await this.#bodies;
     assertValid(
       this.#compile(`body ${schema}`, ajv, { $ref: `contract#/components/schemas/${schema}` }),
@@ -33,7 +33,7 @@ export class RequestValidator {
   async parameters(id: string, operation: Operation, value: Record<string, unknown>): Promise<void> {
     const { parameters = {} } = operation;
     if (Object.keys(value).length === 0 && Object.keys(parameters).length === 0) return;
-    this.#parameters ??= openAjv(true);
+    this.#parameters ??= openAjv({ coerceTypes: true });
     const properties = Object.fromEntries(
       Object.entries(parameters).map(([name, { schema, description }]) => [name, { ...schema, description }]),
     );
@@ -74,7 +74,7 @@ function refuseRestrictions({ method, path: route }: Operation, body: unknown): 
   });
 }
 
-async function openAjv(coerceTypes: boolean): Promise<Ajv2020> {
+async function openAjv({ coerceTypes }: { readonly coerceTypes: boolean }): Promise<Ajv2020> {
   const { Ajv2020: Validator } = await import('ajv/dist/2020.js');
   // The schemas are constants, and compiling the meta-schema to check them would delay the first request.
   const options = { strict: true, allowUnionTypes: true, verbose: true, logger: false, validateSchema: false } as const;

@@ -3,7 +3,10 @@ import type { Socket } from 'node:net';
 import { COSTS, Intake, noMemoryFor, Room, SocketHolder } from '@hypersync/network/server';
 import { type Claim, ClientMemory } from '@hypersync/network/server';
 
-/** A pipelined response does not learn that its connection has closed, so the connection tells its calls. */
+/**
+ * The calls that wait for each connection to close. Node.js does not tell a pipelined response that its connection has
+ * closed, so one listener on the socket tells all of its calls.
+ */
 const closeListeners = new WeakMap<Socket, Set<() => void>>();
 
 function onClose(socket: Socket, response: ServerResponse, listener: () => void): void {

@@ -1,3 +1,4 @@
+/** @file The REST handlers for the catalog of tiers and mechanisms. */
 import { availableParallelism } from 'node:os';
 import { allowedMemory } from '@hypersync/base/memory-limit';
 import { codes, HyperSyncError } from '@hypersync/base';
@@ -18,6 +19,7 @@ import {
 } from '@hypersync/manifest';
 import { canonicalSettings } from '@hypersync/settings';
 import type { Handler, ApiContext } from '../call.ts';
+import type { ConfigurationToValidate } from '../rest.ts';
 
 export const listTiers: Handler = async (_call, { catalog, host }) => ({
   tiers: catalog.tiers.map((tier) => tierAsJson(tier, host)),
@@ -42,10 +44,7 @@ export const getMechanism: Handler = async ({ parameters }, { catalog, host }) =
 
 export const validateConfiguration: Handler = async ({ parameters, body }, { catalog, host }) => {
   const mechanism = offeredMechanism(catalog, String(parameters['mechanism']));
-  const { config: given = {}, nodes = usualSize(mechanism) } = body as {
-    readonly config?: Readonly<Record<string, string | number | boolean>>;
-    readonly nodes?: number;
-  };
+  const { config: given = {}, nodes = usualSize(mechanism) } = body as ConfigurationToValidate;
   const wanted = canonicalSettings(given);
   const { id, profile } = mechanism;
   const config = { ...effectiveConfig(catalog, host.tier, id), ...wanted };

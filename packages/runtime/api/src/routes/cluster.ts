@@ -1,3 +1,4 @@
+/** @file The REST handlers for the status, members, activity and events of the cluster. */
 import type { Clock } from '@hypersync/base';
 import {
   reportOf,

@@ -1,3 +1,4 @@
+/** @file The REST handlers for proposals, reads of one key and the stream of decisions. */
 import { codes, errorFrom, HyperSyncError, toUtf8, type JsonValue } from '@hypersync/base';
 import {
   checksumOf,
@@ -132,7 +133,7 @@ export const watchDecisions: Handler = async (call, { node, streams }) => {
   const { guard, parameters, lastEventId, memory } = call;
   const asked = node();
   if (asked.ended !== null) throw asked.ended;
-  const from = positionAfter(lastEventId ?? String(parameters['after'] ?? ''));
+  const from = positionAfter(lastEventId ?? parameters['after']?.toString());
   const withChecksums = parameters['ids'] === 'checksum';
   const idBefore = (next: ResumePosition, checksum: string | undefined): string =>
     formatCursor(withChecksums ? { ...next, checksum } : next);
@@ -171,6 +172,6 @@ export const watchDecisions: Handler = async (call, { node, streams }) => {
 const UNKNOWN_POSITION = { epoch: 0, index: 1 };
 
 /** Returns the position after an event ID. Without an ID it is null, which means from now. */
-function positionAfter(id: string): ResumePosition | null {
-  return id === '' ? null : (parseCursor(id) ?? UNKNOWN_POSITION);
+function positionAfter(id: string | undefined): ResumePosition | null {
+  return id === undefined || id === '' ? null : (parseCursor(id) ?? UNKNOWN_POSITION);
 }

@@ -1,3 +1,4 @@
+/** @file The REST handlers for stakes and voting weights. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import {
   governanceReportOf,

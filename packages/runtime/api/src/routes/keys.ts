@@ -1,9 +1,11 @@
+/** @file The REST handlers for ranges of keys, transactions and key watches. */
 import { isReserved, keyAfter, type KeyRange, type KeyWatchBatch } from '@hypersync/kv-model';
 import { permissionsFor, type Action } from '@hypersync/access';
 import type { Handler } from '../call.ts';
 import { countedChanges } from '../memory/counted-events.ts';
 import { answerRead, notConditional, TaggedResponse, tagOfEntry, tagOfRevision } from '../preconditions.ts';
 import { RawResponse } from '../raw-response.ts';
+import type { Compaction } from '../rest.ts';
 import { executeIfMet } from '../store/conditional-write.ts';
 import { pageAsJson } from '../store/page-json.ts';
 import { KeyEvents, parseEventId } from '../store/key-events.ts';
@@ -107,7 +109,7 @@ export const transact: Handler = async (call, context) => {
 };
 
 export const compact: Handler = async (call, context) => {
-  const { revision } = call.body as { readonly revision: number };
+  const { revision } = call.body as Compaction;
   return { revision: (await execute(call, context, { type: 'compact', revision })).revision };
 };
 

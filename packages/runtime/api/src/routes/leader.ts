@@ -1,5 +1,7 @@
+/** @file The REST handlers for reading and moving the leader. */
 import { moveLeaderFor } from '@hypersync/host';
 import type { Handler } from '../call.ts';
+import type { LeaderTarget } from '../rest.ts';
 
 export const getLeader: Handler = async (_call, { node }) => {
   const { id, leader, member, leadership } = node();
@@ -7,4 +9,4 @@ export const getLeader: Handler = async (_call, { node }) => {
 };
 
 export const moveLeader: Handler = async ({ body, caller }, { node, audit }) =>
-  moveLeaderFor({ by: caller.name, audit }, node(), (body as { readonly to?: string }).to);
+  moveLeaderFor({ by: caller.name, audit }, node(), (body as LeaderTarget).to);

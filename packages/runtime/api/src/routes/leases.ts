@@ -1,7 +1,12 @@
+/** @file The REST handlers for leases. */
 import { randomInt } from 'node:crypto';
 import { toJson } from '../bytes-as-json.ts';
 import type { Call, Handler } from '../call.ts';
+import type { LeaseRequest } from '../rest.ts';
 import { execute } from '../store/parameters.ts';
+
+/** A random lease ID is below this number, so that every JSON parser represents it exactly. */
+const LEASE_ID_LIMIT = 2 ** 48;
 
 const leaseIn = ({ parameters }: Call): number => Number(parameters['lease']);
 
@@ -12,7 +17,7 @@ function withoutType(response: { readonly type: string }): object {
 
 /** A retry with an Idempotency-Key draws another ID, but the cluster answers it with the lease of the first attempt. */
 export const grantLease: Handler = async (call, context) => {
-  const { ttlSeconds, lease = randomInt(1, 2 ** 48) } = call.body as { ttlSeconds: number; lease?: number };
+  const { ttlSeconds, lease = randomInt(1, LEASE_ID_LIMIT) } = call.body as LeaseRequest;
   return withoutType(await execute(call, context, { type: 'grant', lease, ttlSeconds }));
 };
 

@@ -1,12 +1,11 @@
-import type { JsonBytes, JsonObject } from '@hypersync/base';
+/** @file The REST handlers for a mechanism's own operations, and for restoring its state. */
+import type { JsonObject } from '@hypersync/base';
 import { callFor, restoreFor } from '@hypersync/host';
-import type { SnapshotPart } from '@hypersync/kv-model';
 import { fromJson } from '../bytes-as-json.ts';
 import type { Handler } from '../call.ts';
+import type { SnapshotPart } from '../rest.ts';
 import { optionsOf } from '../store/parameters.ts';
 import { sessionAfter } from '../store/session-token.ts';
-
-type PartBody = Partial<Omit<SnapshotPart, 'data'>> & { readonly data: JsonBytes };
 
 export const listOperations: Handler = async (_call, { node }) => node().mechanism.operations;
 
@@ -22,7 +21,7 @@ export const callOperation: Handler = async (call, { node }) => {
 };
 
 export const restoreSnapshot: Handler = async ({ body, caller, guard }, { node, audit }) => {
-  const { id = '', offset = 0, data, more = false, exact = false } = body as PartBody;
+  const { id = '', offset = 0, data, more = false, exact = false } = body as SnapshotPart;
   const part = { id, offset, data: fromJson(data, '$.data'), more, exact };
   return restoreFor({ by: caller.name, guard, audit }, node(), part);
 };

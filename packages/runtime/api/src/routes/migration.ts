@@ -1,3 +1,4 @@
+/** @file The REST handlers for selecting a mechanism and for migrations. */
 import { isDeepStrictEqual } from 'node:util';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import {
@@ -94,7 +95,7 @@ export const cancelMigration: Handler = async ({ caller }, { node, audit }) => {
   return { cancelled };
 };
 
-/** The examples of lost data show only what the caller may read. */
+/** Plans a migration. The plan's examples of lost data show only keys that the caller may read. */
 export const planMigration: Handler = async ({ body, guard }, { node }) => {
   const mayShow = (key: string): boolean => !isReserved(key) && guard.allows({ action: 'keys:read', keys: key });
   return planAsJson(await node().migration.plan(targetOf(node(), body as TargetBody), mayShow));
@@ -111,7 +112,7 @@ export const startMigration: Handler = async ({ body, caller, guard }, context) 
     return { epoch: number, mechanism: target.mechanism, effect: 'unchanged' };
   const administrator = { by: caller.name, audit: context.audit };
   const plan = await migrateFor(administrator, node, target, { allowWeaker, fromEpoch });
-  // A member that stays can be absent, but any other problem of it would have prevented the migration.
+  // A member with a problem must have been unreachable, because any other problem would have prevented the migration.
   const unchecked = plan.to.members.map(({ id }) => id).filter((id) => (plan.members[id] ?? '') !== '');
   return {
     epoch: plan.to.number,
@@ -146,7 +147,10 @@ function targetOf(node: Node, body: TargetBody): MigrationTarget {
   };
 }
 
-/** Whether the current epoch already matches the target. It cannot show that for a replacement that keeps the key. */
+/**
+ * Whether the current epoch already matches the target. A replacement never matches, because one that keeps the
+ * member's key leaves no trace in the epoch.
+ */
 function matchesTarget(node: Node, target: MigrationTarget): boolean {
   const { epoch } = node;
   const { settings, format } = setupOf(node);
@@ -164,7 +168,10 @@ function matchesTarget(node: Node, target: MigrationTarget): boolean {
   return epoch.mechanism === mechanism && sameConfig && sameMembers && sameAddresses && sameFeatures;
 }
 
-/** Whether the epoch records the target's values as the operator's, and its nulls as the vendor's, if it can. */
+/**
+ * Whether the epoch already records who chose each setting of the target: the operator for a value, and the vendor for
+ * a null. It is true below the feature version that records this.
+ */
 function hasOwners(node: Node, target: MigrationTarget): boolean {
   const config = currentSettings(node.descriptor, changesIn(target));
   if (!hasFeature(node.epoch.featureVersion, 'chosenSettings')) return true;

@@ -1,3 +1,4 @@
+/** @file The REST handlers for the installation, the probes, the metrics and the API documents. */
 import { codes, describeError, HyperSyncError } from '@hypersync/base';
 import { awaitScheduledEpoch, runningQuarantines, type Host } from '@hypersync/host';
 import type { Handler } from '../call.ts';

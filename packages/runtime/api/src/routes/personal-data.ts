@@ -1,3 +1,4 @@
+/** @file The REST handlers for personal values. */
 import { codes, HyperSyncError, type JsonValue } from '@hypersync/base';
 import type {
   PersonalDataRequest,

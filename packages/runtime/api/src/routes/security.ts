@@ -1,3 +1,4 @@
+/** @file The REST handlers for the security settings and the record of credentials. */
 import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import {
   keyRecordsOf,

@@ -1,21 +1,18 @@
+/** @file The REST handler for downloading a snapshot. */
 import { Readable } from 'node:stream';
 import { LIMITS } from '@hypersync/base';
 import { endOfTurn } from '@hypersync/base/event-loop';
 import { localEntries, resumeBackup, securityToSave, snapshotLines, startBackup, type Node } from '@hypersync/host';
 import type { Handler } from '../call.ts';
 import { RawResponse } from '../raw-response.ts';
+import type { Requests } from '../rest.ts';
 import { invalidRequest } from '../store/parameters.ts';
 
 const CHUNK_LENGTH = 64 * 1024;
 /** A page of the store, its text, and the text of the page that is being sent. */
 const BACKUP_BYTES = 5 * LIMITS.rangeBytes;
 
-interface BackupQuery {
-  readonly local?: boolean;
-  readonly revision?: number;
-  readonly hold?: number;
-  readonly skip?: number;
-}
+type BackupQuery = NonNullable<Requests['getSnapshot']['query']>;
 
 interface Backup {
   /** What the audit log records about it. */

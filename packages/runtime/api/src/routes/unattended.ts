@@ -1,3 +1,4 @@
+/** @file The REST handlers for the policy of unattended upgrades. */
 import { isDeepStrictEqual } from 'node:util';
 import { migrateFor, reportUnattendedUpgrades, type UpgradePolicy } from '@hypersync/host';
 import type { Handler } from '../call.ts';

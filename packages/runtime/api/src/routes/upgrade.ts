@@ -1,6 +1,8 @@
+/** @file The REST handlers for rolling upgrades. */
 import { codes, errorFrom, HyperSyncError, type JsonValue } from '@hypersync/base';
 import type { AuditLog, Node, UpgradeProgress, UpgradeRequest, Upgrades, UpgradeTarget } from '@hypersync/host';
 import type { Handler } from '../call.ts';
+import type { UpgradeAbort } from '../rest.ts';
 
 export const getUpgrade: Handler = async (_call, { node }) => upgradesOf(node()).status;
 
@@ -20,7 +22,7 @@ export const startUpgrade: Handler = async ({ body, caller }, { node, audit }) =
 };
 
 export const abortUpgrade: Handler = async ({ body, caller }, { node, audit }) => {
-  const { keep = false } = body as { readonly keep?: boolean };
+  const { keep = false } = body as UpgradeAbort;
   const upgrades = upgradesOf(node());
   const by = caller.name;
   await audit?.record({ by, event: 'upgrade.abort-asked', facts: { keep } });

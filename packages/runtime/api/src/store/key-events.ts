@@ -25,6 +25,7 @@ export function parseEventId(id: string): WatchCursor {
 /** The events of a batch are written together until their JSON has this length. */
 const GROUP_LENGTH = 16 * 1024;
 
+/** The JSON of each change, which many watches share. An entry is freed together with its change. */
 const encodedChanges = new WeakMap<KeyChange, string>();
 
 /**
@@ -34,6 +35,7 @@ const encodedChanges = new WeakMap<KeyChange, string>();
 export class KeyEvents implements AsyncIterableIterator<readonly StreamedEvent[]> {
   readonly #watch: AsyncIterableIterator<KeyWatchBatch>;
   readonly #resumed: WatchCursor | null;
+  /** It starts below revision 0, so that the first batch always advances it. */
   #cursor: WatchCursor = { revision: -1, changes: 0 };
   #pending: Iterator<StreamedEvent>;
 

@@ -10,6 +10,7 @@ import { afterOf } from './session-token.ts';
 
 const NO_BOUND = new Uint8Array();
 
+/** Returns HS-2306 with this message. */
 export const invalidRequest = (message: string): HyperSyncError => new HyperSyncError(codes.invalidRequest, message);
 
 /** Returns the key in a parameter, or undefined if the URL does not have it. */
@@ -51,6 +52,7 @@ export function rangeIn(call: Call): KeyRange {
   return rangeOf((name) => keyIn(call, name), 'The request URL') ?? prefixRange(NO_BOUND);
 }
 
+/** Returns the options of a store request from the URL and the headers of a call. */
 export function optionsOf(call: Call): StoreOptions {
   const { caller, idempotencyKey, parameters, trace } = call;
   const { level, timeoutMs } = parameters as { level?: ReadLevel; timeoutMs?: number };

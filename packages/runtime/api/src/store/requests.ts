@@ -6,6 +6,7 @@ import { invalidRequest, rangeOf } from './parameters.ts';
 
 type RangeBody = Readonly<Partial<Record<'key' | 'prefix' | 'from' | 'to', JsonBytes>>>;
 
+/** The fields of a write, in a request body or in a transaction. */
 export interface PutBody {
   readonly value?: JsonValue;
   readonly lease?: number;
@@ -21,13 +22,17 @@ type OperationBody =
   | { readonly delete: RangeBody & { readonly limit?: number; readonly previous?: boolean } }
   | { readonly transaction: TransactionBody };
 
+/** A transaction in the JSON form of the contract. */
 export interface TransactionBody {
   readonly compare?: readonly ComparisonBody[];
   readonly success?: readonly OperationBody[];
   readonly failure?: readonly OperationBody[];
 }
 
-/** @param path The place of the fields in the request body, for error messages. */
+/**
+ * Converts the body of a write to a store request.
+ * @param path The place of the fields in the request body, for error messages.
+ */
 export function putOf(key: Uint8Array, { value, lease, keepLease, previous }: PutBody, path: string): PutRequest {
   if (keepLease === true && lease !== undefined)
     throw invalidRequest(`The request body: ${path}.keepLease cannot be combined with ${path}.lease.`);
@@ -35,6 +40,7 @@ export function putOf(key: Uint8Array, { value, lease, keepLease, previous }: Pu
   return { type: 'put', key, value: bytes, lease: keepLease === true ? 'keep' : lease, previous };
 }
 
+/** Converts a transaction to a store request. `path` is its place in the body, for error messages. */
 export function transactionOf({ compare = [], success = [], failure = [] }: TransactionBody, path: string): TxnRequest {
   return {
     type: 'txn',

@@ -11,10 +11,12 @@ import type {
 } from '@hypersync/kv-model';
 import { toJson } from '../bytes-as-json.ts';
 
+/** Returns the revisions, the version and the lease of an entry. */
 export function metadataOf({ createRevision, modRevision, version, lease }: KeyEntry): object {
   return { createRevision, modRevision, version, lease };
 }
 
+/** Returns an entry as the schema `Entry` describes it. */
 export function entryAsJson(entry: KeyEntry, keysOnly = false): object {
   const { createRevision, modRevision, version, lease, type } = entry;
   const value = keysOnly ? undefined : toJson(entry.value);
@@ -34,6 +36,7 @@ export function deleteAsJson({ deleted, more, previous }: DeleteResult): object 
   return { deleted, more, previous: previous.map((entry) => entryAsJson(entry)) };
 }
 
+/** Returns the results of the branch that a transaction has carried out. */
 export function transactionAsJson(request: TxnRequest, { succeeded, results }: TxnResult): object {
   const branch = succeeded ? request.success : request.failure;
   return { succeeded, results: results.map((result, i) => resultAsJson(branch[i]!, result)) };

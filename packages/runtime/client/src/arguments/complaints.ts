@@ -3,6 +3,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 
 /** The most warnings that are remembered, so that names that a program generates cannot fill its memory. */
 const MAX_REMEMBERED = 1000;
+/** The warnings that `warnOnce` has given. Process warnings are global, so all clients share this set. */
 const given = new Set<string>();
 
 /** Returns the error for a call that was refused before anything was sent. */

@@ -23,6 +23,7 @@ type Point = {
   readonly quaternion?: readonly [w: number, x: number, y: number, z: number];
 };
 
+/** The latest result of approximate agreement at one member. */
 export type AgreementResult = Progress & (Point | { readonly status: 'waiting'; readonly value: null });
 
 /** The operations of geometric-consensus and riemannian-barycenter. All methods throw like `Client.call`. */

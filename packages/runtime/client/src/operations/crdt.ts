@@ -6,6 +6,7 @@ import { valueToJson } from './json-bytes.ts';
 
 type CounterType = 'pn-counter' | 'g-counter';
 type RegisterType = 'lww-register' | 'mv-register';
+/** The replicated data types of the crdt mechanism. */
 export type CrdtType = CounterType | RegisterType | 'or-set' | 'or-map' | 'list' | 'text';
 
 interface PlaceOptions extends CommandOptions {
@@ -13,8 +14,9 @@ interface PlaceOptions extends CommandOptions {
   readonly path?: readonly string[] | undefined;
 }
 
+/** The options of every edit. */
 export interface EditOptions extends PlaceOptions {
-  /** The context of the read or edit that this edit is based on. Only what that has seen is removed. */
+  /** The context of the read or edit that this edit is based on. The edit removes only what the context covers. */
   readonly context?: string | undefined;
 }
 
@@ -30,11 +32,13 @@ interface RangeOptions extends EditOptions {
   readonly context: string;
 }
 
+/** The result of an edit. */
 export interface Edited extends JsonObject {
   /** The context for the next edit of the key. */
   readonly context: string;
 }
 
+/** A replicated object, as one member has it. */
 export interface CrdtObject extends Edited {
   /** Null if there is no object. */
   readonly type: CrdtType | null;
@@ -72,22 +76,27 @@ export class Crdt {
     return this.#call('counter.add', { key, amount }, options);
   }
 
+  /** Adds an element to an `or-set`. */
   addToSet(key: string, element: string, options?: EditOptions): Promise<Edited> {
     return this.#call('set.add', { key, element }, options);
   }
 
+  /** Removes an element from an `or-set`. */
   removeFromSet(key: string, element: string, options?: EditOptions): Promise<Edited> {
     return this.#call('set.remove', { key, element }, options);
   }
 
+  /** Sets a field of an `or-map`. */
   async putField(key: string, field: string, value: Writable, options?: EditOptions): Promise<Edited> {
     return this.#call('map.put', { key, field, value: valueToJson(value) }, options);
   }
 
+  /** Removes a field of an `or-map`. */
   removeField(key: string, field: string, options?: EditOptions): Promise<Edited> {
     return this.#call('map.remove', { key, field }, options);
   }
 
+  /** Writes the value of a register. */
   async setRegister(
     key: string,
     value: Writable,
@@ -96,18 +105,22 @@ export class Crdt {
     return this.#call('register.set', { key, value: valueToJson(value) }, options);
   }
 
+  /** Inserts values into a list. */
   async insertValues(key: string, values: readonly Writable[], options?: InsertOptions): Promise<Edited> {
     return this.#call('list.insert', { key, values: values.map(valueToJson) }, options);
   }
 
+  /** Deletes a range of a list. */
   deleteValues(key: string, range: RangeOptions): Promise<Edited> {
     return this.#call('list.delete', { key }, range);
   }
 
+  /** Inserts characters into a text. */
   insertText(key: string, text: string, options?: InsertOptions): Promise<Edited> {
     return this.#call('text.insert', { key, text }, options);
   }
 
+  /** Deletes a range of a text. */
   deleteText(key: string, range: RangeOptions): Promise<Edited> {
     return this.#call('text.delete', { key }, range);
   }

@@ -4,6 +4,7 @@ import { endable } from '../abort.ts';
 import { isClosed } from '../retry.ts';
 import type { CommandOptions } from '../store-access.ts';
 
+/** The options of `Client.follow`. */
 export interface FollowOptions extends CommandOptions {
   /** Ends the iteration without an error. */
   readonly signal?: AbortSignal | undefined;

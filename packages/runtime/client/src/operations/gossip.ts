@@ -5,6 +5,7 @@ import type { Value, Writable } from '../value.ts';
 import type { FollowOptions, OperationAccess } from './follow.ts';
 import { valueFromJson, valueToJson } from './json-bytes.ts';
 
+/** A member, as the SWIM failure detector of one node sees it. */
 export interface GossipMember extends JsonObject {
   readonly id: string;
   /** `left` means that it has shut down in an orderly way. */
@@ -13,6 +14,7 @@ export interface GossipMember extends JsonObject {
   readonly incarnation: number;
 }
 
+/** An event that a member has published. */
 export interface GossipEvent {
   /** The same at every member. */
   readonly id: string;
@@ -27,6 +29,7 @@ export interface GossipGap extends JsonObject {
   readonly count: number | null;
 }
 
+/** A batch of a subscription. */
 export interface GossipPage {
   readonly events: readonly GossipEvent[];
   readonly gaps: readonly GossipGap[];
@@ -34,6 +37,7 @@ export interface GossipPage {
   readonly cursor: string;
 }
 
+/** The options of `gossip.subscribe`. */
 export interface SubscribeOptions extends FollowOptions {
   readonly cursor?: string | undefined;
   /** Where to begin without a cursor. @default 'start' */

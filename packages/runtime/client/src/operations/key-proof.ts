@@ -33,6 +33,7 @@ type KeyProof = {
   readonly path: readonly ProofPage[];
 };
 
+/** What a proof says about a key. */
 export type KeyVerdict =
   | { readonly kind: 'present'; readonly value: Uint8Array }
   | { readonly kind: 'absent' }

@@ -4,6 +4,7 @@ import type { Value, Writable } from '../value.ts';
 import type { OperationAccess } from './follow.ts';
 import { valueFromJson, valueToJson } from './json-bytes.ts';
 
+/** The values that concurrent writes have left under one key. */
 export interface ConcurrentValues {
   readonly values: readonly Value[];
   /** Stands for these values in a later `put` or `delete`, at any member. */
@@ -19,6 +20,7 @@ export class Siblings {
     this.#client = client;
   }
 
+  /** Returns all concurrent values of a key, with the context that stands for them. */
   async get(key: string, options?: CommandOptions): Promise<ConcurrentValues> {
     const { values, context } = await this.#client.call('siblings.get', { key }, options);
     return { values: (values as readonly JsonBytes[]).map(valueFromJson), context: context as string };

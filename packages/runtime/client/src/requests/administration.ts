@@ -2,6 +2,7 @@
 import { codes, HyperSyncError, type JsonObject } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 
+/** The target of a migration. */
 export interface MigrationRequest {
   readonly mechanism: string;
   /** Settings that override the current ones, or the defaults if the mechanism changes. Null restores a default. */
@@ -17,7 +18,7 @@ export interface MigrationRequest {
 export function migrationBody(request: MigrationRequest): JsonObject {
   const body = { ...request };
   const unknown = Object.keys(body).find((field) => !['mechanism', 'config', 'allowWeaker'].includes(field));
-  // The node reports a missing mechanism, which says more.
+  // If the mechanism is missing too, the request is sent, because the node's error about that is more useful.
   if (unknown === undefined || typeof body.mechanism !== 'string') return body;
   throw new HyperSyncError(codes.invalidConfiguration, `A migration request has no field ${JSON.stringify(unknown)}.`, {
     hint: 'The fields are mechanism, config and allowWeaker.',
@@ -40,7 +41,7 @@ export interface MigrationSummary extends JsonObject {
     }[];
     readonly featureVersion?: number;
   };
-  /** Why each member is not ready for it, or an empty string if it is. */
+  /** Why each member is not ready for the next epoch, or an empty string if it is. */
   readonly members: Readonly<Record<NodeId, string>>;
   /** The members without which the epoch ends. */
   readonly lost?: NodeId[];

@@ -6,6 +6,7 @@ import { checkTextKey, type TypedValue } from '../keys.ts';
 import type { CommandOptions } from '../store-access.ts';
 import { bytesOf, comparisonOf, type Value, type Writable } from '../value.ts';
 
+/** The options of a write to one key. */
 export interface WriteOptions extends CommandOptions {
   /**
    * Compare-and-set: write only if the key holds this value, or, for null, only if it has no value. Requires total
@@ -50,6 +51,7 @@ type Write = Omit<ProposeRequest, 'session'>;
 /** The result of a conditional write is this one byte if its comparison held. */
 const COMPARISON_HELD = 1;
 
+/** Returns the proposal that writes a key, with a comparison if the options have `expected`. */
 export function putRequest(key: string, value: Writable, options: WriteOptions): Write {
   checkTextKey(key, LIMITS.storeKeyBytes);
   const { expected } = comparisonOf(options);
@@ -57,6 +59,7 @@ export function putRequest(key: string, value: Writable, options: WriteOptions):
   return expected === undefined ? put : { ...put, kind: 'compare', ...(expected && { expected }) };
 }
 
+/** Returns the proposal that deletes a key, with a comparison if the options have `expected`. */
 export function deleteRequest(key: string, options: WriteOptions): Write {
   checkTextKey(key, LIMITS.storeKeyBytes);
   const { expected } = comparisonOf(options);

@@ -57,7 +57,7 @@ export class DecisionCursor implements Cursor<ClientWatchEvent, WatchEvent> {
     this.#hasLostQuorum ||= code === codes.noQuorum;
   }
 
-  /** A read needs a quorum. If the node refuses it for good, the watch goes on without the proof. */
+  /** Proves a quorum with a read. If the node refuses reads permanently, the watch goes on without that proof. */
   async #confirmQuorum(): Promise<void> {
     await this.#connection.read({ key: '' }).catch((error: unknown) => {
       if (isTransient(error)) throw error;

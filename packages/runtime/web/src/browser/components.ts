@@ -48,9 +48,12 @@ export function facts(pairs: readonly (readonly [name: string, value: Child])[])
   );
 }
 
+/** A section with a heading. */
 export function section(title: string, ...children: readonly Child[]): HTMLElement {
   return h('section', {}, h('h2', {}, title), ...children);
 }
 
+/** A shell command for the reader to copy. */
 export const command = (text: string): HTMLElement => h('code', { class: 'command' }, text);
+/** A paragraph of secondary text. */
 export const quiet = (text: string): HTMLElement => h('p', { class: 'quiet' }, text);

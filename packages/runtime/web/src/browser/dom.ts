@@ -1,3 +1,4 @@
+/** What an element can contain. Lists are flattened, and null is left out. */
 export type Child = Node | string | number | null | readonly Child[];
 
 type Listener = (event: Event) => void;

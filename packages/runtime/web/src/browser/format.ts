@@ -12,22 +12,30 @@ export function duration(seconds: number): string {
   return seconds < 1 ? `${figure(seconds * 1000)} ms` : `${figure(seconds)} s`;
 }
 
+const UNITS = ['B', 'KiB', 'MiB', 'GiB'];
+
+/** Formats a size, such as 1.5 MiB. */
 export function bytes(count: number): string {
-  const unit = ['B', 'KiB', 'MiB', 'GiB'].findLastIndex((_, i) => count >= 1024 ** i);
-  const at = Math.max(0, unit);
-  return `${figure(count / 1024 ** at)} ${['B', 'KiB', 'MiB', 'GiB'][at]}`;
+  const at = Math.max(
+    0,
+    UNITS.findLastIndex((_, i) => count >= 1024 ** i),
+  );
+  return `${figure(count / 1024 ** at)} ${UNITS[at]}`;
 }
 
 /** Formats an elapsed time as a number and one unit. */
 export function ago(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1000));
   if (seconds < 60) return `${seconds} s`;
-  if (seconds < 3600) return `${Math.floor(seconds / 60)} min`;
-  return seconds < 172_800 ? `${Math.floor(seconds / 3600)} h` : `${Math.floor(seconds / 86_400)} days`;
+  const minutes = Math.floor(seconds / 60);
+  if (minutes < 60) return `${minutes} min`;
+  const hours = Math.floor(minutes / 60);
+  return hours < 48 ? `${hours} h` : `${Math.floor(hours / 24)} days`;
 }
 
 /** Formats the time of day in the browser's time zone. */
 export const clock = (at: string | number): string => new Date(at).toLocaleTimeString('en-GB');
+/** Formats a date, such as 5 March 2030. */
 export const day = (at: string): string =>
   new Date(at).toLocaleDateString('en-GB', { day: 'numeric', month: 'long', year: 'numeric' });
 
@@ -35,8 +43,10 @@ const WORDS = ['no', 'one', 'two', 'three', 'four', 'five', 'six', 'seven', 'eig
 
 /** Spells out small numbers for use in sentences. */
 export const word = (count: number): string => WORDS[count] ?? whole.format(count);
+/** Returns a count with its noun, such as "two members". */
 export const plural = (count: number, one: string, many: string): string =>
   `${word(count)} ${count === 1 ? one : many}`;
+/** Capitalizes the first letter. */
 export const sentence = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** Formats node IDs as a quoted list, so that a short ID stands out in a sentence. */

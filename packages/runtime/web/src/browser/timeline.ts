@@ -1,6 +1,14 @@
 import { g, h, type Child } from './dom.ts';
 import { clock } from './format.ts';
 
+/** The size of the drawing, and the gap between two bands, in the units of its view box. */
+const WIDTH = 1000;
+const HEIGHT = 26;
+const GAP = 1.5;
+/** The number of colors that the style sheet has for bands. */
+const SHADES = 4;
+
+/** A period with one leader. */
 export interface LeaderTerm {
   readonly leader: string;
   readonly term: number;
@@ -16,14 +24,14 @@ export function leaderTimeline(history: readonly LeaderTerm[]): Child {
   const whole = Math.max(1, last.to - first.from);
   const leaders = [...new Set(history.map(({ leader }) => leader))].sort();
   const band = ({ leader, term, from, to }: LeaderTerm): Element => {
-    const [x, width] = [((from - first.from) / whole) * 1000, ((to - from) / whole) * 1000];
+    const [x, width] = [((from - first.from) / whole) * WIDTH, ((to - from) / whole) * WIDTH];
     const title = `Node "${leader}", term ${term}, from ${clock(from)} to ${clock(to)}`;
     return g(
       'g',
-      { class: `shade${leaders.indexOf(leader) % 4}` },
+      { class: `shade${leaders.indexOf(leader) % SHADES}` },
       g(
         'rect',
-        { x: x.toFixed(1), y: 0, width: Math.max(1.5, width - 1.5).toFixed(1), height: 26 },
+        { x: x.toFixed(1), y: 0, width: Math.max(GAP, width - GAP).toFixed(1), height: HEIGHT },
         g('title', {}, title),
       ),
     );
@@ -34,7 +42,7 @@ export function leaderTimeline(history: readonly LeaderTerm[]): Child {
     g(
       'svg',
       {
-        viewBox: '0 0 1000 26',
+        viewBox: `0 0 ${WIDTH} ${HEIGHT}`,
         preserveAspectRatio: 'none',
         role: 'img',
         'aria-label': `Timeline of ${history.length} leader terms`,
@@ -45,7 +53,7 @@ export function leaderTimeline(history: readonly LeaderTerm[]): Child {
       'figcaption',
       {},
       h('span', {}, clock(first.from)),
-      leaders.map((leader, i) => h('span', { class: 'key' }, h('i', { class: `shade${i % 4}` }), leader)),
+      leaders.map((leader, i) => h('span', { class: 'key' }, h('i', { class: `shade${i % SHADES}` }), leader)),
       h('span', {}, 'now'),
     ),
   );

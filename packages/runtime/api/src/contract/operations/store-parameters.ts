@@ -4,6 +4,7 @@ import type { Parameter, Schema } from '../operation.ts';
 
 type Parameters = Readonly<Record<string, Parameter>>;
 
+/** The errors of every request that needs the cluster. */
 export const CALL_ERRORS = [
   codes.limitExceeded,
   codes.requestTimeout,
@@ -26,8 +27,10 @@ export const READ_ERRORS = [
 
 export const WRITE_ERRORS = [...CALL_ERRORS, codes.invalidStoreRequest, codes.writeOutcomeUnknown] as const;
 
+/** Returns the schema of a positive integer. */
 export const positive = (maximum = Number.MAX_SAFE_INTEGER): Schema => ({ type: 'integer', minimum: 1, maximum });
 
+/** Returns a boolean query parameter. */
 export const option = (description: string): Parameter => ({ in: 'query', description, schema: { type: 'boolean' } });
 
 const bound = (description: string): Parameter => ({ in: 'query', description, schema: { type: 'string' } });
@@ -52,6 +55,7 @@ export const KEY_IN_PATH: Parameters = {
   ...KEY_ENCODING,
 };
 
+/** The parameters that select a key, a prefix or a range. */
 export const RANGE: Parameters = {
   prefix: { ...bound('Selects the keys that start with this.'), example: 'services/' },
   key: bound('Selects one key, instead of `prefix`.'),
@@ -73,6 +77,7 @@ export const TIMEOUT: Parameters = {
   },
 };
 
+/** The parameters of every read. */
 export const QUERY: Parameters = {
   level: {
     in: 'query',

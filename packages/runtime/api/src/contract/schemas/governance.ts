@@ -16,6 +16,7 @@ const SETTINGS = {
 };
 const OFFENCE = { offence: text('The kind of misbehavior.'), epoch: count('The epoch in which it happened.') };
 
+/** Schemas for stakes, voting weights and past epochs. */
 export const GOVERNANCE_SCHEMAS: Readonly<Record<string, Schema>> = {
   Governance: object('Stakes, voting weights and threats, as seen by this node.', {
     node: text('ID of the responding node.'),

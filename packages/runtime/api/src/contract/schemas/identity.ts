@@ -1,6 +1,7 @@
 import type { Schema } from '../operation.ts';
 import { choice, list, object, orNull, ref, text } from '../schema.ts';
 
+/** Schemas for the ID of the cluster, and for peers that are not who they claim to be. */
 export const IDENTITY_SCHEMAS: Readonly<Record<string, Schema>> = {
   Identity: object('The identity of the cluster and its members.', {
     clusterId: orNull(text('The random ID; null below feature version 4 and until the cluster is founded.')),

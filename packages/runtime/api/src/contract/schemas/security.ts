@@ -68,6 +68,7 @@ const REPORT = {
 /** Nodes of release 0.3.0 do not report these. */
 const LATER_FIELDS = ['tokenDifferences', 'isApiOpen'];
 
+/** Schemas for the security settings and the record of credentials. */
 export const SECURITY_SCHEMAS: Readonly<Record<string, Schema>> = {
   SecuritySettings: object('The settings on which all members must agree.', SETTINGS, ['revoked']),
   SecurityReport: object('The state of the security settings on this node.', REPORT, LATER_FIELDS),

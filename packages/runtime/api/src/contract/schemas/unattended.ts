@@ -11,6 +11,7 @@ const within = ({ min, max }: { readonly min: number; readonly max: number }, de
   description,
 });
 
+/** Schemas for unattended upgrades. */
 export const UNATTENDED_SCHEMAS: Readonly<Record<string, Schema>> = {
   UpgradePolicy: object(
     'The channel that the cluster follows by itself, and when it may upgrade.',

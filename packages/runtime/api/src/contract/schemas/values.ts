@@ -52,6 +52,7 @@ const VALUE: Schema = {
 
 const ANY_VALUE: Schema = { anyOf: [orNull(VALUE), { description: 'Any other JSON value.' }] };
 
+/** Returns the schema of a value in a request, which may be any JSON. */
 export const proposedValue = (description: string): Schema => ({
   ...ANY_VALUE,
   description: `${description} A string is stored as UTF-8, {"base64": "..."} as the bytes that it encodes, and any other JSON value as its compact JSON text.`,

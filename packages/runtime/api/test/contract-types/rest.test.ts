@@ -1,5 +1,5 @@
 import { expect, expectTypeOf, it } from 'vitest';
-import { httpRequestOf, type Results } from '../src/rest.ts';
+import { httpRequestOf, type Results } from '../../src/rest.ts';
 
 it('fills in the path, encodes the query and leaves out undefined parameters', () => {
   const query = { keyEncoding: 'text', session: 'a&b', timeoutMs: undefined } as const;
