@@ -59,6 +59,7 @@ export function jsonObjectFlag(text: string, flag: string): Readonly<Record<stri
   throw usageError(`${flag} must be a JSON object.`);
 }
 
+/** Returns the error for wrong flags or arguments. */
 export function usageError(message: string, hint?: string): HyperSyncError {
   return new HyperSyncError(codes.invalidUsage, message, hint === undefined ? {} : { hint });
 }

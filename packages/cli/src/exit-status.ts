@@ -7,6 +7,7 @@ const NOT_EXECUTABLE = 126;
 const NOT_FOUND = 127;
 const SIGNAL_BASE = 128;
 
+/** Returns the exit status of a process that has ended, as a shell reports it. */
 export function exitStatus(ended: {
   readonly exitCode: number | null;
   readonly signal: NodeJS.Signals | null;

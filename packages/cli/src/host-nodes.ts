@@ -5,7 +5,9 @@ import { absolute, usageError } from './context.ts';
 import type { Environment } from './environment.ts';
 import { quotedList } from './report.ts';
 
+/** The directory that holds the configuration of this host's nodes. */
 export const CONFIG_ROOT = '/etc/hypersync';
+/** The file in a node's folder that records its enrollment by `init` or `join`. */
 export const ENROLLMENT_FILE = 'enrollment.json';
 
 /** Returns the names of the services whose directory has this file, as far as this user can tell. */

@@ -10,6 +10,7 @@ export type OutputForm = 'text' | 'json';
 /** A JSON result. `kind` names its schema, `output-<kind>`. */
 export type Result = Readonly<Record<string, unknown>> & { readonly schemaVersion: 1; readonly kind: string };
 
+/** Prints a command's results to standard output, and its notes and errors to standard error. */
 export interface Reporter {
   readonly form: OutputForm;
   /** Prints the command's result to stdout, as JSON or text. Text in a buffer is written exactly as it is. */
@@ -31,6 +32,7 @@ interface BinaryOutput {
   write(data: string | Buffer): unknown;
 }
 
+/** Creates the reporter for text or JSON output. */
 export function createReporter(environment: Environment, form: OutputForm): Reporter {
   const { stderr, env } = environment;
   let { stdout } = environment;
@@ -47,9 +49,7 @@ export function createReporter(environment: Environment, form: OutputForm): Repo
     },
     item: (value, text) => void stdout.write(form === 'json' ? `${JSON.stringify(value)}\n` : ended(text)),
     note: (text) =>
-      void stderrAt(environment, text.startsWith('Warning:') ? 'warn' : 'info').write(
-        ended(withProgramPaths(environment, text)),
-      ),
+      void stderrAt(environment, isWarning(text) ? 'warn' : 'info').write(ended(withProgramPaths(environment, text))),
     error: (error, verbose = false) => {
       const hint = withProgramPaths(environment, hintHere(error));
       const value = { schemaVersion: 1, kind: 'error', error: { ...error.toJSON(), hint, exitCode: error.exitCode } };
@@ -58,6 +58,11 @@ export function createReporter(environment: Environment, form: OutputForm): Repo
       stderrAt(environment, 'error').write(errorText(error, hint, errorStyle, verbose));
     },
   };
+}
+
+/** Whether a note is a warning. Commands mark a warning by starting the note with `Warning:`. */
+export function isWarning(note: string): boolean {
+  return note.startsWith('Warning:');
 }
 
 function errorText(error: HyperSyncError, hint: string, style: Style, verbose: boolean): string {

@@ -9,6 +9,7 @@ export function usageText({ bytes, quotaBytes }: StateUsage): string {
   return `The state has ${formatSize(bytes)}, which is ${percent}% of its quota of ${formatSize(quotaBytes)}.`;
 }
 
+/** Formats the progress of a state transfer, if one is running. */
 export function transferLines(transfer: TransferProgress | null): readonly string[] {
   if (transfer === null) return [];
   const { bytes, totalBytes } = transfer;
@@ -16,6 +17,7 @@ export function transferLines(transfer: TransferProgress | null): readonly strin
   return [`State transfer: ${formatSize(bytes)} of ${formatSize(totalBytes)} (${percent}%).`];
 }
 
+/** Formats the damage that a node has found in its files, and its repairs. */
 export function damageLines(damage: readonly Finding[], repairs: number, style: Style): readonly string[] {
   const lines = damage.map(({ problem }) => style.red(`Not repaired yet: ${plain(problem)}`));
   if (damage.some(({ kind }) => kind === 'segment'))

@@ -13,6 +13,7 @@ import { withCredentials } from './credentials.ts';
 
 const online = () => import('../commands/online.ts');
 
+/** The help text of `--partial`. */
 export const PARTIAL = 'in a Byzantine cluster, ask only this node; run the same command on other members within 30 s';
 
 /** Registers the commands that talk to a running cluster. */
@@ -167,7 +168,7 @@ function addQuota(add: Add): void {
   ).addHelpText('after', examples('hypersync quota set 4GiB', 'hypersync quota set --history 50000'));
 }
 
-/** Adds the flags of a change for which a Byzantine cluster needs the word of several members. */
+/** Adds the flags of a change that several members of a Byzantine cluster must authorize. */
 export function asChange(command: Command): Command {
   return viaApi(command.option('--partial', PARTIAL));
 }

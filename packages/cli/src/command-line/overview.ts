@@ -16,6 +16,7 @@ const COMMON: ReadonlyMap<string, string> = new Map([
   ['upgrade', 'upgrade the members, one at a time'],
 ]);
 
+/** Returns the help text: the common commands with a summary each, and the names of the others. */
 export function overview(program: Command): string {
   const others = program.commands.map((command) => command.name()).filter((name) => !COMMON.has(name));
   const wrapped = program.createHelp().boxWrap(`Other commands: ${others.sort().join(', ')}`, 78);

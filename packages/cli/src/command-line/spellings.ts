@@ -1,5 +1,6 @@
 import type { Spellings } from '@hypersync/base/command-line';
 
+/** Command names of earlier releases, and the commands that they stand for. */
 const RELEASED = {
   propose: 'put',
   read: 'get',
@@ -8,6 +9,7 @@ const RELEASED = {
   'personal-data keys backup': 'personal-data keys save',
 };
 
+/** Command names that users know from other programs, and the commands that they stand for. */
 const GUESSED = {
   set: 'put',
   write: 'put',

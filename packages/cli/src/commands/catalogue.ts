@@ -52,6 +52,7 @@ export async function listOfTier(context: Context, name: string): Promise<number
   return 0;
 }
 
+/** Formats the cluster sizes that a mechanism supports. A maximum of 0 means that there is no limit. */
 export function nodeRange({ minNodes, maxNodes }: { readonly minNodes: number; readonly maxNodes: number }): string {
   return `${minNodes}${maxNodes === 0 ? '+' : `-${maxNodes}`} nodes`;
 }

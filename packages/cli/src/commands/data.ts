@@ -79,6 +79,7 @@ function keyExists(key: string, current: Current): HyperSyncError {
   });
 }
 
+/** Returns the error for a key that does not hold the value given with `--expected`. */
 export function comparisonFailed(key: string, current: Current): HyperSyncError {
   const message = `Key ${JSON.stringify(key)} does not hold the --expected value.`;
   if (current === undefined) {

@@ -33,6 +33,7 @@ export async function askInForce(context: Context, flags: NodeFlags, id: string)
   }
 }
 
+/** Formats the settings with which a mechanism runs, and the source of each value. */
 export function inForceText(id: string, { epoch, settings }: InForce): string {
   const rows = settings.map((one) => [`  ${one.name}`, valueText(one.value), sourceText(one)].map(plain));
   const chosen = settings.find(({ source }) => source === 'operator');

@@ -34,6 +34,7 @@ export async function describeUnits(env: Environment['env']): Promise<Readonly<R
   const kept = states.toSorted((a, b) => (rank(a) < rank(b) ? -1 : 1)).slice(0, MAX_UNITS);
   const reports = kept.map(async (state) => {
     const unit = state['Id'] ?? '';
+    // Any failure is recorded in the report, so that one unreadable journal does not prevent the support bundle.
     const journal = await journalOf(env, unit).catch((thrown: Error) => ({ missing: thrown.message }));
     return [unit, { state, journal }] as const;
   });

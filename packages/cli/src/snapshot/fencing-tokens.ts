@@ -36,19 +36,19 @@ export async function skipRevisions(
   if (revision === undefined) return;
   const reached = await trySkip(client, rebuiltRevision(revision, environment.clock.now(), Date.parse(at)));
   // An interrupted run has skipped by an earlier time and left keys, so the smallest jump counts.
-  if (reached < rebuiltRevision(revision, 0)) report.note(NOT_SKIPPED);
+  if (reached === null || reached < rebuiltRevision(revision, 0)) report.note(NOT_SKIPPED);
 }
 
-/** Returns the cluster's revision afterwards, or 0 if the cluster or this client cannot skip. */
-async function trySkip(client: Client, revision: number): Promise<number> {
+/** Returns the cluster's revision afterwards, or null if the cluster or this client cannot skip. */
+async function trySkip(client: Client, revision: number): Promise<number | null> {
   try {
     // A released node does not know the request.
     const { featureVersion } = (await client.status()) as Pick<NodeReport, 'featureVersion'>;
-    if (!hasFeature(featureVersion, 'skippedRevisions')) return 0;
+    if (!hasFeature(featureVersion, 'skippedRevisions')) return null;
     return (await client.execute({ type: 'skip-revisions', revision })).revision;
   } catch (thrown) {
     if (!CANNOT_SKIP.has(errorFrom(thrown).code)) throw thrown;
-    return 0;
+    return null;
   }
 }
 

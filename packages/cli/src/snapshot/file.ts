@@ -84,6 +84,7 @@ export async function* entriesIn(
     throw new HyperSyncError(codes.snapshotCorrupt, `The snapshot ${input.name} was replaced while it was being read.`);
 }
 
+/** Returns the summary of a snapshot that the reader has read to its end. */
 export function summaryOf(reader: SnapshotReader): SnapshotSummary {
   return { head: reader.end(), entries: reader.entries, sha256: reader.sha256 };
 }
@@ -95,6 +96,7 @@ export function leaseOwnersIn({ leaseOwners = {} }: SnapshotHead): ReadonlyMap<n
   return owners;
 }
 
+/** Formats a number of keys, such as `1 key` or `2 keys`. */
 export const keysText = (count: number): string => (count === 1 ? '1 key' : `${count} keys`);
 
 const PROGRESS_MS = 5000;

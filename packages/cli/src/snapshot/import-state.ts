@@ -17,6 +17,7 @@ export type ImportResult =
 
 type Source = SnapshotSummary & { readonly input: SnapshotInput };
 
+/** Imports the state in a snapshot into the cluster. */
 export async function importState(
   context: Context,
   client: Client,

@@ -27,6 +27,7 @@ const STDIN = /^(\/dev\/stdin|\/(dev|proc\/self)\/fd\/0)$/;
 const ROOM_STEP_BYTES = 4 * 1024 * 1024;
 const NO_ROOM = 'Set TMPDIR to a writable directory with room for the whole snapshot, or save it to a file first.';
 
+/** Describes a snapshot file as an input, which can be read more than once. */
 export async function fileInput(path: string): Promise<SnapshotInput> {
   return { name: path, path, kind: await detectFileKind(path), isPiped: false, chunks: () => createReadStream(path) };
 }
@@ -65,6 +66,7 @@ export async function withInput<T>(
   }
 }
 
+/** Returns the error for an input that is a snapshot of neither HyperSync nor etcd. */
 export function notASnapshot(name: string): HyperSyncError {
   return new HyperSyncError(codes.snapshotCorrupt, `${name} is not a snapshot, or its start is damaged.`, {
     hint: 'Name a file that hypersync snapshot save or etcdctl snapshot save has written. Decompress or decrypt it first if necessary.',
@@ -107,7 +109,7 @@ async function readStart(pipe: AsyncIterator<Uint8Array>): Promise<Buffer> {
   return start;
 }
 
-/** Prefers /var/tmp, because /tmp is often kept in memory. */
+/** Prefers /var/tmp, because /tmp is often kept in memory. Falls back to /tmp whatever makes /var/tmp unusable. */
 async function temporaryFolder({ environment }: Context): Promise<string> {
   return (
     environment.env['TMPDIR'] ||

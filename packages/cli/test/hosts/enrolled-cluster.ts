@@ -197,7 +197,7 @@ export class EnrolledCluster extends Workspace {
   }
 
   renew(host: TestHost, isForced = false) {
-    return renewCertificate(this.#context, host, isForced);
+    return renewCertificate(this.#context, host, { isForced });
   }
 
   useIssuer(host: TestHost) {

@@ -1,5 +1,14 @@
 import { generateKeyPairSync } from 'node:crypto';
-import { appendFileSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { refusingWhenFull } from '@hypersync/compliance/audit';
@@ -133,6 +142,13 @@ describe('retention', () => {
       first: 3,
       events: { 'audit.hold-placed': 1, 'audit.hold-released': 1 },
     });
+  });
+
+  it('does not take a log that cannot be read for a missing one', async () => {
+    const { run, directory } = await maintained();
+    rmSync(directory, { recursive: true });
+    symlinkSync(directory, directory);
+    expect(await run('holds')).toMatchObject(failure('HS-1004', 'ELOOP'));
   });
 
   it.each(['damaged', 'deleted'])('removes nothing if the file of holds is %s', async (fate) => {

@@ -39,6 +39,7 @@ export function differenceLines(before: SecuritySettings, after: SecuritySetting
   return [...settings, ...revocations, ...policyDifference(before.policy, after.policy)].map(plain);
 }
 
+/** Returns one line for each revoked certificate. */
 export function revokedLines({ revoked = [] }: SecuritySettings): readonly string[] {
   return revoked.map(({ name, sha256 }) => plain(`revoked: ${name}, key ${sha256.slice(0, 12)}`));
 }

@@ -56,6 +56,7 @@ export async function show(context: Context, flags: ShowFlags): Promise<number> 
 const ISSUER_DENIED =
   'The policy does not list the issuer, which admits hosts and renews certificates. Add "issuer: {}" to principals.';
 
+/** Runs `access apply`, which puts the access policy in a file in force on all members. */
 export async function apply(context: Context, flags: ApplyFlags, name: string): Promise<number> {
   const file = absolute(context.environment, name);
   const policy = readUserText(file, LIMITS.configBytes);
@@ -71,6 +72,7 @@ export async function apply(context: Context, flags: ApplyFlags, name: string): 
   return changeSettings(context, flags, { words: ['access', 'apply', name], flags: { strict } }, { ...plan, warnings });
 }
 
+/** Runs `access adopt`, which makes one node's security settings those of the cluster. */
 export async function adopt(context: Context, flags: ChangeFlags): Promise<number> {
   return changeSettings(
     context,
@@ -80,6 +82,7 @@ export async function adopt(context: Context, flags: ChangeFlags): Promise<numbe
   );
 }
 
+/** Runs `access set`, which changes the security settings that the flags name. */
 export async function set(context: Context, flags: SetFlags): Promise<number> {
   const change = changeOf(flags);
   if (Object.keys(change).length === 0)

@@ -10,6 +10,7 @@ export type MessageFlags = GatewayFlags & { readonly from?: string };
 
 const EXIT_TRY_AGAIN = 75;
 
+/** Runs `agents send`, which sends a message to one messaging agent. */
 export async function send(context: Context, flags: MessageFlags, args: readonly string[]): Promise<number> {
   const [to, payload] = await messageOf(context, flags, args, 'agent ID');
   await withGateway(context, flags, (gateway) => gateway.send(to, payload, { from: flags.from }));

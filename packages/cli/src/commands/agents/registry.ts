@@ -11,6 +11,7 @@ export type ListFlags = GatewayFlags & {
   readonly after?: string;
 };
 
+/** Runs `agents list`, which prints one page of the messaging agents that are online. */
 export async function list(context: Context, flags: ListFlags): Promise<number> {
   const { report } = context;
   const limit = integerFlag(flags.limit, '--limit', { most: LIMITS.agentPageSize });
@@ -24,6 +25,7 @@ export async function list(context: Context, flags: ListFlags): Promise<number> 
   return 0;
 }
 
+/** Runs `agents show`, which prints a messaging agent and its presence. */
 export async function lookup(context: Context, flags: GatewayFlags, id: string): Promise<number> {
   checkName(id, 'agent ID');
   const agent = await withGateway(context, flags, (gateway) => gateway.lookup(id));
@@ -32,6 +34,7 @@ export async function lookup(context: Context, flags: GatewayFlags, id: string):
   return 0;
 }
 
+/** Runs `agents remove`, which unregisters a messaging agent that is offline. */
 export async function remove(context: Context, flags: GatewayFlags, id: string): Promise<number> {
   checkName(id, 'agent ID');
   if (!(await withGateway(context, flags, (gateway) => gateway.unregister(id)))) throw notRegistered(id);

@@ -42,6 +42,7 @@ export interface AuditFlags extends DataDirFlags {
   readonly reason?: string;
 }
 
+/** Returns the value of a flag, or throws a usage error if the flag was not given. */
 export function required<T>(value: T | undefined, flag: string): T {
   if (value === undefined) throw usageError(`${flag} is required.`);
   return value;

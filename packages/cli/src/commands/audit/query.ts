@@ -27,24 +27,34 @@ export async function exportEntries(context: Context, flags: AuditFlags, directo
   const [matches, file] = [filterOf(flags), absolute(context.environment, required(flags.out, '--out'))];
   if (existsSync(file)) throw usageError(`${file} already exists.`, 'Choose another file for --out.');
   const partial = `${file}.partial-${process.pid}`;
-  let [entries, handle] = [0, -1];
+  const handle = createPartialFile(partial, file);
+  let entries = 0;
   const write = (entry: AuditEntry): void => {
     if (!matches(entry)) return;
+    // An entry was parsed from JSON. Only its interface lacks the index signature of `JsonValue`.
     writeFileSync(handle, `${canonicalJson(entry as unknown as JsonValue)}\n`);
     entries++;
   };
   try {
-    handle = openSync(partial, 'wx', 0o600);
     const { head } = await readLog(context, directory, write);
     fsyncSync(handle);
     renameSync(partial, file);
     const text = `Wrote ${entries} entries to ${file}. The log ends at entry ${head.number}.`;
     context.report.result({ schemaVersion: 1, kind: 'audit-export', file, entries, head }, text);
   } catch (thrown) {
-    if (handle >= 0) rmSync(partial, { force: true });
+    rmSync(partial, { force: true });
     throw isHyperSyncError(thrown) ? thrown : cannotWrite(file, thrown);
   } finally {
-    if (handle >= 0) closeSync(handle);
+    closeSync(handle);
+  }
+}
+
+/** Creates the temporary file of an export, and returns its descriptor. A failure names the final file. */
+function createPartialFile(partial: string, file: string): number {
+  try {
+    return openSync(partial, 'wx', 0o600);
+  } catch (thrown) {
+    throw cannotWrite(file, thrown);
   }
 }
 

@@ -25,6 +25,7 @@ const SHORT_ID_LENGTH = 12;
 /** A member may be named `.` or `..`, which must not become a path. */
 export const memberFolderOf = (nodeId: string): string => (/^\.+$/.test(nodeId) ? `_${nodeId}` : nodeId);
 
+/** Returns the prefix under which a destination stores the backups of one member of a cluster. */
 export const prefixOf = ({ cluster, member }: Series): string => `${cluster}/${member}/`;
 
 /** Returns the path below the destination, such as `<cluster>/h1/000012-20300101T020000Z-345keys.snapshot`. */

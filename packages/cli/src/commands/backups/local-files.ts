@@ -49,13 +49,12 @@ async function requireEphemeralStorage(folder: string, bytes: number): Promise<v
   const { bavail, blocks, bsize } = await writing(folder, () => statfs(folder));
   const staged = await writing(folder, async () => bytesIn(folder));
   const usable = EPHEMERAL_SHARE * limit;
-  const problem =
-    staged + bytes > usable
-      ? `does not fit into the ${formatSize(Math.floor(usable))} of the pod's ephemeral storage that all running backup commands share`
-      : bytes > (bavail - blocks / 10) * bsize - MAX_RESERVE_BYTES
-        ? 'would leave so little of the disk free that Kubernetes evicts pods'
-        : null;
-  if (problem === null) return;
+  const exceedsLimit = staged + bytes > usable;
+  const fillsDisk = bytes > (bavail - blocks / 10) * bsize - MAX_RESERVE_BYTES;
+  if (!exceedsLimit && !fillsDisk) return;
+  const problem = exceedsLimit
+    ? `does not fit into the ${formatSize(Math.floor(usable))} of the pod's ephemeral storage that all running backup commands share`
+    : 'would leave so little of the disk free that Kubernetes evicts pods';
   throw new HyperSyncError(codes.noRoomForBackup, `The backup in ${folder} ${problem}.`, {
     hint: "In the chart's values, raise the ephemeral-storage of the backups, or give the pods an extra volume named backup-staging.",
   });

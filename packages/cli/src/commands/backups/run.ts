@@ -69,7 +69,7 @@ async function attempt(context: Context, flags: RunFlags, paths: BackupPaths, wa
   const request = { authority: authorityOf(context, flags), waitSeconds: isFresh ? 0 : waitSeconds, mustBeReady: true };
   const series = await awaitSeries(context, remote, request).catch((thrown: unknown) => {
     // A node that is down between two backups has not failed one.
-    if (isFresh) return null;
+    if (isFresh && isHyperSyncError(thrown)) return null;
     throw thrown;
   });
   if (series === null) return NOT_DUE;

@@ -1,6 +1,7 @@
 import type { BackupStatus } from '@hypersync/server/configuration';
 import { plain, type Style } from '../../report.ts';
 
+/** The advice for backups whose data keys have not been saved. */
 export const DATA_KEYS_TEXT =
   'The backups hold personal data only as ciphertext. Save its keys with hypersync personal-data keys save.';
 
@@ -33,6 +34,7 @@ export interface BackupReport extends Pick<BackupStatus, 'destination' | 'interv
   readonly lacksDataKeys: boolean;
 }
 
+/** Turns the stored status of the backups into a report. Returns null if there is no status. */
 export function backupReportOf(status: BackupStatus | null, now: number): BackupReport | null {
   if (status === null) return null;
   const { destination, intervalSeconds, failure, last } = status;
@@ -46,6 +48,7 @@ export function backupReportOf(status: BackupStatus | null, now: number): Backup
   };
 }
 
+/** Formats the report on the backups for `hypersync status`. */
 export function backupLines(report: BackupReport | null, style: Style): readonly string[] {
   if (report === null) return [];
   const { failure, intervalSeconds, lacksDataKeys } = report;

@@ -88,6 +88,7 @@ function namesDataDir({ environment }: Context, flags: ConfigurationFlags): bool
   return flags['dataDir'] !== undefined || Boolean(environment.env['CONSENSUS_DATA_DIR']);
 }
 
+/** Whether two paths name the same directory, after symbolic links are resolved. */
 export function isSameDirectory(one: string, other: string): boolean {
   const real = (path: string): string => (existsSync(path) ? realpathSync(path) : resolve(path));
   return real(one) === real(other);

@@ -13,7 +13,7 @@ export interface DemoFlags {
   readonly keep?: boolean;
 }
 
-/** The agents and their epochs, the highest first. */
+/** The federation agents and their start times, the highest first. */
 const EPOCHS = { 'node-a': 300, 'node-b': 200, 'node-c': 100 };
 
 /** The intervals are short, so that the failover takes seconds instead of minutes. */

@@ -36,7 +36,8 @@ async function prepareForge(context: Context, flags: ConfigurationFlags, { isMan
   const dataDir = required(settings, 'forge.data_dir', settings.file('forge.data_dir'));
   const secrets = new Secrets(settings);
   const { seals } = secrets;
-  if (seals === undefined) throw new HyperSyncError(codes.sealMissing, 'The forge has no seal to verify agents with.');
+  if (seals === undefined)
+    throw new HyperSyncError(codes.sealMissing, 'The forge has no federation secret to verify agents with.');
   const log = openLog(context, 'forge', settings.values.log_level);
   const ledger = ledgerOf(context, settings);
   const address = listenAddressOf(settings.values.forge.listen);

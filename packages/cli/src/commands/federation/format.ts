@@ -13,6 +13,7 @@ type Environment = EnvironmentStatus | ClusterEnvironmentStatus;
 /** The text lists this many of the latest deploys. The JSON output has more. */
 const DEPLOYS_SHOWN = 5;
 
+/** Describes the role of a federation agent in one sentence. */
 export function agentSummary({ nodeId, environment, method, mode, url, role, leader }: AgentStatus): string {
   const agent = `Agent "${nodeId}" of environment "${environment}" at ${url}`;
   if (mode === 'alone' && role === 'leader') return `${agent} leads alone, because it has neither forge nor cluster.`;
@@ -21,6 +22,7 @@ export function agentSummary({ nodeId, environment, method, mode, url, role, lea
   return `${agent} is a witness (${mode === 'observer' ? 'not standing for election' : method}). ${known}`;
 }
 
+/** Formats the full status of a federation agent. */
 export function agentText(status: AgentStatus): string {
   const { forge, handover, peers, fencingToken, leaderAddress } = status;
   const containers = handover.containers.length === 0 ? 'no containers' : handover.containers.join(', ');
@@ -33,6 +35,7 @@ export function agentText(status: AgentStatus): string {
   return `${agentSummary(status)}\n${table(rows)}`;
 }
 
+/** Formats the forge's status: its environments, and the entries that wait for the ledger. */
 export function federationText({ environments, ledger }: FederationStatus, wanted: string | undefined): string {
   const parts = [environmentsText('forge', environments, wanted)];
   if (ledger !== null)
@@ -40,6 +43,7 @@ export function federationText({ environments, ledger }: FederationStatus, wante
   return parts.join('\n\n');
 }
 
+/** Formats the environments that the forge or the cluster has reported. */
 export function environmentsText(
   source: 'forge' | 'cluster',
   environments: readonly Environment[],
@@ -95,6 +99,7 @@ function deployRows({ deploys = [] }: Environment): string[][] {
   return [['DEPLOY', 'NODE', 'IMAGE', 'TIME', 'OUTCOME'], ...rows];
 }
 
+/** Formats the history of leader changes and split brains as a table. */
 export function historyText(entries: readonly HistoryEntry[]): string {
   if (entries.length === 0) return 'The history has no such entries.';
   const rows = entries.map(({ sequence, at, environment, kind, reason, leader, term, previous, nodes }) => [

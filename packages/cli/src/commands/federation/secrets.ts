@@ -2,9 +2,9 @@ import { codes, errorFrom, HyperSyncError, LIMITS, readUserText } from '@hypersy
 import { Seals, type Log } from '@hypersync/federation';
 import type { FederationSettings, SecretSource } from '@hypersync/settings/federation-settings';
 
-/** The seals and deploy tokens of a process. Those that come from files can be reloaded. */
+/** The federation secrets and deploy tokens of a process. Those that come from files can be reloaded. */
 export class Secrets {
-  /** Undefined if no seal is configured. */
+  /** Undefined if no federation secret is configured. */
   readonly seals: Seals | undefined;
   readonly #sealSource: SecretSource | undefined;
   readonly #tokenSource: SecretSource | undefined;
@@ -43,7 +43,10 @@ function linesOf(source: SecretSource): readonly string[] {
 function readSeals(source: SecretSource): readonly string[] {
   const seals = linesOf(source);
   if (seals.length > 0) return seals;
-  throw new HyperSyncError(codes.sealMissing, `${'file' in source ? source.file : 'DOMINION_SEAL'} contains no seal.`);
+  throw new HyperSyncError(
+    codes.sealMissing,
+    `${'file' in source ? source.file : 'DOMINION_SEAL'} contains no federation secret.`,
+  );
 }
 
 /** Reads bearer tokens, one on each line. The list is empty only if there is no source. */

@@ -34,8 +34,10 @@ export function required<T>(settings: FederationSettings, key: string, value: T 
   throw settings.missing(key);
 }
 
+/** Converts seconds to whole milliseconds. */
 export const milliseconds = (seconds: number): number => Math.round(1000 * seconds);
 
+/** Parses `host:port` into an address that a server can bind. */
 export function listenAddressOf(text: string): { host: string; port: number } {
   const { host, port } = parseAddress(text);
   return { host: bindableHost(host), port };

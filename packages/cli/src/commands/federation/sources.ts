@@ -8,6 +8,7 @@ import { clusterFlagsOf } from './agent-options.ts';
 import { Secrets } from './secrets.ts';
 import { forgeOptionsOf } from './settings.ts';
 
+/** Whether any setting for the connection to a cluster is given. */
 export function hasCluster({ values }: FederationSettings): boolean {
   return Object.keys(values.cluster).length > 0;
 }
@@ -27,7 +28,7 @@ export async function withCluster<T>(
   }
 }
 
-/** Runs a task with a client of the forge. If a seal is configured, it authenticates the answers. */
+/** Runs a task with a client of the forge. If a federation secret is configured, it authenticates the answers. */
 export async function withForge<T>(
   context: Context,
   settings: FederationSettings,

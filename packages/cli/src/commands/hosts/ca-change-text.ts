@@ -12,12 +12,15 @@ export interface IssuerStatus extends CaChange {
   readonly untracked: readonly string[];
 }
 
+/** Returns the command that points a member at the issuer. During a CA change, it includes the CA's hash. */
 export const memberCommand = ({ address, caHash, phase }: IssuerStatus): string =>
   `sudo hypersync issuer use ${address}${phase === 'complete' ? '' : ` --ca-hash ${caHash}`}`;
 
+/** Returns the command that renews a client's certificate at the issuer and trusts its CA. */
 export const clientRenewCommand = ({ address, caHash }: IssuerStatus): string =>
   `hypersync clients renew DIRECTORY --issuer ${address} --ca-hash ${caHash}`;
 
+/** Lists the clients in the issuer's status, each with the start of its key's digest. */
 export const namesOf = ({ clients }: IssuerStatus): string =>
   clients.map(({ name, sha256 }) => `"${name}" (key ${sha256.slice(0, 12)})`).join(', ');
 
@@ -27,6 +30,7 @@ const TITLES = {
   members: 'phase 3 of 3: the members move to the new CA',
 } as const;
 
+/** Describes the issuer, the phase of its CA change and the operator's next step. */
 export function caChangeLines(status: IssuerStatus, hasMoved: boolean): readonly string[] {
   const { address, caHash, expires, phase, unrenewed, untracked } = status;
   const head = `The issuer listens at ${address}. Its CA is ${caHash}, and is valid until ${expires}.`;

@@ -16,6 +16,7 @@ export interface EndFlags {
   readonly yes?: boolean;
 }
 
+/** Runs `issuer status`. */
 export async function showIssuer(context: Context): Promise<number> {
   requireValidIssuer(context, 'issuer status');
   return reportIssuer(context);

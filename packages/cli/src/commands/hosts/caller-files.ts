@@ -16,6 +16,7 @@ export function checkWritable(path: string): void {
     throw usageError(`${path} is not a regular file.`, 'Name a file that may be created or replaced.');
 }
 
+/** Writes a file that only its owner can read, and gives it to the user who ran the command. */
 export function writeForCaller(context: Context, path: string, content: string): void {
   try {
     replaceFileSync(path, content, { mode: 0o600 });

@@ -33,8 +33,10 @@ export const ISSUERS_FILE = 'issuers.json';
 
 const ISSUERS = record<{ addresses: readonly string[] }>({ addresses: list(text) });
 
+/** Returns the content of the file that tells a client where to renew its certificate. */
 export const issuersText = (addresses: readonly string[]): string => `${JSON.stringify({ addresses }, null, 2)}\n`;
 
+/** Runs `clients renew`, which renews the certificate in a client's directory if that is due. */
 export async function renewClient(
   { environment, report }: Context,
   flags: ClientRenewFlags,

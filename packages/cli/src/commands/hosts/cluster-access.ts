@@ -46,6 +46,7 @@ interface Contact {
 /** The member on this host is asked first. */
 const distance = ({ address }: Member): number => Number(!isLoopback(splitAddress(address)?.host ?? ''));
 
+/** Creates the issuer's access to the REST APIs of the members. */
 export function clusterAccess(context: Context, root: string, credentials: () => Credentials): ClusterAccess {
   const contactsOf = (members: readonly Member[], own = credentials()): readonly Contact[] => {
     const shared = { token: null, credentials: own, interrupted: context.environment.interrupted };

@@ -178,7 +178,7 @@ async function renewOrWarn(
   node: HostNode,
   { isForced }: { readonly isForced: boolean },
 ): Promise<void> {
-  await renewCertificate(context, node, isForced).catch((thrown: unknown) => {
+  await renewCertificate(context, node, { isForced }).catch((thrown: unknown) => {
     context.report.note(plain(`Warning: ${errorFrom(thrown).message} The host will ask for its certificate again.`));
   });
 }

@@ -15,9 +15,12 @@ export interface NodeIdentityFlags {
   readonly address?: string;
 }
 
+/** The default port on which a node listens for its peers. */
 export const PEER_PORT = 7000;
+/** The default port of the issuer. */
 export const ISSUER_PORT = PEER_PORT + ISSUER_PORT_OFFSET;
 
+/** Parses a duration flag into milliseconds. The limits are durations too, such as `1h`. */
 export function lifetimeFlag(text: string, flag: string, least: string, most: string): number {
   return durationFlag(text, flag, { unit: 'ms', least: parseDuration(least)!, most: parseDuration(most)! });
 }
@@ -27,6 +30,7 @@ export function certificateLifetime(text = '365d'): number {
   return lifetimeFlag(text, '--certificate-lifetime', '1d', '1825d');
 }
 
+/** Returns a name if it is valid, and otherwise throws a usage error that starts with `what`. */
 export function checkedName(name: string, what: string): string {
   if (isName(name)) return name;
   throw usageError(
@@ -82,6 +86,7 @@ export function defaultHost(interfaces = networkInterfaces(), routes = routeTabl
   throw usageError('This host has no network address yet.', 'Wait until it has one, or pass --address HOST.');
 }
 
+/** Throws a usage error if `--ca-hash` is given and malformed. */
 export function checkCaHash(flag: string | undefined): void {
   if (flag !== undefined && !/^sha256:[0-9a-f]{64}$/.test(flag))
     throw usageError('--ca-hash must be sha256: and 64 hex digits, as hypersync issuer status prints it.');

@@ -11,6 +11,7 @@ import { plain } from '../../report.ts';
 import { HostNode } from './host-node.ts';
 import { idsOf, lastLogged, removeUnits, requireRoot, systemctl } from './machine.ts';
 
+/** The folder of this host's issuer. It exists only on a host that has one. */
 export const HOST_ISSUER = new IssuerFolder('/var/lib/hypersync-issuer');
 
 const UNIT = 'hypersync-issuer.service';
@@ -50,6 +51,7 @@ export function requireValidIssuer({ environment }: Context, command: string): I
   return HOST_ISSUER;
 }
 
+/** Returns the hash of the CA that this host's issuer holds. */
 export const ownAuthorityHash = (): string => authorityHash(HOST_ISSUER.readAuthority().certificate);
 
 /** Returns the address at which this host reaches its own issuer, also behind a NAT. */
@@ -105,10 +107,12 @@ export async function syncIssuer({ environment, report }: Context, consequence: 
   }
 }
 
+/** Stops the issuer and removes its service. Its files stay. */
 export function stopIssuer(context: Context): Promise<void> {
   return removeUnits(context, [UNIT]);
 }
 
+/** Stops the issuer and deletes its files, including the CA's key. */
 export async function removeIssuer(context: Context): Promise<void> {
   await stopIssuer(context);
   rmSync(HOST_ISSUER.file('issuer.json'), { force: true });

@@ -12,6 +12,7 @@ import { newSigningKey, publicKeyOf } from '@hypersync/server/configuration';
 import { memberSettingLines } from '../../cluster-files.ts';
 import { CONFIG_ROOT, ENROLLMENT_FILE, serviceNames } from '../../host-nodes.ts';
 
+/** The distance from a node's peer port to the port of its client service. */
 export const CLIENT_PORT_OFFSET = 100;
 
 export interface Enrollment {
@@ -40,6 +41,7 @@ const FILE_MODE = 0o640;
 const FOUNDS = '  join: false # until the cluster is founded';
 const JOINS = '  join: true';
 
+/** The files of the node that `init` or `join` has set up on this host. */
 export class HostNode {
   readonly name: string;
   readonly folder: string;

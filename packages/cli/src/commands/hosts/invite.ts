@@ -24,6 +24,7 @@ export interface InviteFlags {
   readonly replace?: string;
 }
 
+/** How long an invitation is valid by default. */
 export const INVITATION_LIFETIME_MS = 86_400_000;
 
 /** Prints a new invitation, or lists or revokes the existing ones. */

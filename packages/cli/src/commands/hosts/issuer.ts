@@ -91,6 +91,7 @@ export async function startIssuer(context: Context, flags: StartFlags): Promise<
   });
 }
 
+/** Runs `issuer restore`, which starts an issuer on this host from a backup. */
 export async function restoreIssuer(context: Context, flags: StartFlags, file: string): Promise<number> {
   requireServices(context, 'issuer restore');
   const backup = readBackup(absolute(context.environment, file));
@@ -99,6 +100,7 @@ export async function restoreIssuer(context: Context, flags: StartFlags, file: s
   return await launch(context, flags, () => restoreBackup(HOST_ISSUER, backup));
 }
 
+/** Runs `issuer backup`, which writes the issuer's files, including the CA's key, to one file. */
 export async function backUpIssuer(context: Context, named: string): Promise<number> {
   if (named === '-') throw usageError("The backup contains the CA's key, so it is not printed.", 'Name a file.');
   const file = absolute(context.environment, named);
@@ -232,7 +234,7 @@ export async function switchTo(
   node.updateEnrollment({ issuer: address });
   const certificate = node.read('node.crt');
   try {
-    return await renewCertificate(context, node, false);
+    return await renewCertificate(context, node, { isForced: false });
   } catch (thrown) {
     if (node.read('node.crt') === certificate) {
       node.updateEnrollment({ issuer: before.issuer });

@@ -6,7 +6,7 @@ import { usageError, type Context } from '../../context.ts';
 import { serviceNames } from '../../host-nodes.ts';
 import { contactOf, distantMember } from '../../remote/member-apis.ts';
 import type { Remote } from '../../remote/remote.ts';
-import { plain } from '../../report.ts';
+import { isWarning, plain } from '../../report.ts';
 import { members } from '../members.ts';
 import { runningOf } from '../status/running.ts';
 import { withdraw } from './enroll.ts';
@@ -116,7 +116,9 @@ async function removeMember(context: Context, node: HostNode): Promise<Departure
   await requireNoCopy(api, node);
   // The advice of `members remove` is about steps that this command takes itself.
   const local = localContext(context);
-  const note = (text: string): void => void (text.startsWith('Warning:') && context.report.note(text));
+  const note = (text: string): void => {
+    if (isWarning(text)) context.report.note(text);
+  };
   await members({ ...local, report: { ...local.report, note } }, { config: node.configuration }, 'remove', [node.name]);
   return 'removed';
 }

@@ -69,6 +69,7 @@ async function output({ environment }: Context, program: string, ...args: readon
   throw new HyperSyncError(codes.serviceFailed, `"${[program, ...args].join(' ')}" failed: ${stderr.slice(0, 1000)}`);
 }
 
+/** Runs `systemctl`, and returns its output. */
 export function systemctl(context: Context, ...args: readonly string[]): Promise<string> {
   return output(context, 'systemctl', ...args);
 }

@@ -17,6 +17,7 @@ const POLL_MS = 200;
 const START_MS = 120_000;
 
 const nodeUnit = ({ name }: HostNode): string => `hypersync@${name}.service`;
+/** Returns the name of the systemd unit that waits until all founders have joined. */
 export const foundingUnit = ({ name }: HostNode): string => `hypersync-founding@${name}.service`;
 
 const upkeepUnits = ({ name }: HostNode): readonly string[] => [
@@ -36,6 +37,7 @@ export function localContext(context: Context): Context {
   };
 }
 
+/** Returns a connection to the REST API of this host's node. */
 export function apiOf(context: Context, node: HostNode): Remote {
   return remoteOf(localContext(context), { config: node.configuration });
 }
@@ -63,6 +65,7 @@ export async function startNode(context: Context, node: HostNode): Promise<void>
   await systemctl(context, 'restart', '--no-block', nodeUnit(node));
 }
 
+/** Enables and starts the node's service and its upkeep units, without waiting for them. */
 export async function startAll(context: Context, node: HostNode): Promise<void> {
   const units = [nodeUnit(node), ...(await presentUpkeep(context, node))];
   await systemctl(context, 'enable', '--quiet', '--now', '--no-block', ...units);
@@ -75,6 +78,7 @@ async function presentUpkeep(context: Context, node: HostNode): Promise<readonly
   return units.filter((_, i) => states[i] === 'loaded');
 }
 
+/** Stops the node's service. */
 export function stopNode(context: Context, node: HostNode): Promise<string> {
   return systemctl(context, 'stop', nodeUnit(node));
 }
@@ -87,6 +91,7 @@ export function awaitStarted(context: Context, node: HostNode): Promise<void> {
   });
 }
 
+/** Waits until the node reports that it is ready. */
 export function awaitReady(context: Context, node: HostNode): Promise<void> {
   return awaitNode(context, node, async (api) => void (await api.call('readyz')));
 }

@@ -36,14 +36,19 @@ export interface Renewal {
 export async function renew(context: Context, flags: RenewFlags): Promise<number> {
   requireRoot('renew');
   const node = HostNode.require();
-  return reportRenewal(context, node, await renewCertificate(context, node, flags.now === true));
+  return reportRenewal(context, node, await renewCertificate(context, node, { isForced: flags.now === true }));
 }
 
 /**
- * The TLS key stays, so that one rename completes a renewal. The node notices the new file by itself.
+ * Renews the member's certificate at the issuer, if that is due or forced. The TLS key stays, so that one rename
+ * completes the certificate renewal. The node notices the new file by itself.
  * @throws HS-2202 if the node could not start with what the issuer has sent. Nothing has changed then.
  */
-export async function renewCertificate(context: Context, node: HostNode, isForced: boolean): Promise<Renewal> {
+export async function renewCertificate(
+  context: Context,
+  node: HostNode,
+  { isForced }: { readonly isForced: boolean },
+): Promise<Renewal> {
   if (!existsSync(node.configuration))
     throw new HyperSyncError(
       codes.notFounded,
@@ -97,6 +102,7 @@ export function issuerHostSettings(node: HostNode, issuer: IssuerFolder): HostSe
   return { ...kept, secrets: saved?.secrets ?? null };
 }
 
+/** Prints the outcome of a certificate renewal, and returns the exit code. */
 export function reportRenewal(
   { report }: Context,
   node: HostNode,

@@ -10,6 +10,7 @@ import { counted } from './shared.ts';
 const ATTEMPTS = 5;
 const RETRY_MS = 300;
 
+/** Explains that personal values are unreadable because their data keys are missing. */
 export function missingValuesText(count: number): string {
   return `The cluster cannot read ${counted(count, 'personal value')}, because data keys are missing. With personal data enabled on every member, run hypersync personal-data keys restore FILE.`;
 }

@@ -6,6 +6,7 @@ import { plain, quotedList, type Style } from '../../report.ts';
 /** A member's license that needs attention. */
 export type MemberLicense = NonNullable<UpgradeStatus['licenses']>[number];
 
+/** Returns the steps of a license renewal for this kind of deployment. */
 export const renewalAdvice = (): string => `Get a new license from your vendor, and ${steps().renewLicense}.`;
 
 /** Describes each license that needs attention once, with the members that have it. */

@@ -35,6 +35,7 @@ interface States {
   readonly running: Running | null;
 }
 
+/** Formats the desired, installed and running state for `hypersync status`. */
 export function statusText(
   { desired, installed, running }: States,
   problem: HyperSyncError | null,

@@ -8,6 +8,7 @@ export interface TimedFlags extends NodeFlags {
   readonly timeout?: string;
 }
 
+/** Turns `--timeout` into the options of a client request. */
 export function timeoutOf(flags: TimedFlags): { readonly timeoutMs?: number } {
   return flags.timeout === undefined ? {} : { timeoutMs: timeoutFlag(flags.timeout, '--timeout') };
 }
@@ -28,10 +29,12 @@ export function leaseIdOf(text: string, name = 'The lease ID'): number {
   return positiveInteger(text, name);
 }
 
+/** Parses a flag as a positive integer, if the flag is given. */
 export function optionalInteger(text: string | undefined, name: string): number | undefined {
   return text === undefined ? undefined : positiveInteger(text, name);
 }
 
+/** Parses a lease's time to live into seconds. */
 export function ttlOf(text: string, name: string): number {
   return secondsFlag(text, name, { most: LIMITS.leaseSeconds });
 }

@@ -4,10 +4,12 @@ import { bytesToJson } from '@hypersync/base';
 import type { Entry, TypedValue } from '@hypersync/client';
 import { keyInLine, quoted, valueInLine } from '../../escape.ts';
 
+/** Formats a key for one line of text. A key that is not valid UTF-8 is quoted. */
 export function keyText(key: Uint8Array): string {
   return isUtf8(key) ? keyInLine(Buffer.from(key).toString()) : quoted(key);
 }
 
+/** Formats a key and its value as `key = value`. */
 export function entryLine(key: Uint8Array, value: Uint8Array): string {
   return `${keyText(key)} = ${valueInLine(value)}`;
 }
@@ -22,10 +24,12 @@ export function entryLines({ key, value, type, siblings = [] }: Entry): string {
   return lines.join('\n');
 }
 
+/** Converts a value and its type for `--output json`. */
 export function typedJson({ type, value }: TypedValue): object {
   return { type, value: bytesToJson(value.bytes) };
 }
 
+/** Converts an entry for `--output json`. */
 export function entryJson({ key, value, siblings, ...others }: Entry, keysOnly = false): object {
   return {
     key: bytesToJson(key.bytes),
@@ -35,4 +39,5 @@ export function entryJson({ key, value, siblings, ...others }: Entry, keysOnly =
   };
 }
 
+/** Formats a number of keys, such as `1 key` or `2 keys`. */
 export const keysCounted = (count: number): string => `${count} ${count === 1 ? 'key' : 'keys'}`;

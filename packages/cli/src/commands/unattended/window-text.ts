@@ -53,6 +53,7 @@ function parseLength(text: string): number {
   throw invalid(`The length of a window must be from ${formatLength(min)} to ${formatLength(max)}`, text);
 }
 
+/** Formats a maintenance window in the syntax of `--window`. */
 export function formatWindow({ days, start, minutes, timeZone }: MaintenanceWindow): string {
   return `${days.length === WEEKDAYS.length ? 'daily' : days.join(',')} ${start} ${formatLength(minutes)} ${timeZone}`;
 }

@@ -10,9 +10,11 @@ import { plain, quotedList, table } from '../../report.ts';
 
 const IN_PROGRESS: ReadonlySet<UpgradeProgress['state']> = new Set(['preparing', 'restarting', 'rolling-back']);
 
+/** Whether there is an upgrade that has not ended. */
 export const isInProgress = (upgrade: UpgradeProgress | null): boolean =>
   upgrade !== null && IN_PROGRESS.has(upgrade.state);
 
+/** Names a release by its number, and by its name if it has one. */
 export function releaseText({ release, name }: Pick<UpgradePlan, 'release' | 'name'>): string {
   return name === null ? `release ${release}` : `release ${release} (${name})`;
 }
@@ -46,6 +48,7 @@ export function releasesText(members: readonly Pick<MemberUpgradeStatus, 'id' | 
   return plain(`The members run ${releases.join('; ')}.`);
 }
 
+/** Formats the latest upgrade and the release of each member. */
 export function statusText({ upgrade, members }: UpgradeStatus): string {
   if (members.length === 0) return 'This node is not a member of a cluster. Ask a member.';
   const rows = members.map(({ id, release, step, hasUpdater, isReachable }) => [
@@ -68,6 +71,7 @@ function updaterText(hasUpdater: boolean | null): string {
   return hasUpdater ? 'connected' : 'not connected';
 }
 
+/** Formats what an upgrade would do. */
 export function planText(plan: UpgradePlan): string {
   const { release, channel, notes, recall, members, needsDowntime } = plan;
   const afterwards =

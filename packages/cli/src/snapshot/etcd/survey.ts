@@ -36,6 +36,7 @@ export interface ImportedLease {
   keys: number;
 }
 
+/** Counts the keys of an etcd snapshot that the cluster can take, and records those that it cannot. */
 export class EtcdSurvey {
   readonly featureVersion: number;
   /** The number of keys that fit, and what they count toward the quota. */

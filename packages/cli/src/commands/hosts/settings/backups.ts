@@ -33,6 +33,7 @@ export interface SavedBackups {
   readonly region?: string;
 }
 
+/** The check of a host's saved backup settings. */
 export const SAVED_BACKUPS = record<SavedBackups>({
   intervalSeconds: nullable(count),
   keep: count,

@@ -17,6 +17,7 @@ export function sectionOf(parent: unknown, key: string): Section {
 const consensusIn = (text: string): Section =>
   sectionOf(parseYaml(toUtf8(text), { maxBytes: LIMITS.configBytes, maxDepth: 7, source: 'node.yaml' }), 'consensus');
 
+/** Returns the `consensus` section of the node's configuration file, or an empty one without that file. */
 export const readConsensus = (node: HostNode): Section =>
   existsSync(node.configuration) ? consensusIn(readNodeFile(node, 'node.yaml')) : {};
 

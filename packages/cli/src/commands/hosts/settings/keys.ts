@@ -5,8 +5,10 @@ import { multiSignatureDriver } from '@hypersync/host/multisig';
 import { memberLine, readMemberKeys } from '@hypersync/server/multisig';
 import type { HostNode } from '../host-node.ts';
 
+/** The file names of the multi-signature settings, by their keys in the configuration. */
 export const MULTI_SIGNATURES = { key_file: 'ml-dsa.key', members_file: 'members.txt' } as const;
 
+/** Returns the public key that belongs to a private multi-signature key in PEM format. */
 export const publicKeyIn = (pem: string): Uint8Array => multiSignatureDriver(createPrivateKey(pem)).publicKey;
 
 /**

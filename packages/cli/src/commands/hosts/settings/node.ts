@@ -24,6 +24,7 @@ export interface SavedNode {
   readonly members: string | null;
 }
 
+/** The check of a host's saved node settings. */
 export const SAVED_NODE = record<SavedNode>({
   address: anyText,
   consensus: isObject,
@@ -47,6 +48,7 @@ const FROM_JOIN = new Set([
 const PATH = /_(file|dir)$/;
 const POLICY_FILE = 'policy.yaml';
 
+/** Collects the node's settings for a host that replaces it. Returns null if `node.yaml` cannot be read. */
 export function captureNode(node: HostNode, attempt: Attempt): SavedNode | null {
   const consensus = attempt('node.yaml', (): Section => ({ ...readConsensus(node), peers: [] }));
   if (consensus === null) return null;

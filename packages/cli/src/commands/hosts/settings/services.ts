@@ -26,6 +26,7 @@ export interface SavedServices {
   readonly others: readonly string[];
 }
 
+/** The check of a host's saved service settings. */
 export const SAVED_SERVICES = record<SavedServices>({
   limits: list(anyText),
   off: list(oneOf(...OPTIONAL_UNITS)),
@@ -37,6 +38,7 @@ const variableOf = (line: string): string => line.split('=')[0]!;
 const linesOf = (path: string): readonly string[] => (existsSync(path) ? readOwnFile(path).trimEnd().split('\n') : []);
 const isLink = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
 
+/** Collects the settings of the node's systemd services for a host that replaces it. */
 export function captureServices(node: HostNode): SavedServices {
   const folder = dirname(node.folder);
   const variables = linesOf(`${folder}/updater.env`).filter((line) => /^\w+=/.test(line));
