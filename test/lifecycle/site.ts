@@ -77,7 +77,7 @@ export class Site {
   /** Returns null unless the host runs a node. */
   nodeOf(name: string): Node | null {
     const host = this.world.host(name) as SimulatedHost | undefined;
-    return host?.incarnation?.isOver === false ? (host.incarnation.node ?? null) : null;
+    return host?.nodeRun?.isOver === false ? (host.nodeRun.node ?? null) : null;
   }
 
   isReady(name: string): boolean {
@@ -167,12 +167,12 @@ export class Site {
     starting.then(
       () => this.startErrors.delete(name),
       async (thrown: unknown) => {
-        const [error, { incarnation }] = [errorFrom(thrown), host];
+        const [error, { nodeRun }] = [errorFrom(thrown), host];
         if (!['HS-2024', 'HS-2027'].includes(error.code)) return this.world.simulation.fail(thrown);
         if (!this.startErrors.has(name)) this.tell(`  ${name} fails to start: ${error.code}: ${error.message}`);
         this.startErrors.set(name, error);
         await this.pass(RESTART_MS);
-        if (this.#enabled.has(name) && host.incarnation === incarnation) this.#launch(name);
+        if (this.#enabled.has(name) && host.nodeRun === nodeRun) this.#launch(name);
       },
     );
   }

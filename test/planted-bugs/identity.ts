@@ -8,18 +8,18 @@ const SEEDS = 40;
 const BUGS: Readonly<Record<string, readonly [string, string, string]>> = {
   'enters-any-epoch': [
     'lifecycle/admission.ts',
-    "return hasUnusedPlace(node, epoch) ? 'allowed' : 'refused';",
+    "return acceptsAnyStorageId(node, epoch) ? 'allowed' : 'refused';",
     "return 'allowed';",
   ],
-  'ignores-the-incarnation': [
+  'ignores-the-storage-id': [
     'lifecycle/admission.ts',
-    "return named === incarnation ? 'allowed' : 'refused';",
+    "return named === storageId ? 'allowed' : 'refused';",
     "return 'allowed';",
   ],
   'votes-before-asking': ['lifecycle/switching.ts', "isUnfounded(node, record) ? 'founding' : 'voting'", "'voting'"],
 };
 
-/** Peers that have met the former incarnation would stop the node before it votes, and so hide a gap in the check. */
+/** Peers that have met the former storage ID would stop the node before it votes, and so hide a gap in the check. */
 const IGNORES_OBJECTIONS = [
   'lifecycle/meeting.ts',
   'peerOf(node, id).reportsOurLoss)) withdraw(node);',

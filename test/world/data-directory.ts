@@ -13,11 +13,11 @@ import type { Simulation } from './simulation.ts';
 import { SimulatedVolume } from './volume.ts';
 
 /** One run of a node's process. */
-export interface Incarnation {
+export interface NodeRun {
   isOver: boolean;
   /** Its node, once that has loaded. */
   node?: Node;
-  /** Marks a crash point: just before or after an action that peers or the next incarnation can observe. */
+  /** Marks a crash point: just before or after an action that peers or the next run can observe. */
   readonly step: (what: string, about?: string) => void;
 }
 
@@ -76,7 +76,7 @@ class Log extends MemoryDisk {
 }
 
 /**
- * A simulated data directory, shared by a node's incarnations. Every operation takes time, and unflushed writes are
+ * A simulated data directory, shared by a node's runs. Every operation takes time, and unflushed writes are
  * lost in a crash.
  */
 export class SimulatedDataDirectory {
@@ -129,14 +129,14 @@ export class SimulatedDataDirectory {
     return this.#entries.get(Math.max(...this.#entries.keys())) ?? null;
   }
 
-  /** Opens the directory for a new incarnation, after the previous one has ended. */
-  async open(incarnation: Incarnation): Promise<NodeStorage> {
+  /** Opens the directory for a new run, after the previous one has ended. */
+  async open(nodeRun: NodeRun): Promise<NodeStorage> {
     for (const disk of this.#open) await disk.close();
     this.#open.clear();
     const change = async (before: string, after: string | null, work: () => unknown): Promise<void> => {
-      await this.#reach(incarnation, `before ${before}`);
+      await this.#reach(nodeRun, `before ${before}`);
       await work();
-      if (after !== null) await this.#reach(incarnation, `after ${after}`);
+      if (after !== null) await this.#reach(nodeRun, `after ${after}`);
     };
     const changeBlobs = (what: string, work: () => Promise<void>): Promise<void> => change(what, what, work);
     const storageIds = new StorageIdTable(this.#ids, (ids) =>
@@ -145,7 +145,7 @@ export class SimulatedDataDirectory {
     const { blobs } = this;
     return {
       storageIds,
-      // The index is in memory, so every incarnation rebuilds it.
+      // The index is in memory, so every run rebuilds it.
       blobs: {
         ...blobs,
         write: (name, bytes) => changeBlobs('a blob is written', () => blobs.write(name, bytes)),
@@ -160,7 +160,7 @@ export class SimulatedDataDirectory {
         const { number } = entry.genesis.epoch;
         return change(`it keeps epoch ${number}`, `it kept epoch ${number}`, () => this.#entries.set(number, entry));
       },
-      openDisk: (epoch) => this.#openDisk(incarnation, epoch, () => storageIds.flush()),
+      openDisk: (epoch) => this.#openDisk(nodeRun, epoch, () => storageIds.flush()),
       readSetAside: async (epoch) => this.#setAside.get(epoch) ?? null,
       setAsideIfDamaged: async (epoch) => {
         const log = this.#logs.get(epoch);
@@ -217,7 +217,7 @@ export class SimulatedDataDirectory {
     return copy;
   }
 
-  /** Copies an epoch's log. After a call of the returned function, the next incarnation finds the copy. */
+  /** Copies an epoch's log. After a call of the returned function, the next run finds the copy. */
   copyLog(epoch: number): () => void {
     const copy = this.#logs.get(epoch)!.copy();
     return () => void this.#logs.set(epoch, copy);
@@ -284,18 +284,18 @@ export class SimulatedDataDirectory {
     return copy;
   }
 
-  async #reach(incarnation: Incarnation, what: string, about?: string): Promise<void> {
+  async #reach(nodeRun: NodeRun, what: string, about?: string): Promise<void> {
     await this.#simulation.take('disk');
     if (what.startsWith('before')) this.#simulation.work.syncs++;
     if (what.startsWith('before') && this.volume.isImpaired) await this.volume.sync(what);
-    incarnation.step(what, about);
-    if (incarnation.isOver) throw new HyperSyncError('HS-2021', 'The machine is off.');
+    nodeRun.step(what, about);
+    if (nodeRun.isOver) throw new HyperSyncError('HS-2021', 'The machine is off.');
     const needsSpace = what.startsWith('before') && !/drops|removed/.test(what);
     if (this.isFull && needsSpace) throw new HyperSyncError('HS-2027', 'No space is left.');
   }
 
-  async #openDisk(incarnation: Incarnation, epoch: number, beforeWrite: () => Promise<void>): Promise<Disk> {
-    await this.#reach(incarnation, 'before it opens a log', `epoch ${epoch}`);
+  async #openDisk(nodeRun: NodeRun, epoch: number, beforeWrite: () => Promise<void>): Promise<Disk> {
+    await this.#reach(nodeRun, 'before it opens a log', `epoch ${epoch}`);
     const disk = this.#logs.get(epoch) ?? new Log();
     this.#logs.set(epoch, disk);
     if (this.#damaged.has(disk)) {
@@ -317,18 +317,18 @@ export class SimulatedDataDirectory {
         return disk.records;
       },
       write: (batch) => {
-        if (!incarnation.isOver) disk.write(batch);
+        if (!nodeRun.isOver) disk.write(batch);
       },
       flush: async () => {
         await beforeWrite();
-        await this.#reach(incarnation, 'before a flush', `epoch ${epoch}`);
+        await this.#reach(nodeRun, 'before a flush', `epoch ${epoch}`);
         const tokens = isClosed ? [] : await disk.flush();
-        await this.#reach(incarnation, 'after a flush', `epoch ${epoch}`);
+        await this.#reach(nodeRun, 'after a flush', `epoch ${epoch}`);
         return tokens;
       },
       image: () => disk.image(),
       close: async () => {
-        if (incarnation.isOver || isClosed) return;
+        if (nodeRun.isOver || isClosed) return;
         isClosed = true;
         this.#open.delete(disk);
         await disk.close();

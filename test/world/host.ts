@@ -2,7 +2,7 @@ import type { NodeId } from '@hypersync/interface';
 import type { Transport } from '@hypersync/network';
 import type { ForgottenCluster, RememberedCluster } from '../../packages/runtime/host/src/datadir/cluster-file.ts';
 import type { Node } from '../../packages/runtime/host/src/node/node.ts';
-import type { Incarnation, SimulatedDataDirectory } from './data-directory.ts';
+import type { NodeRun, SimulatedDataDirectory } from './data-directory.ts';
 import type { Installed } from './mechanisms.ts';
 
 /** The settings of a node's configuration file that differ between hosts. */
@@ -28,7 +28,7 @@ export interface SimulatedHost extends HostFiles {
   /** What its next process runs, if that is not what the world has installed. */
   installed?: Installed;
   /** The parts of the node's latest process. They are absent until it has got that far. */
-  incarnation?: Incarnation;
+  nodeRun?: NodeRun;
   node?: Node;
   transport?: Transport;
 }

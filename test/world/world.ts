@@ -26,7 +26,7 @@ import { recoveredMembers, type MemberChoice } from '../../packages/runtime/host
 import { beginRecovered } from '../../packages/runtime/host/src/recovery/salvage.ts';
 import { describeEvent } from '../../packages/runtime/host/src/telemetry/event-texts.ts';
 import { SEED } from '../seed.ts';
-import { SimulatedDataDirectory, type Incarnation } from './data-directory.ts';
+import { SimulatedDataDirectory, type NodeRun } from './data-directory.ts';
 import type { HostFiles, NodeFile, SimulatedHost } from './host.ts';
 import { openRealm, simulatedKeys } from './machine.ts';
 import { mechanismsAt, type Installed, type Tuning } from './mechanisms.ts';
@@ -36,7 +36,7 @@ import { Simulation, type Conditions, type Simulated } from './simulation.ts';
 import type { SimulatedVolume } from './volume.ts';
 
 /**
- * Called at each action of a node that peers or its next incarnation can observe. `about` is the message type or a
+ * Called at each action of a node that peers or its next run can observe. `about` is the message type or a
  * disk's epoch.
  */
 export type Boundary = (node: NodeId, what: string, about?: string) => void;
@@ -184,7 +184,7 @@ export class World {
     return { file, directory, clusterFile: null, forgotten: null };
   }
 
-  /** Returns a node's latest incarnation. */
+  /** Returns a node's latest run. */
   node(id: NodeId): Node {
     return this.#hosts.get(id)?.node as Node;
   }
@@ -217,7 +217,7 @@ export class World {
   }
 
   isDead(id: NodeId): boolean {
-    return this.host(id).incarnation?.isOver ?? true;
+    return this.host(id).nodeRun?.isOver ?? true;
   }
 
   async start(): Promise<void> {
@@ -232,11 +232,11 @@ export class World {
     await (await this.#load(this.host(id))).run();
   }
 
-  /** Crashes a node: nothing more from this incarnation reaches the disk or the network. */
+  /** Crashes a node: nothing more from this run reaches the disk or the network. */
   kill(id: NodeId): void {
     this.simulation.note(`${id} dies`);
-    const { incarnation, transport } = this.host(id);
-    if (incarnation !== undefined) incarnation.isOver = true;
+    const { nodeRun, transport } = this.host(id);
+    if (nodeRun !== undefined) nodeRun.isOver = true;
     void transport?.close();
     queueMicrotask(() => this.notifier.notify());
   }
@@ -271,17 +271,17 @@ export class World {
   async restart(id: NodeId): Promise<void> {
     const host = this.host(id);
     this.kill(id);
-    const incarnation = this.#newIncarnation(host);
+    const nodeRun = this.#newRun(host);
     await host.node?.stop({ drainMs: 0 });
     await this.simulation.take('start');
     this.oracle.startsAgain(id);
     try {
-      if (!incarnation.isOver) await (await this.#load(host, incarnation)).run();
+      if (!nodeRun.isOver) await (await this.#load(host, nodeRun)).run();
     } catch (thrown) {
-      if (incarnation.isOver) return;
+      if (nodeRun.isOver) return;
       this.kill(id);
-      await incarnation.node?.stop({ drainMs: 0 });
-      if (host.incarnation !== incarnation) return;
+      await nodeRun.node?.stop({ drainMs: 0 });
+      if (host.nodeRun !== nodeRun) return;
       const { latest, exclusion } = host.directory;
       if (!isLogLost(thrown) || exclusion !== null || !canReadmit(latest!.genesis.epoch)) throw thrown;
       this.simulation.note(`${id} sets its damaged log aside`);
@@ -378,16 +378,16 @@ export class World {
     return this.#options.planOf?.(host) ?? AMPLE_PLAN;
   }
 
-  #newIncarnation(host: SimulatedHost): Incarnation {
-    const incarnation: Incarnation = {
+  #newRun(host: SimulatedHost): NodeRun {
+    const nodeRun: NodeRun = {
       isOver: false,
-      step: (what, about) => this.#step(host.name, incarnation, what, about),
+      step: (what, about) => this.#step(host.name, nodeRun, what, about),
     };
-    host.incarnation = incarnation;
-    return incarnation;
+    host.nodeRun = nodeRun;
+    return nodeRun;
   }
 
-  async #load(host: SimulatedHost, incarnation = this.#newIncarnation(host)): Promise<Node> {
+  async #load(host: SimulatedHost, nodeRun = this.#newRun(host)): Promise<Node> {
     const { faulty, reporting, geometry, wrongKey } = this.#options;
     const { simulation } = this;
     const { name, file, directory } = host;
@@ -398,18 +398,18 @@ export class World {
         self: file.id,
         bootstrap: { epoch, ledger, transferred: { kind: 'nothing' } },
         joins: file.joins,
-        ...(this.#options.identity && { identity: this.#identityOf(host, incarnation) }),
+        ...(this.#options.identity && { identity: this.#identityOf(host, nodeRun) }),
         plugin: (wanted) => installed.host.plugin(wanted),
         admit: (next) => requireFeatureSupport(installed.host, next),
         openRealm: (plugin) => openRealm(simulation, installed.plugins.get(plugin.id)!, faulty?.[name]),
-        storage: await directory.open(incarnation),
+        storage: await directory.open(nodeRun),
         addressOf: this.#options.addressOf ?? (() => ''),
         configuredPeers: file.peers,
         network: async (handlers) => {
           // A process that was killed as it loaded must not take the address of its successor.
-          if (incarnation.isOver) throw new HyperSyncError('HS-2021', 'The machine is off.');
+          if (nodeRun.isOver) throw new HyperSyncError('HS-2021', 'The machine is off.');
           host.transport = this.network.open(name, file.id, handlers);
-          return this.#noticed(name, incarnation, host.transport);
+          return this.#noticed(name, nodeRun, host.transport);
         },
         keys: (members) =>
           simulatedKeys(
@@ -424,7 +424,7 @@ export class World {
         autoRestart: true,
         ...(reporting && { reporting: { runtimeVersion: installed.host.runtimeVersion, address: '' } }),
         // An epoch that a node enters as it crashes is durable, so its event counts.
-        onEvent: (event) => void ((incarnation.isOver && event.type !== 'epoch') || this.#saw(event, name)),
+        onEvent: (event) => void ((nodeRun.isOver && event.type !== 'epoch') || this.#saw(event, name)),
       },
       new EventStream(1),
       new NodeNotifier(this.notifier),
@@ -433,7 +433,7 @@ export class World {
       await node.stop({ drainMs: 0 });
       throw thrown;
     });
-    host.node = incarnation.node = node;
+    host.node = nodeRun.node = node;
     return node;
   }
 
@@ -455,19 +455,19 @@ export class World {
     return String(++this.#disks).padStart(32, '0');
   }
 
-  #identityOf(host: SimulatedHost, incarnation: Incarnation): IdentitySettings {
+  #identityOf(host: SimulatedHost, nodeRun: NodeRun): IdentitySettings {
     const { hasFiles = true, rejoins = true, refounds = true, listensFirst = false } = this.#options.identity!;
     const write = async (cluster: RememberedCluster | null) => {
       await this.simulation.take('disk');
-      incarnation.step('before it writes its cluster file');
-      if (!incarnation.isOver) host.clusterFile = cluster;
+      nodeRun.step('before it writes its cluster file');
+      if (!nodeRun.isOver) host.clusterFile = cluster;
     };
     const file = { found: host.clusterFile, forgotten: host.forgotten, isWritable: true, write };
     return { clusterFile: hasFiles ? file : NO_CLUSTER_FILE, rejoins, refounds, listensFirst };
   }
 
-  #step(id: NodeId, incarnation: Incarnation, what: string, about?: string, sent?: SentMessage): void {
-    if (incarnation.isOver) return;
+  #step(id: NodeId, nodeRun: NodeRun, what: string, about?: string, sent?: SentMessage): void {
+    if (nodeRun.isOver) return;
     const more = sent && (() => this.#describe(sent));
     this.simulation.note(`${id} ${what}${about === undefined ? '' : ` (${about})`}`, sent?.bytes, more);
     this.onBoundary(id, what, about);
@@ -498,20 +498,20 @@ export class World {
     }
   }
 
-  #noticed(from: string, incarnation: Incarnation, transport: Transport): Transport {
+  #noticed(from: string, nodeRun: NodeRun, transport: Transport): Transport {
     return {
       ...transport,
       send: (to, channel, bytes, lane) => {
         const sent = { from, to, channel, bytes };
-        if (channel === PEER_CHANNEL) this.#step(from, incarnation, `tells ${to}`, decodePeerMessage(bytes)?.t, sent);
+        if (channel === PEER_CHANNEL) this.#step(from, nodeRun, `tells ${to}`, decodePeerMessage(bytes)?.t, sent);
         else {
-          this.#step(from, incarnation, `sends to ${to}`, `epoch ${channel}`, sent);
+          this.#step(from, nodeRun, `sends to ${to}`, `epoch ${channel}`, sent);
           this.#keep(sent);
-          if (!incarnation.isOver && this.isJudged(from)) this.#check(() => this.oracle.voted(from, channel));
+          if (!nodeRun.isOver && this.isJudged(from)) this.#check(() => this.oracle.voted(from, channel));
           if (this.loses(sent)) return true;
         }
         return (
-          !incarnation.isOver && transport.send(to, channel, channel === PEER_CHANNEL ? this.forge(sent) : bytes, lane)
+          !nodeRun.isOver && transport.send(to, channel, channel === PEER_CHANNEL ? this.forge(sent) : bytes, lane)
         );
       },
     };

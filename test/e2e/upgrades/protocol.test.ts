@@ -93,7 +93,7 @@ describe('a release', () => {
     const cluster = await SimulatedCluster.boot();
     const view = cluster.view.bind(cluster);
     cluster.view = (host) =>
-      cluster.now % 2000 < 300 ? { ...view(host), isReady: false, isRenewing: true } : view(host);
+      cluster.now % 2000 < 300 ? { ...view(host), isReady: false, isEpochChanging: true } : view(host);
     cluster.start({ soakSeconds: 3 });
     expect(await cluster.settle()).toBe('done');
   });

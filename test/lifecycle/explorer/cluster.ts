@@ -246,7 +246,7 @@ export class Cluster {
     const joiner = firstStart(name, { ...this.#configuration, configured, joins: true });
     // The member that is asked has had the new host's report during the preflight.
     const asked = { ...node };
-    updatePeer(asked, name, { report: { incarnation: joiner.disk.identity.incarnation } as IdentityReport });
+    updatePeer(asked, name, { report: { storageId: joiner.disk.identity.storageId } as IdentityReport });
     const epochs = [...state.epochs, identifyEpoch(asked, latest, { ...staying, members })];
     return { ...state, hosts: [...state.hosts, this.#intern(joiner)], epochs };
   }

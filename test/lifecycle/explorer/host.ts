@@ -52,7 +52,7 @@ export type Configuration = Pick<Setup, 'configured' | 'descriptorOf' | 'joins'>
 
 /** A tick lets so much time pass that everything which waits is due. */
 const LONG_MS = 1e7;
-const MESSAGE_ORDER = ['life', 'identity', 'at', 'forgot'] as const;
+const MESSAGE_ORDER = ['handshake', 'identity', 'at', 'data-lost'] as const;
 
 export const FOREIGN = { number: 9, clusterId: 'f'.repeat(32) };
 
@@ -66,9 +66,9 @@ function newId(host: Draft): Uint8Array {
 }
 
 function blankDisk(host: Draft): Disk {
-  const incarnation = Buffer.from(newId(host)).toString('hex');
-  const identity = { incarnation, clusterId: null, foundingVote: null, lostIn: 0, renewedIn: null };
-  return { identity, exclusion: null, seen: { epoch: 0, incarnations: {} }, latest: null };
+  const storageId = Buffer.from(newId(host)).toString('hex');
+  const identity = { storageId, clusterId: null, foundingVote: null, lostIn: 0, replacedIdIn: null };
+  return { identity, exclusion: null, seen: { epoch: 0, storageIds: {} }, latest: null };
 }
 
 export function firstStart(name: string, configuration: Configuration): Host {
@@ -213,7 +213,7 @@ function carryOut(host: Draft, effect: Effect): LifecycleEvent | undefined {
     case 'enter':
       return enqueue({ store: effect.entry.genesis.epoch });
     case 'sign':
-      return { kind: 'signed', incarnation: effect.incarnation, signature: '' };
+      return { kind: 'signed', storageId: effect.storageId, signature: '' };
     case 'inspect-log':
       return enqueue({ event: { kind: 'inspected', result: 'dispensable' } });
     case 'download':
@@ -222,9 +222,9 @@ function carryOut(host: Draft, effect: Effect): LifecycleEvent | undefined {
       host.isRetired = true;
       return { kind: 'mechanism-changed' };
     case 'readmit': {
-      const { clusterId, incarnations } = effect.readmission;
+      const { clusterId, storageIds } = effect.readmission;
       const { record } = host.node.epoch!;
-      host.proposal = withIdentity({ ...record, number: record.number + 1 }, { ...record, clusterId }, incarnations);
+      host.proposal = withIdentity({ ...record, number: record.number + 1 }, { ...record, clusterId }, storageIds);
       return undefined;
     }
     case 'bootstrap':
@@ -243,7 +243,7 @@ function carryOut(host: Draft, effect: Effect): LifecycleEvent | undefined {
 
 function send(host: Draft, to: string, message: LifecycleMessage): undefined {
   if (host.links.some(({ id, connected }) => id === to && connected))
-    host.sent = { ...host.sent, [to]: { ...host.sent[to], life: handshakeOf(host.node), [message.t]: message } };
+    host.sent = { ...host.sent, [to]: { ...host.sent[to], handshake: handshakeOf(host.node), [message.t]: message } };
   return undefined;
 }
 
@@ -279,7 +279,7 @@ function withoutTime(node: Lifecycle, now: number): Lifecycle {
             ...peer.request,
             since: peer.request.state === 'settling' ? shift(peer.request.since) : -LONG_MS,
           },
-          budget: { fullAt: -LONG_MS, incarnation: '' },
+          budget: { fullAt: -LONG_MS, storageId: '' },
           earlyHandshakes: peer.earlyHandshakes.filter(
             ({ epoch }) => epoch > (votes(node) ? node.epoch!.record.number : 0),
           ),

@@ -25,7 +25,7 @@ export const RULES: Readonly<Record<string, Rule>> = {
     failure: FORMER_SELF,
   },
   'a founder gives way to an objection': {
-    edit: ['lifecycle/founding.ts', "if (isCredible(node, objectors)) return 'too-late';", ''],
+    edit: ['lifecycle/founding.ts', "if (isCredible(node, objectingPeers)) return 'too-late';", ''],
     check: 'lost-host',
     failure: /never recovers/,
   },
@@ -51,14 +51,14 @@ export const RULES: Readonly<Record<string, Rule>> = {
   'a blank node enters only an epoch that has a place for it': {
     edit: [
       'lifecycle/admission.ts',
-      "return hasUnusedPlace(node, epoch) ? 'allowed' : 'refused';",
+      "return acceptsAnyStorageId(node, epoch) ? 'allowed' : 'refused';",
       "return 'allowed';",
     ],
     check: 'lost-disk-and-change',
     failure: FORMER_SELF,
   },
-  'a node enters only an epoch that names its present incarnation': {
-    edit: ['lifecycle/admission.ts', "return named === incarnation ? 'allowed' : 'refused';", "return 'allowed';"],
+  'a node enters only an epoch that names its present storage ID': {
+    edit: ['lifecycle/admission.ts', "return named === storageId ? 'allowed' : 'refused';", "return 'allowed';"],
     check: 'two-losses',
     failure: FORMER_SELF,
   },
@@ -101,8 +101,8 @@ export const RULES: Readonly<Record<string, Rule>> = {
     check: 'addition-and-lost-votes',
     failure: FORMER_SELF,
   },
-  'a member that has lost votes takes a new incarnation': {
-    edit: ['lifecycle/rejoining.ts', ', incarnation: toHex(node.randomId())', ''],
+  'a member that has lost votes takes a new storage ID': {
+    edit: ['lifecycle/rejoining.ts', ', storageId: toHex(node.randomId())', ''],
     check: 'addition-and-lost-votes',
     failure: /never recovers/,
   },
@@ -170,7 +170,7 @@ export const RULES: Readonly<Record<string, Rule>> = {
     ...directed('identity/catching-up.test.ts', 'is refused whatever it claims if it has been removed'),
   },
   'a member cannot force epochs by rejoining': {
-    edit: ['lifecycle/readmitting.ts', 'charge(node, member.id, request.incarnation)', 'true'],
+    edit: ['lifecycle/readmitting.ts', 'charge(node, member.id, request.storageId)', 'true'],
     ...directed('identity/rejoining.sim.ts', 'a member rejoins three times in a row'),
   },
   'a rejoin needs the key of the member': {
@@ -182,23 +182,23 @@ export const RULES: Readonly<Record<string, Rule>> = {
     ...directed('identity/rejoining.sim.ts', 'a blank member is not readmitted if two processes have its name'),
   },
   'one Byzantine member cannot stop another': {
-    edit: ['lifecycle/exclusion.ts', '!isCredible(node, objectors)', 'objectors.length === 0'],
+    edit: ['lifecycle/exclusion.ts', '!isCredible(node, objectingPeers)', 'objectingPeers.length === 0'],
     ...directed(
       'identity/rejoining.sim.ts',
-      'one Byzantine member can neither replace the incarnation of another nor stop it',
+      'one Byzantine member can neither replace the storage ID of another nor stop it',
     ),
   },
   'a node keeps a log with writes that only it has': {
     edit: ['lifecycle/step.ts', "event.result === 'dispensable'", 'true'],
     ...directed('identity/rejoining.sim.ts', 'rejoins unless it has written (true)'),
   },
-  'a member does not enter an epoch that names another incarnation of it': {
+  'a member does not enter an epoch that names another storage ID of it': {
     edit: ['lifecycle/admission.ts', "? 'allowed' : 'replaced'", "? 'allowed' : 'allowed'"],
-    ...directed('identity/admission.test.ts', 'names another incarnation of it'),
+    ...directed('identity/admission.test.ts', 'names another storage ID of it'),
   },
-  'a node enters an epoch only with a durable incarnation': {
-    edit: ['lifecycle/admission.ts', 'incarnation !== node.saved.identity.incarnation', 'false'],
-    ...directed('identity/admission.test.ts', 'only once that incarnation is durable'),
+  'a node enters an epoch only with a durable storage ID': {
+    edit: ['lifecycle/admission.ts', 'storageId !== node.saved.identity.storageId', 'false'],
+    ...directed('identity/admission.test.ts', 'only once that storage ID is durable'),
   },
   'a founder that needs no quorum holds its mechanism back': {
     edit: ['lifecycle/founding.ts', 'return commitsLocally(epoch!.descriptor) || ', 'return '],

@@ -1,6 +1,6 @@
 import { hasFeature } from '@hypersync/kv-model';
 import { decodeEpoch, encodeEpoch, type Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
-import { incarnationIn } from '../../../packages/runtime/host/src/epoch/identity.ts';
+import { storageIdIn } from '../../../packages/runtime/host/src/epoch/identity.ts';
 import { commitsLocally } from '../../../packages/runtime/host/src/epoch-kinds/kind-of.ts';
 import { quorumOf } from '../../../packages/runtime/host/src/epoch/quorum.ts';
 import type { Site } from '../site.ts';
@@ -224,7 +224,7 @@ export class Membership {
     const { world, names } = this.#site;
     const { own } = world.host(name).directory.ids;
     const hasMetAnother = (peer: string): boolean => (world.host(peer).directory.ids.others[name] ?? own) !== own;
-    return incarnationIn(this.latest, name) !== null || names.some(hasMetAnother);
+    return storageIdIn(this.latest, name) !== null || names.some(hasMetAnother);
   }
 
   #isInCluster(name: string, since: number): boolean {

@@ -18,7 +18,7 @@ export interface NodesOptions extends Omit<WorldOptions, 'mechanisms' | 'nodes'>
 
 export interface SimulatedNodes {
   readonly world: World;
-  /** The first incarnation of each node. */
+  /** The first run of each node. */
   readonly nodes: readonly [Node, Node, Node, ...Node[]];
   /** What is closed after the scenario. */
   readonly opened: AsyncDisposableStack;

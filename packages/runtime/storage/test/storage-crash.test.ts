@@ -52,7 +52,7 @@ describe('a disk that crashes at any point', () => {
         const batches = batchesIn((await open(next)).image());
         expect(batches, where).toBeGreaterThanOrEqual(promised);
         expect(batches, where).toBeLessThanOrEqual(written);
-        // Whatever this incarnation has recovered must also survive the next crash.
+        // Whatever this run has recovered must also survive the next crash.
         expect(batchesIn((await open(powerCut(next))).image()), where).toBe(batches);
         const third = next.afterExit();
         const more = Math.min(batches + 1, BATCHES.length);

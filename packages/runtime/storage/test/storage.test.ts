@@ -24,7 +24,7 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 const put = (key: string, value: string): StoreOp => ({ op: 'put', key, value: toUtf8(value) });
 
 describe('durable storage in a directory', () => {
-  it('keeps flushed batches for the next incarnation, refuses a second owner, and restarts its tokens', async () => {
+  it('keeps flushed batches for the next run, refuses a second owner, and restarts its tokens', async () => {
     const directory = join(root, 'deep/er');
     const first = await openDisk({ directory });
     first.write({ token: 1, sync: false, writes: [put('b', '1')] });

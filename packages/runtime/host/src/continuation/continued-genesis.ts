@@ -11,7 +11,7 @@ import type { Ending } from '../lifecycle/ballots.ts';
 /** Returns the ending that continues a member's epoch with `next`. It omits the history, which every member has. */
 export function endingFor({ genesis, descriptor }: EpochMember, next: Epoch, marks: WriterMarks): Ending {
   const members = next.members.map(({ id }) => id);
-  // A new incarnation is a new writer, as if the member had been removed and added again.
+  // A new storage ID is a new writer, as if the member had been removed and added again.
   const replaced = replacedBetween(genesis.epoch, next);
   const kept = members.filter((id) => !replaced.includes(id));
   const lineage = extendLineage(extendLineage(lineageOf(genesis), next.number, kept), next.number, members);

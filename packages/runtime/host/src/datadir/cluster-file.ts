@@ -16,7 +16,7 @@ import { isRandomId } from '../epoch/identity.ts';
 export interface RememberedCluster {
   /** Null below feature version 4. */
   readonly clusterId: string | null;
-  readonly incarnation: string;
+  readonly storageId: string;
   readonly epoch: number;
   readonly mechanism: string;
   readonly members: readonly ClusterMember[];
@@ -45,7 +45,10 @@ const EMPTY: Content = { found: null, forgotten: null };
 
 export const NO_CLUSTER_FILE: ClusterFile = { ...EMPTY, isWritable: false, write: async () => {} };
 
-const isRememberedCluster = record<RememberedCluster>({
+/** The JSON form of a cluster in the file, which calls the storage ID `incarnation`. */
+type StoredCluster = Omit<RememberedCluster, 'storageId'> & { readonly incarnation: string };
+
+const isStoredCluster = record<StoredCluster>({
   clusterId: nullable(isRandomId),
   incarnation: anyText,
   epoch: count,
@@ -97,22 +100,26 @@ async function read(path: string): Promise<Content> {
     if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return EMPTY;
     throw storageError(thrown, `Cannot read ${path}`);
   }
-  const cluster = decode(bytes, isRememberedCluster);
+  const cluster = decode(bytes, isStoredCluster);
   const rest = decode(bytes, hasForgotten);
   const forgotten = rest?.forgotten ?? null;
-  if (cluster !== null && cluster.members.length > 0) return { found: withoutForgotten(cluster), forgotten };
+  if (cluster !== null && cluster.members.length > 0) return { found: fromStored(cluster), forgotten };
   if (rest !== null && Object.keys(rest).length === 1) return { found: null, forgotten };
   throw new HyperSyncError(codes.storageCorrupt, `The node has no data, and its cluster file ${path} is damaged.`, {
     hint: `Delete the file. If the cluster has other members, the node must join them: ${steps().enable('join')}.`,
   });
 }
 
-function withoutForgotten({ clusterId, incarnation, epoch, mechanism, members }: RememberedCluster): RememberedCluster {
-  return { clusterId, incarnation, epoch, mechanism, members };
+function fromStored({ clusterId, incarnation, epoch, mechanism, members }: StoredCluster): RememberedCluster {
+  return { clusterId, storageId: incarnation, epoch, mechanism, members };
+}
+
+function toStored({ clusterId, storageId, epoch, mechanism, members }: RememberedCluster): StoredCluster {
+  return { clusterId, incarnation: storageId, epoch, mechanism, members };
 }
 
 async function write(path: string, { found, forgotten }: Content): Promise<void> {
-  const fields = { ...found, ...(forgotten !== null && { forgotten }) };
+  const fields = { ...(found !== null && toStored(found)), ...(forgotten !== null && { forgotten }) };
   try {
     if (found === null && forgotten === null) {
       await rm(path, { force: true });

@@ -87,14 +87,14 @@ export async function durableStorage(
   if (owner.problem === MISSING && (await numbersIn(epochs)).length === 0) await owner.raiseTo(1);
   const repairs: Finding[] = [];
   const onRepair: OnFinding = (finding) => void repairs.push(finding);
-  const lives = [new GuardedFile(join(directory, 'lives')), new GuardedFile(join(directory, 'lives.copy'))] as const;
-  const storageIds = await durableStorageIds(lives, options.random ?? systemRandom, onRepair).catch(
+  const idFiles = [new GuardedFile(join(directory, 'lives')), new GuardedFile(join(directory, 'lives.copy'))] as const;
+  const storageIds = await durableStorageIds(idFiles, options.random ?? systemRandom, onRepair).catch(
     (thrown: unknown) => {
       throw withRecoverySteps(thrown, directory, null);
     },
   );
   const mark = await CheckpointMark.open(join(directory, 'checkpointed'), onRepair);
-  const storage = new DirectoryStorage(directory, { owner, lives, storageIds, mark, repairs }, options);
+  const storage = new DirectoryStorage(directory, { owner, idFiles, storageIds, mark, repairs }, options);
   // Callers wrap single methods by spreading the result.
   return {
     storageIds,
@@ -144,7 +144,7 @@ export async function readStoredGenesis(directory: string, self: NodeId): Promis
 /** The files at the top of a data directory, once they have been opened. */
 interface OpenedFiles {
   readonly owner: OwnerFile;
-  readonly lives: readonly GuardedFile[];
+  readonly idFiles: readonly GuardedFile[];
   readonly storageIds: StorageIds;
   readonly mark: CheckpointMark;
   /** What was repaired outside a scrub. The next one reports it. */
@@ -247,9 +247,9 @@ class DirectoryStorage implements Omit<NodeStorage, 'readExclusion' | 'writeExcl
   }
 
   async *scrub(onFinding: OnFinding): AsyncGenerator<number, void> {
-    const { owner, lives, mark, repairs } = this.#files;
+    const { owner, idFiles, mark, repairs } = this.#files;
     for (const finding of repairs.splice(0)) onFinding(finding);
-    const parts = [owner.file, ...lives, mark.file, ...this.#markers, ...this.#folders.values()];
+    const parts = [owner.file, ...idFiles, mark.file, ...this.#markers, ...this.#folders.values()];
     for (const part of parts) yield* part.scrub(onFinding);
     if (this.#options.scrubOthers !== undefined) yield* this.#options.scrubOthers(onFinding);
   }

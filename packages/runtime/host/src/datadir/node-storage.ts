@@ -25,7 +25,7 @@ export interface NodeStorage {
   readGenesis(epoch: number): Promise<Genesis | null>;
   /** Durably records the entry into an epoch. Once this resolves, the node never returns to an earlier epoch. */
   begin(entry: EpochEntry): Promise<void>;
-  /** Opens an epoch's disk, with the contents that the last incarnation left. */
+  /** Opens an epoch's disk, with the contents that the last run left. */
   openDisk(epoch: number): Promise<Disk>;
   /**
    * Returns the log of an epoch among the files that were last set aside, or null. It is absent without files.

@@ -1,5 +1,5 @@
 /**
- * @file Moves a damaged consensus log out of the way, so that its member can rejoin with a new incarnation, and reads
+ * @file Moves a damaged consensus log out of the way, so that its member can rejoin with a new storage ID, and reads
  * what is intact of it afterwards.
  */
 import { existsSync } from 'node:fs';
@@ -50,7 +50,7 @@ export function isBeingSetAside(dataDir: string): boolean {
 }
 
 /**
- * Moves the epochs to a new directory, and returns its path. The node is left with a new incarnation and the knowledge
+ * Moves the epochs to a new directory, and returns its path. The node is left with a new storage ID and the knowledge
  * that it has lost data, so it founds no cluster.
  *
  * @throws HS-2027 on an I/O error.

@@ -9,7 +9,7 @@ import { CORRUPT, readExpendable, type GuardedFile } from './guarded-file.ts';
 /** @internal What a data directory records about itself. */
 export interface StoredIdentity {
   /** Its storage ID. */
-  readonly incarnation: string;
+  readonly storageId: string;
   /** The ID that the founders chose; null if this node is none of them, or they have not chosen yet. */
   readonly clusterId: string | null;
   /** This node's vote on that ID, in hex; null if it has cast none. */
@@ -20,14 +20,14 @@ export interface StoredIdentity {
    */
   readonly lostIn: number;
   /** The value of `lostIn` when the node last took a new storage ID in order to rejoin; null if it never has. */
-  readonly renewedIn: number | null;
+  readonly replacedIdIn: number | null;
 }
 
 /** @internal The first storage ID that each member has presented. */
-export interface SeenIncarnations {
+export interface SeenStorageIds {
   /** The latest epoch in which this node has seen another member; 0 if none. */
   readonly epoch: number;
-  readonly incarnations: Readonly<Record<NodeId, string>>;
+  readonly storageIds: Readonly<Record<NodeId, string>>;
 }
 
 /**
@@ -42,9 +42,9 @@ export interface StorageIds {
   /** @internal */
   setIdentity(identity: StoredIdentity): void;
   /** @internal */
-  readonly seen: SeenIncarnations;
+  readonly seen: SeenStorageIds;
   /** @internal */
-  setSeen(seen: SeenIncarnations): void;
+  setSeen(seen: SeenStorageIds): void;
   /** @internal What each peer has last announced about its memory. */
   readonly capacities: Readonly<Record<NodeId, Capacity>>;
   /** @internal */
@@ -144,25 +144,25 @@ export class StorageIdTable implements StorageIds {
 
   get identity(): StoredIdentity {
     const { own, clusterId = null, foundingVote = null, forgotten = 0, renewedIn = null } = this.#current;
-    return { incarnation: own, clusterId, foundingVote, lostIn: forgotten, renewedIn };
+    return { storageId: own, clusterId, foundingVote, lostIn: forgotten, replacedIdIn: renewedIn };
   }
 
-  setIdentity({ incarnation, clusterId, foundingVote, lostIn, renewedIn }: StoredIdentity): void {
+  setIdentity({ storageId, clusterId, foundingVote, lostIn, replacedIdIn }: StoredIdentity): void {
     this.#change({
-      own: incarnation,
+      own: storageId,
       clusterId,
       forgotten: lostIn,
       ...(foundingVote !== null && { foundingVote }),
-      ...(renewedIn !== null && { renewedIn }),
+      ...(replacedIdIn !== null && { renewedIn: replacedIdIn }),
     });
   }
 
-  get seen(): SeenIncarnations {
-    return { epoch: this.#current.epoch, incarnations: this.#current.others };
+  get seen(): SeenStorageIds {
+    return { epoch: this.#current.epoch, storageIds: this.#current.others };
   }
 
-  setSeen({ epoch, incarnations }: SeenIncarnations): void {
-    this.#change({ epoch, others: incarnations });
+  setSeen({ epoch, storageIds }: SeenStorageIds): void {
+    this.#change({ epoch, others: storageIds });
   }
 
   get capacities(): Readonly<Record<NodeId, Capacity>> {

@@ -70,7 +70,7 @@ const MAX_PENDING = 65_536;
 const MAX_OVERDUE_STEPS = 1000;
 
 /**
- * Runs one incarnation of a mechanism. The mechanism is a state machine without I/O: each step takes a batch of inputs
+ * Runs one run of a mechanism. The mechanism is a state machine without I/O: each step takes a batch of inputs
  * and returns effects, which the driver carries out.
  *
  * Inputs queue up while a step runs. A step starts at the end of an event loop turn, so that all input of that turn

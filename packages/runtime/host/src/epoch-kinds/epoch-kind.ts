@@ -136,7 +136,7 @@ interface Ending {
 }
 
 /** @internal How an epoch takes over from another. A problem is a sentence for the operator; null means none. */
-interface Beginning {
+interface TakingOver {
   /** Checks before the present epoch ends whether this member's state would fit. */
   fitProblem(member: Replica, next: Successor): Promise<string | null>;
   /** Checks the application's final state. All members get the same result, so it can undo a migration. */
@@ -155,4 +155,4 @@ interface Beginning {
 }
 
 /** @internal All that the host does differently for a mechanism's guarantee. `kindOf` chooses it. */
-export interface EpochKind extends Deciding, Keeping, Ending, Beginning {}
+export interface EpochKind extends Deciding, Keeping, Ending, TakingOver {}

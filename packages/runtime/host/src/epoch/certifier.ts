@@ -106,7 +106,7 @@ export class EpochCertifier {
     void signing.then((signature) => {
       // A member without a signing key leaves the signing to the others.
       if (signature === null || this.#collection !== collection) return;
-      collection.own = { t: 'vouch', epoch: subject.epoch, beginning: subject.beginning, plugin, signature };
+      collection.own = { t: 'vouch', epoch: subject.epoch, genesis: subject.beginning, plugin, signature };
       for (const { id } of subject.members) this.sendSignature(id);
       this.#add(collection, { member: self, plugin, signature: toHex(signature) });
     });
@@ -118,9 +118,9 @@ export class EpochCertifier {
     if (own !== null && to !== this.#options.self) this.#options.send(to, own);
   }
 
-  receive(from: NodeId, { epoch, beginning, plugin, signature }: Extract<PeerMessage, { t: 'vouch' }>): void {
+  receive(from: NodeId, { epoch, genesis, plugin, signature }: Extract<PeerMessage, { t: 'vouch' }>): void {
     const collection = this.#collection;
-    if (collection === null || epoch !== collection.subject.epoch || beginning !== collection.subject.beginning) return;
+    if (collection === null || epoch !== collection.subject.epoch || genesis !== collection.subject.beginning) return;
     if (!DIGEST.test(plugin)) return;
     if (collection.signatures.has(from) || collection.checking.has(from)) return;
     if (!collection.subject.members.some(({ id }) => id === from)) return;

@@ -9,7 +9,7 @@ import { encodeEpoch, type Epoch } from './epoch.ts';
 import { packKey } from './packed-keys.ts';
 import type { RevokedKey } from './security-settings.ts';
 
-/** The space that stays free for what is added to a requested record, such as each member's incarnation. */
+/** The space that stays free for what is added to a requested record, such as each member's storage ID. */
 const RESERVED_BYTES = 2048;
 const RESERVED_BYTES_PER_MEMBER = 128;
 

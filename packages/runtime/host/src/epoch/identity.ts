@@ -1,8 +1,20 @@
 /**
  * @file The fields of an epoch record that identify the cluster and the members' data directories, and the report in
- * which a node tells its peers the same about itself. A directory's *incarnation* is its random storage ID.
+ * which a node tells its peers the same about itself. A directory's *storage ID* is its random storage ID.
  */
-import { count, flag, isObject, list, nullable, oneOf, optional, record, textUpTo } from '@hypersync/base/shape';
+import {
+  count,
+  decode,
+  encode,
+  flag,
+  isObject,
+  list,
+  nullable,
+  oneOf,
+  optional,
+  record,
+  textUpTo,
+} from '@hypersync/base/shape';
 import type { NodeId } from '@hypersync/interface';
 import { hasFeature } from '@hypersync/kv-model';
 
@@ -10,7 +22,7 @@ import { hasFeature } from '@hypersync/kv-model';
 export interface EpochIdentity {
   /** The first epoch follows from the configuration and lacks the ID, so read `Node.clusterId` instead. */
   readonly clusterId?: string;
-  /** The incarnation with which each member was admitted. A founder has no entry while it has its first one. */
+  /** The storage ID with which each member was admitted. A founder has no entry while it has its first one. */
   readonly incarnations?: Readonly<Record<NodeId, string>>;
   /** The epoch that the last forced recovery started. */
   readonly recoveredIn?: number;
@@ -22,7 +34,7 @@ interface IdentifiedEpoch extends EpochIdentity {
   readonly members: readonly { readonly id: NodeId }[];
 }
 
-/** Cluster IDs and incarnations are 32 hex digits. */
+/** Cluster IDs and storage IDs are 32 hex digits. */
 export const isRandomId = (value: unknown): value is string =>
   typeof value === 'string' && /^[0-9a-f]{32}$/.test(value);
 
@@ -38,22 +50,22 @@ export function hasIdentity({ featureVersion }: Pick<IdentifiedEpoch, 'featureVe
   return hasFeature(featureVersion, 'clusterIdentity');
 }
 
-export function incarnationIn({ incarnations = {} }: EpochIdentity, member: NodeId): string | null {
-  return Object.hasOwn(incarnations, member) ? incarnations[member]! : null;
+export function storageIdIn({ incarnations: storageIds = {} }: EpochIdentity, member: NodeId): string | null {
+  return Object.hasOwn(storageIds, member) ? storageIds[member]! : null;
 }
 
-/** Returns the last epoch whose members were listed before their incarnations were known. */
+/** Returns the last epoch whose members were listed before their storage IDs were known. */
 export function foundingEpochOf({ recoveredIn = 1 }: EpochIdentity): number {
   return recoveredIn;
 }
 
-/** Returns `next` with the identity of an earlier epoch, in which the incarnations of `admitted` are replaced. */
+/** Returns `next` with the identity of an earlier epoch, in which the storage IDs of `admitted` are replaced. */
 export function withIdentity<Next extends IdentifiedEpoch>(
   next: Next,
-  { clusterId, incarnations, recoveredIn }: EpochIdentity,
+  { clusterId, incarnations: storageIds, recoveredIn }: EpochIdentity,
   admitted: ReadonlyMap<NodeId, string> = new Map(),
 ): Next {
-  const all = [...Object.entries(incarnations ?? {}), ...admitted];
+  const all = [...Object.entries(storageIds ?? {}), ...admitted];
   const ofMembers = all.filter(([member]) => next.members.some(({ id }) => id === member));
   return {
     ...withoutIdentity(next),
@@ -64,15 +76,15 @@ export function withIdentity<Next extends IdentifiedEpoch>(
 }
 
 export function withoutIdentity<Some extends EpochIdentity>(epoch: Some): Some {
-  const { clusterId: _clusterId, incarnations: _incarnations, recoveredIn: _recoveredIn, ...rest } = epoch;
+  const { clusterId: _clusterId, incarnations: _storageIds, recoveredIn: _recoveredIn, ...rest } = epoch;
   return rest as Some;
 }
 
-/** Returns the members of both epochs whose incarnation has been replaced in between. */
+/** Returns the members of both epochs whose storage ID has been replaced in between. */
 export function replacedBetween(before: IdentifiedEpoch, after: IdentifiedEpoch): readonly NodeId[] {
   if (!hasIdentity(before)) return [];
   const staying = after.members.map(({ id }) => id).filter((id) => before.members.some((one) => one.id === id));
-  return staying.filter((id) => incarnationIn(after, id) !== incarnationIn(before, id));
+  return staying.filter((id) => storageIdIn(after, id) !== storageIdIn(before, id));
 }
 
 /**
@@ -81,12 +93,12 @@ export function replacedBetween(before: IdentifiedEpoch, after: IdentifiedEpoch)
  * - `blank`: it has no data, and waits to be admitted.
  * - `lost`: likewise, but it has damaged or outdated files, which may be the last of the cluster's data.
  */
-export type Standing = 'founding' | 'member' | 'blank' | 'lost';
+export type MemberStatus = 'founding' | 'member' | 'blank' | 'lost';
 
-/** The new incarnations of members that have lost their data. */
+/** The new storage IDs of members that have lost their data. */
 export interface Readmission {
   readonly clusterId: string;
-  readonly incarnations: ReadonlyMap<NodeId, string>;
+  readonly storageIds: ReadonlyMap<NodeId, string>;
 }
 
 /** Why a member does not support a request to rejoin. */
@@ -104,7 +116,7 @@ export const MAX_UNREACHED = 1024;
 
 export interface IdentityReport {
   readonly t: 'identity';
-  readonly standing: Standing;
+  readonly status: MemberStatus;
   /** @internal Whether the sender still lacks writes that its peers had when it was admitted. */
   readonly lacksWrites?: boolean;
   /** @internal The members that the sender cannot count on. Omitted if there are none, or its epoch has no rounds. */
@@ -113,7 +125,7 @@ export interface IdentityReport {
   readonly phase?: string;
   /** The ID that the sender has or remembers. */
   readonly clusterId: string | null;
-  readonly incarnation: string;
+  readonly storageId: string;
   /** Distinguishes the sender's process from others with the same name. */
   readonly process: string;
   /** The last epoch in which the sender knows that it has taken part; 0 if none. */
@@ -123,11 +135,11 @@ export interface IdentityReport {
   /** Whether the sender has been running since it helped to found the cluster. */
   readonly isWitness: boolean;
   readonly asksToRejoin: boolean;
-  /** The sender's signature of its incarnation, in hex; empty unless it asks and has a key. */
+  /** The sender's signature of its storage ID, in hex; empty unless it asks and has a key. */
   readonly signature: string;
   /** The requests to rejoin that the sender supports. */
-  readonly supported: readonly { readonly id: NodeId; readonly incarnation: string }[];
-  /** The incarnation with which the receiver votes, as far as the sender knows. */
+  readonly supported: readonly { readonly id: NodeId; readonly storageId: string }[];
+  /** The storage ID with which the receiver votes, as far as the sender knows. */
   readonly expected: string | null;
   readonly refusal: RejoinRefusal | null;
   /** @internal Whether the sender reaches a quorum of members with data. Only a peer without data is told. */
@@ -139,7 +151,14 @@ export interface IdentityReport {
 const isNames = list(textUpTo(64));
 const isUnreached = (value: unknown): value is readonly NodeId[] => isNames(value) && value.length <= MAX_UNREACHED;
 
-export const isIdentityReport = record<IdentityReport>({
+/** The JSON form of a report, with the field names that earlier releases expect. */
+interface EncodedReport extends Omit<IdentityReport, 'status' | 'storageId' | 'supported'> {
+  readonly standing: MemberStatus;
+  readonly incarnation: string;
+  readonly supported: readonly { readonly id: NodeId; readonly incarnation: string }[];
+}
+
+const isEncodedReport = record<EncodedReport>({
   t: oneOf('identity'),
   standing: oneOf('founding', 'member', 'blank', 'lost'),
   lacksWrites: optional(flag),
@@ -153,12 +172,29 @@ export const isIdentityReport = record<IdentityReport>({
   isWitness: flag,
   asksToRejoin: flag,
   signature: textUpTo(128),
-  supported: list(record<IdentityReport['supported'][number]>({ id: textUpTo(64), incarnation: isRandomId })),
+  supported: list(record<EncodedReport['supported'][number]>({ id: textUpTo(64), incarnation: isRandomId })),
   expected: nullable(textUpTo(128)),
   refusal: nullable(oneOf('wrong-key', 'duplicate', 'too-often')),
   hasQuorum: optional(flag),
   isReady: optional(flag),
 });
+
+/** @internal Encodes a report for a peer. */
+export function encodeIdentityReport(report: IdentityReport): Uint8Array {
+  const { t, status, phase, lacksWrites, unreached, clusterId, storageId, ...rest } = report;
+  const supported = report.supported.map(({ id, storageId: incarnation }) => ({ id, incarnation }));
+  const head = { t, standing: status, phase, lacksWrites, unreached, clusterId, incarnation: storageId };
+  return encode({ ...head, ...rest, supported });
+}
+
+/** @internal Decodes a peer's report. Returns null if the bytes are malformed. */
+export function decodeIdentityReport(bytes: Uint8Array): IdentityReport | null {
+  const encoded = decode(bytes, isEncodedReport);
+  if (encoded === null) return null;
+  const { standing: status, incarnation: storageId, ...rest } = encoded;
+  const supported = encoded.supported.map(({ id, incarnation }) => ({ id, storageId: incarnation }));
+  return { ...rest, status, storageId, supported };
+}
 
 export const ALARM_KINDS = ['foreign-cluster', 'duplicate-member', 'unproven-epoch'] as const;
 

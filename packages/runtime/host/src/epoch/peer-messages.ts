@@ -1,8 +1,7 @@
-import { decode, encode } from '@hypersync/base/shape';
 import { AbiReader, AbiWriter, readVector, writeVector, type VersionVector } from '@hypersync/interface';
 import { CALL_TAGS, readCallMessage, writeCallMessage, type CallMessage } from './messages/calls.ts';
 import { readCapacity, writeCapacity, type CapacityMessage } from './messages/capacity.ts';
-import { isIdentityReport, type IdentityReport } from './identity.ts';
+import { decodeIdentityReport, encodeIdentityReport, type IdentityReport } from './identity.ts';
 import { readVitals, writeVitals, type Vitals } from './messages/vitals.ts';
 import { readTransferMessage, TRANSFER_TAGS, writeTransferMessage, type TransferMessage } from './transfer-messages.ts';
 
@@ -16,9 +15,9 @@ export const PEER_CHANNEL = 0;
  * - `want` requests, and `part` returns, one chunk of a genesis, for a member that missed the end of an epoch.
  * - `prepare` asks a member to run the preflight checks for an epoch. `ready` answers, with an empty `problem` on
  *   success. `over` says that the sender has stopped preparing.
- * - `life` is the handshake message on every lane. It carries the sender's storage ID and the digest of its epoch
+ * - `handshake` is the handshake message on every lane. It carries the sender's storage ID and the digest of its epoch
  *   record.
- * - `forgot` says that the receiver presented a different storage ID earlier in this epoch.
+ * - `data-lost` says that the receiver presented a different storage ID earlier in this epoch.
  * - `vouch` carries the sender's signature for the epoch certificate.
  * - `progress` is the sender's periodic {@link Progress} report.
  * - `supports` is the sender's {@link Declaration} of what its build can do.
@@ -62,12 +61,19 @@ export type PeerMessage =
   | { readonly t: 'prepare'; readonly id: number; readonly epoch: Uint8Array }
   | { readonly t: 'ready'; readonly id: number; readonly problem: string }
   | { readonly t: 'over' }
-  | { readonly t: 'life'; readonly epoch: number; readonly record: string; readonly life: string }
-  | { readonly t: 'forgot'; readonly epoch: number }
+  | {
+      readonly t: 'handshake';
+      readonly epoch: number;
+      readonly record: string;
+      /** @internal */
+      readonly introduction: string;
+    }
+  | { readonly t: 'data-lost'; readonly epoch: number }
   | {
       readonly t: 'vouch';
       readonly epoch: number;
-      readonly beginning: string;
+      /** @internal */
+      readonly genesis: string;
       readonly plugin: string;
       readonly signature: Uint8Array;
     };
@@ -149,8 +155,8 @@ const TAGS = [
   'prepare',
   'ready',
   'vouch',
-  'life',
-  'forgot',
+  'handshake',
+  'data-lost',
   'over',
   'progress',
   'outdated',
@@ -194,19 +200,19 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
     case 'over':
       break;
     case 'identity':
-      writer.bytes(encode(message));
+      writer.bytes(encodeIdentityReport(message));
       break;
-    case 'life':
+    case 'handshake':
       writer.uint(message.epoch);
       writer.text(message.record);
-      writer.text(message.life);
+      writer.text(message.introduction);
       break;
-    case 'forgot':
+    case 'data-lost':
       writer.uint(message.epoch);
       break;
     case 'vouch':
       writer.uint(message.epoch);
-      writer.text(message.beginning);
+      writer.text(message.genesis);
       writer.text(message.plugin);
       writer.bytes(message.signature);
       break;
@@ -328,18 +334,18 @@ function read(reader: AbiReader, t: PeerMessage['t'] | undefined): PeerMessage |
     case 'over':
       return { t };
     case 'identity':
-      return decode(reader.bytes(), isIdentityReport);
+      return decodeIdentityReport(reader.bytes());
     case 'capacity':
       return readCapacity(reader);
-    case 'life':
-      return { t, epoch: reader.uint(), record: readBoundedText(reader), life: readBoundedText(reader) };
-    case 'forgot':
+    case 'handshake':
+      return { t, epoch: reader.uint(), record: readBoundedText(reader), introduction: readBoundedText(reader) };
+    case 'data-lost':
       return { t, epoch: reader.uint() };
     case 'vouch':
       return {
         t,
         epoch: reader.uint(),
-        beginning: reader.text(),
+        genesis: reader.text(),
         plugin: reader.text(),
         signature: reader.bytes(),
       };

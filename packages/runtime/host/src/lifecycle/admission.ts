@@ -1,9 +1,9 @@
-/** @file The rules that keep a node from voting with an incarnation that the cluster has not admitted. */
+/** @file The rules that keep a node from voting with a storage ID that the cluster has not admitted. */
 import { isDeepStrictEqual } from 'node:util';
 import { sha512Hex, toUtf8 } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Epoch } from '../epoch/epoch.ts';
-import { foundingEpochOf, hasIdentity, incarnationIn, withIdentity } from '../epoch/identity.ts';
+import { foundingEpochOf, hasIdentity, storageIdIn, withIdentity } from '../epoch/identity.ts';
 import {
   clusterIdOf,
   connectedOf,
@@ -16,24 +16,24 @@ import {
 import { peerOf, reportersOf } from './peer.ts';
 import { basePhase, updateMemory, type Draft, type Lifecycle } from './state.ts';
 
-/** With `replaced`, another incarnation has taken the place of the one with which the node has been voting. */
+/** With `replaced`, another storage ID has taken the place of the one with which the node has been voting. */
 type Entry = 'allowed' | 'refused' | 'replaced';
 
 /**
  * Judges whether a node may enter a later epoch that lists it. This alone keeps a blank node from voting as its former
- * self. The peers check it too, but only those that have met the former incarnation.
+ * self. The peers check it too, but only those that have met the former storage ID.
  */
 export function judgeEntry(node: Lifecycle, epoch: Epoch): Entry {
   if (node.setup.identity === null) return 'allowed';
-  const { incarnation, lostIn } = node.memory.identity;
-  const named = incarnationIn(epoch, node.setup.self);
+  const { storageId, lostIn } = node.memory.identity;
+  const named = storageIdIn(epoch, node.setup.self);
   const { kind } = basePhase(node);
-  if (kind === 'voting') return named === null || named === incarnation ? 'allowed' : 'replaced';
+  if (kind === 'voting') return named === null || named === storageId ? 'allowed' : 'replaced';
 
   const keepsOwnWrites = kind === 'outdated' && hasIdentity(node.epoch!.record);
-  if (keepsOwnWrites || incarnation !== node.saved.identity.incarnation || epoch.number <= lostIn) return 'refused';
-  if (named !== null) return named === incarnation ? 'allowed' : 'refused';
-  return hasUnusedPlace(node, epoch) ? 'allowed' : 'refused';
+  if (keepsOwnWrites || storageId !== node.saved.identity.storageId || epoch.number <= lostIn) return 'refused';
+  if (named !== null) return named === storageId ? 'allowed' : 'refused';
+  return acceptsAnyStorageId(node, epoch) ? 'allowed' : 'refused';
 }
 
 /** Whether a later epoch lists the node's name with another key than both its own epoch and its cluster file. */
@@ -45,46 +45,45 @@ export function hasSuccessorIn(node: Lifecycle, epoch: Epoch): boolean {
   return !own.includes('') && keyIn(epoch) !== '' && !own.includes(keyIn(epoch));
 }
 
-/** Whether an epoch takes any incarnation of this node, and none seems to have entered it. */
-function hasUnusedPlace(node: Lifecycle, epoch: Epoch): boolean {
+/** Whether an epoch takes any storage ID of this node, and none seems to have entered it. */
+function acceptsAnyStorageId(node: Lifecycle, epoch: Epoch): boolean {
   if (hasIdentity(epoch) && epoch.number !== foundingEpochOf(epoch)) return false;
   // A peer on an old copy may not know that this node has entered the epoch, so its lack of objection proves nothing.
-  const standings = connectedOf(node).map((id) => peerOf(node, id).report?.standing);
-  if (standings.includes('lost') && standings.every(isWithoutData)) return false;
-  const objectors = reportersOf(node, (report) => report.epoch === epoch.number && isObjection(node, report));
-  return epoch.number > lastEpochOf(node) && !isCredible(node, objectors);
+  const statuses = connectedOf(node).map((id) => peerOf(node, id).report?.status);
+  if (statuses.includes('lost') && statuses.every(isWithoutData)) return false;
+  const objectingPeers = reportersOf(node, (report) => report.epoch === epoch.number && isObjection(node, report));
+  return epoch.number > lastEpochOf(node) && !isCredible(node, objectingPeers);
 }
 
 /** Puts an epoch into the cluster file. That precedes the node's first vote in it. */
 export function remember(node: Draft, { number: epoch, mechanism, members, clusterId }: Epoch): void {
-  const { incarnation, clusterId: founded } = node.memory.identity;
-  const cluster = { clusterId: clusterId ?? founded, incarnation, epoch, mechanism, members };
+  const { storageId, clusterId: founded } = node.memory.identity;
+  const cluster = { clusterId: clusterId ?? founded, storageId, epoch, mechanism, members };
   if (!isDeepStrictEqual(cluster, node.memory.cluster)) updateMemory(node, { cluster });
 }
 
 /**
- * Whether the cluster file proves that the data directory has been in a later epoch than this. A file without an
- * incarnation proves nothing, because a deployment has written it for the whole cluster.
+ * Whether the cluster file proves that the data directory has been in a later epoch than this. A file without a
+ * storage ID proves nothing, because a deployment has written it for the whole cluster.
  */
 export function isOldCopy({ setup, memory: { cluster, identity } }: Lifecycle, epoch: Epoch): boolean {
-  if (cluster === null || cluster.epoch <= epoch.number || cluster.incarnation === '') return false;
+  if (cluster === null || cluster.epoch <= epoch.number || cluster.storageId === '') return false;
   const isOwnCluster = cluster.clusterId !== null && cluster.clusterId === (epoch.clusterId ?? identity.clusterId);
   // Nobody else has a newer state of a cluster of one.
   const hasOthers = cluster.members.some(({ id }) => id !== setup.self);
-  return hasOthers && (isOwnCluster || cluster.incarnation === identity.incarnation);
+  return hasOthers && (isOwnCluster || cluster.storageId === identity.storageId);
 }
 
 /**
- * Adds the cluster's ID and the incarnations of new members to the request for the next epoch. A cluster without an ID
- * derives one from its members' random incarnations, so that the requests of several members are the same.
+ * Adds the cluster's ID and the storage IDs of new members to the request for the next epoch. A cluster without an ID
+ * derives one from its members' random storage IDs, so that the requests of several members are the same.
  */
 export function identifyEpoch(node: Lifecycle, current: Epoch, next: Epoch): Epoch {
   if (node.setup.identity === null || !hasIdentity(next)) return next;
   const reported = new Map<NodeId, string>();
   for (const { id } of next.members) {
-    const incarnation =
-      id === node.setup.self ? node.memory.identity.incarnation : peerOf(node, id).report?.incarnation;
-    if (incarnation !== undefined) reported.set(id, incarnation);
+    const storageId = id === node.setup.self ? node.memory.identity.storageId : peerOf(node, id).report?.storageId;
+    if (storageId !== undefined) reported.set(id, storageId);
   }
   const clusterId = clusterIdOf(node) ?? sha512Hex(toUtf8([...reported.values()].join())).slice(0, 32);
   if (hasIdentity(current)) for (const { id } of current.members) reported.delete(id);

@@ -17,7 +17,7 @@ import {
   isMemberOf,
   isWithoutData,
   lastEpochOf,
-  standingOf,
+  statusOf,
 } from './knowledge.ts';
 import { peerOf, updatePeer } from './peer.ts';
 import { refusalFor, supportedBy } from './readmitting.ts';
@@ -63,21 +63,21 @@ function textOf(commonText: string, { expected, refusal, hasQuorum }: ReceiverPa
 
 function commonPartOf(node: Lifecycle): CommonPart {
   const { setup, facts, memory, proof, founding } = node;
-  const { incarnation } = memory.identity;
-  const [standing, epoch] = [standingOf(node), lastEpochOf(node)];
-  const mayAsk = awaitsAdmission(node) && setup.identity?.rejoins === true && proof?.incarnation === incarnation;
+  const { storageId } = memory.identity;
+  const [status, epoch] = [statusOf(node), lastEpochOf(node)];
+  const mayAsk = awaitsAdmission(node) && setup.identity?.rejoins === true && proof?.storageId === storageId;
   const signature = mayAsk ? proof.signature : null;
   return {
     t: 'identity',
-    standing,
+    status,
     phase: node.phase.kind,
     ...(facts.lacksWrites && { lacksWrites: true }),
     ...(facts.unreached.length > 0 && { unreached: facts.unreached.slice(0, MAX_UNREACHED) }),
     clusterId: clusterIdOf(node),
-    incarnation,
+    storageId,
     process: setup.process,
     epoch,
-    vote: epoch === 1 && !isWithoutData(standing) ? toHex(encodeVote(foundingVoteOf(node))) : null,
+    vote: epoch === 1 && !isWithoutData(status) ? toHex(encodeVote(foundingVoteOf(node))) : null,
     isWitness: founding.isWitness,
     asksToRejoin: signature !== null,
     signature: signature ?? '',
@@ -87,11 +87,11 @@ function commonPartOf(node: Lifecycle): CommonPart {
   };
 }
 
-function partFor(node: Lifecycle, peer: NodeId, { standing }: CommonPart): ReceiverPart {
+function partFor(node: Lifecycle, peer: NodeId, { status }: CommonPart): ReceiverPart {
   return {
     expected: expectedOf(node, peer),
     refusal: refusalFor(node, peer),
-    ...(standing === 'member' && !hasData(node, peer) && { hasQuorum: isInQuorum(node) }),
+    ...(status === 'member' && !hasData(node, peer) && { hasQuorum: isInQuorum(node) }),
   };
 }
 

@@ -15,12 +15,12 @@ import {
   isForeign,
   isMemberOf,
   isMisconfigured,
-  isOff,
+  isPortClosed,
   isQuorum,
   knownClusterOf,
   newcomersOf,
   othersOf,
-  standingOf,
+  statusOf,
   trustedBy,
 } from './knowledge.ts';
 import { peerOf, peersWhere, updatePeer, type Announcement } from './peer.ts';
@@ -55,7 +55,7 @@ export function onAnnouncement(node: Draft, from: NodeId, announcement: Announce
   updatePeer(node, from, { announcement, aheadSince: announcement.epoch > epoch ? (aheadSince ?? now) : null });
   if (announcement.epoch < epoch && isAnnouncementDue(node, from, now)) announce(node, from);
   // The notice is repeated, because the lane for it may not have been connected when the peer's handshake arrived.
-  if (mismatch === 'forgetful') node.effects.push({ kind: 'send', to: from, message: { t: 'forgot', epoch } });
+  if (mismatch === 'lost-data') node.effects.push({ kind: 'send', to: from, message: { t: 'data-lost', epoch } });
 }
 
 /** Call when the epoch that the node announces has changed. It drops what held only for the former one. */
@@ -114,7 +114,7 @@ export function startAsking(node: Draft): void {
 /** A restarted member stops asking when each peer has announced its epoch, is not running, or has had its time. */
 export function finishAsking(node: Draft): void {
   if (node.asksUntil === null) return;
-  const isSilent = (id: NodeId): boolean => peerOf(node, id).announcement === null && !isOff(node, id);
+  const isSilent = (id: NodeId): boolean => peerOf(node, id).announcement === null && !isPortClosed(node, id);
   if (node.facts.now >= node.asksUntil || !othersOf(node).some(isSilent)) node.asksUntil = null;
 }
 
@@ -137,7 +137,7 @@ export function announcersOf(node: Lifecycle, digest: string): readonly NodeId[]
 
 /** Whether nothing suggests that a peer has another cluster. An operator may add a blank node to any. */
 export function isOwnCluster(node: Lifecycle, id: NodeId): boolean {
-  return !isMisconfigured(node, id) && (!isForeign(node, id) || standingOf(node) === 'blank');
+  return !isMisconfigured(node, id) && (!isForeign(node, id) || statusOf(node) === 'blank');
 }
 
 function isProof(node: Lifecycle, announcers: readonly NodeId[]): boolean {

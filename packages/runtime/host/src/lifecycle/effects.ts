@@ -1,7 +1,7 @@
 /** @file What the lifecycle asks of its runner. Where an effect has a result, the runner returns it as an event. */
 import type { HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import type { SeenIncarnations, StoredIdentity } from '../datadir/storage-ids.ts';
+import type { SeenStorageIds, StoredIdentity } from '../datadir/storage-ids.ts';
 import type { ClusterMember, EpochEntry, Genesis } from '../epoch/epoch.ts';
 import type { IdentityChange, Readmission } from '../epoch/identity.ts';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
@@ -14,16 +14,16 @@ export type Effect =
   | { readonly kind: 'connect' }
   /** Change the data directory's record. The log acknowledges no write before the change is durable. */
   | { readonly kind: 'set-identity'; readonly identity: StoredIdentity }
-  | { readonly kind: 'set-seen'; readonly seen: SeenIncarnations }
+  | { readonly kind: 'set-seen'; readonly seen: SeenStorageIds }
   /** Make the latest `memory` durable. The result is `saved`. */
   | { readonly kind: 'save' }
   /** Sign `rejoinStatement` for this node. The result is `signed`. */
-  | { readonly kind: 'sign'; readonly incarnation: string }
+  | { readonly kind: 'sign'; readonly storageId: string }
   /** Verify a member's signature of `rejoinStatement`. The result is `verified`. */
   | {
       readonly kind: 'verify';
       readonly member: ClusterMember;
-      readonly incarnation: string;
+      readonly storageId: string;
       readonly signature: string;
     }
   /** Look for writes that only this node has, and keep its files aside if it has none. The result is `inspected`. */
@@ -44,7 +44,7 @@ export type Effect =
   | { readonly kind: 'deliver-early' }
   /** Stop the mechanism for the rest of its epoch. */
   | { readonly kind: 'retire'; readonly reason: HyperSyncError }
-  /** Ask the members for an epoch with these incarnations. It is repeated until the present epoch has ended. */
+  /** Ask the members for an epoch with these storage IDs. It is repeated until the present epoch has ended. */
   | { readonly kind: 'readmit'; readonly readmission: Readmission }
   | { readonly kind: 'report'; readonly error: HyperSyncError }
   | { readonly kind: 'log'; readonly change: IdentityChange };

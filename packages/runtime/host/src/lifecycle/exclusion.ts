@@ -68,20 +68,20 @@ export function judgeRefusals(node: Draft): void {
 }
 
 /**
- * A peer proves that its cluster is the older one by knowing an earlier incarnation of this node. That does not count
+ * A peer proves that its cluster is the older one by knowing an earlier storage ID of this node. That does not count
  * after a rebuild: if this cluster has a member of its own under the peer's name, or has forgotten the older one.
  */
 export function checkForOlderCluster(node: Draft): void {
   const { record, descriptor } = node.epoch!;
-  const objectors = reportersOf(node, (report, id) => {
+  const objectingPeers = reportersOf(node, (report, id) => {
     // A handshake arrives before the report, so the last report may be from another data directory with that name.
-    if (peerOf(node, id).introduction?.incarnation !== report.incarnation) return false;
-    if (!isObjection(node, report) || leftoversOf(node).includes(id)) return false;
-    const isOwnName = (expectedOf(node, id) ?? report.incarnation) === report.incarnation;
+    if (peerOf(node, id).introduction?.storageId !== report.storageId) return false;
+    if (!isObjection(node, report) || formerClusterPeersOf(node).includes(id)) return false;
+    const isOwnName = (expectedOf(node, id) ?? report.storageId) === report.storageId;
     return isOwnName && (isForeign(node, id) || (record.number === 1 && report.epoch > 1));
   });
-  if (!isCredible(node, objectors)) return;
-  if (!objectors.some((id) => isForeign(node, id))) return withdraw(node);
+  if (!isCredible(node, objectingPeers)) return;
+  if (!objectingPeers.some((id) => isForeign(node, id))) return withdraw(node);
 
   const isNew = node.founding.isDone && record.number === 1;
   if (isNew && kindOf(descriptor).hasLog && node.facts.isUnused) {
@@ -93,7 +93,7 @@ export function checkForOlderCluster(node: Draft): void {
 }
 
 /** Returns the peers that are left over from a cluster which the operator gave up, unless they are its majority. */
-function leftoversOf(node: Lifecycle): readonly NodeId[] {
+function formerClusterPeersOf(node: Lifecycle): readonly NodeId[] {
   const forgotten = node.setup.identity?.clusterFile.forgotten ?? null;
   if (forgotten === null) return [];
   const peers = reportersOf(node, ({ clusterId }, id) => clusterId === forgotten.clusterId && isForeign(node, id));

@@ -25,7 +25,7 @@ import {
   knownClusterOf,
   lastEpochOf,
   othersOf,
-  standingOf,
+  statusOf,
 } from './knowledge.ts';
 import { peerOf, peersWhere, reportersOf } from './peer.ts';
 import { basePhase, votes, type Lifecycle, type Phase } from './state.ts';
@@ -101,7 +101,7 @@ export function explainWaiting(node: Lifecycle): string | null {
   if (identity === null) return null;
   if (node.replacedIn !== null) return explainReplaced(node);
   if (basePhase(node).kind === 'old-copy') return explainOldCopy(node);
-  if (standingOf(node) === 'founding') return explainFounder(node);
+  if (statusOf(node) === 'founding') return explainFounder(node);
   if (!awaitsAdmission(node)) return null;
   if (lastEpochOf(node) === 0 && reportersOf(node, (report) => isObjection(node, report)).length === 0) return null;
   return `Node "${self}" has lost its data, and waits to rejoin its cluster. ${nextStep(node)}`;
@@ -168,7 +168,7 @@ function quorumStep(node: Lifecycle): string {
   if (hasQuorum(node))
     return 'The other members are a quorum. If they do not admit it soon, run hypersync status on one of them.';
   const [others, connected] = [othersOf(node), connectedOf(node)];
-  if (others.every((id) => connected.includes(id) && isWithoutData(peerOf(node, id).report?.standing)))
+  if (others.every((id) => connected.includes(id) && isWithoutData(peerOf(node, id).report?.status)))
     return `No member has its data. Put the data directories back, or ${rebuild(node)}.`;
   const away = others.filter((id) => !connected.includes(id));
   const first =
@@ -207,8 +207,8 @@ export function absenceOf(node: Lifecycle, id: NodeId): string | null {
   const { mismatch, announcement } = peerOf(node, id);
   const problem = node.setup.identity === null ? null : identityProblem(node, id);
   if (problem !== null) return problem;
-  if (mismatch === 'stranger') return 'it belongs to another cluster or is configured differently';
-  if (mismatch === 'forgetful') return 'it rejoined with a different data directory';
+  if (mismatch === 'other-record') return 'it belongs to another cluster or is configured differently';
+  if (mismatch === 'lost-data') return 'it rejoined with a different data directory';
   return announcement?.runs === false ? 'its mechanism is not running, or it is still fetching the state' : null;
 }
 
@@ -226,11 +226,11 @@ export function conditionOf(node: Lifecycle, id: NodeId): Condition | null {
 function identityProblem(node: Lifecycle, id: NodeId): string | null {
   if (isForeign(node, id)) return 'it belongs to another cluster';
   const { report, introduction } = peerOf(node, id);
-  const isAdmitted = report?.standing === 'blank' && report.incarnation === expectedOf(node, id);
-  if (isWithoutData(report?.standing) && !isAdmitted) return 'it has lost its data, or has an old copy of it';
+  const isAdmitted = report?.status === 'blank' && report.storageId === expectedOf(node, id);
+  if (isWithoutData(report?.status) && !isAdmitted) return 'it has lost its data, or has an old copy of it';
   if (isMisconfigured(node, id)) return null;
-  if (introduction?.incarnation === '' && !isAdmitted) return 'it has not joined the cluster yet';
-  return standingOf(node) === 'founding' && !votes(node) ? 'this node has not joined the cluster yet' : null;
+  if (introduction?.storageId === '' && !isAdmitted) return 'it has not joined the cluster yet';
+  return statusOf(node) === 'founding' && !votes(node) ? 'this node has not joined the cluster yet' : null;
 }
 
 /**

@@ -14,12 +14,12 @@ import {
   isCredible,
   isMisconfigured,
   isObjection,
-  isOff,
+  isPortClosed,
   isQuorum,
   isWithoutData,
   lastEpochOf,
   othersOf,
-  standingOf,
+  statusOf,
 } from './knowledge.ts';
 import { peerOf, reportersOf } from './peer.ts';
 import { withdraw } from './rejoining.ts';
@@ -50,13 +50,13 @@ export function holdsMechanism(node: Lifecycle): boolean {
 }
 
 /** Whether this node or a peer has just connected as a founder, and is about to vote. */
-export function isSettling(node: Lifecycle): boolean {
+export function isAboutToVote(node: Lifecycle): boolean {
   if (node.setup.identity === null || node.facts.now - node.connectedAt > FOUNDING_MS) return false;
   const connected = connectedOf(node);
-  if (lastEpochOf(node) !== 1 || isWithoutData(standingOf(node))) return false;
+  if (lastEpochOf(node) !== 1 || isWithoutData(statusOf(node))) return false;
   const isJoining = (id: NodeId): boolean => {
     const { introduction, report } = peerOf(node, id);
-    return introduction?.incarnation === '' && !isWithoutData(report?.standing);
+    return introduction?.storageId === '' && !isWithoutData(report?.status);
   };
   return isQuorum(node, [node.setup.self, ...connected]) && (!votes(node) || connected.some(isJoining));
 }
@@ -67,7 +67,7 @@ export function isSettling(node: Lifecycle): boolean {
  */
 export function hasSignsOfCluster(node: Lifecycle): boolean {
   const knowing = reportersOf(node, (report) => {
-    const hasHistory = report.epoch > (isWithoutData(report.standing) && !votes(node) ? 0 : 1);
+    const hasHistory = report.epoch > (isWithoutData(report.status) && !votes(node) ? 0 : 1);
     return hasHistory || report.clusterId !== null || isObjection(node, report);
   });
   return knowing.length > 0 || node.facts.links.some((link) => (parseNonMember(link).epoch ?? 0) > 1);
@@ -84,9 +84,9 @@ function updateFounding(node: Draft, change: Partial<Founding>): void {
 
 function findCluster(node: Draft): Outcome {
   const { cluster, identity } = node.memory;
-  if (cluster !== null && cluster.incarnation !== identity.incarnation) return 'too-late';
-  const objectors = reportersOf(node, (report) => isObjection(node, report));
-  if (isCredible(node, objectors)) return 'too-late';
+  if (cluster !== null && cluster.storageId !== identity.storageId) return 'too-late';
+  const objectingPeers = reportersOf(node, (report) => isObjection(node, report));
+  if (isCredible(node, objectingPeers)) return 'too-late';
   if (!node.founding.hasAsked) ask(node);
 
   const clusterId = chosenId(knownVotes(node));
@@ -103,7 +103,7 @@ function ask(node: Draft): void {
   const beganAt = node.founding.beganAt ?? now;
   // The transport has no links yet when the node enters its epoch.
   const asked = [...othersOf(node), ...links.map(({ id }) => id)];
-  const isSilent = asked.some((id) => peerOf(node, id).report === null && !isOff(node, id));
+  const isSilent = asked.some((id) => peerOf(node, id).report === null && !isPortClosed(node, id));
   const hasAsked = now - beganAt >= Math.max(listenMs(node), isSilent ? ASK_MS : 0);
   updateFounding(node, { beganAt, votedAt: now, hasAsked });
 }
@@ -157,9 +157,9 @@ function followFounded(node: Lifecycle): Outcome {
     // A peer that has lost its data may be the only other founder that knows the outcome.
     const knowing = reportersOf(node, (report, id) => report.clusterId === clusterId && !isMisconfigured(node, id));
     if (acceptedId(foundingVoteOf(node)) === clusterId && isCredible(node, knowing)) return { clusterId };
-    const founded = knowing.filter((id) => peerOf(node, id).report!.standing === 'member');
+    const founded = knowing.filter((id) => peerOf(node, id).report!.status === 'member');
     if (!isCredible(node, founded)) continue;
-    // Those that knew an earlier incarnation may be gone. A node that has served follows like any member.
+    // Those that knew an earlier storage ID may be gone. A node that has served follows like any member.
     const movedOn = founded.filter((id) => peerOf(node, id).report!.epoch > 1);
     if (isCredible(node, movedOn) && !hasServedAlone(node)) return 'too-late';
     if (node.founding.hasAsked && isFirstStart(node, founded)) return { clusterId };

@@ -2,7 +2,13 @@
 import type { Descriptor, NodeId } from '@hypersync/interface';
 import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
 import { faultModelOf, faultyStores, includesHonestMember, type FaultModel } from '../epoch/fault-model.ts';
-import { foundingEpochOf, hasIdentity, incarnationIn, type IdentityReport, type Standing } from '../epoch/identity.ts';
+import {
+  foundingEpochOf,
+  hasIdentity,
+  storageIdIn,
+  type IdentityReport,
+  type MemberStatus,
+} from '../epoch/identity.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { peerOf } from './peer.ts';
@@ -26,7 +32,7 @@ export function isUnfounded({ setup, memory }: Lifecycle, epoch: Epoch | undefin
 }
 
 /** Returns the summary of the node's phase that all releases understand. */
-export function standingOf(node: Lifecycle): Standing {
+export function statusOf(node: Lifecycle): MemberStatus {
   const { epoch, memory } = node;
   if (epoch === null) return memory.identity.lostIn > 0 ? 'lost' : 'blank';
   const { kind } = basePhase(node);
@@ -35,8 +41,8 @@ export function standingOf(node: Lifecycle): Standing {
   return isUnfounded(node, epoch.record) ? 'founding' : 'member';
 }
 
-export function isWithoutData(standing: Standing | undefined): boolean {
-  return standing === 'blank' || standing === 'lost';
+export function isWithoutData(status: MemberStatus | undefined): boolean {
+  return status === 'blank' || status === 'lost';
 }
 
 export function awaitsAdmission(node: Lifecycle): boolean {
@@ -48,7 +54,7 @@ export function announcedEpochOf(node: Lifecycle): number {
   return awaitsAdmission(node) ? 0 : node.epoch!.record.number;
 }
 
-/** Returns the last epoch in which the node may have voted, with any incarnation, as far as it knows. */
+/** Returns the last epoch in which the node may have voted, with any storage ID, as far as it knows. */
 export function lastEpochOf({ epoch, memory }: Lifecycle): number {
   return Math.max(epoch?.record.number ?? memory.cluster?.epoch ?? 0, memory.identity.lostIn);
 }
@@ -56,7 +62,7 @@ export function lastEpochOf({ epoch, memory }: Lifecycle): number {
 /** Whether the cluster file knows later members than the data directory does. */
 export function followsClusterFile(node: Lifecycle): boolean {
   const { epoch, memory } = node;
-  return (memory.cluster?.epoch ?? 0) > (epoch?.record.number ?? 0) && isWithoutData(standingOf(node));
+  return (memory.cluster?.epoch ?? 0) > (epoch?.record.number ?? 0) && isWithoutData(statusOf(node));
 }
 
 export function knownClusterOf(node: Lifecycle): KnownCluster {
@@ -86,7 +92,7 @@ export function connectedOf({ facts }: Lifecycle): readonly NodeId[] {
 }
 
 /** Whether a peer's host has refused the connection, so that no node runs there. Any other failure leaves that open. */
-export function isOff({ facts }: Lifecycle, peer: NodeId): boolean {
+export function isPortClosed({ facts }: Lifecycle, peer: NodeId): boolean {
   return facts.links.some(({ id, problem }) => id === peer && problem?.includes('ECONNREFUSED') === true);
 }
 
@@ -99,7 +105,7 @@ export function isQuorum(node: Lifecycle, ids: readonly NodeId[]): boolean {
 
 /** Whether a peer has its data. Nodes before release 0.4.0 send no reports, and count as having it. */
 export function hasData(node: Lifecycle, id: NodeId): boolean {
-  return (peerOf(node, id).report?.standing ?? 'member') === 'member';
+  return (peerOf(node, id).report?.status ?? 'member') === 'member';
 }
 
 /** Returns the connected peers of the node's cluster that have their data. */
@@ -154,27 +160,27 @@ function areNamedByOperator(node: Lifecycle, peers: readonly NodeId[]): boolean 
   return includesHonestMember(listed, ({ id }) => peers.includes(id));
 }
 
-/** Returns the first incarnation with which this node has met a member, while that must keep its incarnation. */
+/** Returns the first storage ID with which this node has met a member, while that must keep its storage ID. */
 export function firstSeenOf({ seen, setup }: Lifecycle, epoch: Epoch, member: NodeId): string | null {
-  const isCurrent = seen.epoch >= incarnationsHoldSince(epoch, setup.identity !== null);
-  return isCurrent && Object.hasOwn(seen.incarnations, member) ? seen.incarnations[member]! : null;
+  const isCurrent = seen.epoch >= storageIdsFixedSince(epoch, setup.identity !== null);
+  return isCurrent && Object.hasOwn(seen.storageIds, member) ? seen.storageIds[member]! : null;
 }
 
-/** Returns the epoch since which a member without an entry in the record must have kept its incarnation. */
-export function incarnationsHoldSince(epoch: Epoch, canRejoin: boolean): number {
+/** Returns the epoch since which a member without an entry in the record must have kept its storage ID. */
+export function storageIdsFixedSince(epoch: Epoch, canRejoin: boolean): number {
   return canRejoin && hasIdentity(epoch) ? foundingEpochOf(epoch) : epoch.number;
 }
 
-/** Returns the incarnation with which a member votes; null if it is unknown, or this is no member. */
+/** Returns the storage ID with which a member votes; null if it is unknown, or this is no member. */
 export function expectedOf(node: Lifecycle, peer: NodeId): string | null {
   const epoch = node.epoch?.record;
   if (epoch === undefined || !isMemberOf(epoch, peer)) return null;
-  return incarnationIn(epoch, peer) ?? firstSeenOf(node, epoch, peer);
+  return storageIdIn(epoch, peer) ?? firstSeenOf(node, epoch, peer);
 }
 
-/** Whether the sender of a report knows this node by another incarnation. */
-export function isObjection({ memory }: Lifecycle, { standing, expected }: IdentityReport): boolean {
-  return !isWithoutData(standing) && expected !== null && expected !== memory.identity.incarnation;
+/** Whether the sender of a report knows this node by another storage ID. */
+export function isObjection({ memory }: Lifecycle, { status, expected }: IdentityReport): boolean {
+  return !isWithoutData(status) && expected !== null && expected !== memory.identity.storageId;
 }
 
 /** Whether a peer has the data of another cluster. The handshake names the cluster only if the peer votes. */
@@ -184,15 +190,15 @@ export function isForeign(node: Lifecycle, id: NodeId): boolean {
   if (clusterId === null || introduction === null) return false;
   if (introduction.clusterId !== null) return introduction.clusterId !== clusterId;
   if (report === null || introduction.epoch === 0) return false;
-  const isVoter = introduction.incarnation !== '';
+  const isVoter = introduction.storageId !== '';
   if (report.clusterId !== null) return !isVoter && report.clusterId !== clusterId;
   // A cluster never loses its ID, so a later epoch without one is not its own.
-  return (!isVoter || report.standing === 'member') && Math.min(introduction.epoch, report.epoch) > lastEpochOf(node);
+  return (!isVoter || report.status === 'member') && Math.min(introduction.epoch, report.epoch) > lastEpochOf(node);
 }
 
 /** Whether a peer has another record of this node's epoch. */
 export function isMisconfigured(node: Lifecycle, id: NodeId): boolean {
-  return peerOf(node, id).mismatch === 'stranger';
+  return peerOf(node, id).mismatch === 'other-record';
 }
 
 export function isDuplicated(node: Lifecycle, id: NodeId): boolean {

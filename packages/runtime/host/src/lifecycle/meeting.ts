@@ -1,11 +1,11 @@
 /**
  * @file What a node does when it meets another. Any two authenticated nodes compare their clusters, epochs and
- * incarnations, even if only one of them lists the other as a member.
+ * storage IDs, even if only one of them lists the other as a member.
  */
 import type { NodeId } from '@hypersync/interface';
 import type { UnexpectedCall } from '@hypersync/network';
 import { includesHonestMember } from '../epoch/fault-model.ts';
-import { incarnationIn, type IdentityReport } from '../epoch/identity.ts';
+import { storageIdIn, type IdentityReport } from '../epoch/identity.ts';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import {
@@ -13,12 +13,12 @@ import {
   awaitsAdmission,
   clusterIdOf,
   firstSeenOf,
-  incarnationsHoldSince,
+  storageIdsFixedSince,
   isForeign,
   isMemberOf,
   isMisconfigured,
   knownClusterOf,
-  standingOf,
+  statusOf,
 } from './knowledge.ts';
 import { formatIntroduction, parseIntroduction, peerOf, updatePeer, type Handshake } from './peer.ts';
 import { withdraw } from './rejoining.ts';
@@ -33,7 +33,7 @@ const DUPLICATE_CALLS = 4;
 /** What a node accepts from one that it does not list. None of it asks for data, or for a change. */
 const CALLER_MESSAGES: ReadonlySet<PeerMessage['t']> = new Set([
   'at',
-  'life',
+  'handshake',
   'part',
   'supports',
   'progress',
@@ -48,7 +48,7 @@ export function onCall(node: Draft, { id, address, listedIn, clusterId = null, i
   if (isConnected) return countCall(node, id);
   const isAhead = listedIn > Math.max(1, announcedEpochOf(node));
   const hasOtherId = listedIn > 0 && clusterId !== null && clusterId !== clusterIdOf(node);
-  if (!isAhead && !(hasOtherId && standingOf(node) === 'member')) return;
+  if (!isAhead && !(hasOtherId && statusOf(node) === 'member')) return;
   // The key of a removed member may be valid for years, and may be in other hands.
   const isRemoved = !awaitsAdmission(node) && node.epoch!.hasBeenMember(id);
   if (isRemoved && isAhead) updatePeer(node, id, { refusedSince: peerOf(node, id).refusedSince ?? node.facts.now });
@@ -67,7 +67,7 @@ function countCall(node: Draft, id: NodeId): void {
 /** A member stops calling a caller that has gone. A node without data needs it, and keeps its report. */
 export function onDisconnected(node: Draft, id: NodeId): void {
   const { callerAddress, introduction } = peerOf(node, id);
-  if (callerAddress === null || introduction === null || standingOf(node) !== 'member') return;
+  if (callerAddress === null || introduction === null || statusOf(node) !== 'member') return;
   updatePeer(node, id, { callerAddress: null });
   node.effects.push({ kind: 'connect' });
 }
@@ -79,7 +79,7 @@ export function callersOf({ peers }: Lifecycle): readonly { readonly id: NodeId;
 /** Whether the rest of the node may see a peer's control message. */
 export function acceptsMessage(node: Lifecycle, from: NodeId, type: PeerMessage['t']): boolean {
   // An operator may add a blank node to another cluster than the one that it remembers.
-  if (isForeign(node, from) && standingOf(node) !== 'blank') return false;
+  if (isForeign(node, from) && statusOf(node) !== 'blank') return false;
   if (peerOf(node, from).callerAddress === null || CALLER_MESSAGES.has(type)) return true;
   return awaitsAdmission(node) || node.facts.prospective.includes(from);
 }
@@ -87,20 +87,20 @@ export function acceptsMessage(node: Lifecycle, from: NodeId, type: PeerMessage[
 /** Whether a peer's mechanism messages may count, as far as its handshake tells. */
 export function acceptsVotesOf(node: Lifecycle, id: NodeId): boolean {
   const { mismatch, introduction, callerAddress } = peerOf(node, id);
-  return mismatch === null && callerAddress === null && introduction?.incarnation !== '' && !isForeign(node, id);
+  return mismatch === null && callerAddress === null && introduction?.storageId !== '' && !isForeign(node, id);
 }
 
 /** Returns the message that precedes all others, so that a peer knows whether to accept this node's votes. */
 export function handshakeOf(node: Lifecycle): Handshake {
   const epoch = announcedEpochOf(node);
-  const introduction = { incarnation: node.memory.identity.incarnation, clusterId: clusterIdOf(node) };
-  const life = votes(node) || node.setup.identity === null ? formatIntroduction(introduction) : '';
-  return { t: 'life', epoch, record: epoch === 0 ? '' : node.epoch!.recordDigest, life };
+  const own = { storageId: node.memory.identity.storageId, clusterId: clusterIdOf(node) };
+  const introduction = votes(node) || node.setup.identity === null ? formatIntroduction(own) : '';
+  return { t: 'handshake', epoch, record: epoch === 0 ? '' : node.epoch!.recordDigest, introduction };
 }
 
 export function onHandshake(node: Draft, from: NodeId, handshake: Handshake): void {
   updatePeer(node, from, { introduction: parseIntroduction(handshake) });
-  if (!acceptsMessage(node, from, 'life')) return;
+  if (!acceptsMessage(node, from, 'handshake')) return;
   if (handshake.epoch <= announcedEpochOf(node)) return checkHandshake(node, from, handshake);
   const [first = handshake] = peerOf(node, from).earlyHandshakes;
   if (handshake.epoch >= first.epoch)
@@ -116,24 +116,24 @@ export function checkEarlyHandshakes(node: Draft): void {
 function checkHandshake(node: Draft, from: NodeId, handshake: Handshake): void {
   const { epoch, record } = handshake;
   if (epoch === 0 || epoch !== announcedEpochOf(node) || !isMemberOf(node.epoch!.record, from)) return;
-  if (record !== node.epoch!.recordDigest) return updatePeer(node, from, { mismatch: 'stranger' });
-  const isKnown = recognize(node, from, parseIntroduction(handshake).incarnation);
-  updatePeer(node, from, { mismatch: isKnown ? null : 'forgetful' });
-  if (!isKnown) node.effects.push({ kind: 'send', to: from, message: { t: 'forgot', epoch } });
+  if (record !== node.epoch!.recordDigest) return updatePeer(node, from, { mismatch: 'other-record' });
+  const isKnown = recognize(node, from, parseIntroduction(handshake).storageId);
+  updatePeer(node, from, { mismatch: isKnown ? null : 'lost-data' });
+  if (!isKnown) node.effects.push({ kind: 'send', to: from, message: { t: 'data-lost', epoch } });
 }
 
-/** Whether a member presents the incarnation with which it votes. The first one of each member is stored. */
-function recognize(node: Draft, member: NodeId, incarnation: string): boolean {
-  if (incarnation === '') return true;
+/** Whether a member presents the storage ID with which it votes. The first one of each member is stored. */
+function recognize(node: Draft, member: NodeId, storageId: string): boolean {
+  if (storageId === '') return true;
   const { seen, setup } = node;
   const { record } = node.epoch!;
   const first = firstSeenOf(node, record, member);
   if (first === null || record.number > seen.epoch) {
-    const kept = seen.epoch >= incarnationsHoldSince(record, setup.identity !== null) ? seen.incarnations : {};
-    const incarnations = { ...kept, [member]: first ?? incarnation };
-    node.seen = { epoch: Math.max(record.number, seen.epoch), incarnations };
+    const kept = seen.epoch >= storageIdsFixedSince(record, setup.identity !== null) ? seen.storageIds : {};
+    const storageIds = { ...kept, [member]: first ?? storageId };
+    node.seen = { epoch: Math.max(record.number, seen.epoch), storageIds };
   }
-  return (incarnationIn(record, member) ?? first ?? incarnation) === incarnation;
+  return (storageIdIn(record, member) ?? first ?? storageId) === storageId;
 }
 
 /** Handles a member's notice that this node has used another data directory in this epoch. */
@@ -153,8 +153,8 @@ export function recordReport(node: Draft, from: NodeId, report: IdentityReport):
   const { processes, wasBlank } = peerOf(node, from);
   const { cluster } = node.memory;
   const hasOldData = cluster?.clusterId == null ? report.epoch > 1 : report.clusterId === cluster.clusterId;
-  const isBlank = report.standing === 'blank' || (report.standing === 'founding' && !mayBeUnfounded(node));
-  const staysBlank = wasBlank && report.standing !== 'lost' && !hasOldData;
+  const isBlank = report.status === 'blank' || (report.status === 'founding' && !mayBeUnfounded(node));
+  const staysBlank = wasBlank && report.status !== 'lost' && !hasOldData;
   updatePeer(node, from, { report, hasReportedSinceCall: true, wasBlank: isBlank || staysBlank });
   if (processes.at(-1) === report.process) return;
 

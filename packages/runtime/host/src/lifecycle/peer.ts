@@ -3,21 +3,29 @@ import type { NodeId } from '@hypersync/interface';
 import type { IdentityReport, RejoinRefusal } from '../epoch/identity.ts';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
 
-export type Handshake = Extract<PeerMessage, { t: 'life' }>;
+export type Handshake = Extract<PeerMessage, { t: 'handshake' }>;
 export type Announcement = Extract<PeerMessage, { t: 'at' }>;
 
 /** The part of a handshake that identifies its sender. */
 export interface Introduction {
   /** Empty if the peer does not vote. */
-  readonly incarnation: string;
+  readonly storageId: string;
   /** Null if the peer does not vote, has no ID, or runs release 0.4.0 or an earlier one. */
   readonly clusterId: string | null;
   /** The epoch of the peer's data; 0 while it waits for one. */
   readonly epoch: number;
 }
 
+/**
+ * Why a peer's messages are ignored.
+ *
+ * - `other-record`: the peer has another record of this epoch, so its cluster or its configuration is different.
+ * - `lost-data`: the member has come back to this epoch with another data directory.
+ */
+export type Mismatch = 'other-record' | 'lost-data';
+
 export interface RejoinRequest {
-  readonly incarnation: string;
+  readonly storageId: string;
   readonly process: string;
   readonly since: number;
   readonly state: 'verifying' | 'settling' | 'supported' | RejoinRefusal;
@@ -33,11 +41,7 @@ export interface Peer {
 
   /** The first and the latest handshake for an epoch that this node has not entered yet. */
   readonly earlyHandshakes: readonly Handshake[];
-  /**
-   * Why its messages are ignored. A `stranger` has another record of this epoch, so it belongs to another cluster or is
-   * configured differently. A `forgetful` member has come back to the epoch with another data directory.
-   */
-  readonly mismatch: 'stranger' | 'forgetful' | null;
+  readonly mismatch: Mismatch | null;
   /** Whether it calls this node forgetful. */
   readonly reportsOurLoss: boolean;
   /** Since when it has been announcing a later epoch than that of this node. */
@@ -58,8 +62,8 @@ export interface Peer {
   readonly duplicateUntil: number;
 
   readonly request: RejoinRequest | null;
-  /** When it would have its full budget of rejoins again, and the last incarnation that has used some of it. */
-  readonly budget: { readonly fullAt: number; readonly incarnation: string };
+  /** When it would have its full budget of rejoins again, and the last storage ID that has used some of it. */
+  readonly budget: { readonly fullAt: number; readonly storageId: string };
 
   /** What this node has last sent to it. */
   readonly sentReport: { readonly text: string; readonly at: number } | null;
@@ -85,7 +89,7 @@ const UNKNOWN: Peer = {
   hasReportedSinceCall: false,
   duplicateUntil: NEVER,
   request: null,
-  budget: { fullAt: NEVER, incarnation: '' },
+  budget: { fullAt: NEVER, storageId: '' },
   sentReport: null,
   announcedAt: NEVER,
 };
@@ -115,11 +119,11 @@ export function reportersOf(
 }
 
 /** Both go into one field of the handshake, because a released node drops a handshake with further fields. */
-export function formatIntroduction({ incarnation, clusterId }: Omit<Introduction, 'epoch'>): string {
-  return clusterId === null ? incarnation : `${incarnation}@${clusterId}`;
+export function formatIntroduction({ storageId, clusterId }: Omit<Introduction, 'epoch'>): string {
+  return clusterId === null ? storageId : `${storageId}@${clusterId}`;
 }
 
-export function parseIntroduction({ life, epoch }: Handshake): Introduction {
-  const [incarnation = '', clusterId = null] = life.split('@');
-  return { incarnation, clusterId, epoch };
+export function parseIntroduction({ introduction, epoch }: Handshake): Introduction {
+  const [storageId = '', clusterId = null] = introduction.split('@');
+  return { storageId, clusterId, epoch };
 }

@@ -4,7 +4,7 @@ import { toUtf8 } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { mayDecide } from './ballots.ts';
 import type { ClusterMember } from '../epoch/epoch.ts';
-import { foundingEpochOf, hasIdentity, incarnationIn, type IdentityReport } from '../epoch/identity.ts';
+import { foundingEpochOf, hasIdentity, storageIdIn, type IdentityReport } from '../epoch/identity.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { clusterIdOf, connectedOf, expectedOf, isDuplicated, isForeign } from './knowledge.ts';
@@ -12,12 +12,12 @@ import { peerOf, updatePeer, type RejoinRequest } from './peer.ts';
 import type { Draft, Lifecycle } from './state.ts';
 import { REJOIN_BURST, REJOIN_INTERVAL_MS, SETTLE_MS } from './timeouts.ts';
 
-/** Returns what a node signs to prove that an incarnation is its own. */
-export function rejoinStatement(id: NodeId, incarnation: string): Uint8Array {
-  return toUtf8(`hypersync: node ${id} rejoins as ${incarnation}`);
+/** Returns what a node signs to prove that a storage ID is its own. */
+export function rejoinStatement(id: NodeId, storageId: string): Uint8Array {
+  return toUtf8(`hypersync: node ${id} rejoins as ${storageId}`);
 }
 
-/** Judges the last reports, and asks for an epoch with the incarnations that enough members support. */
+/** Judges the last reports, and asks for an epoch with the storage IDs that enough members support. */
 export function readmitPeers(node: Draft): void {
   const members = node.phase.kind === 'voting' ? node.epoch!.record.members : [];
   for (const [id, { report, request }] of node.peers) {
@@ -26,21 +26,21 @@ export function readmitPeers(node: Draft): void {
     if (!isDeepStrictEqual(request, next)) updatePeer(node, id, { request: next });
   }
   const clusterId = clusterIdOf(node);
-  const approved = supportedBy(node).filter(({ id, incarnation }) => isApproved(node, id, incarnation));
+  const approved = supportedBy(node).filter(({ id, storageId }) => isApproved(node, id, storageId));
   if (clusterId === null || approved.length === 0) return;
-  const incarnations = new Map(approved.map(({ id, incarnation }) => [id, incarnation]));
-  node.effects.push({ kind: 'readmit', readmission: { clusterId, incarnations } });
+  const storageIds = new Map(approved.map(({ id, storageId }) => [id, storageId]));
+  node.effects.push({ kind: 'readmit', readmission: { clusterId, storageIds } });
 }
 
-export function onVerified(node: Draft, id: NodeId, incarnation: string, isValid: boolean): void {
+export function onVerified(node: Draft, id: NodeId, storageId: string, isValid: boolean): void {
   const { request } = peerOf(node, id);
-  if (request?.state === 'verifying' && request.incarnation === incarnation)
+  if (request?.state === 'verifying' && request.storageId === storageId)
     updatePeer(node, id, { request: { ...request, since: node.facts.now, state: isValid ? 'settling' : 'wrong-key' } });
 }
 
 export function supportedBy({ peers }: Lifecycle): IdentityReport['supported'] {
   return [...peers].flatMap(([id, { request }]) =>
-    request?.state === 'supported' ? { id, incarnation: request.incarnation } : [],
+    request?.state === 'supported' ? { id, storageId: request.storageId } : [],
   );
 }
 
@@ -53,42 +53,42 @@ function needsEpoch(node: Lifecycle, id: NodeId, report: IdentityReport): boolea
   const epoch = node.epoch!.record;
   if (!hasIdentity(epoch) || !connectedOf(node).includes(id)) return false;
   if (report.clusterId !== null && report.clusterId !== clusterIdOf(node)) return false;
-  const hasUnusedPlace =
+  const acceptsAnyStorageId =
     epoch.number === foundingEpochOf(epoch) && expectedOf(node, id) === null && report.epoch < epoch.number;
-  return !hasUnusedPlace && incarnationIn(epoch, id) !== report.incarnation;
+  return !acceptsAnyStorageId && storageIdIn(epoch, id) !== report.storageId;
 }
 
 function judge(node: Draft, member: ClusterMember, report: IdentityReport): RejoinRequest {
   const known = peerOf(node, member.id).request;
-  const isKnown = known?.incarnation === report.incarnation && known.process === report.process;
+  const isKnown = known?.storageId === report.storageId && known.process === report.process;
   const request = isKnown ? known : open(node, member, report);
   if (request.state === 'verifying' || request.state === 'wrong-key') return request;
   if (isDuplicated(node, member.id)) return { ...request, state: 'duplicate' };
   if (request.state === 'supported' || node.facts.now - request.since < SETTLE_MS) return request;
-  return { ...request, state: charge(node, member.id, request.incarnation) ? 'supported' : 'too-often' };
+  return { ...request, state: charge(node, member.id, request.storageId) ? 'supported' : 'too-often' };
 }
 
 /** A member without a signing key has only its certificate to show. */
-function open(node: Draft, member: ClusterMember, { incarnation, process, signature }: IdentityReport): RejoinRequest {
-  if (member.publicKey !== '') node.effects.push({ kind: 'verify', member, incarnation, signature });
-  return { incarnation, process, since: node.facts.now, state: member.publicKey === '' ? 'settling' : 'verifying' };
+function open(node: Draft, member: ClusterMember, { storageId, process, signature }: IdentityReport): RejoinRequest {
+  if (member.publicKey !== '') node.effects.push({ kind: 'verify', member, storageId, signature });
+  return { storageId, process, since: node.facts.now, state: member.publicKey === '' ? 'settling' : 'verifying' };
 }
 
-/** Returns whether a rejoin is within the member's budget. An incarnation pays once, however often it reconnects. */
-function charge(node: Draft, id: NodeId, incarnation: string): boolean {
+/** Returns whether a rejoin is within the member's budget. A storage ID pays once, however often it reconnects. */
+function charge(node: Draft, id: NodeId, storageId: string): boolean {
   const { budget } = peerOf(node, id);
-  if (budget.incarnation === incarnation) return true;
+  if (budget.storageId === storageId) return true;
   const fullAt = Math.max(budget.fullAt, node.facts.now) + REJOIN_INTERVAL_MS;
   if (fullAt - node.facts.now > REJOIN_BURST * REJOIN_INTERVAL_MS) return false;
-  updatePeer(node, id, { budget: { fullAt, incarnation } });
+  updatePeer(node, id, { budget: { fullAt, storageId } });
   return true;
 }
 
-/** Whether enough members support an incarnation to end the epoch. */
-function isApproved(node: Lifecycle, id: NodeId, incarnation: string): boolean {
+/** Whether enough members support a storage ID to end the epoch. */
+function isApproved(node: Lifecycle, id: NodeId, storageId: string): boolean {
   const { record, descriptor } = node.epoch!;
   const supports = (peer: NodeId): boolean =>
-    peerOf(node, peer).report?.supported.some((one) => one.id === id && one.incarnation === incarnation) === true;
+    peerOf(node, peer).report?.supported.some((one) => one.id === id && one.storageId === storageId) === true;
   const others = connectedOf(node).filter((peer) => peer !== id && !isForeign(node, peer) && supports(peer));
   const supporters = [node.setup.self, ...others];
   const lost = supportedBy(node).map((one) => one.id);

@@ -1,5 +1,5 @@
 /**
- * @file What a node does when it lacks votes that it has cast. It stops voting, takes a new incarnation, proves that
+ * @file What a node does when it lacks votes that it has cast. It stops voting, takes a new storage ID, proves that
  * with its key, and waits for an epoch that names it. `readmitting.ts` has the part of the other members.
  */
 import { toHex } from '@hypersync/base';
@@ -7,7 +7,7 @@ import { hasIdentity } from '../epoch/identity.ts';
 import { isOldCopy } from './admission.ts';
 import { restartCatchingUp } from './catching-up.ts';
 import { stateLostError, waitingError } from './errors.ts';
-import { isForeign, standingOf } from './knowledge.ts';
+import { isForeign, statusOf } from './knowledge.ts';
 import { peerOf } from './peer.ts';
 import { moveTo, updateIdentity, updateMemory, votes, type Draft, type Lifecycle } from './state.ts';
 
@@ -24,32 +24,32 @@ export function withdraw(node: Draft): void {
     moveTo(node, { kind: 'withdrawing', isInspecting: false });
 }
 
-/** A node takes a new incarnation only after it has made sure that it discards no write that only it has. */
+/** A node takes a new storage ID only after it has made sure that it discards no write that only it has. */
 export function inspectLog(node: Draft): void {
   if (node.setup.identity === null || !hasIdentity(node.epoch!.record)) return finishWithdrawal(node, false);
   moveTo(node, { kind: 'withdrawing', isInspecting: true });
   node.effects.push({ kind: 'inspect-log' });
 }
 
-export function finishWithdrawal(node: Draft, renews: boolean): void {
+export function finishWithdrawal(node: Draft, takesNewId: boolean): void {
   const { record } = node.epoch!;
   const last = isOldCopy(node, record) ? node.memory.cluster!.epoch : record.number;
   const lostIn = Math.max(last, node.memory.identity.lostIn);
-  if (renews) {
-    updateIdentity(node, { lostIn, renewedIn: lostIn, incarnation: toHex(node.randomId()) });
-    node.seen = { ...node.seen, incarnations: {} };
+  if (takesNewId) {
+    updateIdentity(node, { lostIn, replacedIdIn: lostIn, storageId: toHex(node.randomId()) });
+    node.seen = { ...node.seen, storageIds: {} };
   } else updateIdentity(node, { lostIn });
-  stayOut(node);
-  if (renews) restartCatchingUp(node);
+  waitAfterLoss(node);
+  if (takesNewId) restartCatchingUp(node);
 }
 
 /** Puts a node that has stored the loss of its votes into the phase in which it waits. */
-export function stayOut(node: Draft): void {
+export function waitAfterLoss(node: Draft): void {
   const { self } = node.setup;
   const { identity, exclusion } = node.memory;
-  if (identity.renewedIn === identity.lostIn && exclusion?.kind !== 'outdated') {
+  if (identity.replacedIdIn === identity.lostIn && exclusion?.kind !== 'outdated') {
     moveTo(node, { kind: 'awaiting-admission' });
-    if (standingOf(node) === 'lost')
+    if (statusOf(node) === 'lost')
       node.effects.push({ kind: 'report', error: stateLostError(self, identity.lostIn, true) });
     const reason = waitingError(`Node "${self}" has lost its data, and waits to rejoin its cluster.`, true);
     node.effects.push({ kind: 'retire', reason });
@@ -61,14 +61,14 @@ export function stayOut(node: Draft): void {
   }
 }
 
-/** The node signs its incarnation once that is durable. Its reports then ask the members to readmit it. */
+/** The node signs its storage ID once that is durable. Its reports then ask the members to readmit it. */
 export function awaitAdmission(node: Draft): void {
   if (node.setup.identity === null) return;
   if (forgetIfAllBlank(node) && !node.setup.joins) node.effects.push({ kind: 'bootstrap' });
-  const { incarnation } = node.memory.identity;
-  if (node.proof?.incarnation === incarnation || node.saved.identity.incarnation !== incarnation) return;
-  node.proof = { incarnation, signature: null };
-  node.effects.push({ kind: 'sign', incarnation });
+  const { storageId } = node.memory.identity;
+  if (node.proof?.storageId === storageId || node.saved.identity.storageId !== storageId) return;
+  node.proof = { storageId, signature: null };
+  node.effects.push({ kind: 'sign', storageId });
 }
 
 /** Lets the node found a new cluster once all members of the remembered one are blank. Returns whether they are. */
@@ -81,8 +81,8 @@ export function forgetIfAllBlank(node: Draft): boolean {
 
 function areAllBlank(node: Lifecycle): boolean {
   const { setup, epoch, memory } = node;
-  if (memory.cluster === null || memory.cluster.incarnation === memory.identity.incarnation) return false;
-  if (epoch !== null || standingOf(node) !== 'blank' || setup.identity?.refounds !== true) return false;
+  if (memory.cluster === null || memory.cluster.storageId === memory.identity.storageId) return false;
+  if (epoch !== null || statusOf(node) !== 'blank' || setup.identity?.refounds !== true) return false;
   return memory.cluster.members.every(
     ({ id }) => id === setup.self || peerOf(node, id).wasBlank || isForeign(node, id),
   );

@@ -4,7 +4,7 @@ import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import type { RememberedCluster } from '../datadir/cluster-file.ts';
 import type { StoredExclusion } from '../datadir/exclusion-file.ts';
-import type { SeenIncarnations, StoredIdentity } from '../datadir/storage-ids.ts';
+import type { SeenStorageIds, StoredIdentity } from '../datadir/storage-ids.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { Effect } from './effects.ts';
 import type { Peer } from './peer.ts';
@@ -24,9 +24,9 @@ export type Phase =
   | { readonly kind: 'old-copy' }
   /** It lacks votes that it has cast, and checks its log for writes that only it has. */
   | { readonly kind: 'withdrawing'; readonly isInspecting: boolean }
-  /** Its incarnation has never voted, and it waits for an epoch that names that incarnation. */
+  /** Its storage ID has never voted, and it waits for an epoch that names that storage ID. */
   | { readonly kind: 'awaiting-admission' }
-  /** It lacks votes that it has cast, and cannot take a new incarnation. An operator must step in. */
+  /** It lacks votes that it has cast, and cannot take a new storage ID. An operator must step in. */
   | { readonly kind: 'outdated'; readonly error: HyperSyncError }
   /** It is entering a later epoch. After `storing`, it never returns to an earlier one. */
   | { readonly kind: 'switching'; readonly to: number; readonly step: SwitchStep; readonly from: Phase }
@@ -159,11 +159,11 @@ export interface Lifecycle {
   readonly memory: Memory;
   readonly saved: Memory;
   readonly isSaving: boolean;
-  readonly seen: SeenIncarnations;
+  readonly seen: SeenStorageIds;
   readonly peers: ReadonlyMap<NodeId, Peer>;
   readonly founding: Founding;
-  /** The signature with which the node proves an incarnation. It is null while the runner computes it. */
-  readonly proof: { readonly incarnation: string; readonly signature: string | null } | null;
+  /** The signature with which the node proves a storage ID. It is null while the runner computes it. */
+  readonly proof: { readonly storageId: string; readonly signature: string | null } | null;
   readonly download: Download | null;
   /** The epoch in which, as its record shows, a node with another key has this one's name; otherwise null. */
   readonly replacedIn: number | null;
@@ -183,7 +183,7 @@ export type Draft = { -readonly [Field in keyof Lifecycle]: Lifecycle[Field] } &
   readonly randomId: () => Uint8Array;
 };
 
-export function initialState(setup: Setup, memory: Memory, seen: SeenIncarnations): Lifecycle {
+export function initialState(setup: Setup, memory: Memory, seen: SeenStorageIds): Lifecycle {
   const mechanism = { isRunning: false, isEnding: false, isUnused: true, status: null };
   const health = { isReady: false, lacksWrites: false, unreached: [] };
   return {
@@ -251,7 +251,7 @@ export function checkInvariants(node: Lifecycle): void {
   if (phase.kind === 'voting') {
     invariant(epoch !== null, 'a node votes only in an epoch');
     invariant(memory.identity.lostIn < epoch.logEpoch, 'a node votes only with a log that it has not lost');
-    invariant(memory.identity.incarnation === saved.identity.incarnation, 'a node votes with a durable incarnation');
+    invariant(memory.identity.storageId === saved.identity.storageId, 'a node votes with a durable storage ID');
   }
   if (phase.kind === 'switching')
     invariant(phase.to > (epoch?.record.number ?? 0), 'a node switches only to a later epoch');

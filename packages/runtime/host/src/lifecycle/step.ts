@@ -56,7 +56,7 @@ import {
   onSwitchFailed,
 } from './switching.ts';
 
-export type LifecycleMessage = Extract<PeerMessage, { t: 'identity' | 'life' | 'at' | 'forgot' }>;
+export type LifecycleMessage = Extract<PeerMessage, { t: 'identity' | 'handshake' | 'at' | 'data-lost' }>;
 
 /** What happens on the network. */
 type PeerEvent =
@@ -84,8 +84,8 @@ type NodeEvent =
   | { readonly kind: 'tick' | 'mechanism-changed' | 'votes-lost' }
   /** `memory` is what is durable now. A part that could not be saved is tried again at the next event. */
   | { readonly kind: 'saved'; readonly memory: Memory; readonly hasFailed: boolean }
-  | { readonly kind: 'signed'; readonly incarnation: string; readonly signature: string }
-  | { readonly kind: 'verified'; readonly member: NodeId; readonly incarnation: string; readonly isValid: boolean }
+  | { readonly kind: 'signed'; readonly storageId: string; readonly signature: string }
+  | { readonly kind: 'verified'; readonly member: NodeId; readonly storageId: string; readonly isValid: boolean }
   | { readonly kind: 'inspected'; readonly result: 'has-own-writes' | 'dispensable' | 'failed' }
   | { readonly kind: 'diverged' | 'failed' | 'stopped'; readonly error: HyperSyncError };
 
@@ -129,7 +129,7 @@ function prerequisites(before: Lifecycle, after: Lifecycle): Effect[] {
   if (after.seen !== before.seen) effects.push({ kind: 'set-seen', seen: after.seen });
   if (after.phase.kind === 'starting') return effects;
   const [old, message] = [handshakeOf(before), handshakeOf(after)];
-  if (before.phase.kind === 'starting' || old.epoch !== message.epoch || old.life !== message.life)
+  if (before.phase.kind === 'starting' || old.epoch !== message.epoch || old.introduction !== message.introduction)
     effects.push({ kind: 'greet', message });
   return effects;
 }
@@ -216,10 +216,10 @@ function apply(node: Draft, event: LifecycleEvent): void {
       // A removed node must not serve while its disk refuses the record of that.
       return event.hasFailed && node.phase.kind === 'leaving' ? exclude(node, 'removed', node.phase.error) : undefined;
     case 'signed':
-      if (node.proof?.incarnation === event.incarnation) node.proof = { ...node.proof, signature: event.signature };
+      if (node.proof?.storageId === event.storageId) node.proof = { ...node.proof, signature: event.signature };
       return;
     case 'verified':
-      return onVerified(node, event.member, event.incarnation, event.isValid);
+      return onVerified(node, event.member, event.storageId, event.isValid);
     case 'inspected':
       if (node.phase.kind !== 'withdrawing') return;
       if (event.result === 'failed') return moveTo(node, { kind: 'withdrawing', isInspecting: false });
@@ -277,7 +277,7 @@ function applyPeerEvent(node: Draft, event: PeerEvent): void {
 }
 
 function onMessage(node: Draft, from: NodeId, message: LifecycleMessage): void {
-  if (message.t === 'life') return onHandshake(node, from, message);
+  if (message.t === 'handshake') return onHandshake(node, from, message);
   if (message.t === 'identity') {
     const isNewProcess = peerOf(node, from).report?.process !== message.process;
     recordReport(node, from, message);

@@ -11,7 +11,7 @@ import { exclude, leave } from './exclusion.ts';
 import { announcedEpochOf, isMemberOf, isUnfounded } from './knowledge.ts';
 import { checkEarlyHandshakes } from './meeting.ts';
 import { updatePeer } from './peer.ts';
-import { forgetIfAllBlank, stayOut, withdraw } from './rejoining.ts';
+import { forgetIfAllBlank, waitAfterLoss, withdraw } from './rejoining.ts';
 import { moveTo, updateIdentity, updateMemory, votes, type Draft, type Lifecycle, type LoadedEpoch } from './state.ts';
 
 /** Call with the latest epoch and the exclusion in the data directory, before the node loads that epoch. */
@@ -20,7 +20,8 @@ export function onOpened(node: Draft, stored: Genesis | null, exclusion: StoredE
   node.saved = node.memory;
   if (stored === null) return void forgetIfAllBlank(node);
   const { identity } = node.memory;
-  const isOutdated = identity.lostIn >= logEpochOf(stored, node.setup.self) && identity.renewedIn !== identity.lostIn;
+  const isOutdated =
+    identity.lostIn >= logEpochOf(stored, node.setup.self) && identity.replacedIdIn !== identity.lostIn;
   // The operator has deleted the exclusion, in order to save the node's own writes. Its peers still refuse it.
   if (isOutdated && exclusion === null && hasIdentity(stored.epoch)) updateIdentity(node, { lostIn: 0 });
 }
@@ -112,7 +113,7 @@ function choosePhase(node: Draft, { record, logEpoch }: LoadedEpoch, isResumed: 
   // A node that has entered a later epoch is a member again.
   const exclusion = isResumed && stored !== null && record.number <= stored.epoch ? stored : null;
   updateMemory(node, { exclusion });
-  if (identity.lostIn >= logEpoch || exclusion?.kind === 'outdated') stayOut(node);
+  if (identity.lostIn >= logEpoch || exclusion?.kind === 'outdated') waitAfterLoss(node);
   else if (isResumed && exclusion === null && isOldCopy(node, record)) moveTo(node, { kind: 'old-copy' });
   else moveTo(node, { kind: isUnfounded(node, record) ? 'founding' : 'voting' });
   if (exclusion !== null && exclusion.kind !== 'outdated')

@@ -41,9 +41,9 @@ export const DRAIN_MS = 5_000;
 export const NEWCOMER_MS = 10_000;
 
 /** How long members may take to enter a scheduled epoch, before a node reports that they are not ready. */
-export const RENEWAL_MS = 15_000;
+export const EPOCH_ENTRY_MS = 15_000;
 /** How long they may then take to become ready in it. */
-export const RENEWED_MS = 3_000;
+export const EPOCH_READY_MS = 3_000;
 
 /** The least pause after a failed ballot on how an epoch continues. */
 export const OUTBID_MS = 50;
@@ -63,7 +63,7 @@ export const FINAL_STATE_MS = 30_000;
 
 /** A member repeats its request to readmit a peer, because a change of leader may have dropped it. */
 export const READMIT_MS = 2_000;
-/** How long a request to rejoin must stand. If the former incarnation is still running, it reconnects in that time. */
+/** How long a request to rejoin must stand. If the former storage ID is still running, it reconnects in that time. */
 export const SETTLE_MS = 1_500;
 /** A member may rejoin `REJOIN_BURST` times in a row, and then at this interval, which limits new epochs. */
 export const REJOIN_INTERVAL_MS = 60_000;
@@ -82,6 +82,6 @@ invariant(BRIEF_LISTEN_MS < LISTEN_MS && LISTEN_MS < DUPLICATE_MS, 'a duplicate 
 invariant(Math.max(ASK_MS, SETTLE_MS + GRACE_MS) < STEADY_MS, 'a normal founding or rejoin logs no problem');
 invariant(GRACE_MS + FIRST_RETRY_MS < REFUSAL_MS, 'a member can catch up before it judges a refusal');
 invariant(GRACE_MS < SWITCH_MS && SWITCH_MS < NEWCOMER_MS, 'a change outlasts the grace period of a slower member');
-invariant(GRACE_MS < RENEWED_MS && DRAIN_MS < RENEWAL_MS, 'a normal renewal of an epoch is excused to its end');
+invariant(GRACE_MS < EPOCH_READY_MS && DRAIN_MS < EPOCH_ENTRY_MS, 'a normal epoch change is excused to its end');
 invariant(LEARN_MS + DRAIN_MS < TAKE_OVER_MS, 'a member takes over only from a proposer that should have finished');
 invariant(Math.max(FUTILE_ROUND_MS, SEAL_VOTE_MS) < ROUND_MS, 'a dropped vote is repeated within its round');

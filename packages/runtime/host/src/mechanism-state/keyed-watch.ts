@@ -60,8 +60,8 @@ export class KeyedWatch implements PacedWatch<KeyWatchBatch> {
   }
 
   async ready(): Promise<boolean> {
-    const hasNews = (): boolean => this.#phase.kind !== 'open' || this.#queue.bytes > 0;
-    await this.#notifier.until(hasNews, this.#progressAt - performance.now());
+    const hasEvent = (): boolean => this.#phase.kind !== 'open' || this.#queue.bytes > 0;
+    await this.#notifier.until(hasEvent, this.#progressAt - performance.now());
     if (this.#phase.kind === 'failed') throw this.#phase.error;
     return this.#phase.kind !== 'closed';
   }

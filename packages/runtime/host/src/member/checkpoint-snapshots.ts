@@ -134,7 +134,7 @@ export class CheckpointSnapshots implements Snapshots {
     loading(true);
     await log.idle();
     const { checkpoint, dedup } = await this.#restore(wanted, signal);
-    // The next incarnation of the mechanism loads it again, so that its first decision follows what it was told.
+    // The next run of the mechanism loads it again, so that its first decision follows what it was told.
     signal.throwIfAborted();
     this.#loaded = this.#indexOf(checkpoint);
     invariant(this.#loaded >= state.logIndex, 'the applied index never falls', {

@@ -59,13 +59,13 @@ export interface MemberDeps {
   readonly time: Time;
   /** The previous epoch's `dedupSince`, if this process took part in that epoch. */
   readonly dedupSince?: number | undefined;
-  /** Returns 32 random bits to seed an incarnation. */
+  /** Returns 32 random bits to seed a run. */
   readonly seed: () => number;
-  /** Loads the plugin into a new realm, which lasts for one incarnation. */
+  /** Loads the plugin into a new realm, which lasts for one run. */
   readonly openRealm: (plugin: AdmittedPlugin, stateBytes?: number) => Promise<Realm>;
   /** Wraps the realm to record its inputs for replay. */
   readonly record?: RealmRecorder;
-  /** Opens the epoch's disk, with the contents that the last incarnation left. */
+  /** Opens the epoch's disk, with the contents that the last run left. */
   readonly openDisk: (epoch: number) => Promise<Disk>;
   readonly send: (to: NodeId, bytes: Uint8Array, lane: Lane) => void;
   readonly events: MemberEvents;
@@ -98,7 +98,7 @@ const CERTIFICATES_KEPT = 1024;
 const NO_CERTIFICATE = new Uint8Array();
 
 /**
- * This node's participation in one epoch. It spans several incarnations of the mechanism: a restart replaces the realm
+ * This node's participation in one epoch. It spans several runs of the mechanism: a restart replaces the realm
  * and the driver, and keeps the disk's contents and the application state.
  */
 export class EpochMember {
@@ -131,8 +131,8 @@ export class EpochMember {
   #sealed = false;
   /** The certificates of the most recent log entries, by index. */
   readonly #certificates = new Map<number, Uint8Array>();
-  /** Aborted when the current incarnation ends. */
-  #incarnation = new AbortController();
+  /** Aborted when the current run ends. */
+  #currentRun = new AbortController();
 
   constructor(self: NodeId, genesis: Genesis, state: ReplicatedState, deps: MemberDeps) {
     this.self = self;
@@ -324,7 +324,7 @@ export class EpochMember {
 
   async end(reason: HyperSyncError): Promise<void> {
     this.#driver?.stop(reason);
-    this.#incarnation.abort(reason);
+    this.#currentRun.abort(reason);
     const [realm, disk] = [this.#realm, this.#disk];
     this.#realm = null;
     this.#disk = null;
@@ -368,7 +368,7 @@ export class EpochMember {
 
   #openPort(): NodePort {
     const { events, send } = this.deps;
-    const { signal } = (this.#incarnation = new AbortController());
+    const { signal } = (this.#currentRun = new AbortController());
     return {
       send: (to, bytes, lane) => {
         if (!this.isWithdrawn) send(to, bytes, lane);

@@ -17,7 +17,13 @@ import { hintForOldEvents } from './losses.ts';
 import { requestEpoch, type Mechanisms, type MigrationPlan, type MigrationTarget } from './plan.ts';
 import { Planner } from './planner.ts';
 import { PreflightExchange, type PreflightDeps } from './preflight-exchange.ts';
-import { isFulfilled, isOnlyRenewed, RecentEpochs, requireNoSlashUndone, type EpochStart } from './renewals.ts';
+import {
+  isFulfilled,
+  hasOnlyAutomaticChanges,
+  RecentEpochs,
+  requireNoSlashUndone,
+  type EpochStart,
+} from './recent-epochs.ts';
 import { areReplaced, checkReplacement, withoutReplaced } from './replacement.ts';
 
 export type { MigrationPlan, MigrationTarget } from './plan.ts';
@@ -71,7 +77,7 @@ export interface MigrationDeps extends PreflightDeps, Mechanisms, JoinerDeps {
    * @internal
    */
   readonly maySwitch: (member: NodeId) => boolean;
-  /** Adds the cluster's ID and the new members' incarnations, which are known once they have answered. */
+  /** Adds the cluster's ID and the new members' storage IDs, which are known once they have answered. */
   readonly identify: (current: Epoch, next: Epoch) => Epoch;
   /** Why this node no longer participates; otherwise null. */
   readonly ended: () => HyperSyncError | null;
@@ -123,7 +129,7 @@ export class Migration {
 
   /** @private Whether a scheduled epoch is about to begin or has just begun, so that members may briefly lag. */
   get isRenewing(): boolean {
-    return this.#recent.isRenewing;
+    return this.#recent.isEpochChanging;
   }
 
   /**
@@ -172,11 +178,11 @@ export class Migration {
         const member = this.#deps.member();
         const plan = await this.#plan(member, target, base, Number.POSITIVE_INFINITY, mayShow);
         if (plan === null) {
-          if (isOnlyRenewed(base, this.#deps.member().genesis)) continue;
+          if (hasOnlyAutomaticChanges(base, this.#deps.member().genesis)) continue;
           throw lostToRivalError(this.#epoch, member.genesis.epoch.number + 1);
         }
         const isOutdated = plan.problem !== null && (await this.#hasEnded(member));
-        if (!isOutdated || !isOnlyRenewed(base, this.#deps.member().genesis)) return plan;
+        if (!isOutdated || !hasOnlyAutomaticChanges(base, this.#deps.member().genesis)) return plan;
       }
     } finally {
       if (this.#phase === 'idle') this.#exchange.end();
@@ -317,7 +323,7 @@ export class Migration {
     const { genesis } = this.#deps.member();
     if (fromEpoch === genesis.epoch.number) return null;
     const plan = this.#planIfFulfilled(target, base, fromEpoch);
-    if (plan !== null || isOnlyRenewed(base, genesis)) return plan;
+    if (plan !== null || hasOnlyAutomaticChanges(base, genesis)) return plan;
     throw staleEpochError(genesis.epoch, fromEpoch);
   }
 
@@ -352,7 +358,7 @@ export class Migration {
       if (plan === null) {
         const fulfilled = this.#planIfFulfilled(target, base, base.epoch.number);
         if (fulfilled !== null) return fulfilled;
-        if (isOnlyRenewed(base, this.#deps.member().genesis)) continue;
+        if (hasOnlyAutomaticChanges(base, this.#deps.member().genesis)) continue;
         throw lostToRivalError(this.#epoch, member.genesis.epoch.number + 1);
       }
       try {
@@ -390,12 +396,12 @@ export class Migration {
   async #requireRepeatable(plan: MigrationPlan, base: EpochStart, ended: EpochStart, until: number): Promise<void> {
     const { genesis } = this.#deps.member();
     const wasDecided = this.#recent.wasOverruled(plan.to);
-    const isRenewed = isOnlyRenewed(base, genesis);
+    const isAutomatic = hasOnlyAutomaticChanges(base, genesis);
     // If the state does not allow the decided epoch, the members start an unchanged one.
-    const isUnchanged = isRenewed || isFulfilled(unchangedEpoch(ended, plan.to.number), ended, genesis);
+    const isUnchanged = isAutomatic || isFulfilled(unchangedEpoch(ended, plan.to.number), ended, genesis);
     if (isUnchanged) await this.#unlessOvertaken(this.#planner.requireNoFurtherLoss(plan, until));
     if (isUnchanged && wasDecided) throw outgrownError(genesis.epoch, plan.to);
-    if (!isRenewed) throw lostToRivalError(genesis.epoch, plan.to.number);
+    if (!isAutomatic) throw lostToRivalError(genesis.epoch, plan.to.number);
   }
 
   /** Returns the plan if that is what has removed this node, and throws otherwise. */
@@ -413,7 +419,7 @@ export class Migration {
     const hasFetched = await this.#joiners.catchUp(to, async (ms) => {
       const { genesis } = this.#deps.member();
       if (genesis.epoch.number > invitedIn) {
-        if (!isOnlyRenewed(base, genesis)) return false;
+        if (!hasOnlyAutomaticChanges(base, genesis)) return false;
         this.#deps.invite(to.members);
         invitedIn = genesis.epoch.number;
       }
@@ -510,7 +516,7 @@ export class Migration {
   /** Proposes the stop sign until the node has `arrived` or the time is up. */
   async #seal(plan: MigrationPlan, arrived: () => boolean, until: number): Promise<void> {
     const { member } = this.#deps;
-    const sign = stopSignFor(this.#planner.moveOf(plan), plan.to, plan.data ?? []);
+    const sign = stopSignFor(this.#planner.mechanismsOf(plan), plan.to, plan.data ?? []);
     while (!arrived() && performance.now() < until) {
       const inTime = this.#until(arrived, until - performance.now()).then(() => null);
       const outcome = await Promise.race([member().driver.seal(sign, plan.lost), inTime]);

@@ -8,7 +8,7 @@ import { canContinueWith, isContinuable } from '../epoch/lineage.ts';
 import { unchangedEpoch } from '../governance/requests.ts';
 import { hasEvents } from './data/losses.ts';
 import { retiredWriters, type MigrationPlan } from './plan.ts';
-import type { EpochStart } from './renewals.ts';
+import type { EpochStart } from './recent-epochs.ts';
 
 /** Returns the error for a request that has outlasted its timeout, and that its caller may repeat to wait longer. */
 export function unfinishedError(message: string): HyperSyncError {

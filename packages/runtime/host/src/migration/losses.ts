@@ -9,9 +9,9 @@ import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import type { MigrationAssessment } from './compatibility.ts';
 import { describeLoss, type DataLoss } from './data/losses.ts';
 
-export function withLosses(move: MigrationAssessment, more: readonly string[]): MigrationAssessment {
-  if (more.length === 0 || move.kind === 'refused') return move;
-  return { kind: 'consent', losses: [...(move.kind === 'consent' ? move.losses : []), ...more] };
+export function withLosses(assessment: MigrationAssessment, more: readonly string[]): MigrationAssessment {
+  if (more.length === 0 || assessment.kind === 'refused') return assessment;
+  return { kind: 'consent', losses: [...(assessment.kind === 'consent' ? assessment.losses : []), ...more] };
 }
 
 /**

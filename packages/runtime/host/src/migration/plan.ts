@@ -150,7 +150,7 @@ export function buildPlan(
   const isGone = (id: NodeId): boolean => results.get(id)?.kind === 'unreachable' && !nextIds.has(id);
   const lost = [...results.keys()].filter((id) => isGone(id) || replaces.includes(id));
   const returning = readmitted(genesis.convictions ?? [], current.members, to.members);
-  const move = withLosses(assessMigration(descriptor, next), [
+  const assessment = withLosses(assessMigration(descriptor, next), [
     ...lostOperations(state.machine, next),
     ...lostWithMembers(lost, descriptor),
     ...lostInTransfer(descriptor, current.config, next),
@@ -158,7 +158,9 @@ export function buildPlan(
   ]);
   const expected = governEpoch(to, next, { ...genesis, convicted: [], uptimeReports: new Map() }).epoch;
   const problem =
-    move.kind === 'refused' ? move.reason : findObstacle(member, expected, next, { results, lost, connectionProblem });
+    assessment.kind === 'refused'
+      ? assessment.reason
+      : findObstacle(member, expected, next, { results, lost, connectionProblem });
   const askers = requiredAuthorizers(descriptor, current);
   const from = { epoch: current.number, mechanism: current.mechanism };
   const members = Object.fromEntries([...results].map(([id, result]) => [id, describeReadiness(result)]));
@@ -166,7 +168,7 @@ export function buildPlan(
     from,
     to,
     lost,
-    move,
+    move: assessment,
     askers,
     members,
     problem,

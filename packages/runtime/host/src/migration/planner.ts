@@ -8,7 +8,7 @@ import { SWITCH_MS } from '../lifecycle/timeouts.ts';
 import type { MigrationAssessment } from './compatibility.ts';
 import { checksConsent } from './data/consent.ts';
 import { inspectData, resetsData } from './data/inspect.ts';
-import { describeLoss, type DataLoss, type Move } from './data/losses.ts';
+import { describeLoss, type DataLoss, type MechanismChange } from './data/losses.ts';
 import { endsLineage } from './ending.ts';
 import { buildPlan, withAssessment, withDataLosses, type Mechanisms, type MigrationPlan } from './plan.ts';
 import type { PreflightDeps, PreflightExchange } from './preflight-exchange.ts';
@@ -66,26 +66,26 @@ export class Planner {
     const { descriptorOf, connectionProblem } = this.#deps;
     const plan = buildPlan(member, to, descriptorOf(to.mechanism), results, connectionProblem, replaces);
     if (plan.problem !== null) return plan;
-    const move = { ...this.moveOf(plan), resets: resetsData(member, to, endsLineage(member, plan)) };
-    const data = await this.#inspect(member, move, until, mayShow);
+    const change = { ...this.mechanismsOf(plan), resets: resetsData(member, to, endsLineage(member, plan)) };
+    const data = await this.#inspect(member, change, until, mayShow);
     return withAssessment(withDataLosses(plan, data), await this.#deps.assess(plan));
   }
 
-  moveOf({ from, to }: MigrationPlan): Move {
+  mechanismsOf({ from, to }: MigrationPlan): MechanismChange {
     return { from: this.#deps.descriptorOf(from.mechanism), to: this.#deps.descriptorOf(to.mechanism) };
   }
 
   /** @throws HS-2055 if the cluster has kept its mechanism, and now has data whose loss the plan did not list. */
   async requireNoFurtherLoss(plan: MigrationPlan, until: number): Promise<void> {
-    const move = this.moveOf(plan);
+    const change = this.mechanismsOf(plan);
     const member = this.#deps.member();
-    if (member.genesis.epoch.mechanism !== move.from.id || !checksConsent(move, plan.to)) return;
-    const found = await this.#inspect(member, move, until);
+    if (member.genesis.epoch.mechanism !== change.from.id || !checksConsent(change, plan.to)) return;
+    const found = await this.#inspect(member, change, until);
     const losses = found.filter(({ kind }) => !plan.data?.some((listed) => listed.kind === kind)).map(describeLoss);
     if (losses.length === 0) return;
     throw new HyperSyncError(
       codes.migrationNeedsConsent,
-      `The cluster keeps "${move.from.id}" and all its data, because after the latest writes the migration would also lose: ${losses.join('; ')}.`,
+      `The cluster keeps "${change.from.id}" and all its data, because after the latest writes the migration would also lose: ${losses.join('; ')}.`,
       { details: { losses } },
     );
   }
@@ -98,12 +98,12 @@ export class Planner {
    */
   async #inspect(
     member: EpochMember,
-    move: Move,
+    change: MechanismChange,
     until: number,
     mayShow?: (key: string) => boolean,
   ): Promise<readonly DataLoss[]> {
     try {
-      return await inspectData(member, move, mayShow);
+      return await inspectData(member, change, mayShow);
     } catch (thrown) {
       if (!isHyperSyncError(thrown) || thrown.code !== codes.nodeNotRunning) throw thrown;
       const isSucceeded = (): boolean => this.#deps.member() !== member;
@@ -113,7 +113,7 @@ export class Planner {
       const hasChanged = (): boolean => isSucceeded() || (!wasReady && isReady());
       await this.#deps.waitUntil(hasChanged, Math.min(SWITCH_MS, until - performance.now()));
       if (isSucceeded()) throw thrown;
-      return inspectData(member, move, mayShow);
+      return inspectData(member, change, mayShow);
     }
   }
 }

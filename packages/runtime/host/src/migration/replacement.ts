@@ -29,7 +29,7 @@ export function withoutReplaced(epoch: Epoch, replaces: readonly NodeId[] = []):
   return { ...epoch, members: epoch.members.filter(({ id }) => !replaces.includes(id)) };
 }
 
-/** Whether each of these members has a new incarnation in the later epoch. */
+/** Whether each of these members has a new storage ID in the later epoch. */
 export function areReplaced(before: Epoch, after: Epoch, replaces: readonly NodeId[] = []): boolean {
   return replaces.every((name) => replacedBetween(before, after).includes(name));
 }

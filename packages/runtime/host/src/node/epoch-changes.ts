@@ -8,7 +8,7 @@ import type { Epoch } from '../epoch/epoch.ts';
 import { hasIdentity } from '../epoch/identity.ts';
 import { isContinuable } from '../epoch/lineage.ts';
 import { identifyEpoch } from '../lifecycle/admission.ts';
-import { isWithoutData, standingOf } from '../lifecycle/knowledge.ts';
+import { isWithoutData, statusOf } from '../lifecycle/knowledge.ts';
 import { peerOf as knownPeer } from '../lifecycle/peer.ts';
 import { FOUNDING_MS } from '../lifecycle/timeouts.ts';
 import type { NodeDeps } from '../runner/deps.ts';
@@ -74,11 +74,11 @@ export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChang
     isReadyIn,
     preflight: async (epoch, coordinator) => {
       // The next epoch must name the ID of a cluster that is being founded.
-      await parts.notifier.until(() => standingOf(epochs.lifecycle) !== 'founding', FOUNDING_MS);
+      await parts.notifier.until(() => statusOf(epochs.lifecycle) !== 'founding', FOUNDING_MS);
       await checkKeyOfNewcomer(epoch, deps, epochs);
       await parts.preflight(epoch, coordinator);
     },
-    isWithoutData: (member) => isWithoutData(knownPeer(epochs.lifecycle, member).report?.standing),
+    isWithoutData: (member) => isWithoutData(knownPeer(epochs.lifecycle, member).report?.status),
     maySwitch: (member) => (knownPeer(epochs.lifecycle, member).report?.phase ?? 'switching') === 'switching',
     identify: (current, next) => identifyEpoch(epochs.lifecycle, current, next),
     member: () => epochs.member,
@@ -112,7 +112,7 @@ async function checkKeyOfNewcomer(next: Epoch, { self, keys }: NodeDeps, epochs:
   const keyIn = ({ members }: Epoch): string => members.find(({ id }) => id === self)?.publicKey ?? '';
   if (keyIn(next) === '') return;
   const last = epochs.isMember && epochs.ended === null ? epochs.member.genesis.epoch : null;
-  const mayBeReplacement = last !== null && hasIdentity(last) && standingOf(epochs.lifecycle) !== 'member';
+  const mayBeReplacement = last !== null && hasIdentity(last) && statusOf(epochs.lifecycle) !== 'member';
   // A node that has missed epochs may have missed its removal too.
   const stays = last !== null && !mayBeReplacement && (next.number <= last.number + 1 || keyIn(last) === keyIn(next));
   if (stays || (await hasMatchingKey(keys(next.members), self))) return;

@@ -69,7 +69,7 @@ export function governanceReportOf(node: Node): GovernanceReport {
     state: ledger === undefined ? 'off' : ledger.isActive ? 'active' : 'suspended',
     settings: epoch.governance === undefined ? null : settingsOf(epoch.governance),
     threat: { level, threshold: threshold / WHOLE, detectionRate: detectionRate / WHOLE },
-    members: standingsOf(node, convicted, seen),
+    members: memberReportsOf(node, convicted, seen),
     forks: [...convicted, ...seen].sort((a, b) => a.epoch - b.epoch),
     diverged: Object.entries(node.migration.agreement).flatMap(([id, agrees]) => (agrees === false ? [id] : [])),
   };
@@ -86,7 +86,7 @@ export function stakeHistoryOf(node: Node): readonly StakeHistoryEntry[] {
     .sort((a, b) => a.epoch - b.epoch);
 }
 
-function standingsOf(node: Node, convicted: readonly Fork[], seen: readonly Fork[]): MemberStanding[] {
+function memberReportsOf(node: Node, convicted: readonly Fork[], seen: readonly Fork[]): MemberStanding[] {
   const { genesis, descriptor, driver } = node.member;
   const { stakes, reputations } = currentAccounts(node);
   const detail = driver.lastStatus?.detail ?? {};

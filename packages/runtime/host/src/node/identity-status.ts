@@ -19,7 +19,7 @@ export interface IdentityStatus {
 /** @internal */
 export function identityStatusOf(node: Lifecycle): IdentityStatus {
   const alarms = alarmsOf(node).map((alarm) => ({ ...alarm, message: describeAlarm(alarm) }));
-  const blank = connectedOf(node).filter((id) => isWithoutData(peerOf(node, id).report?.standing));
+  const blank = connectedOf(node).filter((id) => isWithoutData(peerOf(node, id).report?.status));
   const withoutData = othersOf(node).filter((id) => blank.includes(id));
   return { clusterId: clusterIdOf(node), waiting: explainWaiting(node), withoutData, alarms };
 }

@@ -16,7 +16,7 @@ import type { DiskReport } from '../health/disk-monitor.ts';
 import type { Health, Unreadiness, MigrationReadiness } from '../health/health.ts';
 import { Integrity } from '../integrity/integrity.ts';
 import { Leadership } from '../leadership/leadership.ts';
-import { isSettling } from '../lifecycle/founding.ts';
+import { isAboutToVote } from '../lifecycle/founding.ts';
 import { clusterIdOf } from '../lifecycle/knowledge.ts';
 import type { NodeDeps } from '../runner/deps.ts';
 import { EpochManager } from '../runner/epoch-manager.ts';
@@ -256,7 +256,7 @@ export class Node {
 
   /** @private Whether founders that have just met are about to take part. */
   get isFounding(): boolean {
-    return isSettling(this.#epochs.lifecycle);
+    return isAboutToVote(this.#epochs.lifecycle);
   }
 
   /** Members proved to have misbehaved in earlier epochs, oldest first. The epoch's `certificate` covers this list. */

@@ -75,7 +75,7 @@ export interface NodeReport {
 }
 
 /** How long a question about health waits for a scheduled epoch to begin on all members. */
-const RENEWAL_WAIT_MS = 2000;
+const EPOCH_CHANGE_WAIT_MS = 2000;
 
 /**
  * Waits briefly while members are on their way into the first epoch or a scheduled one. That needs no operator, so
@@ -89,7 +89,7 @@ export async function awaitScheduledEpoch(node: Node): Promise<void> {
     if (!node.migration.isRenewing) return reason?.kind !== 'behind';
     return reason?.kind !== 'waiting' && !members.some(({ state }) => state === 'behind');
   };
-  if (!isSettled()) await node.until(isSettled, RENEWAL_WAIT_MS);
+  if (!isSettled()) await node.until(isSettled, EPOCH_CHANGE_WAIT_MS);
 }
 
 /** Builds a node's status report. It also works for a node whose mechanism has failed. */

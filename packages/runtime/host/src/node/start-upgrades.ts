@@ -61,7 +61,7 @@ function viewOf(node: Node): ClusterView | null {
   if (!node.isMember || node.ended !== null) return null;
   const { epoch, descriptor, fault, leader } = node;
   const members = epoch.members.map(({ id }) => id);
-  const { phase, isRenewing } = node.migration;
+  const { phase, isRenewing: isEpochChanging } = node.migration;
   const model = faultModelOf(descriptor, epoch);
   const trustsEach = members.every((id) => canAuthorize(model, [id]));
   let health: Health | undefined;
@@ -79,8 +79,8 @@ function viewOf(node: Node): ClusterView | null {
       return (health ??= node.health).ready;
     },
     fault: fault && `${fault.code}: ${fault.message}`,
-    isMigrating: phase === 'preparing' || (phase === 'sealing' && !isRenewing),
-    isRenewing,
+    isMigrating: phase === 'preparing' || (phase === 'sealing' && !isEpochChanging),
+    isEpochChanging,
     clusterId: node.clusterId ?? undefined,
     ...(!trustsEach && { canAuthorize: (ids: readonly NodeId[]) => canAuthorize(model, ids) }),
     isQuorum: (ids) =>

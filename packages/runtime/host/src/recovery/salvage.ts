@@ -60,9 +60,9 @@ export async function beginRecovered(
   random: Random,
 ): Promise<Epoch> {
   const number = epoch.number + EPOCH_JUMP + Buffer.from(random.bytes(2)).readUInt16BE();
-  const { incarnation: own, clusterId: founded } = storage.storageIds.identity;
+  const { storageId: own, clusterId: founded } = storage.storageIds.identity;
   const clusterId = epoch.clusterId ?? founded ?? toHex(random.bytes(16));
-  // The survivor cannot know the incarnations of the others, so the epoch takes them as the first epoch does.
+  // The survivor cannot know the storage IDs of the others, so the epoch takes them as the first epoch does.
   const identity = hasIdentity(bootstrap) ? { clusterId, incarnations: { [self]: own }, recoveredIn: number } : {};
   const next = withIdentity({ ...bootstrap, number }, identity);
   const history = extendHistory({ ...left, epoch }, next);
@@ -99,9 +99,9 @@ export async function salvageWith<T>(
   if (entry === null)
     throw new HyperSyncError(codes.invalidEpoch, `The data directory ${dataDir} contains no epoch to recover.`);
   await claimForMachine(dataDir, machine, false);
-  const { clusterId, lostIn, renewedIn } = storage.storageIds.identity;
-  const isRenewed = renewedIn === lostIn;
-  if (entry.genesis.epoch.number === 1 && isRenewed && clusterId === null)
+  const { clusterId, lostIn, replacedIdIn } = storage.storageIds.identity;
+  const hasReplacedId = replacedIdIn === lostIn;
+  if (entry.genesis.epoch.number === 1 && hasReplacedId && clusterId === null)
     throw new HyperSyncError(codes.invalidEpoch, `The data directory ${dataDir} has none of the cluster's data.`, {
       hint: 'Run the recovery on a member that has its data.',
     });

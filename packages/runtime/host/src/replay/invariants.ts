@@ -7,7 +7,7 @@ import type { Decision, Effects, Input, MechanismInit, StepReply, Ticket, Token 
 export type Decided = Map<string, { readonly node: string; readonly digest: string }>;
 
 /**
- * Checks one incarnation's outputs against the interface's invariants, as far as one node can observe them. Given other
+ * Checks one run's outputs against the interface's invariants, as far as one node can observe them. Given other
  * members' decisions, it also checks agreement. Each violation is returned as one readable line.
  */
 export class InvariantChecker {

@@ -11,22 +11,22 @@ export interface RecordedCall {
 }
 
 /**
- * Reads the header and the calls of one incarnation, or of the newest if `incarnation` is null.
+ * Reads the header and the calls of one run, or of the newest if `run` is null.
  *
  * @throws HS-2028 if there is no such recording.
  */
 export async function readRecord(
   files: RecordReader,
   directory: string,
-  incarnation: number | null,
+  run: number | null,
 ): Promise<{ readonly head: RecordHead; readonly calls: AsyncGenerator<RecordedCall> }> {
   const all = await partsIn(files, directory);
-  const wanted = incarnation ?? all.at(-1)?.incarnation;
-  const parts = all.filter((part) => part.incarnation === wanted);
+  const wanted = run ?? all.at(-1)?.run;
+  const parts = all.filter((part) => part.run === wanted);
   const [first] = parts;
   if (first === undefined) {
-    const there = new Set(all.map((part) => part.incarnation));
-    const what = there.size === 0 ? '' : ` of incarnation ${incarnation} (available: ${[...there].join(', ')})`;
+    const there = new Set(all.map((part) => part.run));
+    const what = there.size === 0 ? '' : ` of run ${run} (available: ${[...there].join(', ')})`;
     throw new HyperSyncError(codes.nothingToReplay, `${directory} contains no recording${what}.`, {
       details: { directory },
     });

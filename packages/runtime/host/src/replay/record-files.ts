@@ -39,23 +39,23 @@ export const nodeRecordFiles: RecordFiles = {
   remove: (path) => rm(path),
 };
 
-/** One file of an incarnation's recording, named `<incarnation>-<part>.record`. */
+/** One file of a run's recording, named `<run>-<part>.record`. */
 export interface RecordPart {
-  readonly incarnation: number;
+  readonly run: number;
   readonly part: number;
   readonly path: string;
 }
 
-export function partOf(folder: string, incarnation: number, part: number): RecordPart {
-  const name = `${String(incarnation).padStart(6, '0')}-${String(part).padStart(6, '0')}.record`;
-  return { incarnation, part, path: join(folder, name) };
+export function partOf(folder: string, run: number, part: number): RecordPart {
+  const name = `${String(run).padStart(6, '0')}-${String(part).padStart(6, '0')}.record`;
+  return { run, part, path: join(folder, name) };
 }
 
 /** Lists a recording's files in the order in which they were written. */
 export async function partsIn(files: RecordReader, folder: string): Promise<RecordPart[]> {
   const parts = (await files.list(folder)).flatMap((name) => {
-    const [, incarnation, part] = /^(\d{6,15})-(\d{6,15})\.record$/.exec(name) ?? [];
-    return incarnation === undefined ? [] : [partOf(folder, Number(incarnation), Number(part))];
+    const [, run, part] = /^(\d{6,15})-(\d{6,15})\.record$/.exec(name) ?? [];
+    return run === undefined ? [] : [partOf(folder, Number(run), Number(part))];
   });
-  return parts.sort((a, b) => a.incarnation - b.incarnation || a.part - b.part);
+  return parts.sort((a, b) => a.run - b.run || a.part - b.part);
 }

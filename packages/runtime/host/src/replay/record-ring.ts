@@ -17,7 +17,7 @@ interface SizedPart extends RecordPart {
 
 /**
  * A size-bounded ring of recording files. It evicts the oldest first, but keeps the first file of the current
- * incarnation.
+ * run.
  */
 export class RecordRing {
   readonly #options: RingOptions;
@@ -30,13 +30,13 @@ export class RecordRing {
     this.#newest = newest;
   }
 
-  /** Starts a new incarnation next to the files of earlier ones. */
+  /** Starts a new run next to the files of earlier ones. */
   static async open(options: RingOptions): Promise<RecordRing> {
     const { files, directory } = options;
     await files.makeFolder(directory);
     const there = await partsIn(files, directory);
     const older = await Promise.all(there.map(async (part) => ({ ...part, bytes: await files.size(part.path) })));
-    return new RecordRing(options, older, newPart(options, (there.at(-1)?.incarnation ?? 0) + 1, 1));
+    return new RecordRing(options, older, newPart(options, (there.at(-1)?.run ?? 0) + 1, 1));
   }
 
   get maxBytes(): number {
@@ -48,7 +48,7 @@ export class RecordRing {
     const full = this.#newest.bytes > 0 && this.#newest.bytes + chunk.length > maxBytes / PARTS;
     if (full) {
       this.#older.push(this.#newest);
-      this.#newest = newPart(this.#options, this.#newest.incarnation, this.#newest.part + 1);
+      this.#newest = newPart(this.#options, this.#newest.run, this.#newest.part + 1);
     }
     await this.#evict(head.length + chunk.length);
     if (this.#newest.bytes === 0) await this.#write(files, head);
@@ -61,17 +61,17 @@ export class RecordRing {
   }
 
   async #evict(wanted: number): Promise<void> {
-    const { incarnation } = this.#newest;
+    const { run } = this.#newest;
     const left = (): number => this.#older.reduce((rest, { bytes }) => rest - bytes, this.#options.maxBytes);
     while (left() - this.#newest.bytes < wanted) {
-      const oldest = this.#older.findIndex((part) => part.incarnation !== incarnation || part.part !== 1);
+      const oldest = this.#older.findIndex((part) => part.run !== run || part.part !== 1);
       if (oldest < 0) return;
       for (const { path } of this.#older.splice(oldest, 1)) await this.#options.files.remove(path);
     }
   }
 }
 
-const newPart = ({ directory }: RingOptions, incarnation: number, part: number): SizedPart => ({
-  ...partOf(directory, incarnation, part),
+const newPart = ({ directory }: RingOptions, run: number, part: number): SizedPart => ({
+  ...partOf(directory, run, part),
   bytes: 0,
 });

@@ -26,7 +26,7 @@ const MAX_QUEUED_BYTES = 16 * 1024 * 1024;
 
 /**
  * Wraps a realm to record its `create` and `step` requests, with a checksum of each reply. The recording keeps the
- * newest calls and the incarnation's first calls, without which nothing can be replayed. Once it reaches its size
+ * newest calls and the run's first calls, without which nothing can be replayed. Once it reaches its size
  * limit, the calls in between are evicted.
  */
 export async function recordRealm(realm: Realm, plugin: AdmittedPlugin, options: RecordOptions): Promise<Realm> {

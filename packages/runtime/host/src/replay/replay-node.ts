@@ -31,7 +31,7 @@ export async function recordInFolder(dataDir: string, epoch?: number): Promise<E
 }
 
 /**
- * Lists a recording's incarnations (starts of the mechanism) and identifies the plugin of the last one.
+ * Lists a recording's runs (starts of the mechanism) and identifies the plugin of the last one.
  *
  * @throws HS-2028 if the recording is missing or malformed.
  */
@@ -42,8 +42,8 @@ export async function summarizeRecord({
   const { head } = await readRecord(files, directory, null).catch((thrown: unknown) => {
     throw asMalformed(thrown, directory);
   });
-  const incarnations = new Set((await partsIn(files, directory)).map(({ incarnation }) => incarnation));
-  return { ...head, incarnations: [...incarnations] };
+  const runs = new Set((await partsIn(files, directory)).map(({ run }) => run));
+  return { ...head, incarnations: [...runs] };
 }
 
 /**

@@ -23,7 +23,7 @@ export interface ReplayOptions {
   readonly module: Uint8Array;
   /** The code of the sandbox; see {@link Host.parts}. */
   readonly parts: SandboxCode;
-  /** The incarnation to replay, counted from 1. The default is the newest. */
+  /** The run to replay, counted from 1. The default is the newest. */
   readonly incarnation?: number;
   readonly limits?: PluginLimits;
   /** Decisions from other members' recordings, to check agreement. This member's decisions are added to it. */

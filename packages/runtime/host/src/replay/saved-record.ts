@@ -8,7 +8,7 @@ import { decodeChunks, encodeChunk } from './record-format.ts';
  * The magic string of a saved recording, which packs one node's recording of one epoch into a single file.
  *
  * The file uses the chunk framing of record-format.ts. The first chunk holds this string, the format version, and the
- * incarnation and part number of each file. Each later chunk holds one file unchanged. The plugin is identified by its
+ * run and part number of each file. Each later chunk holds one file unchanged. The plugin is identified by its
  * digest and never included, because code may only come from a verified installation.
  */
 const TITLE = 'hypersync saved record';
@@ -24,8 +24,8 @@ export async function packRecord({ files, directory }: EpochRecord): Promise<Uin
   const head = new AbiWriter(Number.MAX_SAFE_INTEGER, 256);
   head.text(TITLE);
   head.uint(FORMAT);
-  for (const { incarnation, part } of taken) {
-    head.uint(incarnation);
+  for (const { run, part } of taken) {
+    head.uint(run);
     head.uint(part);
   }
   return Buffer.concat([encodeChunk(head.written()), ...taken.map(({ chunk }) => chunk)]);

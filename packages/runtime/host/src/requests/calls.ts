@@ -163,7 +163,7 @@ export class ProposeCall implements RetryableRequest {
   readonly #context: CallContext;
   readonly #caller: Caller<Committed>;
   readonly #proposal: Proposal;
-  readonly #readmit: CallOptions['readmit'];
+  readonly #reauthorize: CallOptions['readmit'];
   readonly #began: number;
   readonly #operation: OperationId;
   /** The member for which `session` was chosen. */
@@ -190,7 +190,7 @@ export class ProposeCall implements RetryableRequest {
     this.#caller = caller;
     this.#proposal = proposal;
     this.after = options.after;
-    this.#readmit = options.readmit;
+    this.#reauthorize = options.readmit;
     this.#began = context.record.clock();
   }
 
@@ -205,8 +205,8 @@ export class ProposeCall implements RetryableRequest {
   }
 
   /** A write that an earlier epoch has decided only fetches its result. */
-  readmit({ state }: EpochMember): void {
-    if (!wasDecided(state, this.session)) this.#readmit?.();
+  reauthorize({ state }: EpochMember): void {
+    if (!wasDecided(state, this.session)) this.#reauthorize?.();
   }
 
   submit(member: EpochMember, listener: OutcomeListener): void {
@@ -302,7 +302,7 @@ export class ReadCall implements RetryableRequest {
     this.#began = context.record.clock();
   }
 
-  readmit(): void {
+  reauthorize(): void {
     this.#options.readmit?.();
   }
 

@@ -9,7 +9,7 @@ export interface RenewalOptions extends ProposeOptions {
 
 interface Renewal extends Caller<StoreResponse> {
   readonly lease: number;
-  readonly readmit: ProposeOptions['readmit'];
+  readonly reauthorize: ProposeOptions['readmit'];
 }
 
 type Propose = (op: CommandOp, options: ProposeOptions) => Promise<Pick<Committed, 'answer'>>;
@@ -34,7 +34,7 @@ export class LeaseRenewals {
 
   /** @throws HS-2403 if the lease does not exist or has another owner, or the errors of `Node.propose`. */
   renew(lease: number, { actor, readmit }: RenewalOptions): Promise<StoreResponse> {
-    return new Promise((resolve, reject) => this.#add(actor?.owner, { lease, readmit, resolve, reject }));
+    return new Promise((resolve, reject) => this.#add(actor?.owner, { lease, reauthorize: readmit, resolve, reject }));
   }
 
   #add(owner: string | undefined, renewal: Renewal): void {
@@ -49,22 +49,22 @@ export class LeaseRenewals {
     this.#waiting.clear();
     for (const [owner, renewals] of waiting) {
       // A new epoch may have changed the policy during the wait.
-      const allowed = renewals.filter(readmitOrReject);
+      const allowed = renewals.filter(reauthorizeOrReject);
       while (allowed.length > 0) void this.#decide(owner, allowed.splice(0, MAX_RENEWALS));
     }
   }
 
   async #decide(owner: string | undefined, renewals: readonly Renewal[]): Promise<void> {
     let allowed = renewals;
-    const readmit = (): void => {
-      allowed = allowed.filter(readmitOrReject);
+    const reauthorize = (): void => {
+      allowed = allowed.filter(reauthorizeOrReject);
       if (allowed.length < renewals.length)
         throw new HyperSyncError(codes.operationRejected, 'A renewal of the command is no longer allowed.');
     };
     try {
       const actor = owner === undefined ? undefined : { owner };
       const op = new CommandOp({ type: 'renew', leases: renewals.map(({ lease }) => lease), actor });
-      const { answer } = await this.#propose(op, { readmit });
+      const { answer } = await this.#propose(op, { readmit: reauthorize });
       answerAll(renewals, answer);
     } catch (thrown) {
       const wasWithdrawn = allowed.length < renewals.length;
@@ -77,9 +77,9 @@ export class LeaseRenewals {
 }
 
 /** Returns whether the policy still allows a renewal, and otherwise fails it. */
-function readmitOrReject(renewal: Renewal): boolean {
+function reauthorizeOrReject(renewal: Renewal): boolean {
   try {
-    renewal.readmit?.();
+    renewal.reauthorize?.();
     return true;
   } catch (denial) {
     renewal.reject(denial);

@@ -63,7 +63,7 @@ export interface RetryableRequest {
   /** Called before each attempt, once the member has its state. It may change `session`. */
   prepare?(member: EpochMember): void;
   /** Called before the first attempt in another epoch than that in which the request arrived. It may throw. */
-  readmit?(member: EpochMember): void;
+  reauthorize?(member: EpochMember): void;
   /** Submits one attempt. */
   submit(member: EpochMember, listener: OutcomeListener): void;
   /** Called on success. Under total order, the member has applied the answer's log position by then. */
@@ -184,7 +184,7 @@ class RetryLoop {
       const isRepeatable = this.#isRepeatable(member);
       const since = request.what === 'propose' ? this.#since : null;
       if (since !== null && !(isRepeatable && canDeduplicate(member, since, request))) throw outcomeUnknown(member);
-      if (member !== this.#admittedBy) request.readmit?.(member);
+      if (member !== this.#admittedBy) request.reauthorize?.(member);
       this.#admittedBy = member;
       const after = this.#causalSessionIn(member);
       if (after !== undefined) this.#target.lostWrites?.checkKnown(member, after);

@@ -72,7 +72,7 @@ export class StateCall implements RetryableRequest {
     this.#began = context.record.clock();
   }
 
-  readmit(): void {
+  reauthorize(): void {
     this.#options.readmit?.();
   }
 

@@ -12,7 +12,7 @@ import { HealthMonitor } from '../health/health-monitor.ts';
 import { announcersOf, genesisAgreement, hasMissedEpoch, membersBehind } from '../lifecycle/catching-up.ts';
 import { absenceOf, conditionOf, refusalOf, waitingErrorOf } from '../lifecycle/explain.ts';
 import { holdsMechanism } from '../lifecycle/founding.ts';
-import { awaitsAdmission, standingOf } from '../lifecycle/knowledge.ts';
+import { awaitsAdmission, statusOf } from '../lifecycle/knowledge.ts';
 import { peerOf } from '../lifecycle/peer.ts';
 import { hasEnded, hasServed, votes, type Facts, type Lifecycle } from '../lifecycle/state.ts';
 import { mayBootstrap } from '../lifecycle/switching.ts';
@@ -334,7 +334,7 @@ export class EpochManager {
       isCongested: () => this.links.congestion.isActive,
       onAbsenceChanged: () => this.#runner.dispatch({ kind: 'mechanism-changed' }),
       onArrivalChanged: () => this.#runner.dispatch({ kind: 'tick' }),
-      onPeerOutdated: (peer) => this.#reports.peerIgnored('forgetful', peer),
+      onPeerOutdated: (peer) => this.#reports.peerIgnored('lost-data', peer),
       onOutdated: () => this.#runner.dispatch({ kind: 'votes-lost' }),
     });
   }
@@ -546,7 +546,7 @@ export class EpochManager {
   }
 
   #onPeer(peer: PeerState): void {
-    const isFounding = standingOf(this.lifecycle) === 'founding';
+    const isFounding = statusOf(this.lifecycle) === 'founding';
     this.#events.emit({ type: 'peer', node: this.#deps.self, peer, isFounding });
     this.health.onPeerChanged(peer);
     this.#runner.dispatch({ kind: 'link-changed', link: peer });

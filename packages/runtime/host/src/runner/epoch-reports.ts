@@ -3,6 +3,7 @@ import type { LogPosition } from '@hypersync/kv-model';
 import type { Genesis } from '../epoch/epoch.ts';
 import { votersOf } from '../epoch/epoch-history.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
+import type { Mismatch } from '../lifecycle/peer.ts';
 
 /** Limit on reports of one kind against one member in one epoch. */
 const MAX_REPORTS = 16;
@@ -65,7 +66,9 @@ export class EpochReports {
     this.#emitLimited(`${key} ${report.culprit}`, { type: 'evidence', node: this.#self, report: own });
   }
 
-  peerIgnored(type: 'stranger' | 'forgetful', peer: NodeId): void {
+  /** Reports a peer whose messages are ignored. The types of these events are released names. */
+  peerIgnored(mismatch: Mismatch, peer: NodeId): void {
+    const type = mismatch === 'other-record' ? 'stranger' : 'forgetful';
     this.#emitLimited(`${type} ${peer}`, { type, node: this.#self, peer });
   }
 

@@ -140,7 +140,7 @@ export class LifecycleRunner {
       case 'save':
         return this.#node.enqueue(() => this.save());
       case 'sign':
-        return void this.#sign(effect.incarnation);
+        return void this.#sign(effect.storageId);
       case 'verify':
         return void this.#verify(effect);
       case 'inspect-log':
@@ -164,18 +164,18 @@ export class LifecycleRunner {
   }
 
   /** A node without a signing key has only its certificate to show. */
-  async #sign(incarnation: string): Promise<void> {
+  async #sign(storageId: string): Promise<void> {
     const { self, keys } = this.#deps;
-    const [signed] = await Promise.allSettled([keys([]).sign(self, rejoinStatement(self, incarnation))]);
-    this.dispatch({ kind: 'signed', incarnation, signature: signed.status === 'fulfilled' ? toHex(signed.value) : '' });
+    const [signed] = await Promise.allSettled([keys([]).sign(self, rejoinStatement(self, storageId))]);
+    this.dispatch({ kind: 'signed', storageId, signature: signed.status === 'fulfilled' ? toHex(signed.value) : '' });
   }
 
-  async #verify({ member, incarnation, signature }: Extract<Effect, { kind: 'verify' }>): Promise<void> {
-    const statement = rejoinStatement(member.id, incarnation);
+  async #verify({ member, storageId, signature }: Extract<Effect, { kind: 'verify' }>): Promise<void> {
+    const statement = rejoinStatement(member.id, storageId);
     const verifying = this.#deps.keys([member]).verify(member.id, statement, Buffer.from(signature, 'hex'));
     const [verified] = await Promise.allSettled([verifying]);
     const isValid = verified.status === 'fulfilled' && verified.value;
-    this.dispatch({ kind: 'verified', member: member.id, incarnation, isValid });
+    this.dispatch({ kind: 'verified', member: member.id, storageId, isValid });
   }
 
   async #inspectLog(member: EpochMember): Promise<void> {

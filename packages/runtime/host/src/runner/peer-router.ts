@@ -76,7 +76,7 @@ export class PeerRouter {
     this.#routes.current()?.driver.suspect(peer, Math.max(phi, this.#suspicionOf(peer)));
   }
 
-  /** Tells a new incarnation of the mechanism which members are suspected. The detector reports only changes. */
+  /** Tells a new run of the mechanism which members are suspected. The detector reports only changes. */
   repeatSuspicions(): void {
     const member = this.#routes.current();
     for (const peer of new Set([...this.#suspected.keys(), ...this.#notRunning])) {
@@ -114,12 +114,12 @@ export class PeerRouter {
     const message = decodePeerMessage(bytes);
     if (message === null) return;
     const { runner, migration, certifier, health, reports, download } = this.#routes;
-    if (message.t === 'identity' || message.t === 'life' || message.t === 'at' || message.t === 'forgot')
+    if (message.t === 'identity' || message.t === 'handshake' || message.t === 'at' || message.t === 'data-lost')
       runner.dispatch({ kind: 'message', from, message });
     if (message.t === 'identity' || !acceptsMessage(runner.state, from, message.t)) return;
     const { mismatch } = peerOf(runner.state, from);
     health.receive(from, message, lane, mismatch === null);
-    if (message.t === 'life') return mismatch === null ? undefined : reports.peerIgnored(mismatch, from);
+    if (message.t === 'handshake') return mismatch === null ? undefined : reports.peerIgnored(mismatch, from);
     if (message.t === 'at') return this.#onAnnouncement(from, message);
     if (message.t === 'want') return this.#serveGenesis(from, message.digest, message.offset);
     if (message.t === 'part') return download.receive(from, message);

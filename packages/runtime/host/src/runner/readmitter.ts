@@ -20,7 +20,7 @@ export interface ReadmitterDeps {
 }
 
 /**
- * Asks for an epoch that differs only in the incarnations of some members. Every member does so by itself, and there
+ * Asks for an epoch that differs only in the storage IDs of some members. Every member does so by itself, and there
  * are no preflight checks, so no single member can force or prevent it.
  */
 export class Readmitter {
@@ -39,11 +39,11 @@ export class Readmitter {
     this.#endEpoch(member, readmission).catch(onRequestFailed);
   }
 
-  async #endEpoch(member: EpochMember, { clusterId, incarnations }: Readmission): Promise<void> {
+  async #endEpoch(member: EpochMember, { clusterId, storageIds }: Readmission): Promise<void> {
     const { genesis, descriptor } = member;
     const unchanged = unchangedEpoch(genesis, genesis.epoch.number + 1);
-    const next = withIdentity(unchanged, { ...genesis.epoch, clusterId }, incarnations);
-    const lost = [...incarnations.keys()];
+    const next = withIdentity(unchanged, { ...genesis.epoch, clusterId }, storageIds);
+    const lost = [...storageIds.keys()];
     await this.#deps.preload(member, next);
 
     if (isContinuable(member)) {

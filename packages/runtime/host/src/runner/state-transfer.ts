@@ -38,9 +38,13 @@ export async function nextEpochEntry(member: EpochMember, end: Sealed, deps: Ent
 
   const { number: epoch } = member.genesis.epoch;
   const to = node.plugin(entry.genesis.epoch.mechanism).descriptor;
-  const move = { from: member.descriptor, to, resets: resetsData(member, entry.genesis.epoch, isContinuable(member)) };
+  const change = {
+    from: member.descriptor,
+    to,
+    resets: resetsData(member, entry.genesis.epoch, isContinuable(member)),
+  };
   const security = securityForBackup(member.genesis.epoch.security, events.servedSecurity?.());
-  const lines = await backupOfLosses(member, move, { position: end.position, security });
+  const lines = await backupOfLosses(member, change, { position: end.position, security });
   const file = lines === null ? undefined : await node.storage.saveDropped?.(epoch, lines);
   if (file !== undefined) events.emit({ type: 'data-saved', node: member.self, epoch, file });
   return entry;
@@ -62,11 +66,11 @@ async function requestedEntry(
 ): Promise<EpochEntry | null> {
   const plugin = deps.node.plugin(wanted.mechanism);
   const next = successorOf(wanted, plugin.descriptor);
-  const move = { from: member.descriptor, to: plugin.descriptor };
+  const change = { from: member.descriptor, to: plugin.descriptor };
   if (next.kind.importProblem(member.state.machine, next) !== null) return null;
-  if (checksConsent(move, wanted)) {
+  if (checksConsent(change, wanted)) {
     const entries = await finalEntries(member, end.state, wanted);
-    if (!acceptsAll(end.sign, countLosses(entries, move)) || valueProblem(entries, next) !== null) return null;
+    if (!acceptsAll(end.sign, countLosses(entries, change)) || valueProblem(entries, next) !== null) return null;
   }
 
   const entry = await buildEntry(member, end, next, deps);

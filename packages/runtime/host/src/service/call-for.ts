@@ -22,14 +22,14 @@ export async function callFor(
 ): Promise<OperationAnswer> {
   const spec = requireOperation(node.member.deps.plugin, name);
   const right = spec.follows === true ? 'watch' : spec.access;
-  return guard.perform(permissionsFor(`keys:${right}`, keyOfCall(spec, input)), async (readmit) => {
-    const send = (): Promise<OperationAnswer> => node.call(name, input, { ...options, readmit });
+  return guard.perform(permissionsFor(`keys:${right}`, keyOfCall(spec, input)), async (reauthorize) => {
+    const send = (): Promise<OperationAnswer> => node.call(name, input, { ...options, readmit: reauthorize });
     if (spec.access !== 'read') return write(send);
     // A request that waits for news would keep the memory from others for as long as there is none.
     if (spec.follows !== true) await room?.reserve(LIMITS.proposalBytes);
     const answer = await send();
     // The right may have been revoked while the request waited for news.
-    if (spec.follows === true) readmit();
+    if (spec.follows === true) reauthorize();
     return answer;
   });
 }

@@ -54,28 +54,37 @@ export function clientHandler(
   const streamWatchdog = new ReadinessWatchdog(() => node.unreadiness, PATIENCE.stream);
   const sessions = new SessionBinder(node);
   return {
-    propose(request, { name }, readmit, room) {
+    propose(request, { name }, reauthorize, room) {
       const { kind, key, value, expected, repeats, after } = request;
       const session = request.session && sessions.bind(name, request.session, { kind, key, value, expected });
-      const options = { session, repeats, after, readmit } as ProposeOptions;
+      const options = { session, repeats, after, readmit: reauthorize } as ProposeOptions;
       return withRoomFor(node, key, room, () => {
         const call = watchdog.call(committedAnswer);
         node.proposeFor(call, proposalOf(request), options);
         return call.answer;
       });
     },
-    read: (request, _, readmit, room) =>
+    read: (request, _, reauthorize, room) =>
       withRoomFor(node, request.key, room, () => {
         const call = watchdog.call(identity);
         // The current mechanism validates the read level.
-        node.readFor(call, request.key, { ...request, readmit } as ReadOptions);
+        node.readFor(call, request.key, { ...request, readmit: reauthorize } as ReadOptions);
         return call.answer;
       }),
     watch: (from, _, seesReserved = () => false) => watchEventsOf(node, from, seesReserved, streamWatchdog),
-    execute(request, { session: own, repeats, level, after }, { name: by }, actor, readmit, room) {
+    execute(request, { session: own, repeats, level, after }, { name: by }, actor, reauthorize, room) {
       const session = own && sessions.bind(by, own, request);
       // The current mechanism validates the read level.
-      const options = { session, repeats, level, after, actor, readmit, room, poolsBytes: true } as StoreOptions;
+      const options = {
+        session,
+        repeats,
+        level,
+        after,
+        actor,
+        readmit: reauthorize,
+        room,
+        poolsBytes: true,
+      } as StoreOptions;
       return watchdog.guard(executeFor({ by, audit }, node, request, options));
     },
     watchKeys: (request) => whileReady(node.store.watchKeys(request, { sharesChanges: true }), watchdog),

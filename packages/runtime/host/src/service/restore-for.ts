@@ -14,14 +14,14 @@ export async function restoreFor(
   part: SnapshotPart,
 ): Promise<SnapshotReceipt> {
   requireImports(node.member.deps.plugin);
-  const readmit = (): void => guard.require(permissionsFor('backup:restore'));
-  readmit();
+  const reauthorize = (): void => guard.require(permissionsFor('backup:restore'));
+  reauthorize();
   const state = node.mechanism.uploads.receive(by, part);
   const offset = part.offset + part.data.length;
   if (state === null) return { offset };
 
   const { exact } = part;
-  const restore = (): Promise<RestoreSummary> => node.mechanism.restore(state, { exact, readmit });
+  const restore = (): Promise<RestoreSummary> => node.mechanism.restore(state, { exact, readmit: reauthorize });
   const facts = { id: part.id.slice(0, MAX_AUDITED_ID).toWellFormed(), exact };
   const act = { before: 'restore.asked', after: 'restore.done', failed: 'restore.failed', facts } as const;
   return { offset, summary: await (audit === null ? restore() : audited(act, by, audit, restore)) };

@@ -205,7 +205,7 @@ export class UpgradeMember {
   #observe(part: Part, cluster: ClusterView): void {
     const since = this.#deps.monotonic();
     // A scheduled epoch must not restart the soak, which may be longer than an epoch.
-    const isReady = cluster.isReady || (cluster.isRenewing === true && this.#readiness.isReady);
+    const isReady = cluster.isReady || (cluster.isEpochChanging === true && this.#readiness.isReady);
     // The soak counts from its own start, not from an earlier time at which this member was ready.
     if (isReady !== this.#readiness.isReady || part.step === 'restarting') this.#readiness = { isReady, since };
     const steps = new Set([...this.#progress.steps, part.step, ...this.#steps(part).entries().map(String)]);

@@ -23,7 +23,7 @@ export interface ClusterView {
   readonly fault: string | null;
   readonly isMigrating: boolean;
   /** Whether a scheduled epoch is beginning, during which healthy members are briefly behind or not ready. */
-  readonly isRenewing?: boolean;
+  readonly isEpochChanging?: boolean;
   readonly isQuorum: (members: readonly NodeId[]) => boolean;
   /** Whether the word of these members starts or stops an upgrade. It is absent if that of any member does. */
   readonly canAuthorize?: (members: readonly NodeId[]) => boolean;

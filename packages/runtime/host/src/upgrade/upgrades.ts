@@ -24,8 +24,8 @@ export interface UpgradesDeps extends Omit<MemberDeps, 'run' | 'updater'> {
 /** The time between two steps, and between two reports that have not changed. */
 const BUSY = { tickMs: 50, repeatMs: 500 } as const;
 const IDLE = { tickMs: 500, repeatMs: 5000 } as const;
-const RENEWAL_POLL_MS = 100;
-const RENEWAL_POLLS = 50;
+const EPOCH_POLL_MS = 100;
+const EPOCH_POLLS = 50;
 /** The other members begin to plan an unattended upgrade only when they hear of the first request. */
 const UNATTENDED_AUTHORIZATION_MS = 150_000;
 
@@ -77,7 +77,7 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
       (selector) => this.#askAll(selector, this.#cluster().members),
       this.#cluster().canAuthorize,
     );
-    await this.#outwaitRenewal();
+    await this.#awaitScheduledEpoch();
     this.requireIdle();
     return planOf(answers, this.#cluster(), this.#deps.mechanism(), wanted.stopped);
   }
@@ -139,11 +139,11 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
   }
 
   /** Gives the members a few seconds to enter a scheduled epoch, so that none is taken for unhealthy. */
-  async #outwaitRenewal(): Promise<void> {
-    for (let polls = 0; polls < RENEWAL_POLLS; polls++) {
-      const { isRenewing, up, members } = this.#cluster();
-      if (isRenewing !== true || up.length === members.length) return;
-      await new Promise((resolve) => setTimeout(resolve, RENEWAL_POLL_MS));
+  async #awaitScheduledEpoch(): Promise<void> {
+    for (let polls = 0; polls < EPOCH_POLLS; polls++) {
+      const { isEpochChanging, up, members } = this.#cluster();
+      if (isEpochChanging !== true || up.length === members.length) return;
+      await new Promise((resolve) => setTimeout(resolve, EPOCH_POLL_MS));
     }
   }
 

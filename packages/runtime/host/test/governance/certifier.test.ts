@@ -109,7 +109,7 @@ it('ignores signatures on another genesis, under a false name, or from non-membe
   const begun = cluster.begun();
   const forged = async (signer: NodeId, plugin: string): Promise<Extract<PeerMessage, { t: 'vouch' }>> => {
     const signature = await cluster.keys.sign(signer, epochStatement(begun, P));
-    return { t: 'vouch', epoch: 2, beginning: 'b2', plugin, signature };
+    return { t: 'vouch', epoch: 2, genesis: 'b2', plugin, signature };
   };
   cluster.deliver('d', 'a', await forged('outsider', P));
   cluster.deliver('d', 'b', await forged('d', P.replace('a', 'b')));

@@ -106,7 +106,8 @@ describe('an authenticated but Byzantine member', () => {
     withNodes(CLUSTER, async (cluster) => {
       const [first] = cluster.nodes;
       await using impostor = await Impostor.replace(cluster, () => null);
-      for (let i = 0; i < 1000; i++) impostor.say(first.id, { t: 'life', epoch: 1, record: `${i}`, life: `${i}` });
+      for (let i = 0; i < 1000; i++)
+        impostor.say(first.id, { t: 'handshake', epoch: 1, record: `${i}`, introduction: `${i}` });
       impostor.say(first.id, { t: 'prepare', id: 1, epoch: new Uint8Array() });
       await eventually(() => expect(impostor.heard.some(({ message }) => message.t === 'ready')).toBe(true));
       expect(first.record.count('stranger')).toBe(16);

@@ -1,6 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
+import { encode } from '@hypersync/base/shape';
 import { expect, it } from 'vitest';
-import { isIdentityReport, MAX_UNREACHED } from '../../src/epoch/identity.ts';
+import { decodeIdentityReport, encodeIdentityReport, MAX_UNREACHED } from '../../src/epoch/identity.ts';
 import { judgeHealth, type Health, type HealthFacts } from '../../src/health/health.ts';
 import { epochOf, OWN } from '../identity/machine.ts';
 
@@ -64,7 +65,7 @@ it('reports from and about a member that is not up count for nothing', () => {
   expect([health.ready, failedIn(health)]).toEqual([true, {}]);
 });
 
-it('a member that names itself or a stranger stays up', () => {
+it('a member that names itself or a non-member stays up', () => {
   expect(judge('abcd', { b: 'bx' }).mayStillFail).toBe(1);
 });
 
@@ -86,11 +87,34 @@ it('a report names a bounded number of unreached members', () => {
   };
   const names = (length: number): string[] => Array.from({ length }, (_, i) => `n${i}`);
   const lists = [undefined, names(MAX_UNREACHED), names(MAX_UNREACHED + 1), [1], 'b'];
-  expect(lists.map((unreached) => isIdentityReport({ ...report, unreached }))).toEqual([
+  expect(lists.map((unreached) => decodeIdentityReport(encode({ ...report, unreached })) !== null)).toEqual([
     true,
     true,
     false,
     false,
     false,
   ]);
+});
+
+it('a report is sent with the field names of release 0.4.0', () => {
+  const sent = encode({
+    t: 'identity',
+    standing: 'member',
+    phase: 'voting',
+    clusterId: null,
+    incarnation: OWN,
+    process: OWN,
+    epoch: 1,
+    vote: null,
+    isWitness: false,
+    asksToRejoin: false,
+    signature: '',
+    supported: [{ id: 'b', incarnation: OWN }],
+    isReady: true,
+    expected: null,
+    refusal: null,
+  });
+  const report = decodeIdentityReport(sent)!;
+  expect(report).toMatchObject({ status: 'member', storageId: OWN, supported: [{ id: 'b', storageId: OWN }] });
+  expect(encodeIdentityReport(report)).toEqual(sent);
 });

@@ -1,25 +1,25 @@
 import { describe, expect, it } from 'vitest';
 import { CLUSTER_ID, epochOf, memberIn } from './machine.ts';
 
-it('a node enters an epoch that names its new incarnation only once that incarnation is durable', () => {
+it('a node enters an epoch that names its new storage ID only once that storage ID is durable', () => {
   const node = memberIn(epochOf(2, 'abcd'));
   node.apply({ kind: 'saved', memory: node.state.memory, hasFailed: false });
   node.apply({ kind: 'votes-lost' });
   node.apply({ kind: 'inspected', result: 'dispensable' });
-  const epoch = epochOf(3, 'abcd', { incarnations: { a: node.state.memory.identity.incarnation } });
+  const epoch = epochOf(3, 'abcd', { incarnations: { a: node.state.memory.identity.storageId } });
   const phaseAfterOffer = () => {
     node.apply({ kind: 'downloaded', genesis: { epoch, transferred: { kind: 'nothing' } } });
     return node.state.phase.kind;
   };
 
-  // After a crash, the node would find the epoch beside its former incarnation, and no record of the loss.
+  // After a crash, the node would find the epoch beside its former storage ID, and no record of the loss.
   node.apply({ kind: 'saved', memory: node.state.saved, hasFailed: true });
   expect(phaseAfterOffer()).toBe('awaiting-admission');
   node.apply({ kind: 'saved', memory: node.state.memory, hasFailed: false });
   expect(phaseAfterOffer()).toBe('switching');
 });
 
-it('a member stops voting when a later epoch names another incarnation of it, and does not enter that epoch', () => {
+it('a member stops voting when a later epoch names another storage ID of it, and does not enter that epoch', () => {
   const node = memberIn(epochOf(2, 'abcd'));
   const epoch = epochOf(3, 'abcd', { incarnations: { a: 'f'.repeat(32) } });
   node.apply({ kind: 'downloaded', genesis: { epoch, transferred: { kind: 'nothing' } } });
@@ -44,7 +44,7 @@ describe('a member that downloads an epoch with another key under its name', () 
 
   it('is itself the successor, on an old copy, if its cluster file has that key', () => {
     const { members, mechanism } = keyed(3, 'new');
-    const clusterFile = { clusterId: CLUSTER_ID, incarnation: 'b'.repeat(32), epoch: 3, mechanism, members };
+    const clusterFile = { clusterId: CLUSTER_ID, storageId: 'b'.repeat(32), epoch: 3, mechanism, members };
     expect(replacedIn(memberIn(keyed(2, 'old'), { clusterFile }))).toBeNull();
   });
 });

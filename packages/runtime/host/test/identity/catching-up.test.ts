@@ -71,7 +71,7 @@ describe('a member that missed the end of an epoch', () => {
       ['y', CLUSTER_ID],
     ] as const) {
       expect(node.isCalledBy(id, 9, clusterId)).toBe(true);
-      node.hears(id, { t: 'life', epoch: 9, record: 'r9', life: `${'1'.repeat(32)}@${clusterId}` });
+      node.hears(id, { t: 'handshake', epoch: 9, record: 'r9', introduction: `${'1'.repeat(32)}@${clusterId}` });
       node.isAhead(id, `of ${id}`);
       node.passes(2);
     }
@@ -138,7 +138,7 @@ describe('a caller that is no member', () => {
 });
 
 describe('a member whose cluster file is ahead of its data directory', () => {
-  const clusterFile = { ...epochOf(5, 'abc', RAFT), clusterId: CLUSTER_ID, epoch: 5, incarnation: OWN };
+  const clusterFile = { ...epochOf(5, 'abc', RAFT), clusterId: CLUSTER_ID, epoch: 5, storageId: OWN };
 
   it('does not vote, and changes nothing until a peer confirms the later epoch', () => {
     const node = memberIn(epochOf(1, 'a', RAFT), { clusterFile });
@@ -157,8 +157,8 @@ describe('a member whose cluster file is ahead of its data directory', () => {
 
   it.for([
     ['it is the only member', { members: clusterFile.members.slice(0, 1) }],
-    ['a deployment has written the file', { incarnation: '' }],
-    ['the file is that of another cluster', { clusterId: 'f'.repeat(32), incarnation: 'f'.repeat(32) }],
+    ['a deployment has written the file', { storageId: '' }],
+    ['the file is that of another cluster', { clusterId: 'f'.repeat(32), storageId: 'f'.repeat(32) }],
   ] as const)('votes if %s', ([, change]) => {
     expect(votes(memberIn(epochOf(1, 'a', RAFT), { clusterFile: { ...clusterFile, ...change } }).state)).toBe(true);
   });
@@ -166,9 +166,9 @@ describe('a member whose cluster file is ahead of its data directory', () => {
 
 it('a member needs one more report of its lost data than the configured number of Byzantine stores', () => {
   const node = memberIn(epochOf(2, 'abcd', { ...RAFT, config: { faultyStores: 1 } }));
-  for (const id of 'bz') node.hears(id, { t: 'forgot', epoch: 2 });
+  for (const id of 'bz') node.hears(id, { t: 'data-lost', epoch: 2 });
   expect(node.state.phase.kind).toBe('voting');
-  node.hears('c', { t: 'forgot', epoch: 2 });
+  node.hears('c', { t: 'data-lost', epoch: 2 });
   expect(node.state.phase.kind).toBe('withdrawing');
 });
 
@@ -177,29 +177,29 @@ describe('a handshake for an epoch that this node has not entered yet', () => {
 
   it.each(['before', 'after'])('detects a changed storage ID that is presented %s this node enters', (when) => {
     const node = memberIn(epochOf(2, 'abcd'));
-    for (const peer of 'bc') node.hears(peer, { t: 'life', epoch: 3, record: 'r3', life: 'first' });
+    for (const peer of 'bc') node.hears(peer, { t: 'handshake', epoch: 3, record: 'r3', introduction: 'first' });
     if (when === 'after') node.enter(epochOf(3, 'abcd'));
-    node.hears('b', { t: 'life', epoch: 3, record: 'r3', life: 'second' });
+    node.hears('b', { t: 'handshake', epoch: 3, record: 'r3', introduction: 'second' });
     if (when === 'before') node.enter(epochOf(3, 'abcd'));
-    expect(mismatches(node)).toEqual(['forgetful', null]);
+    expect(mismatches(node)).toEqual(['lost-data', null]);
   });
 
   it('detects a configuration mismatch', () => {
     const node = memberIn(epochOf(2, 'abcd'));
-    node.hears('b', { t: 'life', epoch: 3, record: 'another', life: 'first' });
+    node.hears('b', { t: 'handshake', epoch: 3, record: 'another', introduction: 'first' });
     node.enter(epochOf(3, 'abcd'));
-    expect(mismatches(node)).toEqual(['stranger', null]);
+    expect(mismatches(node)).toEqual(['other-record', null]);
   });
 });
 
 it('a member ignores a peer with a different epoch record until that is reconfigured', () => {
   const node = memberIn(epochOf(2, 'abc', RAFT));
-  node.hears('b', { t: 'life', epoch: 2, record: 'another', life: 'first' });
-  node.hears('b', { t: 'forgot', epoch: 2 });
+  node.hears('b', { t: 'handshake', epoch: 2, record: 'another', introduction: 'first' });
+  node.hears('b', { t: 'data-lost', epoch: 2 });
   node.isAhead('b');
   node.passes(2);
   expect([acceptsVotesOf(node.state, 'b'), node.downloads(), node.state.phase.kind]).toEqual([false, [], 'voting']);
-  node.hears('b', { t: 'life', epoch: 2, record: 'r2', life: 'second' });
+  node.hears('b', { t: 'handshake', epoch: 2, record: 'r2', introduction: 'second' });
   expect(acceptsVotesOf(node.state, 'b')).toBe(true);
 });
 

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { codes } from '@hypersync/base';
@@ -8,7 +8,7 @@ import { forgetCluster, openClusterFile } from '../../src/datadir/cluster-file.t
 const members = ['a', 'b'].map((id) => ({ id, address: '', weight: 1, publicKey: '' }));
 const clusterOf = (digit: string) => ({
   clusterId: digit.repeat(32),
-  incarnation: 'i',
+  storageId: 'i',
   epoch: 1,
   mechanism: 'raft',
   members,
@@ -34,8 +34,15 @@ it('keeps a forgotten cluster beside the next one, also if it is forgotten twice
   expect([next.found, next.forgotten]).toEqual([clusterOf('2'), forgotten]);
 });
 
+it('stores the storage ID under its released name', async () => {
+  const path = newPath();
+  await (await openClusterFile(path, true)).write(clusterOf('1'));
+  const stored = { clusterId: '1'.repeat(32), incarnation: 'i', epoch: 1, mechanism: 'raft', members };
+  expect(readFileSync(path, 'utf8')).toBe(`${JSON.stringify(stored, null, 2)}\n`);
+});
+
 it('does not take a damaged cluster for a forgotten one', async () => {
   const path = newPath();
-  writeFileSync(path, JSON.stringify({ ...clusterOf('2'), epoch: 'x', forgotten }));
+  writeFileSync(path, JSON.stringify({ ...clusterOf('2'), incarnation: 'i', epoch: 'x', forgotten }));
   await expect(openClusterFile(path, true)).rejects.toMatchObject({ code: codes.storageCorrupt });
 });

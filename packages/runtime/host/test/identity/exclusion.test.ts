@@ -78,9 +78,9 @@ describe('a member of a rebuilt cluster that meets a member of the former one', 
     const clusterFile = { ...setup.identity!.clusterFile, forgotten: { clusterId: FORMER, members: ['a', 'b', 'c'] } };
     node.state = { ...node.state, setup: { ...setup, identity: { ...setup.identity!, clusterFile } } };
     const sent = node.effects.findLast((effect) => effect.kind === 'send' && effect.message.t === 'identity');
-    const own = { ...(sent as { message: IdentityReport }).message, incarnation: 'old', expected: 'former' };
-    const meets = (life: string, report: Partial<IdentityReport> = {}) => {
-      node.hears('b', { t: 'life', epoch: 3, record: 'r3', life });
+    const own = { ...(sent as { message: IdentityReport }).message, storageId: 'old', expected: 'former' };
+    const meets = (introduction: string, report: Partial<IdentityReport> = {}) => {
+      node.hears('b', { t: 'handshake', epoch: 3, record: 'r3', introduction });
       node.hears('b', { ...own, epoch: 3, clusterId: FORMER, ...report });
       node.hears('b', { t: 'at', epoch: 3, digest: 'd3', runs: true });
     };
@@ -91,14 +91,14 @@ describe('a member of a rebuilt cluster that meets a member of the former one', 
     const { node, meets } = rebuilt();
     meets(`old@${FORMER}`);
     expect(alarmsOf(node.state)).toEqual([{ kind: 'foreign-cluster', peer: 'b' }]);
-    node.hears('b', { t: 'life', epoch: 0, record: '', life: '' });
+    node.hears('b', { t: 'handshake', epoch: 0, record: '', introduction: '' });
     expect([node.state.phase.kind, alarmsOf(node.state)]).toEqual(['voting', []]);
   });
 
   it.for([
-    ['is withdrawing', { standing: 'member' }],
-    ['runs on an old copy', { standing: 'lost' }],
-    ['is outdated, in a cluster without an ID', { standing: 'lost', clusterId: null }],
+    ['is withdrawing', { status: 'member' }],
+    ['runs on an old copy', { status: 'lost' }],
+    ['is outdated, in a cluster without an ID', { status: 'lost', clusterId: null }],
   ] as const)('keeps serving, and raises an alarm, if that member %s', ([, report]) => {
     const { node, meets } = rebuilt();
     meets('', report);
@@ -109,17 +109,18 @@ describe('a member of a rebuilt cluster that meets a member of the former one', 
 
   it('does not take an earlier report of its own cluster for an objection of that member', () => {
     const { node, meets } = rebuilt();
-    meets(`own@${CLUSTER_ID}`, { incarnation: 'own', epoch: 1, clusterId: CLUSTER_ID });
-    node.hears('b', { t: 'life', epoch: 3, record: 'r3', life: `old@${FORMER}` });
+    meets(`own@${CLUSTER_ID}`, { storageId: 'own', epoch: 1, clusterId: CLUSTER_ID });
+    node.hears('b', { t: 'handshake', epoch: 3, record: 'r3', introduction: `old@${FORMER}` });
     expect(node.state.phase.kind).toBe('voting');
   });
 });
 
 it('a node on an old copy says so if its peers have founded another cluster', () => {
   const { members, mechanism } = epochOf(3, 'abc');
-  const clusterFile = { clusterId: CLUSTER_ID, incarnation: OWN, epoch: 3, mechanism, members };
+  const clusterFile = { clusterId: CLUSTER_ID, storageId: OWN, epoch: 3, mechanism, members };
   const node = memberIn(epochOf(2, 'abc'), { clusterFile });
   expect(explainWaiting(node.state)).toMatch(/old copy.* It rejoins when it reaches/);
-  for (const id of 'bc') node.hears(id, { t: 'life', epoch: 1, record: 'r1', life: `${id}@${'f'.repeat(32)}` });
+  for (const id of 'bc')
+    node.hears(id, { t: 'handshake', epoch: 1, record: 'r1', introduction: `${id}@${'f'.repeat(32)}` });
   expect(explainWaiting(node.state)).toMatch(/old copy.* another cluster.* copy its data directory/);
 });

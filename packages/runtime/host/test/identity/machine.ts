@@ -32,7 +32,7 @@ export function memberIn(epoch: Epoch, { newcomers = [], clusterFile }: Options 
   const others = epoch.members.map(({ id }) => id).filter((id) => id !== 'a');
   const identity = { clusterFile: NO_CLUSTER_FILE, rejoins: true, refounds: true, listensFirst: false };
   const configuredPeers = [...others, ...newcomers];
-  const stored = { incarnation: OWN, clusterId: CLUSTER_ID, foundingVote: null, lostIn: 0, renewedIn: null };
+  const stored = { storageId: OWN, clusterId: CLUSTER_ID, foundingVote: null, lostIn: 0, replacedIdIn: null };
   const node = {
     state: initialState(
       {
@@ -46,7 +46,7 @@ export function memberIn(epoch: Epoch, { newcomers = [], clusterFile }: Options 
         defaultsOf: () => ({}),
       },
       { identity: stored, cluster: clusterFile ?? null, exclusion: null },
-      { epoch: 0, incarnations: {} },
+      { epoch: 0, storageIds: {} },
     ),
     now: 0,
     links: new Map<string, Link>(others.map((id) => [id, { id, connected: true, problem: null }])),

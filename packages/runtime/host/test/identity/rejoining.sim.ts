@@ -164,11 +164,11 @@ it.for([
   }),
 );
 
-it('one Byzantine member can neither replace the incarnation of another nor stop it', () =>
+it('one Byzantine member can neither replace the storage ID of another nor stop it', () =>
   inCluster('pbft', 'abcd', {}, async (world) => {
     await ready(world, 'abcd');
-    const incarnation = 'f'.repeat(32);
-    forgeReports(world, 'd', () => ({ epoch: 9, expected: incarnation, supported: [{ id: 'a', incarnation }] }));
+    const storageId = 'f'.repeat(32);
+    forgeReports(world, 'd', () => ({ epoch: 9, expected: storageId, supported: [{ id: 'a', storageId }] }));
     await world.simulation.pass(10_000);
     await put(world, 'a', 'blue');
     expect(world.node('a').epoch.number).toBe(1);

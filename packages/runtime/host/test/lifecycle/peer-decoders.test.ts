@@ -15,8 +15,8 @@ const messages: fc.Arbitrary<PeerMessage> = fc.oneof(
   fc.record({ t: fc.constant('part' as const), digest: text, offset: count, total: count, bytes }),
   fc.record({ t: fc.constant('prepare' as const), id: count, epoch: bytes }),
   fc.record({ t: fc.constant('ready' as const), id: count, problem: text }),
-  fc.record({ t: fc.constant('vouch' as const), epoch: count, beginning: text, plugin: text, signature: bytes }),
-  fc.record({ t: fc.constant('life' as const), epoch: count, record: text, life: text }),
+  fc.record({ t: fc.constant('vouch' as const), epoch: count, genesis: text, plugin: text, signature: bytes }),
+  fc.record({ t: fc.constant('handshake' as const), epoch: count, record: text, introduction: text }),
   fc.record({
     t: fc.constant('capacity' as const),
     capacity: fc.record({ limit: count, transactionOperations: count, deletionBytes: count, stateBytes: count }),
@@ -37,7 +37,7 @@ const messages: fc.Arbitrary<PeerMessage> = fc.oneof(
     prepared: text,
   }),
   fc.record({ t: fc.constant('over' as const) }),
-  fc.record({ t: fc.constant('forgot' as const), epoch: count }),
+  fc.record({ t: fc.constant('data-lost' as const), epoch: count }),
 );
 
 const ids = fc.uniqueArray(fc.string({ minLength: 1, maxLength: 5 }), { minLength: 1, maxLength: 5 });
@@ -98,7 +98,8 @@ it('a damaged genesis is either rejected with HS-2050 or well-formed', () => {
 });
 
 it('an oversized storage ID is rejected', () => {
-  const named = (life: string) => decodePeerMessage(encodePeerMessage({ t: 'life', epoch: 1, record: '', life }));
+  const named = (introduction: string) =>
+    decodePeerMessage(encodePeerMessage({ t: 'handshake', epoch: 1, record: '', introduction }));
   expect(named('x'.repeat(128))).not.toBeNull();
   expect(named('x'.repeat(129))).toBeNull();
 });

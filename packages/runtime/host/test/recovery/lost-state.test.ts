@@ -19,7 +19,7 @@ it('a member sends its storage ID on each lane before any mechanism message, in 
         message: (from, channel, bytes, lane) => {
           const way = `${from} to ${to}, ${lane}`;
           const decoded = channel === PEER_CHANNEL ? decodePeerMessage(bytes) : null;
-          if (decoded?.t === 'life') shown.add(`${way} ${decoded.epoch}`);
+          if (decoded?.t === 'handshake') shown.add(`${way} ${decoded.epoch}`);
           if (decoded === null) (shown.has(`${way} ${channel}`) ? spoken : unknown).add(`${lane} ${channel}`);
           handlers.message(from, channel, bytes, lane);
         },

@@ -42,7 +42,7 @@ const append = (ticket: number, value: Uint8Array): Input => {
 const batches = (count: number): Input[][] =>
   Array.from({ length: count }, (_, index) => [append(index, new Uint8Array(1000))]);
 
-/** Records one incarnation: creation, the given steps, and release. */
+/** Records one run: creation, the given steps, and release. */
 async function live(
   directory: string,
   steps: readonly (readonly Input[])[],
@@ -147,7 +147,7 @@ describe('a recorded mechanism', () => {
     });
   });
 
-  it('keeps its first and newest calls within the size limit, across incarnations', async () => {
+  it('keeps its first and newest calls within the size limit, across runs', async () => {
     const directory = join(root, 'ring');
     const maxBytes = 64 * 1024;
     for (const incarnation of [1, 2]) {

@@ -6,7 +6,7 @@ import type { StateMachine } from '@hypersync/state';
 import { claimForMachine, durableStorage } from '../../src/datadir/durable-storage.ts';
 import type { EpochEntry } from '../../src/epoch/epoch.ts';
 
-const SEEN = { epoch: 1, incarnations: { b: 'first' } };
+const SEEN = { epoch: 1, storageIds: { b: 'first' } };
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync data '));
 afterEach(() => rmSync(folder, { recursive: true, force: true }));

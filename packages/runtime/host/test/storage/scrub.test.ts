@@ -124,7 +124,7 @@ describe('while the node runs', () => {
 
       const again = await start(directory);
       expect([again.disk.image().size, again.disk.records]).toEqual([WRITES + 2, WRITES + 2]);
-      expect(again.storage.storageIds.identity.incarnation).toBe(storage.storageIds.identity.incarnation);
+      expect(again.storage.storageIds.identity.storageId).toBe(storage.storageIds.identity.storageId);
       expect(await again.scrub()).toEqual([]);
     },
   );
@@ -192,9 +192,9 @@ describe('while the node is stopped', () => {
     const isExpected = /copy|length/.test(file) && ['deletion', 'an older copy'].includes(kind);
     expect(await again.scrub()).toMatchObject(isExpected ? [] : [{ file: join(directory, file), isRepaired: true }]);
     expect(readFileSync(join(directory, file))).toEqual(intact);
-    expect([again.disk.image().size, again.storage.storageIds.identity.incarnation]).toEqual([
+    expect([again.disk.image().size, again.storage.storageIds.identity.storageId]).toEqual([
       WRITES,
-      storage.storageIds.identity.incarnation,
+      storage.storageIds.identity.storageId,
     ]);
   });
 

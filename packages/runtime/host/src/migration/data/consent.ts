@@ -3,7 +3,7 @@ import { canonicalJsonBytes, fromUtf8, type JsonValue } from '@hypersync/base';
 import type { StopSign } from '@hypersync/interface';
 import { hasFeature } from '@hypersync/kv-model';
 import { encodeEpoch, type Epoch } from '../../epoch/epoch.ts';
-import { mayLoseData, type DataLoss, type Move } from './losses.ts';
+import { mayLoseData, type DataLoss, type MechanismChange } from './losses.ts';
 
 type Fields = Readonly<Record<string, JsonValue>>;
 
@@ -11,14 +11,16 @@ type Fields = Readonly<Record<string, JsonValue>>;
  * Whether the members compare the final state with the operator's consent. Consent to approximate agreement covers all
  * data, whatever the plan has found.
  */
-export function checksConsent(move: Move, next: Epoch): boolean {
-  return hasFeature(next.featureVersion, 'checkedLosses') && mayLoseData(move) && move.to.guarantee !== 'approximate';
+export function checksConsent(change: MechanismChange, next: Epoch): boolean {
+  return (
+    hasFeature(next.featureVersion, 'checkedLosses') && mayLoseData(change) && change.to.guarantee !== 'approximate'
+  );
 }
 
 /** Returns the stop sign that leads to `next` with at most these kinds of loss. */
-export function stopSignFor(move: Move, next: Epoch, accepted: readonly DataLoss[]): StopSign {
+export function stopSignFor(change: MechanismChange, next: Epoch, accepted: readonly DataLoss[]): StopSign {
   const record = encodeEpoch(next);
-  if (!checksConsent(move, next)) return { nextEpoch: next.number, metadata: record };
+  if (!checksConsent(change, next)) return { nextEpoch: next.number, metadata: record };
   const fields = JSON.parse(fromUtf8(record)) as Fields;
   const acceptedLosses = accepted.map(({ kind }) => kind);
   return { nextEpoch: next.number, metadata: canonicalJsonBytes({ ...fields, acceptedLosses }) };

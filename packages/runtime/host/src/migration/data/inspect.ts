@@ -19,7 +19,7 @@ import {
   mayLoseData,
   takesKeyForEvents,
   type DataLoss,
-  type Move,
+  type MechanismChange,
 } from './losses.ts';
 
 const ALL_KEYS = { from: '', to: null } as const;
@@ -51,55 +51,59 @@ async function countOldEvents(member: EpochMember): Promise<number> {
 }
 
 /**
- * Returns what the move loses under the default key, beyond what `countLosses` finds; null if that is nothing. Older
+ * Returns what the migration loses under the default key, beyond what `countLosses` finds; null if that is nothing. Older
  * releases do not know these losses, so they need consent and are saved, but never undo a migration.
  */
-async function lossUnderDefaultKey(member: EpochMember, move: Move, isShown = false): Promise<DataLoss | null> {
-  if (takesKeyForEvents(move)) {
+async function lossUnderDefaultKey(
+  member: EpochMember,
+  change: MechanismChange,
+  isShown = false,
+): Promise<DataLoss | null> {
+  if (takesKeyForEvents(change)) {
     const values = await readDefaultKey(member);
     return values.length === 0 ? null : lossOfDefaultKey(values, isShown);
   }
-  const sealsEvents = move.from.id === move.to.id && hasEvents(move.from) && !isContinuable(member);
+  const sealsEvents = change.from.id === change.to.id && hasEvents(change.from) && !isContinuable(member);
   const count = sealsEvents && exportsState(member.deps.plugin) ? await countOldEvents(member) : 0;
   return count === 0 ? null : lossOfOldEvents(count);
 }
 
-/** Returns what the move would do to the state that this member has now. */
+/** Returns what the migration would do to the state that this member has now. */
 export async function inspectData(
   member: EpochMember,
-  move: Move,
+  change: MechanismChange,
   mayShow?: (key: string) => boolean,
 ): Promise<readonly DataLoss[]> {
-  const counted = mayLoseData(move) ? await countLossesAt(member, move, mayShow) : [];
-  const further = await lossUnderDefaultKey(member, move, mayShow?.(DEFAULT_KEY));
+  const counted = mayLoseData(change) ? await countLossesAt(member, change, mayShow) : [];
+  const further = await lossUnderDefaultKey(member, change, mayShow?.(DEFAULT_KEY));
   return further === null ? counted : [...counted, further];
 }
 
 async function countLossesAt(
   member: EpochMember,
-  move: Move,
+  change: MechanismChange,
   mayShow?: (key: string) => boolean,
 ): Promise<readonly DataLoss[]> {
   const { machine } = member.state;
-  if (!(machine instanceof Store)) return countLosses(await member.kind.entries(member), move, mayShow);
+  if (!(machine instanceof Store)) return countLosses(await member.kind.entries(member), change, mayShow);
 
   // The store can lose only all of its keys, and may be too large to read.
   const first = entriesIn(machine, ALL_KEYS).take(MAX_EXAMPLES);
   const sample = first.map(({ key, value }) => ({ key: Buffer.from(key).toString(), values: [{ value }] })).toArray();
-  return countLosses(sample, move, mayShow).map((loss) => ({ ...loss, count: machine.state.keyspace.usage.keys }));
+  return countLosses(sample, change, mayShow).map((loss) => ({ ...loss, count: machine.state.keyspace.usage.keys }));
 }
 
-/** Returns the lines of a backup of what the move drops or changes at a sealed member; null if that is nothing. */
+/** Returns the lines of a backup of what the migration drops or changes at a sealed member; null if that is nothing. */
 export async function backupOfLosses(
   member: EpochMember,
-  move: Move,
+  change: MechanismChange,
   header: Pick<SnapshotHead, 'position' | 'security'>,
 ): Promise<Iterable<string> | null> {
-  const losesDefaultKey = (await lossUnderDefaultKey(member, move)) !== null;
-  if (!mayLoseData(move) && !losesDefaultKey) return null;
+  const losesDefaultKey = (await lossUnderDefaultKey(member, change)) !== null;
+  if (!mayLoseData(change) && !losesDefaultKey) return null;
   const { machine } = member.state;
   const writer = new SnapshotWriter();
-  const head = { mechanism: move.from.id, ...header, at: new Date().toISOString() };
+  const head = { mechanism: change.from.id, ...header, at: new Date().toISOString() };
   function* framed(header: string, lines: Iterable<string>): Generator<string> {
     yield header;
     yield* lines;
@@ -114,7 +118,7 @@ export async function backupOfLosses(
     return framed(writer.header(losesDefaultKey ? { ...head, partial: true } : head), lines);
   }
   const isLost = (entry: StateEntry): boolean =>
-    (losesDefaultKey && entry.key === DEFAULT_KEY) || (mayLoseData(move) && isAffected(entry, move));
+    (losesDefaultKey && entry.key === DEFAULT_KEY) || (mayLoseData(change) && isAffected(entry, change));
   const affected = (await member.kind.entries(member, 'saved')).filter(isLost);
   const lines = affected.values().map((entry) => writer.entry(savedValuesOf(entry)));
   const typed = exportsState(member.deps.plugin) || undefined;

@@ -31,7 +31,7 @@ export interface DataLoss {
 }
 
 /** The mechanisms of the current and the next epoch. */
-export interface Move {
+export interface MechanismChange {
   readonly from: Descriptor;
   readonly to: Descriptor;
   /** Whether the mechanism stays, but drops its events or, if it has none, its state. */
@@ -48,37 +48,37 @@ export const hasEvents = ({ operations }: Descriptor): boolean => operations.inc
  * Whether {@link countLosses} can find anything. Members of all releases must agree on these two functions, because
  * they decide with them whether a sealed epoch moves to the next mechanism.
  */
-export function mayLoseData({ from, to, resets = false }: Move): boolean {
+export function mayLoseData({ from, to, resets = false }: MechanismChange): boolean {
   if (from.id === to.id) return resets;
   return to.guarantee === 'approximate' || commitsLocally(from);
 }
 
 /** Whether a key does not arrive as it is. */
-export function isAffected(entry: StateEntry, move: Move): boolean {
-  return Object.values(countsIn(entry, move)).some((count) => count > 0);
+export function isAffected(entry: StateEntry, change: MechanismChange): boolean {
+  return Object.values(countsIn(entry, change)).some((count) => count > 0);
 }
 
-/** Counts what the move does to these entries. Only the keys that `mayShow` admits become examples. */
+/** Counts what the migration does to these entries. Only the keys that `mayShow` admits become examples. */
 export function countLosses(
   entries: readonly StateEntry[],
-  move: Move,
+  change: MechanismChange,
   mayShow: (key: string) => boolean = () => false,
 ): readonly DataLoss[] {
   const losses = LOSS_KINDS.map((kind) => ({ kind, count: 0, examples: [] as LossExample[] }));
   for (const entry of entries) {
-    const counts = countsIn(entry, move);
+    const counts = countsIn(entry, change);
     for (const loss of losses) {
       const count = counts[loss.kind] ?? 0;
       loss.count += count;
       if (count > 0 && loss.examples.length < MAX_EXAMPLES && mayShow(entry.key))
-        loss.examples.push(exampleOf(entry, move));
+        loss.examples.push(exampleOf(entry, change));
     }
   }
   return losses.filter(({ count }) => count > 0);
 }
 
 /** @internal Whether the next mechanism takes the default key for its events, and so cannot hold it as a key. */
-export const takesKeyForEvents = ({ from, to }: Move): boolean => hasEvents(to) && !hasEvents(from);
+export const takesKeyForEvents = ({ from, to }: MechanismChange): boolean => hasEvents(to) && !hasEvents(from);
 
 /** @internal Returns the loss of the default key to a mechanism with events. */
 export function lossOfDefaultKey(values: readonly TypedValue[], isShown: boolean): DataLoss {
@@ -112,8 +112,8 @@ export function describeLoss({ kind, count, reason }: DataLoss): string {
   }
 }
 
-function countsIn({ key, values }: StateEntry, move: Move): Partial<Record<LossKind, number>> {
-  const { from, to, resets = false } = move;
+function countsIn({ key, values }: StateEntry, change: MechanismChange): Partial<Record<LossKind, number>> {
+  const { from, to, resets = false } = change;
   const dropsAll = to.guarantee === 'approximate' || (resets && !hasEvents(from));
   // A single event arrives as the value of the default key.
   if (hasEvents(from) && key === DEFAULT_KEY) return dropsAll || values.length > 1 ? { events: values.length } : {};
@@ -129,7 +129,7 @@ function keptOf(values: readonly TypedValue[], to: Descriptor): readonly TypedVa
   return to.guarantee === 'causal' || hasEvents(to) ? values : values.slice(-1);
 }
 
-function exampleOf({ key, values }: StateEntry, { to, resets = false }: Move): LossExample {
+function exampleOf({ key, values }: StateEntry, { to, resets = false }: MechanismChange): LossExample {
   const shown = values.slice(-EXAMPLE_VALUES);
   return {
     key,

@@ -27,7 +27,7 @@ const write = (world: World, id: NodeId, timeoutMs = TIMEOUT) =>
 const reach = (world: World, ids: readonly NodeId[], epoch: number) =>
   world.waitFor(() => ids.every((id) => world.node(id).epoch.number >= epoch), TIMEOUT, `no epoch ${epoch}`);
 const weightsOn = (world: World, id: NodeId) => world.node(id).epoch.members.map(({ weight }) => weight);
-const standing = (world: World, on: NodeId, of: NodeId) =>
+const memberReport = (world: World, on: NodeId, of: NodeId) =>
   governanceReportOf(world.node(on)).members.find(({ id }) => id === of)!;
 const metricsOn = (world: World, id: NodeId) =>
   Object.fromEntries(governanceMetrics(world.node(id)).map(({ name, samples }) => [name, samples[0]!.value]));
@@ -77,7 +77,7 @@ describe.each(MECHANISMS)('%s', (mechanism) => {
         threat: { level: 'elevated' },
         forks: [{ member: 'a', epoch: 1, status: 'resolved' }],
       });
-      expect(standing(world, 'd', 'a')).toMatchObject({
+      expect(memberReport(world, 'd', 'a')).toMatchObject({
         isMember: false,
         stake: 500,
         reputation: expect.closeTo(0, 1),
@@ -92,9 +92,9 @@ it('ends epochs on its own, and lowers the uptime and reputation of a member tha
   await inWorld({ ...GOVERNED, governance: { epochSeconds: 10 }, mechanisms: ['pbft'], nodes: FOUR }, async (world) => {
     world.kill('d');
     await reach(world, ['a', 'b', 'c'], 3);
-    expect(standing(world, 'b', 'd')).toMatchObject({ uptime: 0, weight: 0.25 });
-    expect(standing(world, 'b', 'd').reputation).toBeLessThan(0.5);
-    expect(standing(world, 'b', 'a').reputation).toBeGreaterThan(0.5);
+    expect(memberReport(world, 'b', 'd')).toMatchObject({ uptime: 0, weight: 0.25 });
+    expect(memberReport(world, 'b', 'd').reputation).toBeLessThan(0.5);
+    expect(memberReport(world, 'b', 'a').reputation).toBeGreaterThan(0.5);
     await world.restart('d');
     await reach(world, FOUR, 4);
     expect(governanceReportOf(world.node('d')).members).toEqual(governanceReportOf(world.node('a')).members);
@@ -111,7 +111,7 @@ it('ends an epoch on time although its members restart, and counts the uptime fr
     for (const id of ['a', 'b', 'c']) await world.restart(id);
     await world.waitFor(() => world.node('a').epoch.number === 2, 20_000, 'the epoch does not end on time');
     expect(seconds()).toBeGreaterThan(55);
-    expect(standing(world, 'a', 'd').uptime).toSatisfy((uptime: number) => uptime > 0.75 && uptime < 1);
+    expect(memberReport(world, 'a', 'd').uptime).toSatisfy((uptime: number) => uptime > 0.75 && uptime < 1);
   });
 });
 
@@ -138,7 +138,7 @@ it('keeps configured weights until governance is enabled, and keeps the stake le
     await world.restart('c');
     await change({ mechanism: 'pbft' });
     expect(stakeHistoryOf(world.node('c'))).toEqual(history);
-    expect(standing(world, 'c', 'a')).toMatchObject({ stake: 4000, unbonding: 96_000, weight: 0.25 });
+    expect(memberReport(world, 'c', 'a')).toMatchObject({ stake: 4000, unbonding: 96_000, weight: 0.25 });
 
     await change({ mechanism: 'pbft', governance: null });
     expect([governanceReportOf(world.node('c')).state, weightsOn(world, 'c')]).toEqual(['off', [100, 1, 1, 1]]);
@@ -157,7 +157,7 @@ it('ignores a stake that only one member requests, and the weights in an end-of-
     const members = plain.members.map((one) => (one.id === 'a' ? { ...one, weight: 100 } : one));
     await Promise.all(['a', 'b'].map((id) => seal(id, { ...plain, members })));
     await reach(world, FOUR, 2);
-    expect(standing(world, 'c', 'a')).toMatchObject({ stake: 1000, weight: 0.25 });
+    expect(memberReport(world, 'c', 'a')).toMatchObject({ stake: 1000, weight: 0.25 });
   });
 });
 

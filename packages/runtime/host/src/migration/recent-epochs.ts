@@ -9,7 +9,7 @@ import { decodeEpoch, encodeEpoch, type Epoch, type Genesis } from '../epoch/epo
 import { replacedBetween, withoutIdentity } from '../epoch/identity.ts';
 import { accountsOf } from '../governance/ledger.ts';
 import { unchangedEpoch, withConfiguredWeights } from '../governance/requests.ts';
-import { RENEWAL_MS, RENEWED_MS } from '../lifecycle/timeouts.ts';
+import { EPOCH_ENTRY_MS, EPOCH_READY_MS } from '../lifecycle/timeouts.ts';
 import type { MigrationTarget } from './plan.ts';
 
 /** A genesis without the application's state. */
@@ -22,14 +22,14 @@ const EPOCHS_KEPT = 64;
 export class RecentEpochs {
   #starts: readonly EpochStart[] = [];
   #decided: Uint8Array | null = null;
-  #renewingUntil = 0;
+  #changingUntil = 0;
 
   /**
    * Whether a scheduled epoch is about to begin or has just begun, as its stop sign or its genesis shows. Callers stop
    * waiting once the members are ready, so the duration only limits their wait.
    */
-  get isRenewing(): boolean {
-    return performance.now() < this.#renewingUntil;
+  get isEpochChanging(): boolean {
+    return performance.now() < this.#changingUntil;
   }
 
   /**
@@ -44,14 +44,15 @@ export class RecentEpochs {
     const previous = this.#starts.at(-1);
     const start = { epoch, ledger, convictions };
     this.#starts = [...this.#starts.slice(1 - EPOCHS_KEPT), start];
-    this.#renewingUntil = previous !== undefined && isOnlyRenewed(previous, start) ? performance.now() + RENEWED_MS : 0;
+    this.#changingUntil =
+      previous !== undefined && hasOnlyAutomaticChanges(previous, start) ? performance.now() + EPOCH_READY_MS : 0;
   }
 
   seal({ nextEpoch, metadata }: StopSign): void {
     this.#decided = metadata;
     const current = this.#starts.at(-1);
-    const isRenewal = current?.epoch.governance && isSame(metadata, encodeEpoch(unchangedEpoch(current, nextEpoch)));
-    this.#renewingUntil = isRenewal ? performance.now() + RENEWAL_MS : 0;
+    const isScheduled = current?.epoch.governance && isSame(metadata, encodeEpoch(unchangedEpoch(current, nextEpoch)));
+    this.#changingUntil = isScheduled ? performance.now() + EPOCH_ENTRY_MS : 0;
   }
 
   /** Returns an epoch or, if this node has skipped it, the last one before it. */
@@ -95,7 +96,7 @@ export function requireNoSlashUndone(target: MigrationTarget, base: EpochStart, 
 }
 
 /** Whether nothing but scheduled epochs and readmissions lies between two epochs. */
-export function isOnlyRenewed(base: EpochStart, now: EpochStart): boolean {
+export function hasOnlyAutomaticChanges(base: EpochStart, now: EpochStart): boolean {
   const isAutomatic = base.epoch.governance !== undefined || replacedBetween(base.epoch, now.epoch).length > 0;
   if (!isAutomatic || !hasSettings(unchangedEpoch(base, 0), base, now)) return false;
   const convicted = convictedSince(base, now).map(({ member }) => member);
