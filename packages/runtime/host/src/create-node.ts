@@ -120,8 +120,8 @@ export interface CreateNodeOptions extends BootstrapOptions {
 /** A node that has not started yet. Register the application's state machine before calling `start`. */
 export interface NewNode {
   /**
-   * Replaces the built-in key-value store. Every member must use the same state machine for the whole life of the
-   * cluster.
+   * Replaces the built-in key-value store. Every member must use the same state machine for as long as the cluster
+   * exists.
    */
   registerStateMachine(machine: StateMachine): void;
   /** Starts listening, then resumes from the data directory, or bootstraps or joins the cluster if that is empty. */
@@ -230,7 +230,8 @@ async function start(
   const first = latest?.genesis ?? firstEpoch(options);
   const { epoch } = first;
   const identity = await identitySettingsOf(options, latest === null);
-  // The peers of a node that joins may include the member that it replaces. The change that adds it is checked.
+  // The configured peers of a joining node may include the member that it replaces, so only the node itself is checked
+  // here. The migration that adds the node checks the size of the cluster.
   if (latest === null && options.joins === true)
     admit({ ...epoch, members: epoch.members.filter(({ id }) => id === self) }, null);
   else admit(epoch, latest === null && identity.clusterFile.found === null ? epoch.members.length : null);
@@ -275,7 +276,8 @@ async function start(
     await node.start();
     return node;
   } catch (thrown) {
-    // A leftover worker or listener would keep the process alive, and a service manager would then not restart it.
+    // A worker or listener that is still open would keep the process alive, and a service manager would then not
+    // restart it.
     await node.stop({ drainMs: 0 });
     throw thrown;
   }

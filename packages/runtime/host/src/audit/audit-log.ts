@@ -127,7 +127,7 @@ export class AuditLog {
     this.#deps.onDamage?.(file, problem);
   }
 
-  /** @private Call before a file is removed on purpose. */
+  /** @private Removes a file from the inventory. Call it before the file is deleted on purpose. */
   async release(path: string): Promise<void> {
     await (this.#writing = this.#writing.then(() => this.#deps.inventory?.forget(path)));
   }
@@ -148,7 +148,8 @@ export class AuditLog {
   /** Makes the next write start a new file. A file with a failed write stays, because that write must be repeated. */
   rotate(): void {
     this.#writing = this.#writing.then(() => {
-      if (this.#problem === null && this.#tail.size > 0) this.#tail.size = Number.POSITIVE_INFINITY;
+      // A file that counts as full is replaced at the next write.
+      if (this.#problem === null && this.#tail.size > 0) this.#tail.size = LIMITS.auditFileBytes;
     });
   }
 
@@ -228,7 +229,7 @@ export class AuditLog {
     const lost = await inventory.findLost();
     if (this.#buffer.length === 0) this.#problem = null;
     if (lost.length === 0) return;
-    if (lost.some(({ file }) => file === basename(this.#tail.path))) this.#tail.size = Number.POSITIVE_INFINITY;
+    if (lost.some(({ file }) => file === basename(this.#tail.path))) this.#tail.size = LIMITS.auditFileBytes;
     for (const file of lost) this.noteDamage(file);
     await files.makeFolder(directory);
   }
@@ -245,7 +246,10 @@ export class AuditLog {
     return lines;
   }
 
-  /** Whether a write to the current file would be lost or leave a hole. After a failed write, that is not known. */
+  /**
+   * Whether a write to the current file would be lost or leave a hole. After a failed write, the file's size is
+   * unknown, so the result is false.
+   */
   async #isTailDamaged(): Promise<boolean> {
     const { path, file, size } = this.#tail;
     if (file === null || this.#problem !== null) return false;
@@ -256,7 +260,7 @@ export class AuditLog {
     const { directory, files } = this.#deps;
     if (this.#tail.size < LIMITS.auditFileBytes && (await this.#isTailDamaged())) {
       const facts = { file: basename(this.#tail.path), problem: 'It was removed, replaced or truncated while in use.' };
-      this.#tail.size = Number.POSITIVE_INFINITY;
+      this.#tail.size = LIMITS.auditFileBytes;
       this.noteDamage(facts);
       await files.makeFolder(directory);
     }

@@ -12,6 +12,7 @@ const KEY_ACCESS = 'address, operation, keys, ends, leases, revisions, encoding'
 const MIGRATION = 'from, to, epoch, members, governance, unattended, security, credentials';
 const PERSONAL = 'operation, tenant, purposes, keyIds';
 
+/** Every audit event, by its ID. */
 export const AUDIT_EVENTS = {
   'access.read': ['access', 'The node reloaded its certificates and tokens.', 'access'],
   'access.denied': [

@@ -29,6 +29,7 @@ export interface AuditEntry {
   readonly hash: string;
 }
 
+/** The `previous` hash of the first entry. */
 export const ZERO_HASH = '0'.repeat(64);
 
 /** Computes an entry's hash and the line to store for it. */

@@ -76,16 +76,18 @@ export async function linesOf(
   return { lines, size: start, torn: hole >= 0 || start < bytes.length };
 }
 
-/** No entry is shorter, because it has two hashes in hex. */
+/** The least size of an entry. No entry is shorter, because it has two hashes in hex. */
 const MIN_LINE_BYTES = 128;
 
 /** Returns a number that no entry in a damaged file exceeds. */
 export async function highestNumberIn(path: string, files: LogFiles): Promise<number> {
   const maxBytes = LIMITS.auditFileBytes + LIMITS.auditLineBytes;
+  // A file that cannot be read counts as having the maximum size, which still gives an upper bound.
   const { length } = await files.read(path, maxBytes).catch(() => ({ length: maxBytes }));
   return Number(basename(path, SUFFIX)) + Math.floor(length / MIN_LINE_BYTES);
 }
 
+/** Parses the last line of a file. Returns null if the file has no lines. */
 export function lastEntry(lines: readonly Uint8Array[], path: string): AuditEntry | null {
   const line = lines.at(-1);
   return line === undefined ? null : readEntry(line, `${path}:${lines.length}`);

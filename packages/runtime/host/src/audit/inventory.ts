@@ -6,8 +6,10 @@
 import { open, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { sha256Hex } from '@hypersync/base';
-import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
+import { backgroundErrorHandler, bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { flush } from '@hypersync/base/durable-write';
+
+const onReadFailed = backgroundErrorHandler('Reading the inventory of the audit log');
 
 /** The end of a file as it was written. The hash chain makes the last bytes depend on all earlier ones. */
 interface FileEnd {
@@ -26,14 +28,18 @@ interface Stored {
   readonly files: Readonly<Record<string, FileEnd>>;
 }
 
+/** A file of the audit log that was removed, replaced or truncated. */
 export interface LostFile {
   readonly file: string;
   readonly problem: string;
-  /** Whether it had the last entries. Older files may have been archived. */
+  /** Whether the file had the last entries. Older files may have been archived. */
   readonly isNewest: boolean;
 }
 
-/** An entry ends with its own hash, the node's ID, its number and the previous hash, and is never shorter. */
+/**
+ * How much of a file's end is hashed. An entry ends with its own hash, the node's ID, its number and the previous hash,
+ * and is never shorter.
+ */
 const END_BYTES = 200;
 const SAVE_MS = 1000;
 /** How often the older files are read although their directory has not changed. */
@@ -41,7 +47,10 @@ const FULL_CHECK_MS = 60_000;
 
 const onSaveFailed = bestEffortErrorHandler('Storing the inventory of the audit log');
 
-/** Its methods must not run at the same time as each other, or as a write to the log. */
+/**
+ * The list of an audit log's files, with the end of each. Its methods must not run at the same time as each other, or
+ * as a write to the log.
+ */
 export class AuditInventory {
   readonly #path: string;
   readonly #directory: string;
@@ -58,9 +67,9 @@ export class AuditInventory {
     this.#head = stored?.head ?? null;
   }
 
-  /** An inventory that is missing or damaged starts again from the files that exist. */
+  /** Reads the inventory. An inventory that is missing or damaged starts again from the files that exist. */
   static async open(path: string, directory: string): Promise<AuditInventory> {
-    const [checksum, text = ''] = (await readFile(path, 'utf8').catch(() => '')).split('\n');
+    const [checksum, text = ''] = (await readInventory(path)).split('\n');
     const isIntact = checksum === sha256Hex(Buffer.from(text));
     return new AuditInventory(path, directory, isIntact ? (JSON.parse(text) as Stored) : null);
   }
@@ -82,6 +91,7 @@ export class AuditInventory {
   /** Returns the files that no longer hold what was written, and forgets them. */
   async findLost(): Promise<readonly LostFile[]> {
     const names = [...this.#files.keys()].sort();
+    // A failure here only causes a check of all files, which reports the I/O error or the loss.
     const directory = await stat(this.#directory, { bigint: true }).then(
       ({ ino, mtimeNs }) => `${ino} ${mtimeNs}`,
       () => 'missing',
@@ -109,12 +119,12 @@ export class AuditInventory {
     if (isNew || performance.now() - this.#savedAt >= SAVE_MS) await this.save();
   }
 
-  /** Call before a file is removed on purpose. */
+  /** Removes a file from the inventory. Call it before the file is deleted on purpose. */
   async forget(path: string): Promise<void> {
     if (this.#files.delete(basename(path))) await this.save();
   }
 
-  /** Never rejects, because an inventory that lags still describes a prefix of the log. */
+  /** Stores the inventory. It never rejects, because an inventory that lags still describes a prefix of the log. */
   async save(): Promise<void> {
     if (this.#head === null) return;
     this.#savedAt = performance.now();
@@ -126,6 +136,16 @@ export class AuditInventory {
       await flush(dirname(this.#path));
     };
     await store().catch(onSaveFailed);
+  }
+}
+
+/** Reads the inventory's file. An I/O error is reported as a warning, because the log can work without an inventory. */
+async function readInventory(path: string): Promise<string> {
+  try {
+    return await readFile(path, 'utf8');
+  } catch (thrown) {
+    if ((thrown as NodeJS.ErrnoException).code !== 'ENOENT') onReadFailed(thrown);
+    return '';
   }
 }
 

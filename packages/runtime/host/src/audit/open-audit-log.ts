@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { LIMITS } from '@hypersync/base/limits';
 import type { NodeId } from '@hypersync/interface';
 import { nodeLogFiles, storageError, type LogFiles } from '@hypersync/storage';
 import { systemTime, type Time } from '../primitives/time.ts';
@@ -22,14 +23,14 @@ export interface AuditLogOptions {
   readonly time?: Time;
 }
 
-/** Where the log continues. A tail of infinite size makes it start a new file. */
+/** Where the log continues. If the tail counts as full, the log starts a new file. */
 interface LogEnd {
   readonly head: AuditHead;
   readonly tail: { readonly path: string; readonly size: number };
   readonly damage?: { readonly file: string; readonly problem: string };
 }
 
-const NEW_FILE = { path: '', size: Number.POSITIVE_INFINITY };
+const NEW_FILE = { path: '', size: LIMITS.auditFileBytes };
 
 /**
  * Opens the audit log, an append-only hash chain. Each entry contains the hash of its predecessor, so modifying,

@@ -83,7 +83,11 @@ function hashBeforeFirst({ number, previous }: AuditEntry, source: string): stri
   );
 }
 
-/** @throws HS-2081 unless the entry directly follows `head`. */
+/**
+ * Checks the link between two consecutive entries.
+ *
+ * @throws HS-2081 unless the entry directly follows `head`.
+ */
 export function checkLink(head: AuditHead, { number, previous }: AuditEntry, source: string): void {
   if (number === head.number + 1 && previous === head.hash) return;
   const what = number === head.number + 1 ? 'does not link to the previous entry' : `follows entry ${head.number}`;

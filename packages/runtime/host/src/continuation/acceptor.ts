@@ -9,7 +9,7 @@ export class Acceptor {
   readonly member: EpochMember;
   readonly #storage: VoteStorage;
   #queue: Promise<unknown> = Promise.resolve();
-  /** Null until it has been read. */
+  /** The stored vote; null until it has been read. */
   #vote: Vote | null = null;
 
   constructor(member: EpochMember, storage: VoteStorage) {
@@ -18,7 +18,7 @@ export class Acceptor {
   }
 
   /**
-   * Changes the vote after all earlier changes, and resolves to the new one once that is durable.
+   * Changes the vote after all earlier changes, and resolves to the new vote once it is durable.
    *
    * @throws HS-2024 or HS-2027 if the vote cannot be read or stored.
    */

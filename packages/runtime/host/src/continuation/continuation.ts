@@ -47,7 +47,7 @@ export interface ContinuationDeps {
   readonly random: Random;
   /** Returns the node's member in the current epoch; null if it has none, or no longer takes part. */
   readonly member: () => EpochMember | null;
-  /** Whether a reachable peer does not take part. It may have forgotten its vote and its writes. */
+  /** Whether a reachable peer does not take part. Such a peer may have forgotten its vote and its writes. */
   readonly isInactive: (peer: NodeId) => boolean;
   readonly marks: () => WriterMarks;
   readonly enter: (genesis: Genesis) => void;
@@ -62,7 +62,10 @@ export interface EndRequest {
   readonly until: number;
 }
 
-/** With `continued`, the node is entering the next epoch, which may be another than the requested one. */
+/**
+ * The result of a request to end an epoch. `continued` means that the node is entering the next epoch, which may differ
+ * from the requested epoch.
+ */
 export type EndResult = 'continued' | 'seal' | 'not-handed-over' | 'no-majority';
 
 /**
@@ -72,7 +75,7 @@ export type EndResult = 'continued' | 'seal' | 'not-handed-over' | 'no-majority'
  */
 export class Continuation {
   /**
-   * The last epoch that this node has learned from a vote, even if that epoch leaves it out.
+   * The last epoch that this node has learned from a vote, even if this node is not a member of it.
    * @internal
    */
   chosen: Genesis | null = null;
@@ -94,7 +97,7 @@ export class Continuation {
     if (member !== null && isContinuable(member)) await this.#update(member.genesis.epoch.number, (vote) => vote);
   }
 
-  /** Call when the node has ended. Resolves when nothing here uses the data directory any more. */
+  /** Stops the timer after the node has ended. Resolves when nothing here uses the data directory any more. */
   async stop(): Promise<void> {
     await this.#acceptor?.idle();
     clearTimeout(this.#takeOver);
@@ -137,7 +140,7 @@ export class Continuation {
     let highest = 0;
     while (this.#deps.member() === member) {
       if (performance.now() >= until) return 'no-majority';
-      // The proposer promises its ballot first, so that it never uses one twice, even across a restart.
+      // The proposer promises its ballot first, so that it never uses a ballot twice, even across a restart.
       const { promised: ballot } = await this.#update(epoch.number, (vote) => ({
         ...vote,
         promised: { round: Math.max(highest, vote.promised.round) + 1, proposer: member.self },
@@ -153,7 +156,9 @@ export class Continuation {
     return 'continued';
   }
 
-  /** The others come first, because this node disconnects from those that leave. */
+  /**
+   * Tells all members the decision. This node learns it last, because it then disconnects from the members that leave.
+   */
   async #announce({ members }: Epoch, decision: VoteRequest): Promise<void> {
     const { self, notifier } = this.#deps;
     const unanswered = new Set(members.map(({ id }) => id).filter((id) => id !== self));
@@ -166,7 +171,10 @@ export class Continuation {
     await this.#askVote(self, decision);
   }
 
-  /** The pause is random, so that two proposers stop outbidding each other. Resolves to whether the epoch is over. */
+  /**
+   * Pauses before the next attempt. The pause is random, so that two proposers stop outbidding each other. Resolves to
+   * whether the epoch is over.
+   */
   #pauseUnlessOver(member: EpochMember): Promise<boolean> {
     const { notifier, random } = this.#deps;
     return notifier.until(() => this.#deps.member() !== member, OUTBID_MS + random.bytes(1)[0]!);
@@ -195,7 +203,8 @@ export class Continuation {
   async #onVoteRequest(request: VoteRequest): Promise<Vote> {
     const { step, epoch, ending } = request;
     const next = isSeal(ending) ? null : genesisAfter(this.#acceptorOf(epoch).member.genesis, ending);
-    // A seal hands over all writes by itself, and it may never be carried out.
+    // A leaving member accepts writes again if the epoch is to be sealed. A seal hands over all writes by itself, and
+    // it may never be carried out.
     const resumes = step === 'learn' && next === null;
     const vote = await this.#update(epoch, (old) =>
       resumes && old.isLeaving ? { ...old, isLeaving: false } : castVote(old, request),
@@ -226,7 +235,10 @@ export class Continuation {
     return vote;
   }
 
-  /** Proposing an unchanged epoch either completes an earlier proposal, or lets a leaving member write again. */
+  /**
+   * Schedules a ballot in case the proposer has failed. Proposing an unchanged epoch either completes an earlier
+   * proposal, or lets a leaving member write again.
+   */
   #scheduleTakeOver(member: EpochMember): void {
     if (this.#deps.member() !== member) return;
     const takeOver = (): void => {
@@ -247,7 +259,7 @@ export class Continuation {
   }
 }
 
-/** A member that fails or sends a malformed reply counts as one that does not answer. */
+/** Resolves to a member's answer, or to null if the member fails or sends a malformed reply. */
 async function answerOrNull<T>(answer: Promise<T>): Promise<T | null> {
   try {
     return await answer;

@@ -11,7 +11,7 @@ import type { Ending } from '../lifecycle/ballots.ts';
 /** Returns the ending that continues a member's epoch with `next`. It omits the history, which every member has. */
 export function endingFor({ genesis, descriptor }: EpochMember, next: Epoch, marks: WriterMarks): Ending {
   const members = next.members.map(({ id }) => id);
-  // A new storage ID is a new writer, as if the member had been removed and added again.
+  // A member with a new storage ID is a new writer, as if it had been removed and added again.
   const replaced = replacedBetween(genesis.epoch, next);
   const kept = members.filter((id) => !replaced.includes(id));
   const lineage = extendLineage(extendLineage(lineageOf(genesis), next.number, kept), next.number, members);
@@ -23,7 +23,11 @@ export function endingFor({ genesis, descriptor }: EpochMember, next: Epoch, mar
   });
 }
 
-/** @throws HS-2050 unless the ending continues this epoch. */
+/**
+ * Returns the genesis of the epoch that an ending starts.
+ *
+ * @throws HS-2050 unless the ending continues this epoch.
+ */
 export function genesisAfter(current: Genesis, ending: Ending): Genesis {
   const next = decodeGenesis(ending, 'The proposal for the next epoch');
   if (next.transferred.kind !== 'continued' || next.epoch.number !== current.epoch.number + 1)

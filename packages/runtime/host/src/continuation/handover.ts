@@ -1,19 +1,22 @@
-/** @file Makes sure that members take no write with them when they leave. */
+/** @file Makes sure that no write is lost with a member that leaves the cluster. */
 import { AbiReader, AbiWriter, readVector, writeVector, type NodeId, type VersionVector } from '@hypersync/interface';
 import { includesWrites } from '../epoch/lineage.ts';
 
-/** Asks a member for its frontier. One that `leaves` first stops taking writes for the rest of the epoch. */
+/**
+ * Asks a member for its frontier, which is the version vector of its writes. With `leaves`, the member first stops
+ * accepting writes for the rest of the epoch.
+ */
 export interface FrontierRequest {
   readonly epoch: number;
   readonly leaves: boolean;
 }
 
-/** A member that is `joining` has no state yet, and has taken no write. */
+/** A member's frontier, or `joining` if the member has no state yet and has accepted no write. */
 export type FrontierReply = VersionVector | 'joining';
 
 type Ask = (member: NodeId, leaves: boolean) => Promise<FrontierReply | null>;
 
-/** Whether a member that stays has the state, including all that the leaving members have. */
+/** Whether a member that stays has the state, including all writes that the leaving members have. */
 export async function isHandedOver(leaving: readonly NodeId[], staying: readonly NodeId[], ask: Ask): Promise<boolean> {
   const finals = await Promise.all(leaving.map((id) => ask(id, true)));
   const hasAll = (reply: FrontierReply | null): boolean =>

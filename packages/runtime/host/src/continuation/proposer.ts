@@ -9,6 +9,7 @@ import {
   type VoteRequest,
 } from '../lifecycle/ballots.ts';
 
+/** An ending that a proposer tries to get chosen with one ballot. */
 export interface Proposal {
   readonly epoch: Epoch;
   readonly lost: readonly NodeId[];
@@ -35,7 +36,7 @@ export async function runBallot(proposal: Proposal, ask: Ask): Promise<RoundResu
   return granted === null ? { kind: 'failed', round } : { kind: 'chosen', ending };
 }
 
-/** Resolves as soon as enough members have granted the request, so that one that hangs delays nothing. */
+/** Resolves as soon as enough members have granted the request, so that a member that hangs causes no delay. */
 async function collectVotes(
   step: VoteRequest['step'],
   { epoch, lost, ballot, ending }: Proposal,

@@ -16,7 +16,10 @@ import {
   type VoterDeps,
 } from './seal-voter.ts';
 
-/** A caller may be a member only of the epoch that this node has just left. */
+/**
+ * Calls from non-members are answered too, because the caller may be a member only of the epoch that this node has just
+ * left.
+ */
 const ANY_PEER = { prospective: true } as const;
 
 export interface SealAgreementDeps extends VoterDeps {
@@ -25,9 +28,9 @@ export interface SealAgreementDeps extends VoterDeps {
 }
 
 /**
- * Makes one stop sign end an epoch whose members each seal it by themselves. Under registers, it also chooses one of
- * their final states. Each of those has every acknowledged write, but they may differ in the writes that have failed.
- * The rules are in lifecycle/seal-votes.ts.
+ * Makes the members agree on one stop sign, under a mechanism whose members each seal the epoch by themselves. Under a
+ * register mechanism, the members also choose one of their final states. Every final state has all acknowledged writes,
+ * but the states may differ in the writes that have failed. The rules of the vote are in lifecycle/seal-votes.ts.
  */
 export class SealAgreement {
   readonly #deps: SealAgreementDeps;
@@ -44,7 +47,10 @@ export class SealAgreement {
     calls.serve(FINAL_STATE_TOPIC, async (bytes) => encodePart(await this.#partOf(decodePartRequest(bytes))), ANY_PEER);
   }
 
-  /** Call when a mechanism has sealed. Calls `conclude` with the agreed end, unless the member stops first. */
+  /**
+   * Starts the vote after a member's mechanism has sealed. Calls `conclude` with the agreed end, unless the member
+   * stops first.
+   */
   settle(member: EpochMember, end: Sealed, conclude: (agreed: Sealed) => void): void {
     if (member.kind.votesOn === 'nothing') return conclude(end);
     if (member !== this.#deps.current()) return;
@@ -57,7 +63,7 @@ export class SealAgreement {
     voter.run().then(finish).catch(this.#deps.report);
   }
 
-  /** Call when the node has ended. Resolves when nothing here uses the data directory any more. */
+  /** Stops the vote after the node has ended. Resolves when nothing here uses the data directory any more. */
   async stop(): Promise<void> {
     this.#voter?.wake();
     clearTimeout(this.#expiry);
@@ -89,7 +95,10 @@ export class SealAgreement {
     return mayExist ? this.#records.readState(Number(epoch), digest) : null;
   }
 
-  /** A node answers for its previous epoch too, because a slower member may have no quorum without it. */
+  /**
+   * Whether this node can have a vote on the end of an epoch. A node answers for its previous epoch too, because a
+   * slower member may have no quorum without it.
+   */
   #mayHaveSealed(epoch: number): boolean {
     const member = this.#deps.current();
     if (member === null) return false;

@@ -14,7 +14,11 @@ export class SealRecords {
     this.#storage = storage;
   }
 
-  /** @throws HS-2024 if the vote is corrupt. */
+  /**
+   * Returns the member's stored vote, or null if it has cast none.
+   *
+   * @throws HS-2024 if the vote is corrupt.
+   */
   async readVote(epoch: number): Promise<SealVote | null> {
     const bytes = await this.#enqueue(() => this.#storage.readVote(epoch));
     const vote = bytes === null ? null : decode(bytes, isSealVote);
@@ -40,6 +44,7 @@ export class SealRecords {
 
   #enqueue<T>(operation: () => Promise<T>): Promise<T> {
     const result = this.#queue.then(operation);
+    // The caller gets the error through `result`. The next operation only needs to wait for this one.
     this.#queue = result.then(ignore, ignore);
     return result;
   }

@@ -7,7 +7,7 @@ import { faultyStores, includesHonestMember } from '../epoch/fault-model.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import { REPEAT_MS, SEAL_VOTE_MS } from '../lifecycle/timeouts.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
-import { isUnknownTopic, type PeerCalls } from '../requests/peer-calls.ts';
+import { UnknownTopicError, type PeerCalls } from '../requests/peer-calls.ts';
 import { Download } from '../transfer/download.ts';
 import { readerOfCalls, STATE_LIMITS, type PartCall } from '../transfer/part-calls.ts';
 import type { SealRecords } from './seal-records.ts';
@@ -26,9 +26,12 @@ import {
   type SealVote,
 } from '../lifecycle/seal-votes.ts';
 
-/** The request and the reply are both a {@link VoteMessage}. */
+/** The call with which members exchange their votes. The request and the reply are both a {@link VoteMessage}. */
 export const SEAL_VOTE_TOPIC = 'seal-vote';
-/** The request is a `PartRequest`, whose target is the epoch, a space and the digest. */
+/**
+ * The call that fetches a part of a final state. The request is a `PartRequest`, whose target is the epoch, a space and
+ * the digest.
+ */
 export const FINAL_STATE_TOPIC = 'final-state';
 
 /** The sender's vote on the end of an epoch; null if it has not sealed that epoch. */
@@ -42,7 +45,7 @@ export const isVoteMessage = record<VoteMessage>({ epoch: count, vote: nullable(
 export interface VoterDeps {
   readonly calls: Pick<PeerCalls, 'call'>;
   readonly isConnected: (peer: NodeId) => boolean;
-  /** Whether a reachable peer does not take part. It may have forgotten its vote and its writes. */
+  /** Whether a reachable peer does not take part. Such a peer may have forgotten its vote and its writes. */
   readonly isInactive: (peer: NodeId) => boolean;
   /** Whether a peer runs a release that ignores calls. */
   readonly ignoresCalls: (peer: NodeId) => boolean;
@@ -54,7 +57,7 @@ export interface VoterDeps {
   readonly report: (thrown: unknown) => void;
 }
 
-/** Takes part in the vote on one sealed epoch, for as long as the run of the mechanism that has sealed it. */
+/** Takes part in the vote on one sealed epoch, until the run of the mechanism that has sealed the epoch ends. */
 export class SealVoter {
   readonly epoch: number;
   /** This member's durable vote; null until it has one. */
@@ -105,7 +108,7 @@ export class SealVoter {
     return null;
   }
 
-  /** Records a peer's vote. With null, it has none or has stopped answering. */
+  /** Records a peer's vote. Null means that the peer has no vote or has stopped answering. */
   hear(peer: NodeId, vote: SealVote | null): void {
     if (!this.#others.includes(peer)) return;
     if (vote === null) this.#votes.delete(peer);
@@ -155,7 +158,10 @@ export class SealVoter {
     return { ...this.#electorate, self: this.#member.self, peers, pending };
   }
 
-  /** A member stores a state before it backs it, so that a decided state outlives any member that may fail. */
+  /**
+   * Stores a new vote. The member first stores every final state that the vote names, so that a decided state survives
+   * the failure of any member.
+   */
   async #cast(vote: SealVote): Promise<void> {
     if (vote === this.vote) return;
     const backed = this.vote === null ? [] : outcomesIn(this.vote);
@@ -214,7 +220,7 @@ export class SealVoter {
       this.#unaware.delete(peer);
       this.hear(peer, decode(reply, isVoteMessage)?.vote ?? null);
     } catch (thrown) {
-      if (isUnknownTopic(thrown)) this.#unaware.add(peer);
+      if (thrown instanceof UnknownTopicError) this.#unaware.add(peer);
       this.hear(peer, null);
     } finally {
       if (this.#asking.get(peer) === vote) this.#asking.delete(peer);
@@ -229,13 +235,19 @@ export class SealVoter {
     return this.#deps.isConnected(peer) && !this.#deps.isInactive(peer) && !this.#isOlder(peer);
   }
 
-  /** Members of earlier releases act on their own seal. If there is no quorum without them, so must this one. */
+  /**
+   * Whether there is no quorum without members of earlier releases. Those members act on their own seal without a vote,
+   * so this member must then do the same.
+   */
   #needsOlderMembers(): boolean {
     const voters = [this.#member.self, ...this.#others.filter((id) => this.#canVote(id))];
     return this.#others.some((id) => this.#isOlder(id)) && !this.#electorate.isQuorum(voters);
   }
 
-  /** A member that is removed may be switched off at once, so it waits until those that stay no longer need it. */
+  /**
+   * Whether this member may leave the epoch. A removed member may be switched off at once, so it waits until the
+   * remaining members know the decision.
+   */
   #mayActOn(decided: Outcome): boolean {
     const next = decodeEpoch(metadataOf(decided), "The migration's stop sign").members.map(({ id }) => id);
     if (next.includes(this.#member.self)) return true;
@@ -245,7 +257,10 @@ export class SealVoter {
   }
 }
 
-/** Read and write shares are left out. A majority is enough here, and is never more than the larger of them. */
+/**
+ * Returns the fault model of the vote. The mechanism's read and write quorums are ignored: a majority is enough here,
+ * and is never larger than the larger of the two.
+ */
 function electorateOf({ descriptor, genesis: { epoch } }: EpochMember): Electorate {
   const config = { faultyStores: faultyStores(epoch.config) };
   const { voters, isMetBy } = quorumOf(descriptor, { members: epoch.members, config });

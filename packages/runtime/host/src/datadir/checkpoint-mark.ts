@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { decodeCheckpoint, DirectoryBlobs } from '@hypersync/state';
 import { replaceDurably, type OnFinding } from '@hypersync/storage';
-import { CORRUPT, GuardedFile, MISSING, readExpendable } from './guarded-file.ts';
+import { FILE_PROBLEMS, GuardedFile, readExpendable } from './guarded-file.ts';
 
 const BYTES = 16;
 
@@ -22,15 +22,15 @@ export class CheckpointMark {
   static async open(path: string, onRepair: OnFinding): Promise<CheckpointMark> {
     const mark = new CheckpointMark(path);
     const stored = await readExpendable(path, BYTES);
-    if (stored === MISSING) return mark;
-    if (typeof stored === 'string' || stored.length !== BYTES) {
+    if (stored.kind === 'missing') return mark;
+    if (stored.kind !== 'intact' || stored.content.length !== BYTES) {
       await mark.set(0, 0);
-      onRepair({ file: path, problem: CORRUPT, isRepaired: true });
+      onRepair({ file: path, problem: FILE_PROBLEMS.corrupt, isRepaired: true });
       return mark;
     }
-    mark.#epoch = Buffer.from(stored).readDoubleLE(0);
-    mark.#records = Buffer.from(stored).readDoubleLE(8);
-    mark.file.holds(() => stored);
+    mark.#epoch = Buffer.from(stored.content).readDoubleLE(0);
+    mark.#records = Buffer.from(stored.content).readDoubleLE(8);
+    mark.file.holds(() => stored.content);
     return mark;
   }
 
@@ -66,7 +66,10 @@ export class MarkedBlobs extends DirectoryBlobs {
     this.#mark = mark;
   }
 
-  /** The mark counts only durable records, so it is right whichever of the two writes a crash interrupts. */
+  /**
+   * Writes the root and the mark in parallel. The mark counts only durable records, so it stays correct if a crash
+   * interrupts either write.
+   */
   override async writeRoot(root: Uint8Array): Promise<void> {
     const writes = [super.writeRoot(root), this.#mark(decodeCheckpoint(root).epoch)];
     await Promise.allSettled(writes);

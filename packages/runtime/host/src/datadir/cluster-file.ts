@@ -12,10 +12,13 @@ import { storageError } from '@hypersync/storage';
 import type { ClusterMember } from '../epoch/epoch.ts';
 import { isRandomId } from '../epoch/identity.ts';
 
-/** The JSON content of the file. It describes the last epoch that the node has entered. */
+/** The last epoch that the node has entered. */
 export interface RememberedCluster {
   /** Null below feature version 4. */
   readonly clusterId: string | null;
+  /**
+   * @internal The node's storage ID in that epoch; empty if a deployment has written the file for the whole cluster.
+   */
   readonly storageId: string;
   readonly epoch: number;
   readonly mechanism: string;
@@ -34,6 +37,7 @@ interface Content {
   readonly forgotten: ForgottenCluster | null;
 }
 
+/** An open cluster file, with the content that it had when the node started. */
 export interface ClusterFile extends Content {
   /** Whether an earlier process could have written the file, so that its absence suggests a first start. */
   readonly isWritable: boolean;
@@ -43,6 +47,7 @@ export interface ClusterFile extends Content {
 
 const EMPTY: Content = { found: null, forgotten: null };
 
+/** Stands in for the file of a node that is configured without one. */
 export const NO_CLUSTER_FILE: ClusterFile = { ...EMPTY, isWritable: false, write: async () => {} };
 
 /** The JSON form of a cluster in the file, which calls the storage ID `incarnation`. */
@@ -69,8 +74,10 @@ const hasForgotten = record<{ readonly forgotten: ForgottenCluster }>({
 });
 
 /**
+ * Reads the cluster file, and finds out whether the node can write it.
+ *
  * @param isNeeded Whether the node has no data. Otherwise an unusable file is replaced when the node starts.
- * @throws HS-2024 or HS-2027 if it is needed, and is damaged or unreadable.
+ * @throws HS-2024 or HS-2027 if the file is needed, and is damaged or unreadable.
  */
 export async function openClusterFile(path: string | undefined, isNeeded: boolean): Promise<ClusterFile> {
   if (path === undefined) return NO_CLUSTER_FILE;
@@ -84,7 +91,10 @@ export async function openClusterFile(path: string | undefined, isNeeded: boolea
   };
 }
 
-/** Lets a stopped node found another cluster. The file keeps what it takes to recognize members of the former one. */
+/**
+ * Lets a stopped node found another cluster. The file keeps the former cluster's ID and members, so that the node can
+ * recognize those members.
+ */
 export async function forgetCluster(path: string): Promise<void> {
   const { found, forgotten } = await openClusterFile(path, false);
   const own =

@@ -20,7 +20,7 @@ import { CheckpointMark, MarkedBlobs } from './checkpoint-mark.ts';
 import { saveDroppedData } from './dropped-data.ts';
 import { EpochFolder, type OnCut } from './epoch-folder.ts';
 import { readExclusion, writeExclusion } from './exclusion-file.ts';
-import { GuardedFile, MARKER, MISSING } from './guarded-file.ts';
+import { GuardedFile, MARKER, rewriteReason } from './guarded-file.ts';
 import { keepState } from './keep-state.ts';
 import type { NodeStorage } from './node-storage.ts';
 import { OwnerFile } from './owner-file.ts';
@@ -84,7 +84,7 @@ export async function durableStorage(
   const epochs = join(directory, 'epochs');
   await mkdir(epochs, { recursive: true });
   const owner = await OwnerFile.open(join(directory, 'node'), self);
-  if (owner.problem === MISSING && (await numbersIn(epochs)).length === 0) await owner.raiseTo(1);
+  if (owner.condition === 'missing' && (await numbersIn(epochs)).length === 0) await owner.raiseTo(1);
   const repairs: Finding[] = [];
   const onRepair: OnFinding = (finding) => void repairs.push(finding);
   const idFiles = [new GuardedFile(join(directory, 'lives')), new GuardedFile(join(directory, 'lives.copy'))] as const;
@@ -147,7 +147,7 @@ interface OpenedFiles {
   readonly idFiles: readonly GuardedFile[];
   readonly storageIds: StorageIds;
   readonly mark: CheckpointMark;
-  /** What was repaired outside a scrub. The next one reports it. */
+  /** What was repaired outside a scrub. The next scrub reports these repairs. */
   readonly repairs: Finding[];
 }
 
@@ -178,7 +178,7 @@ class DirectoryStorage implements Omit<NodeStorage, 'readExclusion' | 'writeExcl
     const entry = await this.#findLatest().catch(this.#explain);
     this.#members = entry?.genesis.epoch.members.length ?? null;
     if (await owner.raiseTo(featureVersionOf(entry?.genesis.epoch ?? {})))
-      repairs.push({ file: owner.file.path, problem: owner.problem ?? 'it is outdated', isRepaired: true });
+      repairs.push({ file: owner.file.path, problem: rewriteReason(owner.condition), isRepaired: true });
     return entry;
   }
 
@@ -285,7 +285,7 @@ class DirectoryStorage implements Omit<NodeStorage, 'readExclusion' | 'writeExcl
   };
 }
 
-/** Either of these files marks the directory of a custom state machine. A scrub restores the other one. */
+/** Either of these files marks the directory of a custom state machine. If one is lost, a scrub restores it. */
 function markersIn(directory: string): readonly [string, string] {
   return [join(directory, 'application'), join(directory, 'application.copy')];
 }
@@ -342,7 +342,7 @@ export async function lockDataFolder(directory: string): Promise<() => void> {
 }
 
 /**
- * Marks all existing epochs so that they are moved instead of deleted when they are retired. The latest also
+ * Marks all existing epochs so that they are moved instead of deleted when they are retired. The latest epoch also
  * keeps the checkpoints.
  *
  * @returns The directory to which they will be moved.

@@ -18,7 +18,7 @@ import {
   type Recovery,
 } from '@hypersync/storage';
 import { decodeGenesis, encodeGenesis, type EpochEntry } from '../epoch/epoch.ts';
-import { CORRUPT, GuardedFile, MARKER, MISSING, readExpendable } from './guarded-file.ts';
+import { FILE_PROBLEMS, GuardedFile, MARKER, readExpendable } from './guarded-file.ts';
 import { LogLength } from './log-length.ts';
 
 /** Called with the position at which a torn write was truncated from the log. */
@@ -62,7 +62,8 @@ export class EpochFolder {
   }
 
   /**
-   * Returns null if the node has not entered the epoch. A migration that was only prepared leaves such a folder.
+   * Reads the genesis. Returns null if the node has not entered the epoch. A migration that was only prepared leaves
+   * such a folder.
    *
    * @throws HS-2024 if the genesis is corrupt, or is missing although the log has records.
    */
@@ -101,16 +102,23 @@ export class EpochFolder {
     }
   }
 
-  /** @internal Returns the stored time. If that is missing or damaged, it stores `now`. */
+  /**
+   * @internal Returns when the node entered the epoch. If that time is missing or damaged, `now` is stored in its
+   * place.
+   */
   async enteredAt(now: number): Promise<number> {
     const path = join(this.#path, 'entered');
     const stored = await readExpendable(path, 32);
-    if (typeof stored !== 'string') return Number(Buffer.from(stored).toString());
+    if (stored.kind === 'intact') return Number(Buffer.from(stored.content).toString());
     await writeDurably(path, Buffer.from(String(now)));
     return now;
   }
 
-  /** @throws HS-2024 if it is corrupt. */
+  /**
+   * Reads the member's vote on the end of the epoch.
+   *
+   * @throws HS-2024 if the vote is corrupt.
+   */
   async readVote(): Promise<Uint8Array | null> {
     const vote = await readDurable(this.#vote.path, LIMITS.messageBytes);
     if (vote !== null) this.#vote.holds(() => vote);
@@ -121,10 +129,13 @@ export class EpochFolder {
     return this.#vote.write(vote);
   }
 
-  /** Returns null if it is missing or damaged. Another member that has voted for it has a copy. */
+  /**
+   * Reads a final state. Returns null if the file is missing or damaged, because the other members that have voted for
+   * the state have copies.
+   */
   async readFinalState(digest: string): Promise<Uint8Array | null> {
     const state = await readExpendable(join(this.#path, `final-${digest}`), LIMITS.beginningBytes);
-    return typeof state === 'string' ? null : state;
+    return state.kind === 'intact' ? state.content : null;
   }
 
   writeFinalState(digest: string, state: Uint8Array): Promise<void> {
@@ -134,14 +145,14 @@ export class EpochFolder {
   /**
    * Opens the epoch's log. A log that is missing or shorter than it was is an error: the node would forget its votes.
    *
-   * @throws HS-2024 if it has lost data.
+   * @throws HS-2024 if the log has lost data.
    */
   async openLog({ segmentBytes, beforeWrite, checkAgainstState, onCut, onRepair }: LogOptions): Promise<Disk> {
     const directory = this.#logFolder;
     const length = this.#length;
     const used = await readExpendable(this.#used.path, 16);
     const known = await length.read();
-    if (used !== MISSING && (await this.#logFiles()).length === 0)
+    if (used.kind !== 'missing' && (await this.#logFiles()).length === 0)
       throw new HyperSyncError(codes.storageCorrupt, `The write-ahead log in ${directory} is missing.`);
     const disk = await openDisk({
       directory,
@@ -150,8 +161,8 @@ export class EpochFolder {
       afterWrite: (records) => length.set(records),
       checkLength(records) {
         checkAgainstState(records, directory);
-        if (typeof known === 'string' || records >= known) return;
-        const message = `The write-ahead log in ${directory} ends after record ${records}, but ${known} records were acknowledged.`;
+        if (known.kind !== 'intact' || records >= known.content) return;
+        const message = `The write-ahead log in ${directory} ends after record ${records}, but ${known.content} records were acknowledged.`;
         throw new HyperSyncError(codes.storageCorrupt, message, { details: { lengthFile: length.path } });
       },
       onRecovery({ cut, discarded }) {
@@ -161,16 +172,16 @@ export class EpochFolder {
       },
     });
     try {
-      if (typeof used === 'string') await this.#used.write(MARKER);
+      if (used.kind !== 'intact') await this.#used.write(MARKER);
       else this.#used.holds(() => MARKER);
       length.open(disk.records ?? 0);
     } catch (thrown) {
       await disk.close();
       throw thrown;
     }
-    if (used === CORRUPT || (used === MISSING && disk.records !== 0))
-      onRepair({ file: this.#used.path, problem: used, isRepaired: true });
-    if (known === CORRUPT) onRepair({ file: length.path, problem: known, isRepaired: true });
+    if (used.kind === 'corrupt' || (used.kind === 'missing' && disk.records !== 0))
+      onRepair({ file: this.#used.path, problem: FILE_PROBLEMS[used.kind], isRepaired: true });
+    if (known.kind === 'corrupt') onRepair({ file: length.path, problem: FILE_PROBLEMS.corrupt, isRepaired: true });
     return this.#track(disk);
   }
 

@@ -3,16 +3,18 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { count, decode, encode, oneOf, record } from '@hypersync/base/shape';
 import { writeDurably } from '@hypersync/storage';
-import { MISSING, readExpendable } from './guarded-file.ts';
+import { readExpendable } from './guarded-file.ts';
 
+/** Why a node is out of service. */
 export interface StoredExclusion {
   /**
-   * A node is `superseded` if its cluster was founded under the names of an older one. It is `outdated` if it has lost
-   * data, and does not rejoin because it may have writes that no other member has. It is `refused` if it was
-   * removed while it was away.
+   * - `removed`: the node has seen the epoch that removed it.
+   * - `refused`: the node was removed while it was away, and has learned that from the peers' refusals.
+   * - `superseded`: its cluster was founded under the names of an older cluster.
+   * - `outdated`: the node has lost data, and does not rejoin because it may have writes that no other member has.
    */
   readonly kind: 'removed' | 'refused' | 'superseded' | 'outdated';
-  /** It ends when the node enters a later epoch than this. */
+  /** The exclusion ends when the node enters a later epoch than this. */
   readonly epoch: number;
 }
 
@@ -22,15 +24,17 @@ const isExclusion = record<StoredExclusion>({
   epoch: count,
 });
 
-/** What a damaged file stands for. */
+/** A damaged file counts as this exclusion, so that damage never puts a removed node back into service. */
 const REMOVED_IN_UNKNOWN_EPOCH: StoredExclusion = { kind: 'refused', epoch: Number.MAX_SAFE_INTEGER };
 
+/** Reads why the node is out of service. Returns null if it is not. */
 export async function readExclusion(dataDir: string): Promise<StoredExclusion | null> {
-  const bytes = await readExpendable(join(dataDir, FILE), 256);
-  if (bytes === MISSING) return null;
-  return (typeof bytes === 'string' ? null : decode(bytes, isExclusion)) ?? REMOVED_IN_UNKNOWN_EPOCH;
+  const stored = await readExpendable(join(dataDir, FILE), 256);
+  if (stored.kind === 'missing') return null;
+  return (stored.kind === 'intact' ? decode(stored.content, isExclusion) : null) ?? REMOVED_IN_UNKNOWN_EPOCH;
 }
 
+/** Stores why the node is out of service. Null deletes the file. */
 export function writeExclusion(dataDir: string, exclusion: StoredExclusion | null): Promise<void> {
   const path = join(dataDir, FILE);
   return exclusion === null ? rm(path, { force: true }) : writeDurably(path, encode(exclusion));

@@ -8,8 +8,8 @@ import { nodeLogFiles, storageError } from '@hypersync/storage';
 const IMMUTABLE = /^(checkpoint|[0-9a-f]{64})$/;
 
 /**
- * Links the checkpoints into the folder in which a replaced log is kept, so that they are kept with it. The
- * log holds only their descriptors, and the recovered node deletes the blobs that it no longer needs.
+ * Links the checkpoints into the folder that keeps a replaced log. The log holds only the descriptors of checkpoints,
+ * and the recovered node deletes the blobs that it no longer needs. Without the links, the kept log would be useless.
  *
  * @throws HS-2027 on an I/O error.
  */
@@ -28,11 +28,15 @@ export async function keepState(dataDir: string, folder: string): Promise<void> 
   }
 }
 
-/** Some file systems have no hard links, and `state/` may be a volume of its own. */
+/**
+ * Links a file, or copies it if that fails. Some file systems have no hard links, and `state/` may be a separate
+ * volume.
+ */
 export async function linkOrCopy(from: string, to: string): Promise<void> {
   try {
     await link(from, to);
   } catch {
+    // If the cause also prevents a copy, as a full disk does, `copyFile` reports it.
     await copyFile(from, to);
     await flush(to);
   }

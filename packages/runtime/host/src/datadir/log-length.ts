@@ -1,16 +1,17 @@
 import { closeSync, constants, ftruncateSync, openSync, readFileSync, statSync, writeSync } from 'node:fs';
 import { FileDamage, frame, repaired, SECTOR, storageError, type OnFinding } from '@hypersync/storage';
-import { CORRUPT, MISSING, readExpendable } from './guarded-file.ts';
+import { FILE_PROBLEMS, readExpendable, type FileReading } from './guarded-file.ts';
 
 const { O_CREAT, O_NOFOLLOW, O_WRONLY } = constants;
 
 /**
  * The file `length`, which holds the number of records in an epoch's write-ahead log. A log cannot show by itself that
- * it has lost its last records, as an older copy has.
+ * it has lost its last records, for example because it was replaced with an older copy.
  *
- * The file is one record (see storage/record.ts) with a little-endian float64. It is overwritten after each write to
- * the log is durable and before that is acknowledged, without a sync of its own. So it is exact after the process has
- * ended in any way, and a lower bound after a power loss or after an earlier release has appended to the log.
+ * The file is one record (see storage/record.ts) with a little-endian float64. The node overwrites it after each write
+ * to the log has become durable and before that write is acknowledged. The file is not synced, so its number is exact
+ * after a crash of the process, and only a lower bound after a power loss or after an earlier release has appended to
+ * the log.
  */
 export class LogLength {
   readonly path: string;
@@ -22,12 +23,17 @@ export class LogLength {
     this.path = path;
   }
 
-  /** Returns the stored number, or else `CORRUPT` or `MISSING`. */
-  async read(): Promise<number | string> {
+  /** Reads the stored number of records. */
+  async read(): Promise<FileReading<number>> {
     const stored = await readExpendable(this.path, this.#content.length);
-    if (typeof stored !== 'string') return stored.length === 8 ? Buffer.from(stored).readDoubleLE() : CORRUPT;
+    if (stored.kind === 'intact') {
+      const bytes = Buffer.from(stored.content);
+      return bytes.length === this.#content.length
+        ? { kind: 'intact', content: bytes.readDoubleLE() }
+        : { kind: 'corrupt' };
+    }
     // A power loss can leave a new file empty.
-    return stored === CORRUPT && statSync(this.path).size === 0 ? MISSING : stored;
+    return stored.kind === 'corrupt' && statSync(this.path).size === 0 ? { kind: 'missing' } : stored;
   }
 
   /** @throws HS-2027 on an I/O error. */
@@ -70,7 +76,7 @@ export class LogLength {
       return readFileSync(this.path).equals(this.#record) ? null : 'it is not what the node last wrote';
     } catch (thrown) {
       const { code } = thrown as NodeJS.ErrnoException;
-      return code === 'ENOENT' ? MISSING : `it cannot be read: ${code}`;
+      return code === 'ENOENT' ? FILE_PROBLEMS.missing : `it cannot be read: ${code}`;
     }
   }
 }

@@ -43,20 +43,29 @@ export async function openMemberLog(genesis: Genesis, owner: LogOwner, open: () 
   return open();
 }
 
-/** A founder that joins has got the first epoch from its peers, so they have been running without it. */
+/**
+ * Whether the peers may already have writes when the member starts. A founder that joins has received the first epoch
+ * from its peers, so they have been running without it.
+ */
 function followsOthers(genesis: Genesis, { joins, plugin }: LogOwner): boolean {
   const { epoch, transferred } = genesis;
   if (transferred.kind === 'continued') return true;
   return joins && epoch.number === 1 && isContinuable({ genesis, descriptor: plugin(epoch.mechanism).descriptor });
 }
 
-/** Below this feature version, the member can be rolled back to a release whose plugins do not know the list. */
+/**
+ * Whether the mechanism gets the list of changes after the damage. Below the feature version for that, the member can
+ * be rolled back to a release whose plugins do not know the list.
+ */
 function salvages({ mechanism, featureVersion }: Epoch, { plugin }: LogOwner): boolean {
   const { continues } = plugin(mechanism).descriptor.capabilities;
   return continues?.salvages === true && hasFeature(featureVersion, 'salvagedWrites');
 }
 
-/** The former log's own list is dropped, because the damage may hide that its writes have been repeated. */
+/**
+ * Builds the first contents of the new log. A list of changes that the former log had received is dropped, because the
+ * damage may hide that those writes were already repeated.
+ */
 function imageOf({ image, later }: IntactRecords, listsLater: boolean): DurableImage {
   const { from, put, deleted } = SALVAGE_KEYS;
   const records = new Map(image.entries().filter(([key]) => !key.startsWith(from)));
@@ -66,14 +75,16 @@ function imageOf({ image, later }: IntactRecords, listsLater: boolean): DurableI
   return records;
 }
 
-/** Returns the intact part of the log that the member has set aside, or null if that must not or cannot be used. */
+/**
+ * Returns the intact part of the log that the member has set aside, or null if there is none or it is unsafe to use.
+ */
 async function readFormerLog(genesis: Genesis, { self, storage }: LogOwner): Promise<IntactRecords | null> {
   const { epoch, transferred } = genesis;
   const writer = replacedWriterOf(genesis, self);
   if (writer === undefined || transferred.kind !== 'continued') return null;
   const log = await storage.readSetAside?.(writer.since);
   if (log == null || (log.clusterId ?? epoch.clusterId) !== epoch.clusterId) return null;
-  // An old copy of the directory may have given other writes the counters that the peers know.
+  // An old copy of the directory may have reused counters that the peers know for other writes.
   const mark = transferred.marks[writerId(transferred.lineage, writer)];
   return mark !== undefined && log.history !== null && hasForked(mark, log.history) ? null : log;
 }

@@ -17,7 +17,7 @@ export interface SetAsideLog extends IntactRecords {
 export interface NodeStorage {
   readonly storageIds: StorageIds;
   readonly blobs: BlobStore;
-  /** It is absent without files. */
+  /** The file system of the data directory. Storage in memory lacks this. */
   readonly volume?: Volume;
   /** Returns the newest epoch that this node has entered, or null if it has never run. */
   latest(): Promise<EpochEntry | null>;
@@ -28,19 +28,21 @@ export interface NodeStorage {
   /** Opens an epoch's disk, with the contents that the last run left. */
   openDisk(epoch: number): Promise<Disk>;
   /**
-   * Returns the log of an epoch among the files that were last set aside, or null. It is absent without files.
+   * Returns the log of an epoch among the files that were last set aside, or null. Storage in memory lacks this.
    * @internal
    */
   readSetAside?(logEpoch: number): Promise<SetAsideLog | null>;
   /**
-   * Sets an epoch's log aside if it was damaged when it was last opened, and returns whether it was. It is absent
-   * without files.
+   * Sets an epoch's log aside if it was damaged when it was last opened, and returns whether it was. Storage in memory
+   * lacks this.
    * @internal
    */
   setAsideIfDamaged?(logEpoch: number): Promise<boolean>;
   /** @internal Whether the member that uses an epoch's log has yet to catch up with its peers for the first time. */
   isCatchingUp?(logEpoch: number): Promise<boolean>;
-  /** @internal Durably stores that. Both are absent without files. */
+  /**
+   * @internal Durably stores whether the member has yet to catch up. Storage in memory has neither of the two methods.
+   */
   markCatchingUp?(logEpoch: number, isCatchingUp: boolean): Promise<void>;
   /**
    * Returns the time, in Unix ms, of the first call for an epoch that the node has entered. That call stores `now`. It
@@ -50,7 +52,7 @@ export interface NodeStorage {
   enteredAt?(epoch: number, now: number): Promise<number>;
   /** Returns the member's vote on the end of an epoch, or null if it has cast none. */
   readVote(epoch: number): Promise<Uint8Array | null>;
-  /** Durably replaces that vote. Calls must not overlap. */
+  /** Durably replaces the member's vote. Calls must not overlap. */
   writeVote(epoch: number, vote: Uint8Array): Promise<void>;
   /**
    * Returns a final state of an epoch by its digest, or null if it is missing or damaged.
@@ -62,9 +64,9 @@ export interface NodeStorage {
    * @internal
    */
   writeFinalState(epoch: number, digest: string, state: Uint8Array): Promise<void>;
-  /** Stores the backup of what the end of an epoch drops, and returns its path. It is absent without files. */
+  /** Stores the backup of what the end of an epoch drops, and returns its path. Storage in memory lacks this. */
   saveDropped?(epoch: number, lines: Iterable<string>): Promise<string>;
-  /** Keeps the present epochs and checkpoints aside when they are retired. It is absent without files. */
+  /** Keeps the present epochs and checkpoints aside when they are retired. Storage in memory lacks this. */
   keep?(): Promise<void>;
   readExclusion(): Promise<StoredExclusion | null>;
   /** Durably stores why the node is out of service, or that it no longer is. Calls must not overlap. */

@@ -8,7 +8,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { hasFeature } from '@hypersync/kv-model';
 import { FEATURE_VERSION } from '../epoch/epoch.ts';
-import { GuardedFile, readExpendable } from './guarded-file.ts';
+import { GuardedFile, readExpendable, type FileReading } from './guarded-file.ts';
 
 const MAX_BYTES = 256;
 const VERSIONED = /\(node (\S+) at feature version (\d+);/;
@@ -18,20 +18,22 @@ function contentOf(self: NodeId, featureVersion: number): string {
   return `a newer HyperSync release (node ${self} at feature version ${featureVersion}; run hyper-install upgrade)`;
 }
 
+/** The open `node` file, which keeps a node from using another node's directory or a format that is too new. */
 export class OwnerFile {
   readonly file: GuardedFile;
-  /** What was wrong with the file when it was opened; null if it was intact. */
-  readonly problem: string | null;
+  /** The condition of the file when it was opened. */
+  readonly condition: FileReading<Uint8Array>['kind'];
   readonly #self: NodeId;
   /** The stored feature version; 0 until the file is valid. */
-  #featureVersion: number;
+  #featureVersion = 0;
 
-  private constructor(path: string, self: NodeId, stored: Uint8Array | string) {
+  private constructor(path: string, self: NodeId, stored: FileReading<Uint8Array>) {
     this.file = new GuardedFile(path);
     this.#self = self;
-    this.problem = typeof stored === 'string' ? stored : null;
-    this.#featureVersion = typeof stored === 'string' ? 0 : checkContent(Buffer.from(stored).toString(), path, self);
-    if (typeof stored !== 'string') this.file.holds(() => stored);
+    this.condition = stored.kind;
+    if (stored.kind !== 'intact') return;
+    this.#featureVersion = checkContent(Buffer.from(stored.content).toString(), path, self);
+    this.file.holds(() => stored.content);
   }
 
   /**
@@ -48,7 +50,10 @@ export class OwnerFile {
     return this.#featureVersion;
   }
 
-  /** Durably stores the feature version, unless the file has it or a later one. Returns whether it wrote the file. */
+  /**
+   * Durably stores the feature version, unless the file already has that version or a later one. Returns whether it
+   * wrote the file.
+   */
   async raiseTo(featureVersion: number): Promise<boolean> {
     if (featureVersion <= this.#featureVersion) return false;
     await this.file.write(Buffer.from(contentOf(this.#self, featureVersion)));
@@ -57,7 +62,7 @@ export class OwnerFile {
   }
 }
 
-/** Returns the feature version. */
+/** Checks the owner and the feature version in the file's content, and returns the version. */
 function checkContent(content: string, file: string, self: NodeId): number {
   const [, owner = content, featureVersion = 1] = VERSIONED.exec(content) ?? [];
   if (owner !== self)

@@ -4,7 +4,7 @@ import { site, steps } from '@hypersync/base/steps';
 const replaceMember = (): string =>
   'Do not repair the data directory, because this member may have voted on what it lost. Check its disk. ' +
   `At feature version 4, ${steps().enable('rejoin')}, and it comes back by itself. ` +
-  // Every cluster from `init` has that version.
+  // Every cluster that `hypersync init` has created is at feature version 4 or later.
   (site().kind === 'enrolled'
     ? ''
     : 'At an earlier version: ' +
@@ -22,7 +22,7 @@ function restoreSteps(directory: string, lengthFile: unknown): string {
   const byHand =
     `(1) Stop the node and check its disk. (2) Move ${directory} away, and keep it. ` +
     '(3) Start the node, which forms an empty cluster. (4) Run hypersync snapshot restore FILE --exact with the latest backup.';
-  // Elsewhere a node without data waits for its cluster, instead of founding another one.
+  // Under a deployment, a node without data waits for its cluster instead of founding a new one.
   const rebuild = `Check its disk, copy ${directory}, and take the latest backup as FILE. Then ${steps().rebuild('MECHANISM', 1)}.`;
   const restore = site().kind === 'process' ? byHand : rebuild;
   if (typeof lengthFile !== 'string') return restore;

@@ -1,6 +1,6 @@
 /**
- * @file Moves a damaged consensus log out of the way, so that its member can rejoin with a new storage ID, and reads
- * what is intact of it afterwards.
+ * @file Moves a damaged consensus log out of the way, so that its member can rejoin with a new storage ID, and later
+ * reads the intact part of that log.
  */
 import { existsSync } from 'node:fs';
 import { readdir, rename, rm } from 'node:fs/promises';
@@ -26,7 +26,10 @@ const COPYING = 'copying';
 /** The checkpoints stay, because they hold no votes and shorten the transfer. */
 const MOVED = ['epochs', 'checkpointed', 'lives', 'lives.copy'];
 
-/** Whether other members could readmit the owner of a damaged directory, as far as its files and the rest tell. */
+/**
+ * Whether other members could readmit the owner of a damaged directory, as far as the readable files and the node's
+ * configuration show.
+ */
 export async function canRejoin(
   dataDir: string,
   self: NodeId,
@@ -40,11 +43,12 @@ export async function canRejoin(
   return known.hasPeers && hasIdentity(await OwnerFile.open(join(dataDir, 'node'), self));
 }
 
-/** Whether the other members of an epoch could readmit one that has lost its log. */
+/** Whether the other members of an epoch could readmit a member that has lost its log. */
 export function canReadmit(epoch: Epoch): boolean {
   return hasIdentity(epoch) && epoch.members.length > 1;
 }
 
+/** Whether a crash has interrupted `setAside`, which must then be called again. */
 export function isBeingSetAside(dataDir: string): boolean {
   return existsSync(join(dataDir, ARCHIVE, UNFINISHED));
 }
@@ -155,7 +159,7 @@ async function readSetAside(dataDir: string, self: NodeId, logEpoch: number): Pr
   if (!existsSync(directory)) return null;
 
   const copies = [await readIds(join(kept, 'lives')), await readIds(join(kept, 'lives.copy'))];
-  const ids = copies.find((copy) => typeof copy !== 'string');
+  const ids = copies.find((copy) => copy.kind === 'intact')?.content;
   // The damage may be in the genesis.
   const [stored] = await Promise.allSettled([readStoredEpoch(kept, self)]);
   const epoch = stored.status === 'fulfilled' ? stored.value : null;
@@ -172,7 +176,9 @@ export function originOf(
   return { clusterId: epoch?.clusterId ?? clusterId, history: startsLog === log ? { log, first, starts } : null };
 }
 
-/** A folder without a genesis may belong to an epoch that was only prepared. */
+/**
+ * Returns the last epoch that has a genesis. A folder without a genesis may belong to an epoch that was only prepared.
+ */
 async function lastEpochIn(epochs: string): Promise<number> {
   return (await numbersIn(epochs)).findLast((epoch) => existsSync(join(epochs, String(epoch), 'begin'))) ?? 1;
 }

@@ -4,15 +4,17 @@ import { corruptionError, replaceDurably, type OnFinding } from '@hypersync/stor
 import type { WriterMarks } from '../epoch/epoch.ts';
 import type { Capacity } from '../epoch/messages/capacity.ts';
 import type { StartHistory } from '../epoch/peer-messages.ts';
-import { CORRUPT, readExpendable, type GuardedFile } from './guarded-file.ts';
+import { FILE_PROBLEMS, readExpendable, rewriteReason, type FileReading, type GuardedFile } from './guarded-file.ts';
 
 /** @internal What a data directory records about itself. */
 export interface StoredIdentity {
-  /** Its storage ID. */
+  /** The random ID of this data directory. */
   readonly storageId: string;
-  /** The ID that the founders chose; null if this node is none of them, or they have not chosen yet. */
+  /**
+   * The cluster ID that the founders chose; null if this node is not a founder, or the founders have not chosen yet.
+   */
   readonly clusterId: string | null;
-  /** This node's vote on that ID, in hex; null if it has cast none. */
+  /** This node's vote on the cluster ID, in hex; null if it has cast none. */
   readonly foundingVote: string | null;
   /**
    * The last epoch of which this node has lost votes; 0 if none. It is stored because the peers that have reported the
@@ -65,7 +67,7 @@ export interface StorageIds {
 /** @internal The JSON content of the `lives` file. The field names are part of the on-disk format. */
 export interface StoredIds {
   readonly own: string;
-  /** Counts the changes. Earlier releases keep it as it is. */
+  /** Counts the changes. Earlier releases preserve this field, but do not increase it. */
   readonly generation?: number;
   readonly epoch: number;
   readonly forgotten?: number;
@@ -86,10 +88,10 @@ const MAX_BYTES = 1024 * 1024;
 const MAX_STARTS = 256;
 
 /**
- * Keeps the storage IDs in a file, so that they survive a restart. A node that lost its own ID would have to be
- * replaced, so there is a second copy, which is written after the file.
+ * Keeps the storage IDs in a file, so that they survive a restart. A node that loses its own ID has to be replaced, so
+ * a second copy is written after the first.
  *
- * @throws HS-2024 if neither is intact.
+ * @throws HS-2024 if neither copy is intact.
  */
 export async function durableStorageIds(
   [file, copy]: readonly [GuardedFile, GuardedFile],
@@ -98,32 +100,35 @@ export async function durableStorageIds(
 ): Promise<StorageIds> {
   const [first, second] = [await readIds(file.path), await readIds(copy.path)];
   const [newest] = [first, second]
-    .filter((ids) => typeof ids !== 'string')
+    .flatMap((ids) => (ids.kind === 'intact' ? ids.content : []))
     .sort((a, b) => (b.generation ?? 0) - (a.generation ?? 0));
-  if (newest === undefined && (first === CORRUPT || second === CORRUPT))
-    throw corruptionError(first === CORRUPT ? file.path : copy.path, 0, CORRUPT);
+  if (newest === undefined && (first.kind === 'corrupt' || second.kind === 'corrupt'))
+    throw corruptionError(first.kind === 'corrupt' ? file.path : copy.path, 0, FILE_PROBLEMS.corrupt);
   const start = newest ?? { own: toHex(random.bytes(16)), epoch: 0, others: {} };
   const write = async (current: StoredIds): Promise<void> => {
     const bytes = encodeIds(current);
     for (const each of [file, copy]) await each.write(bytes, () => bytes, replaceDurably);
   };
-  if (first === start && typeof second !== 'string' && Buffer.compare(encodeIds(first), encodeIds(second)) === 0)
+  const isFirstNewest = first.kind === 'intact' && first.content === newest;
+  if (isFirstNewest && second.kind === 'intact' && Buffer.compare(encodeIds(start), encodeIds(second.content)) === 0)
     for (const each of [file, copy]) each.holds(() => encodeIds(start));
   else await write(start);
   // After a crash or an upgrade, the copy may lag or be missing.
-  if (second === CORRUPT) onFinding({ file: copy.path, problem: second, isRepaired: true });
-  if (newest !== undefined && newest !== first)
-    onFinding({ file: file.path, problem: typeof first === 'string' ? first : 'it is outdated', isRepaired: true });
+  if (second.kind === 'corrupt') onFinding({ file: copy.path, problem: FILE_PROBLEMS.corrupt, isRepaired: true });
+  if (newest !== undefined && !isFirstNewest)
+    onFinding({ file: file.path, problem: rewriteReason(first.kind), isRepaired: true });
   return new StorageIdTable(start, write);
 }
 
 const encodeIds = (ids: StoredIds): Uint8Array => canonicalJsonBytes({ ...ids });
 
-/** @internal Returns the content of a file, or what is wrong with it. */
-export async function readIds(path: string): Promise<StoredIds | string> {
-  const bytes = await readExpendable(path, MAX_BYTES);
-  if (typeof bytes === 'string') return bytes;
-  return parseJson(bytes, { maxBytes: MAX_BYTES, maxDepth: 3, source: path }) as unknown as StoredIds;
+/** @internal Reads one copy of the storage IDs. */
+export async function readIds(path: string): Promise<FileReading<StoredIds>> {
+  const stored = await readExpendable(path, MAX_BYTES);
+  if (stored.kind !== 'intact') return stored;
+  // The checksum shows that a node wrote the file, so its fields are not validated.
+  const content: unknown = parseJson(stored.content, { maxBytes: MAX_BYTES, maxDepth: 3, source: path });
+  return { kind: 'intact', content: content as StoredIds };
 }
 
 /** Keeps the storage IDs in memory, for clusters that end with their process. */

@@ -19,9 +19,10 @@ export interface Volume {
   close(): Promise<void>;
 }
 
+/** The file system that holds a data directory. */
 export class DirectoryVolume implements Volume {
   readonly #directory: string;
-  /** It is unlinked while open, so that no copy or check of the directory meets it. */
+  /** The file is unlinked while it is open, so that no copy or check of the directory finds it. */
   #probeFile: FileHandle | null = null;
 
   constructor(directory: string) {

@@ -1,7 +1,10 @@
 import { endOfTurn } from '@hypersync/base/event-loop';
 import { Slice, type Work } from '@hypersync/state';
 
-/** Room for the decisions on the values that a mechanism already holds when the queue becomes long. */
+/**
+ * Room beyond the limit, for decisions on the values that the mechanism has already accepted when the queue becomes
+ * long.
+ */
 const IN_FLIGHT_BYTES = 16 * 1024 * 1024;
 /** What an item costs beyond the reply that it keeps alive. */
 const ITEM_BYTES = 1024;

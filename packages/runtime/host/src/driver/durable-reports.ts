@@ -10,9 +10,10 @@ const IDLE_STEPS = 8;
 type Arrival = 'first' | 'overtaken';
 
 /**
- * Decides when a mechanism is told that its writes are durable. Many mechanisms only take note of that, as a Raft
- * follower does, and a step for it costs two thread switches. For those, the report goes with the next other input. A
- * mechanism that acts on a report, such as a leader that is a quorum alone, gets each one at once.
+ * Decides when a mechanism is told that its writes are durable. Many mechanisms only take note of such a report, as a
+ * Raft follower does, and a separate step for the report costs two thread switches. For those mechanisms, the report
+ * goes with the next other input. A mechanism that acts on a report, such as a leader that is a quorum alone, gets each
+ * one at once.
  *
  * A report that other input has overtaken is judged separately. A leader ignores the usual report, which precedes the
  * acknowledgement that completes its quorum. When the acknowledgement comes first, the report commits the entry.

@@ -102,6 +102,7 @@ export function publicKeyOf(privateKey: KeyObject): string {
 /** Whether this node's private key matches the public key that the other members have for it. */
 export async function hasMatchingKey(keys: KeyRing, self: NodeId): Promise<boolean> {
   const message = toUtf8('hypersync: is this my key?');
+  // Signing fails if the node has no private key, which counts as a mismatch too.
   const signature = await keys.sign(self, message).catch(() => null);
   return signature !== null && keys.verify(self, message, signature);
 }

@@ -17,16 +17,16 @@ interface Policy {
   readonly allowance: Micros;
 }
 
-const STANDS = { receiver: 0, other: 0 };
+const STOPPED = { receiver: 0, other: 0 };
 const POLICIES = {
   /**
    * Any congested link can delay the heartbeats of an election, and a new leader may have to fetch the largest entry
    * within a timeout. The clock still runs, so that a failed leader is replaced.
    */
   elected: { rate: { receiver: 1 / 16, other: 1 / 4 }, tolerated: 0, allowance: Number.POSITIVE_INFINITY },
-  leaderless: { rate: STANDS, tolerated: 1 / 3, allowance: 600_000_000 },
+  leaderless: { rate: STOPPED, tolerated: 1 / 3, allowance: 600_000_000 },
   /** A faulty member can feign a slow link. */
-  byzantine: { rate: STANDS, tolerated: 1 / 3, allowance: 120_000_000 },
+  byzantine: { rate: STOPPED, tolerated: 1 / 3, allowance: 120_000_000 },
 } satisfies Record<string, Policy>;
 
 type Traits = Pick<Descriptor, 'capabilities' | 'timing' | 'faults'>;
@@ -80,7 +80,8 @@ export class MechanismClock {
     if (this.#role === 'receiver' || count / members.length > this.#policy.tolerated)
       this.#pause = { since: now < until ? since : now, until: Number.POSITIVE_INFINITY };
     else if (count === 0) this.#pause = { since, until: Math.min(until, answeredAt) };
-    // The copies of a broadcast do not all arrive together. The last ones get as long again.
+    // The copies of a broadcast do not all arrive together. The pause is doubled, so that the last copies have time to
+    // arrive.
     else if (until === Number.POSITIVE_INFINITY) this.#pause = { since, until: 2 * now - since };
   }
 
@@ -102,7 +103,10 @@ export class MechanismClock {
     return now;
   }
 
-  /** Slots follow the wall clock, so that stands too. It then jumps ahead, and the slots in between stay empty. */
+  /**
+   * Returns the wall time for a mechanism with slots. That time stops during a pause too. It jumps ahead afterwards,
+   * and the slots in between stay empty.
+   */
   #slotTime(): ReturnType<Time['wall']> {
     const now = this.#advance();
     const wall = this.#time.wall();

@@ -36,6 +36,7 @@ export function multiSignatureDriver(privateKey: KeyObject): MultiSignatureDrive
   };
 }
 
+// Parsing a key is a pure function of its bytes, so all nodes of a process can share this cache.
 const keys = new Map<string, KeyObject | null>();
 
 /** Verifies an ML-DSA-87 signature with a raw public key. It yields false for a malformed key, and never rejects. */
@@ -62,6 +63,7 @@ function publicKeyFrom(raw: Uint8Array): KeyObject | null {
   try {
     return createPublicKey({ key: Buffer.concat([DER_PREFIX, raw]), format: 'der', type: 'spki' });
   } catch {
+    // Parsing does no I/O, so every failure means that the key is malformed.
     return null;
   }
 }

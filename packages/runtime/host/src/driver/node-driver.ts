@@ -44,6 +44,7 @@ import { readReply, reportTo } from './step-reply.ts';
 import type { WriteFence } from './write-fence.ts';
 import { WritePacker } from './write-packer.ts';
 
+/** Everything that one run of a mechanism needs. */
 export interface NodeOptions {
   readonly realm: Realm;
   readonly init: MechanismInit;

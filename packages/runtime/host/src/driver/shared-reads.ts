@@ -3,8 +3,8 @@ import type { OutcomeListener } from './outcome-listener.ts';
 
 /**
  * Lets the reads that arrive between two steps share one request for each level. Under total order, a read needs only a
- * position from the mechanism. A follower would otherwise ask its leader for each, and repeat them all while that is
- * slow, in the lane of the heartbeats.
+ * position from the mechanism. Without sharing, a follower would ask its leader once for each read. It would repeat all
+ * those requests while the leader is slow, on the lane that also carries the heartbeats.
  */
 export class SharedReads {
   readonly #read: (listener: OutcomeListener, level: ReadLevel) => void;
@@ -15,7 +15,7 @@ export class SharedReads {
     this.#read = read;
   }
 
-  /** Pending reads that a count of requests misses, because they have joined another. */
+  /** Pending reads that a count of requests misses, because they share the request of another read. */
   get uncountedReads(): number {
     return this.#uncountedReads;
   }
@@ -33,7 +33,10 @@ export class SharedReads {
     this.#read({ resolve: (outcome) => this.#resolve(level, listeners, outcome) }, level);
   }
 
-  /** Call before the mechanism sees a request. A read that joined it later could miss an acknowledged write. */
+  /**
+   * Stops further reads from joining the open requests. Call it before the mechanism sees them, because a read that
+   * joined later could miss an acknowledged write.
+   */
   close(): void {
     if (this.#open.size > 0) this.#open.clear();
   }

@@ -3,7 +3,7 @@ import { AbiWriter, type Outcome } from '@hypersync/interface';
 import { MAX_PACKED_WRITES, PACKED_SESSION, packWrite, type PackedWrite } from '@hypersync/state';
 import type { OutcomeListener } from './outcome-listener.ts';
 
-/** The size of a full entry. Larger ones gain little, and delay the first write in them. */
+/** The size of a full entry. Larger entries gain little, and delay the first write in them. */
 const ENTRY_BYTES = 128 * 1024;
 /** Upper bound on the bytes that an entry needs for a write in addition to its value. */
 const FRAMING_BYTES = 24;
@@ -63,8 +63,9 @@ export class WritePacker {
   }
 
   /**
-   * A final rejection may be due to the entry instead of its writes, for example because the mechanism is configured
-   * for small values. The writes are then tried again in smaller entries, and in the end each alone.
+   * Passes an entry's outcome to its writes. A final rejection may be due to the entry instead of its writes, for
+   * example because the mechanism is configured for small values. The writes are then tried again in smaller entries,
+   * and in the end each alone.
    */
   #resolve(listeners: readonly OutcomeListener[], bytes: number, outcome: Outcome): void {
     this.#sharingWrites -= listeners.length - 1;

@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, isHyperSyncError, type Random } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, isHyperSyncError, type Random } from '@hypersync/base';
 import type { Descriptor, NodeId, ReadLevel, Status } from '@hypersync/interface';
 import { SessionPool } from '@hypersync/network';
 import type { KeyValue, Proposal } from '@hypersync/state';
@@ -16,6 +16,7 @@ export interface ClusterCallOptions extends CallOptions {
   readonly node?: NodeId;
 }
 
+/** The status of one node of an in-process cluster. */
 export interface NodeReport {
   readonly node: NodeId;
   /** The mechanism's status; null if the node is not running, in which case `error` says why. */
@@ -93,7 +94,7 @@ export class Cluster {
       try {
         return { ...facts, status: await node.status(), error: null };
       } catch (error) {
-        return { ...facts, status: null, error: error as HyperSyncError };
+        return { ...facts, status: null, error: errorFrom(error) };
       }
     });
     const { id, guarantee } = this.descriptor;

@@ -35,14 +35,14 @@ async function agreeInOrder(cluster: Cluster, deadline: number): Promise<number>
     values.map(async (value, i) => {
       // Values of one turn would share a log entry, and leave the mechanism nothing to order.
       for (let turn = 0; turn < i; turn++) await endOfTurn();
-      return cluster.propose(value, { timeoutMs: left(deadline), ...nth(cluster, i) });
+      return cluster.propose(value, { timeoutMs: remainingMs(deadline), ...targetFor(cluster, i) });
     }),
   );
   const last = Math.max(...committed.map(({ position }) => (position.class === 'total-order' ? position.index : 0)));
   // A node that received a packed entry damaged has too few decisions, so the wait is for the entries.
   const entries = Math.max(...cluster.nodes.map((node) => cluster.logIndexOf(node)));
   const complete = (): boolean => cluster.nodes.every((node) => cluster.logIndexOf(node) >= entries);
-  if (!(await cluster.until(complete, left(deadline))))
+  if (!(await cluster.until(complete, remainingMs(deadline))))
     throw disagreement(cluster, 'a node did not deliver all values');
   const sequences = cluster.nodes.map((node) => {
     const delivered = cluster.state(node).recent.slice(0, last);
@@ -69,10 +69,10 @@ async function agreeOnValues(cluster: Cluster, deadline: number): Promise<number
   try {
     const values = valuesOf(cluster);
     for (const [i, value] of values.entries()) {
-      await cluster.propose(value, { timeoutMs: left(deadline), ...nth(cluster, i) });
+      await cluster.propose(value, { timeoutMs: remainingMs(deadline), ...targetFor(cluster, i) });
       const given = (node: NodeId): boolean => seen.get(node)?.some((text) => text.endsWith(value)) === true;
       while (!(await everyNodeShows(cluster, value, given, deadline))) {
-        if (left(deadline) <= 1) throw disagreement(cluster, `a node did not learn the value "${value}"`);
+        if (remainingMs(deadline) <= 1) throw disagreement(cluster, `a node did not learn the value "${value}"`);
         await cluster.until(() => cluster.nodes.every(given), 20);
       }
     }
@@ -92,7 +92,7 @@ async function everyNodeShows(
   for (const node of cluster.nodes) {
     if (given(node)) continue;
     if (cluster.descriptor.reads.length === 0) return false;
-    const answer = await cluster.read(DEFAULT_KEY, { node, timeoutMs: left(deadline) });
+    const answer = await cluster.read(DEFAULT_KEY, { node, timeoutMs: remainingMs(deadline) });
     if (!answer.values.some((bytes) => Buffer.from(bytes).toString().endsWith(value))) return false;
   }
   return true;
@@ -105,7 +105,9 @@ async function everyNodeShows(
 async function agreeNearby(cluster: Cluster, deadline: number, dimension: number): Promise<number> {
   const events = cluster.events();
   const inputs = cluster.nodes.map((_, i) => pointNearOrigin(dimension, i / cluster.nodes.length));
-  await Promise.all(cluster.nodes.map((node, i) => cluster.propose(inputs[i]!, { node, timeoutMs: left(deadline) })));
+  await Promise.all(
+    cluster.nodes.map((node, i) => cluster.propose(inputs[i]!, { node, timeoutMs: remainingMs(deadline) })),
+  );
   const decided = new Map<NodeId, readonly number[]>();
   for await (const event of events) {
     if (event.type === 'decision') decided.set(event.node, readCoordinates(event.decision.value) ?? []);
@@ -144,7 +146,7 @@ function valuesOf(cluster: Cluster): string[] {
 }
 
 /** Spreads proposals over the nodes of a leaderless mechanism. */
-function nth(cluster: Cluster, i: number): { node?: NodeId } {
+function targetFor(cluster: Cluster, i: number): { node?: NodeId } {
   const node = cluster.nodes[i % cluster.nodes.length];
   return cluster.descriptor.capabilities.leader || node === undefined ? {} : { node };
 }
@@ -160,6 +162,6 @@ function disagreement(cluster: Cluster, what: string): HyperSyncError {
   );
 }
 
-function left(deadline: number): number {
+function remainingMs(deadline: number): number {
   return Math.max(1, deadline - performance.now());
 }

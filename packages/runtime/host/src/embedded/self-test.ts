@@ -25,6 +25,7 @@ export interface MechanismResult {
   readonly error: { readonly code: ErrorCode; readonly message: string; readonly hint: string } | null;
 }
 
+/** The result of testing all mechanisms, as `hypersync` prints it in JSON. */
 export interface SelfTestResult {
   readonly schemaVersion: 1;
   readonly kind: 'self-test';
@@ -102,10 +103,10 @@ async function testMechanism(lane: Lane, mechanism: string): Promise<MechanismRe
   const base = { mechanism, version: entry.version, guarantee: descriptor.guarantee, nodes };
   try {
     const decided = await agreement(lane, mechanism, nodes);
-    return { ...base, ok: true, decided, ms: since(started), error: null };
+    return { ...base, ok: true, decided, ms: elapsedMs(started), error: null };
   } catch (thrown) {
     const { code, message, hint } = errorFrom(thrown);
-    return { ...base, ok: false, decided: 0, ms: since(started), error: { code, message, hint } };
+    return { ...base, ok: false, decided: 0, ms: elapsedMs(started), error: { code, message, hint } };
   }
 }
 
@@ -116,7 +117,7 @@ async function agreement({ host, realms, deadline }: Lane, mechanism: string, no
   const limit = timeLimit(deadline, mechanism);
   try {
     const forming = startClusterIn(realms, { host, mechanism, nodes, time, purpose: 'diagnosis' });
-    // A cluster that starts after the timeout must still be stopped.
+    // A cluster that starts after the timeout must still be stopped. The race below reports a failed start.
     forming.then((late) => limit.over() && void late.stop({ drainMs: 0 })).catch(() => {});
     cluster = await Promise.race([forming, limit.reached]);
     const started = cluster;
@@ -137,11 +138,11 @@ function faultOf(cluster: Cluster | null): HyperSyncError | null {
   return ended.find((error) => error !== null) ?? null;
 }
 
-function left(deadline: number): number {
+function remainingMs(deadline: number): number {
   return Math.max(1, deadline - performance.now());
 }
 
-function since(started: number): number {
+function elapsedMs(started: number): number {
   return Math.round(performance.now() - started);
 }
 
@@ -163,8 +164,9 @@ function timeLimit(deadline: number, mechanism: string): TimeLimit {
           `The self-test timed out before mechanism "${mechanism}" reached agreement.`,
         ),
       );
-    }, left(deadline));
+    }, remainingMs(deadline));
   });
+  // The timeout is reported by the races that include this promise, and may fire while none is running.
   reached.catch(() => {});
   return { reached, over: () => over, clear: () => clearTimeout(timer) };
 }

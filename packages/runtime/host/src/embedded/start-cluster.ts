@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import { planForProcess } from '@hypersync/base/memory-plan';
 import type { NodeId } from '@hypersync/interface';
 import type { PluginLimits } from '@hypersync/sandbox';
@@ -111,7 +111,7 @@ export async function startClusterIn(
     await Promise.all(all.map((node) => node.run()));
   } catch (error) {
     await Promise.all(all.map((node) => node.stop({ drainMs: 0 })));
-    await realms.end(error as HyperSyncError);
+    await realms.end(errorFrom(error));
     throw error;
   }
   return new Cluster({ nodes, ...shared });

@@ -7,9 +7,10 @@ import { asPlainEntries, scanEntries, withoutTypes } from './entries.ts';
 import type { EpochKind, Replica } from './epoch-kind.ts';
 import { offerTo, OWN_STATE } from './own-state.ts';
 
-/** In an offer to the same mechanism, holds the `saved` form of the result. */
+/** The key under which an offer to the same mechanism holds the `saved` form of the result. */
 const SAVED_KEY = '\0saved';
 
+/** The kind of epoch whose members agree on a point. */
 export const AGREED_POINT: EpochKind = {
   ...OWN_STATE,
   waitsFor: 'rounds',
@@ -36,7 +37,10 @@ export const AGREED_POINT: EpochKind = {
   },
 };
 
-/** The built-in store may be too large to read, and only one of its keys can hold a point. */
+/**
+ * Returns the entries that may hold a point. The built-in store may be too large to read, and only one of its keys can
+ * hold a point.
+ */
 function takeFrom(machine: StateMachine): readonly KeyedValues[] {
   if (!(machine instanceof Store)) return machine.entries?.() ?? [];
   const values = machine.read(DEFAULT_KEY);
@@ -54,8 +58,9 @@ async function finalResult(member: Replica, to: Descriptor): Promise<readonly Ke
 }
 
 /**
- * Gives the mechanism the point that the previous epoch left under the default key, as a result and not as a reading.
- * A plugin without `exports` can take it only as an input. Either refuses a point outside its space.
+ * Gives the mechanism the point that the previous epoch left under the default key, as a result and not as a reading. A
+ * plugin without `exports` can take the point only as an input. In both cases, the plugin refuses a point outside its
+ * space.
  */
 async function inheritResult(member: Replica, entries: readonly KeyedValues[]): Promise<void> {
   const valueOf = (wanted: string): Uint8Array | undefined => entries.find(({ key }) => key === wanted)?.values.at(-1);
@@ -78,7 +83,8 @@ function readPoint(value: Uint8Array): readonly number[] | null {
   try {
     const point: unknown = JSON.parse(Buffer.from(value).toString());
     return Array.isArray(point) && point.length > 0 && point.every(Number.isFinite) ? (point as number[]) : null;
-  } catch {
-    return null;
+  } catch (thrown) {
+    if (thrown instanceof SyntaxError) return null;
+    throw thrown;
   }
 }

@@ -16,14 +16,17 @@ import type { Replica, Successor } from './epoch-kind.ts';
 
 const PAGE = { limit: 4096, maxBytes: 4 * 1024 * 1024 } as const;
 
+/** Reduces typed values to their bytes. */
 export function withoutTypes(entries: readonly StateEntry[]): readonly KeyedValues[] {
   return entries.map(({ key, values }) => ({ key, values: values.map(({ value }) => value) }));
 }
 
+/** Wraps plain bytes as values without a type. */
 export function asPlainEntries(entries: readonly KeyedValues[]): readonly StateEntry[] {
   return entries.map(({ key, values }) => ({ key, values: values.map((value) => ({ value })) }));
 }
 
+/** Reads all entries of a mechanism that holds its own state. */
 export async function scanEntries(
   member: Replica,
   form: ScanRequest['form'] = 'values',
@@ -48,6 +51,7 @@ export async function* readPages(
   }
 }
 
+/** Reads the first page of a range of keys from the plugin. */
 export async function readPage(
   { driver, self }: Replica,
   range: Pick<ScanRequest, 'from' | 'to' | 'form' | 'level'>,
@@ -58,6 +62,7 @@ export async function readPage(
   throw cannotRead(self);
 }
 
+/** Returns the error for a mechanism that does not answer a request for its state. */
 export function cannotRead(self: string): HyperSyncError {
   return new HyperSyncError(codes.nodeNotRunning, `Node "${self}" cannot read its state for the migration now.`, {
     hint: 'Wait until hypersync status shows the node as ready.',
@@ -79,7 +84,7 @@ export function transfersReadableValues(member: Replica, next: Epoch): boolean {
   return isKeyed(member.deps.plugin) && hasFeature(next.featureVersion, 'checkedLosses');
 }
 
-/** Returns the final state of a mechanism whose members all seal with the same. */
+/** Returns the final state of a mechanism whose members all seal with the same state. */
 export async function finalEntries(member: Replica, sealed: Uint8Array, next: Epoch): Promise<readonly StateEntry[]> {
   return transfersReadableValues(member, next)
     ? scanEntries(member)

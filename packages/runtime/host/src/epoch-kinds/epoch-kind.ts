@@ -19,6 +19,7 @@ import type { Epoch, EpochEntry, Genesis, TransferredState } from '../epoch/epoc
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 
+/** The size of a state, and the size at which writes are refused. */
 export interface StateUsage {
   readonly bytes: number;
   readonly quotaBytes: number;
@@ -55,7 +56,7 @@ export interface Handover extends Pick<EpochEntry, 'offer'> {
   readonly revision?: 0;
 }
 
-/** @internal */
+/** @internal How a member proposes its final state of the previous epoch. */
 export interface OfferOptions {
   readonly session: number;
   readonly notifier: ChangeNotifier;
@@ -142,7 +143,7 @@ interface TakingOver {
   /** Checks the application's final state. All members get the same result, so it can undo a migration. */
   importProblem(machine: StateMachine, next: Successor): string | null;
   maxValueBytes(epoch: Epoch): number;
-  /** Returns the entries that it takes over from the application's state. */
+  /** Returns the entries that the mechanism takes over from the application's state. */
   takeFrom(machine: StateMachine): readonly KeyedValues[];
   /**
    * Returns the contents of a member's first disk, or null if that stays empty.

@@ -23,6 +23,7 @@ export function commitsLocally(descriptor: Pick<Descriptor, 'guarantee'>): boole
   return kindOf(descriptor).waitsFor === 'nobody';
 }
 
+/** Combines the next epoch's record with its mechanism and its kind. */
 export function successorOf(epoch: Epoch, descriptor: Descriptor): Successor {
   return { epoch, descriptor, kind: kindOf(descriptor) };
 }

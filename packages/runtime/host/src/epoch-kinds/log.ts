@@ -13,6 +13,7 @@ const RETRY_MS = 50;
 const PART_BYTES = 256 * 1024;
 const MIN_PART_BYTES = 64;
 
+/** The kind of epoch whose members decide a log. */
 export const LOG: EpochKind = {
   hasLog: true,
   waitsFor: 'quorum',
@@ -57,7 +58,10 @@ function usageOf({ state: { machine }, genesis }: Replica): StateUsage | null {
   return machine instanceof KeyValue ? { bytes: machine.usage.bytes, quotaBytes: inlineQuotaOf(genesis.epoch) } : null;
 }
 
-/** A quota that does not shrink is always accepted, so that a full cluster can still change its members. */
+/**
+ * Returns why the state exceeds the next epoch's quota, or null. A quota that does not shrink is always accepted, so
+ * that a full cluster can still change its members.
+ */
 async function quotaProblem(member: Replica, { epoch }: Successor): Promise<string | null> {
   const usage = await member.kind.usage(member);
   const quota = hasCheckpoints(epoch) ? storeSettingsOf(epoch).quotaBytes : inlineQuotaOf(epoch);

@@ -1,6 +1,7 @@
 /** @file The epochs of a mechanism that holds its own keys. The host sees them only when it asks the plugin. */
 import { isUtf8 } from 'node:buffer';
 import { codes, formatSize, HyperSyncError, LIMITS } from '@hypersync/base';
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { DurableImage, KeyedValues, MechanismInit } from '@hypersync/interface';
 import { bytesOfKey, Store, type StateMachine } from '@hypersync/state';
 import { canContinueWith } from '../epoch/lineage.ts';
@@ -17,10 +18,15 @@ import {
 } from './entries.ts';
 import type { EpochKind, Handover, Replica, StateUsage, Successor } from './epoch-kind.ts';
 
-/** The most that leaves the built-in store for a mechanism with its own state. It passes through memory at once. */
+const onStatusFailed = bestEffortErrorHandler('Reading the size of the state');
+
+/**
+ * The largest state that can migrate from the built-in store to a mechanism with its own state. All of it is in memory
+ * at once.
+ */
 const MAX_EXPORT_BYTES = 256 * 1024 * 1024;
 
-/** Replicas that each take writes, and merge. They seal with the same state. */
+/** The kind of epoch whose replicas each accept writes and merge them. All members seal with the same state. */
 export const OWN_STATE: EpochKind = {
   hasLog: false,
   waitsFor: 'nobody',
@@ -60,7 +66,10 @@ export const OWN_STATE: EpochKind = {
   offer: async () => {},
 };
 
-/** Registers that a quorum writes. Another mechanism must first choose among the members' final states. */
+/**
+ * The kind of epoch whose keys are registers that a quorum writes. After a migration, the next mechanism must first
+ * choose among the members' final states.
+ */
 export const REGISTERS: EpochKind = {
   ...OWN_STATE,
   waitsFor: 'quorum',
@@ -76,7 +85,7 @@ export const REGISTERS: EpochKind = {
   },
 };
 
-/** Hands over a final state that differs between members. Each offers its own in the next epoch. */
+/** Hands over a final state that differs between members. Each member offers its own state in the next epoch. */
 export async function offerTo(
   member: Replica,
   { epoch, kind }: Successor,
@@ -86,9 +95,12 @@ export async function offerTo(
   return { transferred: { kind: kind.hasLog ? 'awaited' : 'nothing' }, offer: await read() };
 }
 
-/** A mechanism that cannot answer has failed or stopped, which the node reports by itself. */
+/**
+ * Returns the size that the mechanism reports, or null. A mechanism that cannot answer has failed or stopped, which the
+ * node reports elsewhere.
+ */
 async function reportedUsage({ driver }: Replica): Promise<StateUsage | null> {
-  const { stateBytes: bytes, quotaBytes } = (await driver.status().catch(() => null))?.detail ?? {};
+  const { stateBytes: bytes, quotaBytes } = (await driver.status().catch(onStatusFailed))?.detail ?? {};
   return typeof bytes === 'number' && typeof quotaBytes === 'number' ? { bytes, quotaBytes } : null;
 }
 
@@ -106,7 +118,10 @@ async function entriesToImport(member: Replica, next: Successor): Promise<readon
   return kind.holdsKeys ? withoutTypes(entries) : null;
 }
 
-/** A continued epoch imports nothing, so no trial import would notice a lowered limit. */
+/**
+ * Returns why the state exceeds a lowered limit, or null. A continued epoch imports nothing, so no trial import would
+ * notice a lowered limit.
+ */
 async function loweredLimitProblem(member: Replica, { epoch }: Successor): Promise<string | null> {
   const usage = canContinueWith(member, epoch) ? await reportedUsage(member) : null;
   const limit = stateLimitOf(member.descriptor, epoch.config) ?? Infinity;
@@ -138,7 +153,10 @@ function importProblem(machine: StateMachine, { epoch: { config }, descriptor }:
   return null;
 }
 
-/** The mechanism then finds the transferred state on its disk, as if it had written it. */
+/**
+ * Converts the transferred state into the contents of the member's disk. The mechanism then finds the state there, as
+ * if it had written the state itself.
+ */
 async function restore({ genesis, realm, deps }: Replica, init: MechanismInit): Promise<DurableImage | null> {
   const { epoch, transferred } = genesis;
   if (transferred.kind !== 'own' && transferred.kind !== 'keyed') return null;

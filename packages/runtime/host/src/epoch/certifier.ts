@@ -15,7 +15,9 @@ export interface EpochCertificate {
   readonly mechanism: string;
   /** SHA-512 of the epoch record (mechanism, configuration, members and weights), in hex. */
   readonly record: string;
-  /** SHA-512 of the epoch's genesis, which is its record and its initial state, in hex. */
+  /**
+   * SHA-512 of the epoch's genesis, which is its record and its initial state, in hex. The field's name is released.
+   */
   readonly beginning: string;
   /** The share of the voting weight that has signed: more than two thirds, more than 75 % or more than 82 %. */
   readonly confidence: ThreatLevel;
@@ -102,9 +104,9 @@ export class EpochCertifier {
     const collection: Collection = { subject, plugin, ...fresh };
     this.#collection = collection;
     if (subject.members.find(({ id }) => id === self)?.publicKey === '') return;
+    // Signing fails if this member has no signing key. The other members can complete the certificate without it.
     const signing = subject.keys.sign(self, epochStatement(subject, plugin)).catch(() => null);
     void signing.then((signature) => {
-      // A member without a signing key leaves the signing to the others.
       if (signature === null || this.#collection !== collection) return;
       collection.own = { t: 'vouch', epoch: subject.epoch, genesis: subject.beginning, plugin, signature };
       for (const { id } of subject.members) this.sendSignature(id);

@@ -1,6 +1,9 @@
 import { DEFAULT_ADAPTIVE_QUORUM, QUORUM_THRESHOLDS, THREAT_LEVELS, type ThreatLevel } from '@hypersync/governance';
 
-/** How long a certificate waits for the confidence that the threat level demands, once it has two thirds. */
+/**
+ * How long a certificate waits for the confidence that the threat level demands, once two thirds of the weight have
+ * signed.
+ */
 export const FALLBACK_MS = DEFAULT_ADAPTIVE_QUORUM.fallbackAfter / 1000;
 
 /** Returns the highest level whose share of the weight the signers exceed, or null if they have at most two thirds. */
@@ -15,5 +18,6 @@ export function confidenceOf(
   return THREAT_LEVELS.findLast(exceeds) ?? null;
 }
 
+/** Whether a certificate's confidence is at least the demanded level. */
 export const meets = (confidence: ThreatLevel, demanded: ThreatLevel): boolean =>
   THREAT_LEVELS.indexOf(confidence) >= THREAT_LEVELS.indexOf(demanded);

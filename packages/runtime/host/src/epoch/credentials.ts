@@ -69,9 +69,11 @@ export function withCredentials(next: Epoch, current: Epoch, added: readonly Key
 }
 
 /**
- * Drops records until the rest fits: first those of keys that no longer work anyway, and then those of valid clients,
- * which the issuer still knows. A revocation that matters is never dropped. The latest issue serves as the present
- * time, because all members must derive the same record.
+ * Drops key records until the rest fits into `room` bytes. The records of keys that no longer work go first. Those of
+ * valid clients follow, because the issuer still knows these keys. The revocation of a key that would otherwise work is
+ * never dropped.
+ *
+ * The latest time of issue stands in for the present time, because all members must derive the same record.
  */
 function fitInto(room: number, keys: readonly KeyRecord[]): readonly KeyRecord[] {
   const sizeOf = (key: KeyRecord): number => `"${packKey(key)}",`.length;

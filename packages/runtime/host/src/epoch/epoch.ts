@@ -47,7 +47,9 @@ export interface ClusterMember {
   readonly id: NodeId;
   /** The `host:port` used by nodes that have no address configured for this member. Empty in the bootstrap epoch. */
   readonly address: string;
-  /** Present once an operator has changed `address`, which then precedes the configured ones. */
+  /**
+   * Present once an operator has changed `address`. That address then takes precedence over the configured addresses.
+   */
   readonly hasMoved?: true;
   readonly weight: number;
   /**
@@ -103,6 +105,7 @@ export type LogMark = Readonly<{
   writes?: number;
 }>;
 
+/** The last known log mark of each writer. */
 export type WriterMarks = Readonly<Record<string, LogMark>>;
 
 /**
@@ -126,8 +129,8 @@ export type TransferredState =
   | { readonly kind: 'continued'; readonly lineage: Lineage; readonly marks: WriterMarks };
 
 /**
- * An epoch's record and initial state: everything that a member must store durably before it takes part. Files,
- * messages and certificates call it the epoch's "beginning".
+ * An epoch's record and initial state: everything that a member must store durably before it takes part. The released
+ * names in files and certificates call it the epoch's "beginning".
  */
 export interface Genesis {
   readonly epoch: Epoch;
@@ -275,6 +278,7 @@ export function encodeGenesis(genesis: Genesis): Uint8Array {
   return writer.take();
 }
 
+/** Decodes a genesis. Throws HS-2025 if its feature version is too new, and HS-2050 if it is invalid. */
 export function decodeGenesis(bytes: Uint8Array, source: string): Genesis {
   try {
     const reader = new AbiReader(bytes, true);

@@ -12,7 +12,7 @@ export interface FaultModel {
   readonly config: PlainConfig;
   /** @internal Under governance, the recorded weights are already capped. */
   readonly governance?: NonNullable<Epoch['governance']>;
-  /** @internal Without this, the mechanism is taken to apply weights. */
+  /** @internal If this is absent, the mechanism is assumed to apply weights. */
   readonly capabilities?: Pick<Descriptor['capabilities'], 'weights'>;
 }
 
@@ -64,10 +64,10 @@ export function includesHonestMember(model: FaultModel, predicate: (member: Memb
   return weigh(matching) * faults.safety.denominator >= faults.safety.numerator * weigh(voters);
 }
 
-/** How long a member's word counts that it has received a request from its operator. */
+/** How long a member's statement that it has received a request from its operator stays valid. */
 export const AUTHORIZATION_MS = 30_000;
 
-/** Whether the others act on a request that these members have each received. */
+/** Whether enough members have received an operator's request for the other members to act on it. */
 export function canAuthorize(model: FaultModel, ids: readonly NodeId[]): boolean {
   const voters = votingMembers(model);
   const askers = voters.filter(({ id }) => ids.includes(id));
@@ -79,8 +79,8 @@ export function canAuthorize(model: FaultModel, ids: readonly NodeId[]): boolean
 const weigh = (some: readonly Member[]): number => some.reduce((sum, { weight }) => sum + weight, 0);
 
 /**
- * Returns the value that more than half of the members claim, if one of those must be honest; otherwise null. The
- * majority is by count, because a member's weight says nothing about its disk.
+ * Returns the value that more than half of the members claim, if at least one of those members must be honest;
+ * otherwise null. The majority is by count, because a member's weight says nothing about its disk.
  */
 export function majorityClaim(model: FaultModel, claims: ReadonlyMap<NodeId, string>): string | null {
   for (const value of new Set(claims.values())) {

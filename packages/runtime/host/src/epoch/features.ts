@@ -7,13 +7,17 @@ import { FEATURE_VERSION, isStoreSettings, type Epoch } from './epoch.ts';
 import { isSecuritySettings, packSecurity, type SecuritySettings } from './security-settings.ts';
 import { isKnownTimeZone, isUpgradePolicy, type UpgradePolicy } from './upgrade-policy.ts';
 
+/** The fields of an epoch record that `nextFeatures` decides. */
 export type Features = Pick<Epoch, 'featureVersion' | 'store'>;
 
+/** Returns an epoch's feature version. A record without the field has version 1. */
 export const featureVersionOf = (epoch: Pick<Epoch, 'featureVersion'>): number => epoch.featureVersion ?? 1;
 
+/** Whether the state is kept in checkpoints on disk, instead of passing through the mechanism. */
 export const hasCheckpoints = (epoch: Pick<Epoch, 'featureVersion'>): boolean =>
   hasFeature(epoch.featureVersion, 'checkpoints');
 
+/** Whether one log entry may hold several writes. */
 export const hasPackedEntries = (epoch: Pick<Epoch, 'featureVersion'>): boolean =>
   hasFeature(epoch.featureVersion, 'packedEntries');
 
@@ -66,7 +70,11 @@ export function withUpgradePolicy(next: Epoch, current: Epoch, change: UpgradePo
   return { ...next, unattended: change };
 }
 
-/** @throws HS-2019 if an epoch of this feature version cannot hold an upgrade policy. */
+/**
+ * Checks that an epoch can hold a policy for unattended upgrades.
+ *
+ * @throws HS-2019 if an epoch of this feature version cannot hold an upgrade policy.
+ */
 export function requireUpgradePolicySupport(epoch: Pick<Epoch, 'featureVersion'>): void {
   const version = featureVersionOf(epoch);
   if (hasFeature(version, 'upgradePolicy')) return;
@@ -115,7 +123,10 @@ export function inlineQuotaOf({ config }: Epoch): number {
   return Math.floor(QUOTA_SHARE * Number(config['maxSnapshotBytes'] ?? LIMITS.beginningBytes));
 }
 
-/** An operator who has lowered `maxSnapshotBytes` to limit the state keeps that limit, unless a quota is set. */
+/**
+ * Returns the settings of the built-in store. If the operator has lowered `maxSnapshotBytes` and has set no quota, the
+ * quota follows that setting.
+ */
 export function storeSettingsOf(epoch: Epoch): StoreSettings {
   const isLowered = Number(epoch.config['maxSnapshotBytes']) < DEFAULT_SNAPSHOT_BYTES;
   return { ...DEFAULT_STORE_SETTINGS, ...(isLowered && { quotaBytes: inlineQuotaOf(epoch) }), ...epoch.store };

@@ -11,6 +11,7 @@ export const FINDING_KINDS = ['segment', 'index', 'file', 'divergence', 'dispute
 
 export type FindingKind = (typeof FINDING_KINDS)[number];
 
+/** One problem that a node has found in its data. */
 export interface Finding {
   readonly kind: FindingKind;
   /** The path of the file; null for a difference between members. */

@@ -6,17 +6,20 @@ import type { Epoch } from './epoch.ts';
 
 type Format = Pick<Epoch, 'format'>;
 
-/** @internal */
+/** @internal Returns the mechanism's format in an epoch. A record without the field has format 1. */
 export const formatOf = ({ format = 1 }: Format): number => format;
 
-/** @internal A new cluster has nothing to roll back to, so it starts with the newest format. */
+/**
+ * @internal Returns the format of a new cluster. It is the newest format, because the cluster has no earlier build to
+ * roll back to.
+ */
 export function firstFormat(descriptor: Descriptor, { featureVersion }: Pick<Epoch, 'featureVersion'>): Format {
   return fieldFor(hasFeature(featureVersion, 'ownFormats') ? formatsOf(descriptor).max : 1);
 }
 
 /**
- * Returns the format of the epoch after `current`. Another mechanism starts with its oldest, because a member may have
- * an earlier build of it, or be rolled back to one.
+ * Returns the format of the epoch after `current`. After a migration, the new mechanism starts with its oldest format,
+ * because a member may have an earlier build of the mechanism or be rolled back to one.
  *
  * @internal
  * @throws HS-1007 if the format is not possible.
@@ -43,7 +46,7 @@ export function nextFormat(
   return fieldFor(format);
 }
 
-/** @internal Whether a mechanism stays, and moves to a later format. */
+/** @internal Whether the next epoch keeps the mechanism, and raises its format. */
 export function raisesFormat(current: Epoch, next: Pick<Epoch, 'mechanism' | 'format'>): boolean {
   return next.mechanism === current.mechanism && formatOf(next) > formatOf(current);
 }

@@ -1,6 +1,7 @@
 /** @file What governance adds to the epoch record and the genesis. Both parts require feature version 2. */
 import type { AbiReader, AbiWriter, NodeId } from '@hypersync/interface';
 
+/** The settings of governance that an administrator chooses. */
 export interface GovernanceSettings {
   /** The stake that every member must hold. @default 1000 */
   readonly minimumStake: number;
@@ -17,6 +18,7 @@ export interface GovernanceRecord extends GovernanceSettings {
 
 export const DEFAULT_GOVERNANCE: GovernanceSettings = { minimumStake: 1000, slashPercent: 50, epochSeconds: 3600 };
 
+/** The allowed values of each setting. */
 export const GOVERNANCE_RANGES = {
   minimumStake: { min: 1, max: 1_000_000_000 },
   // Some stake must remain, because an empty account is closed together with its history.
@@ -28,16 +30,17 @@ export const MAX_STAKE = 1_000_000_000_000;
 
 /** The stakes, reputations and uptimes that follow from the log. The ledger is the same on all members. */
 export interface GovernanceLedger {
-  /** Whether it determines the voting weights. That takes a Byzantine total-order mechanism. */
+  /** Whether the ledger determines the voting weights, which requires a Byzantine total-order mechanism. */
   readonly isActive: boolean;
   /** The durable records of `StakeManager` and `ReputationTracker`. */
   readonly records: ReadonlyMap<string, Uint8Array>;
   readonly members: readonly LedgerMember[];
 }
 
+/** A member's entry in the stake ledger. */
 export interface LedgerMember {
   readonly id: NodeId;
-  /** The weight that applies while the ledger does not. */
+  /** The member's weight while the ledger is not active. */
   readonly configuredWeight: number;
   /** The last uptime that was decided, in parts per million. */
   readonly uptime: number;
@@ -72,7 +75,11 @@ export function writeLedger(writer: AbiWriter, { isActive, records, members }: G
   });
 }
 
-/** @throws RangeError on malformed input. */
+/**
+ * Decodes what `writeLedger` wrote.
+ *
+ * @throws RangeError on malformed input.
+ */
 export function readLedger(reader: AbiReader): GovernanceLedger {
   return {
     isActive: reader.flag(),

@@ -1,6 +1,6 @@
 /**
  * @file The fields of an epoch record that identify the cluster and the members' data directories, and the report in
- * which a node tells its peers the same about itself. A directory's *storage ID* is its random storage ID.
+ * which a node tells its peers the same about itself. Each data directory has a random storage ID.
  */
 import {
   count,
@@ -18,11 +18,14 @@ import {
 import type { NodeId } from '@hypersync/interface';
 import { hasFeature } from '@hypersync/kv-model';
 
-/** All fields require feature version 4. */
+/** The identity of a cluster and its members in an epoch record. All fields require feature version 4. */
 export interface EpochIdentity {
   /** The first epoch follows from the configuration and lacks the ID, so read `Node.clusterId` instead. */
   readonly clusterId?: string;
-  /** The storage ID with which each member was admitted. A founder has no entry while it has its first one. */
+  /**
+   * The storage ID with which each member was admitted. A founder has no entry as long as it uses its first data
+   * directory. The field's name is released.
+   */
   readonly incarnations?: Readonly<Record<NodeId, string>>;
   /** The epoch that the last forced recovery started. */
   readonly recoveredIn?: number;
@@ -46,10 +49,12 @@ export const isEpochIdentity = record<EpochIdentity>({
   recoveredIn: optional(count),
 });
 
+/** Whether an epoch's feature version supports cluster IDs and storage IDs. */
 export function hasIdentity({ featureVersion }: Pick<IdentifiedEpoch, 'featureVersion'>): boolean {
   return hasFeature(featureVersion, 'clusterIdentity');
 }
 
+/** @internal Returns the storage ID with which the epoch has admitted a member, or null if the record names none. */
 export function storageIdIn({ incarnations: storageIds = {} }: EpochIdentity, member: NodeId): string | null {
   return Object.hasOwn(storageIds, member) ? storageIds[member]! : null;
 }
@@ -75,6 +80,7 @@ export function withIdentity<Next extends IdentifiedEpoch>(
   };
 }
 
+/** Returns an epoch record without its cluster ID and storage IDs, so that two requests can be compared. */
 export function withoutIdentity<Some extends EpochIdentity>(epoch: Some): Some {
   const { clusterId: _clusterId, incarnations: _storageIds, recoveredIn: _recoveredIn, ...rest } = epoch;
   return rest as Some;
@@ -88,16 +94,20 @@ export function replacedBetween(before: IdentifiedEpoch, after: IdentifiedEpoch)
 }
 
 /**
+ * @internal A node's relation to its cluster, as it reports that to its peers.
+ *
  * - `founding`: the node has the first epoch from its configuration, and no cluster ID yet.
  * - `member`: it takes part in its epoch.
  * - `blank`: it has no data, and waits to be admitted.
- * - `lost`: likewise, but it has damaged or outdated files, which may be the last of the cluster's data.
+ * - `lost`: it waits to be admitted too, but has damaged or outdated files, which may be the last of the cluster's
+ *   data.
  */
 export type MemberStatus = 'founding' | 'member' | 'blank' | 'lost';
 
 /** The new storage IDs of members that have lost their data. */
 export interface Readmission {
   readonly clusterId: string;
+  /** @internal */
   readonly storageIds: ReadonlyMap<NodeId, string>;
 }
 
@@ -114,8 +124,13 @@ export const EPOCH_JUMP = 100_000;
 /** @internal The most members that a report names as unreached. */
 export const MAX_UNREACHED = 1024;
 
+/**
+ * The message in which a node tells a peer who it is, whether it has its data, and which requests to rejoin it
+ * supports.
+ */
 export interface IdentityReport {
   readonly t: 'identity';
+  /** @internal */
   readonly status: MemberStatus;
   /** @internal Whether the sender still lacks writes that its peers had when it was admitted. */
   readonly lacksWrites?: boolean;
@@ -125,6 +140,7 @@ export interface IdentityReport {
   readonly phase?: string;
   /** The ID that the sender has or remembers. */
   readonly clusterId: string | null;
+  /** @internal */
   readonly storageId: string;
   /** Distinguishes the sender's process from others with the same name. */
   readonly process: string;
@@ -137,7 +153,7 @@ export interface IdentityReport {
   readonly asksToRejoin: boolean;
   /** The sender's signature of its storage ID, in hex; empty unless it asks and has a key. */
   readonly signature: string;
-  /** The requests to rejoin that the sender supports. */
+  /** @internal The requests to rejoin that the sender supports. */
   readonly supported: readonly { readonly id: NodeId; readonly storageId: string }[];
   /** The storage ID with which the receiver votes, as far as the sender knows. */
   readonly expected: string | null;

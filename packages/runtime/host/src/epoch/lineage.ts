@@ -31,6 +31,7 @@ export function canContinueWith(running: RunningEpoch, next: Epoch): boolean {
   return !changesAny(descriptor, descriptor.capabilities.continues?.fixedSettings ?? [], genesis.epoch, next);
 }
 
+/** Returns the lineage to which an epoch belongs. An epoch that continues no other epoch starts a new lineage. */
 export function lineageOf({ epoch, transferred }: Genesis): Lineage {
   if (transferred.kind === 'continued') return transferred.lineage;
   const members = epoch.members.map(({ id }) => id);
@@ -42,13 +43,17 @@ export function writerOf({ writers }: Lineage, member: NodeId): Writer | undefin
   return writers.find(({ node, isRetired }) => node === member && !isRetired);
 }
 
-/** Returns the epoch whose write-ahead log a member uses. A log belongs to a writer, and lasts as long as that. */
+/**
+ * Returns the epoch whose write-ahead log a member uses. A log belongs to a writer, and is used until that writer is
+ * retired.
+ */
 export function logEpochOf(genesis: Genesis, member: NodeId): number {
   return writerOf(lineageOf(genesis), member)?.since ?? genesis.epoch.number;
 }
 
 /**
- * Whether a log's starts show that it is a copy, which lacks the run of a peer's mark or was restarted before it.
+ * Whether a log's history of starts shows that the log is an old copy. A copy either lacks the run that the peer's mark
+ * names, or was started again with fewer records than the mark.
  * @internal
  */
 export function hasForked(mark: LogMark, history: StartHistory): boolean {
@@ -76,6 +81,7 @@ export function frontierOf(position: Position): VersionVector | null {
   return dot.counter > countIn(context, dot.node) ? { ...context, [dot.node]: dot.counter } : context;
 }
 
+/** Returns how many writes of one writer a version vector includes. */
 export function countIn(vector: VersionVector, writer: string): number {
   return Object.hasOwn(vector, writer) ? vector[writer]! : 0;
 }

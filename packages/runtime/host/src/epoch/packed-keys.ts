@@ -1,4 +1,6 @@
-/** @file The form in which an epoch record holds its key records. As JSON, less than half as many would fit. */
+/**
+ * @file The form in which an epoch record holds its key records. As JSON, fewer than half as many records would fit.
+ */
 import { toHex } from '@hypersync/base';
 import { KEY_RECORD, KEY_ROLES, type KeyRecord } from '@hypersync/base/key-records';
 import { AbiReader, AbiWriter } from '@hypersync/interface';
@@ -6,7 +8,7 @@ import { AbiReader, AbiWriter } from '@hypersync/interface';
 const REVOKED = 1;
 const TEMPORARY = 2;
 
-/** @internal */
+/** @internal Encodes a key record as compact text. */
 export function packKey(key: KeyRecord): string {
   const writer = new AbiWriter(1024, 256);
   writer.text(key.name);
@@ -19,15 +21,15 @@ export function packKey(key: KeyRecord): string {
   return Buffer.from(writer.written()).toString('base64url');
 }
 
-/** @internal Returns null unless `packKey` could have written the value. */
+/** @internal Decodes a key record. Returns null unless `packKey` could have written the value. */
 export function unpackKey(packed: unknown): KeyRecord | null {
   if (typeof packed !== 'string') return null;
   try {
     const key = readKey(new AbiReader(Buffer.from(packed, 'base64url'), true));
     return KEY_RECORD(key) && packKey(key) === packed ? key : null;
-  } catch {
-    // The bytes end early.
-    return null;
+  } catch (thrown) {
+    if (thrown instanceof RangeError) return null;
+    throw thrown;
   }
 }
 

@@ -105,7 +105,10 @@ export interface FeatureSupport {
   readonly plugin: number;
 }
 
-/** It is a message of its own, because a released node drops a report that has further fields. */
+/**
+ * The feature versions that the sender supports. They are sent in a separate message, because a released node drops a
+ * progress report that has further fields.
+ */
 export interface Declaration extends FeatureSupport {
   readonly t: 'supports';
   /** The `run` of the sender's reports. */
@@ -129,6 +132,7 @@ export interface FrontierReport {
   readonly root: string;
 }
 
+/** The messages with which members track each other's logs. */
 export type ProgressMessage =
   | Progress
   | FrontierReport
@@ -143,9 +147,10 @@ export function isStatusMessage(message: PeerMessage): message is StatusMessage 
   return message.t === 'progress' || message.t === 'frontier' || message.t === 'starts' || message.t === 'vitals';
 }
 
-/** @internal */
+/** @internal Tells a member that it runs on an old copy of its data directory. */
 export type OutdatedNotice = Extract<ProgressMessage, { t: 'outdated' }>;
 
+/** The messages of a migration's preflight. */
 export type MigrationMessage = Extract<PeerMessage, { t: 'prepare' | 'ready' | 'over' }>;
 
 const TAGS = [
@@ -296,6 +301,7 @@ export function decodePeerMessage(bytes: Uint8Array): PeerMessage | null {
     reader.end();
     return message;
   } catch {
+    // Decoding does no I/O, so every failure is due to the bytes. No message of a peer may crash this node.
     return null;
   }
 }

@@ -20,7 +20,7 @@ export interface AuditRequirements {
 
 /** A public key whose certificates no member accepts. */
 export interface RevokedKey {
-  /** Whose key it is, for people. */
+  /** The name of the key's owner, which is only displayed. */
   readonly name: string;
   /** The digest of the key (SPKI, DER), as hex. */
   readonly sha256: string;
@@ -35,7 +35,7 @@ export interface SecuritySettings {
   readonly audit: AuditRequirements;
   readonly personalData: boolean;
   readonly multiSignatures: boolean;
-  /** It is absent if no key is revoked, because earlier releases refuse unknown settings. */
+  /** The revoked keys. The field is absent if no key is revoked, because earlier releases refuse unknown settings. */
   readonly revoked?: readonly RevokedKey[];
 }
 
@@ -44,6 +44,7 @@ export interface SecurityRecord extends Omit<SecuritySettings, 'policy'> {
   readonly policy: string | { readonly brotli: string } | null;
 }
 
+/** The settings of a cluster for which nothing is configured. */
 export const DEFAULT_SECURITY: SecuritySettings = {
   policy: null,
   audit: { retentionDays: null, whenFull: 'continue', checkpoints: false, reads: [], writes: [] },
@@ -62,12 +63,16 @@ export const SECURITY_LIMITS = {
 } as const;
 
 /**
- * Shorter policies stay as they are. Byzantine members must propose identical records, and only text is certain not to
- * depend on the version of a library.
+ * A policy up to this size is stored uncompressed. Byzantine members must propose identical records, and compressed
+ * bytes may depend on the version of the library.
  */
 const PLAIN_POLICY_BYTES = 24 * 1024;
 
-/** @throws HS-1008 if the settings do not fit into an epoch record. */
+/**
+ * Converts the settings to the form in an epoch record.
+ *
+ * @throws HS-1008 if the settings do not fit into an epoch record.
+ */
 export function packSecurity(settings: SecuritySettings): SecurityRecord {
   const record = { ...settings, policy: packPolicy(settings.policy) };
   const { length } = canonicalJsonBytes(record as unknown as JsonValue);
@@ -84,6 +89,7 @@ function packPolicy(text: string | null): SecurityRecord['policy'] {
   return { brotli: brotliCompressSync(text, { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } }).toString('base64') };
 }
 
+/** Converts the form in an epoch record back to the settings. */
 export function unpackSecurity({ policy, ...rest }: SecurityRecord): SecuritySettings {
   if (policy === null || typeof policy === 'string') return { ...rest, policy };
   const bytes = brotliDecompressSync(Buffer.from(policy.brotli, 'base64'), { maxOutputLength: LIMITS.configBytes });
@@ -143,7 +149,7 @@ export function withRevocations(
   );
 }
 
-/** Checks the form of a record. Whether its policy is valid is up to each member's preflight. */
+/** Checks the form of a record. Each member checks the policy itself in its preflight. */
 export function isSecurityRecord(value: unknown): value is SecurityRecord {
   try {
     return isSecuritySettings(unpackSecurity(value as SecurityRecord));

@@ -35,14 +35,14 @@ export interface SettingInForce {
   readonly default: Value | null;
 }
 
-/** @internal */
+/** @internal Returns a plugin's descriptor together with the defaults of its release. */
 export function buildOf({ descriptor, entry }: AdmittedPlugin): Build {
   return { descriptor, defaults: plainConfig(entry.config) };
 }
 
 /**
- * Returns the settings with which a cluster is founded. A node's file may be older than the plugin, so it may have
- * former names.
+ * Returns the settings with which a cluster is founded. A node's configuration may be older than the plugin, so former
+ * names of settings are accepted.
  *
  * @internal
  * @throws HS-2015 if a value is not a scalar.
@@ -113,7 +113,7 @@ export function pendingDefaults(build: Build, epoch: Recorded): readonly Setting
 
 /**
  * Returns the settings with which a plugin runs an epoch. After a rollback, the record can have the default of a
- * setting that only a later build knows. Nobody has chosen it, so it is left out.
+ * setting that only a later build knows. The operator has not chosen such a setting, so it is left out.
  *
  * @internal
  */
@@ -167,7 +167,10 @@ export function changesAny(descriptor: Descriptor, names: readonly string[], fro
   return names.some((name) => before[name] !== after[name]);
 }
 
-/** A record that cannot name the operator's settings takes every value that is not the default for one of them. */
+/**
+ * Returns the names of the settings that the operator has chosen. Below the feature version that records these names,
+ * every value that differs from the default counts as chosen.
+ */
 function chosenIn(
   { descriptor, defaults }: Build,
   { config, chosen = [], featureVersion }: Recorded,
@@ -176,7 +179,7 @@ function chosenIn(
   return Object.keys(config).filter((key) => config[key] !== valueIn(defaults, currentName(descriptor, key) ?? key));
 }
 
-/** Returns null if the setting was dropped. */
+/** Returns the name that this build uses for a setting, or null if the build has dropped the setting. */
 function currentName({ formerSettings = {} }: Descriptor, name: string): string | null {
   return Object.hasOwn(formerSettings, name) ? (formerSettings[name] ?? null) : name;
 }

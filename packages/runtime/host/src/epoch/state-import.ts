@@ -25,6 +25,7 @@ export async function importState(
   return decodeImageReply(await realm.call('inherit', writer.written()));
 }
 
+/** Returns the error for a state that the next mechanism cannot import. */
 export function importError(mechanism: string): HyperSyncError {
   return new HyperSyncError(
     codes.migrationNotPossible,

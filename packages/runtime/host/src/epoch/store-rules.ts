@@ -6,7 +6,10 @@ import type { Epoch } from './epoch.ts';
 import { capsStakes, faultModelOf, votingMembers } from './fault-model.ts';
 import { featureVersionOf, storeSettingsOf } from './features.ts';
 
-/** Under the Byzantine fault model, a lease expires only on the word of more than a third of the voting weight. */
+/**
+ * Returns the rules of the built-in store in an epoch. Under the Byzantine fault model, a lease expires only when
+ * members with more than a third of the voting weight have voted for its expiry.
+ */
 export function storeRulesOf(epoch: Epoch, descriptor: Descriptor): EpochRules {
   const voters = expiryVoters(epoch, descriptor);
   const total = voters.reduce((sum, { weight }) => sum + weight, 0);
@@ -19,8 +22,9 @@ export function storeRulesOf(epoch: Epoch, descriptor: Descriptor): EpochRules {
 }
 
 /**
- * Returns the voting members. Below feature version 5, it leaves the rounding remainders in capped stakes. Members of
- * every release must expire a lease at the same log entry, and one millionth can decide whether a third suffices.
+ * Returns the members with the weights that count for the expiry of a lease. Below feature version 5, capped stakes
+ * keep their rounding remainders, as in earlier releases. Members of all releases must expire a lease at the same log
+ * entry, and one millionth of the weight can decide whether a third is exceeded.
  */
 function expiryVoters(epoch: Epoch, descriptor: Descriptor): readonly Member[] {
   if (!capsStakes(epoch) || hasFeature(epoch.featureVersion, 'cappedVotes'))

@@ -4,6 +4,7 @@ import type { Genesis } from './epoch.ts';
 /** The number of epochs after which a conviction no longer affects the level, including both cooldowns. */
 const HORIZON = DEFAULT_ADAPTIVE_QUORUM.windowEpochs + 2 * DEFAULT_ADAPTIVE_QUORUM.cooldownEpochs + 1;
 
+/** An epoch's threat level, and the figures that it follows from. */
 export type Threat = Pick<AdaptiveQuorumStats, 'level' | 'threshold' | 'detectionRate' | 'levelChanges'>;
 
 type History = Pick<Genesis, 'epoch' | 'convictions'>;

@@ -5,16 +5,17 @@ export type Weekday = (typeof WEEKDAYS)[number];
 
 /** A weekly period in which an unattended upgrade may begin. */
 export interface MaintenanceWindow {
-  /** The days on which it opens. It may close on the next day. */
+  /** The days on which the window opens. A window may close on the next day. */
   readonly days: readonly Weekday[];
-  /** The local time at which it opens, as `HH:MM`. */
+  /** The local time at which the window opens, as `HH:MM`. */
   readonly start: string;
-  /** Its length in elapsed time, which a change of the local time does not affect. */
+  /** The window's length in elapsed time, which a change of the local time does not affect. */
   readonly minutes: number;
   /** An IANA time zone, such as `Europe/Berlin`. */
   readonly timeZone: string;
 }
 
+/** When and how a cluster upgrades itself without an operator. */
 export interface UpgradePolicy {
   readonly channel: string;
   readonly window: MaintenanceWindow;
@@ -26,6 +27,7 @@ export interface UpgradePolicy {
   readonly soakSeconds?: number;
 }
 
+/** The pattern or range that each field of a policy must match. */
 export const UPGRADE_POLICY_RULES = {
   channel: /^[a-z][a-z0-9-]{0,31}$/,
   start: /^([01][0-9]|2[0-3]):[0-5][0-9]$/,

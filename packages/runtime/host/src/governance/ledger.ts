@@ -16,6 +16,7 @@ export interface EndedEpoch extends Pick<Genesis, 'epoch' | 'ledger'> {
   readonly uptimeReports: ReadonlyMap<NodeId, readonly number[]>;
 }
 
+/** The stakes and reputations of a stake ledger, loaded so that they can be read and changed. */
 export interface Accounts {
   readonly stakes: StakeManager;
   readonly reputations: ReputationTracker;

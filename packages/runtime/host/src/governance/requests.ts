@@ -20,8 +20,8 @@ const MAX_ACCOUNTS = 1024;
 const NODE_ID = /^[a-z0-9._-]{1,64}$/;
 
 /**
- * Replaces voting weights that governance computed with the configured ones. Stop signs carry only the latter, so that
- * they apply again when governance is suspended or disabled.
+ * Replaces voting weights that governance computed with the configured ones. Stop signs carry only the configured
+ * weights, so that these apply again when governance is suspended or disabled.
  */
 export function withConfiguredWeights(
   { epoch, ledger }: Pick<Genesis, 'epoch' | 'ledger'>,
@@ -42,6 +42,7 @@ export function unchangedEpoch(genesis: Pick<Genesis, 'epoch' | 'ledger'>, numbe
   return { ...epoch, number, members, ...(governance && { governance: settingsOf(governance) }) };
 }
 
+/** Returns the settings in a governance record, without its stakes. */
 export function settingsOf({ minimumStake, slashPercent, epochSeconds }: GovernanceRecord): GovernanceRecord {
   return { minimumStake, slashPercent, epochSeconds };
 }

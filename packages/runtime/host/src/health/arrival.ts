@@ -12,16 +12,19 @@ import { includesWrites } from '../epoch/lineage.ts';
 export type Reach = 'available' | 'inactive' | 'unreachable';
 
 /**
- * Decides when a member that started with a new log has caught up: when it has all that each available peer had.
+ * Decides when a member that started with a new log has caught up: when it has all writes that each available peer had.
  *
- * The target for a peer is the first frontier that it reports in the epoch. That includes all that the peer had when
- * the member was admitted, and does not move, so steady writes cannot keep the member waiting.
+ * The target for a peer is the first frontier that it reports in the epoch. That frontier includes every write that the
+ * peer had when the member was admitted. The target never moves, so steady writes cannot keep the member waiting.
  * @internal
  */
 export class Arrival {
   /** The peers whose writes the member may lack, with their targets. A target is null until the peer has reported. */
   readonly #targets: Map<NodeId, VersionVector | null>;
-  /** A member that reaches nobody has nothing to compare its state with, unless it is the only member. */
+  /**
+   * Whether the member has caught up with at least one peer, or has no peers. A member that reaches nobody must keep
+   * waiting, because it has nothing to compare its state with.
+   */
   #hasMetTarget: boolean;
 
   constructor(peers: readonly NodeId[]) {
@@ -41,8 +44,9 @@ export class Arrival {
   /**
    * Returns the peers for whose writes the member waits, or none if it has caught up.
    *
-   * A peer that goes away is not waited for. If it has reported, the member waits again when it returns, because it is
-   * then known to have the only copy of some writes. If it has not, it is an absent member like any other.
+   * The member does not wait for a peer that is away. If that peer has reported a frontier, the member waits again when
+   * the peer returns, because the peer is then known to have the only copy of some writes. A peer that has never
+   * reported counts as an absent member like any other.
    *
    * @param own The member's frontier; null while its mechanism fetches the state.
    */

@@ -1,8 +1,15 @@
-/** Just under the shortest time after which a mechanism gives up on a write, by default. */
+/**
+ * How long commits must stand still to count as stalled. This is just under the shortest default time after which a
+ * mechanism gives up on a write.
+ */
 const PATIENCE_MS = 9000;
-/** Clients leave a member that cannot commit. It then gets no write that could clear it, so the finding expires. */
+/**
+ * How long a member counts as stalled. Clients leave such a member, so it may get no write that could show its
+ * recovery.
+ */
 const EXPIRY_MS = 15_000;
 
+/** What a member observes about its commits at one tick. */
 export interface CommitSample {
   /** Changes with every decision, and with whatever gives the cluster a fresh start, such as a new leader. */
   readonly position: string;
@@ -14,8 +21,8 @@ export interface CommitSample {
 }
 
 /**
- * Finds that a member cannot commit although nothing else is wrong with it. How long a commit may take depends on the
- * mechanism, so the finding waits until that has given up on a request.
+ * Detects that a member cannot commit although nothing else is wrong with it. How long a commit may take depends on the
+ * mechanism, so the member counts as stalled only after the mechanism has given up on a request.
  */
 export class CommitProgress {
   #last: Pick<CommitSample, 'position' | 'hasRequests' | 'abandoned'> | null = null;

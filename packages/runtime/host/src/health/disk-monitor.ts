@@ -4,9 +4,9 @@ import type { DiskSpace, Volume } from '../datadir/volume.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 
 const MIB = 1024 * 1024;
-/** A sync that takes longer makes all members probe their disks, so that they can compare them. */
+/** A sync that takes longer than this makes all members probe their disks, so that they can compare them. */
 export const NOTABLE_SYNC_MS = 500;
-/** A sync that takes longer is counted and logged, as in etcd. */
+/** A sync that takes longer than this is counted and logged, as in etcd. */
 const SLOW_SYNC_MS = 1000;
 const SLOW_LOG_INTERVAL_MS = 60_000;
 /** The time that a write may take for its size. It does not count as delay. */
@@ -15,12 +15,16 @@ const MS_PER_MIB = 250;
 const MEMORY_MS = 3000;
 const IDLE_PROBE_MS = 5000;
 const SPACE_INTERVAL_MS = 10_000;
-/** Space is low below a tenth of the volume, within these bounds. It is enough again at a quarter more. */
+/**
+ * Space is low when less than a tenth of the volume is free. This reserve is kept within the bounds below, and space is
+ * enough again when a quarter more than the reserve is free.
+ */
 const MIN_RESERVE_BYTES = 64 * MIB;
 const MAX_RESERVE_BYTES = 4096 * MIB;
 const RECOVERY_FACTOR = 1.25;
 
-// A disk that refuses a probe has answered. The owner of a file reports the errors that matter.
+// A probe that fails shows that the disk does not hang. The code that writes the real files reports the errors that
+// matter.
 const onProbeFailed = bestEffortErrorHandler('Probing the disk');
 
 interface Sync {
@@ -28,6 +32,7 @@ interface Sync {
   readonly allowanceMs: number;
 }
 
+/** The delays and the free space of a node's disk. */
 export interface DiskReport {
   /** The delay of the oldest unfinished sync. */
   readonly pendingMs: number;
@@ -57,7 +62,10 @@ export class DiskMonitor implements DiskReport {
   #syncedAt = 0;
   #loggedAt = Number.NEGATIVE_INFINITY;
   #spaceDueAt = 0;
-  /** Only one runs at a time, because each would occupy a thread of the pool for as long as the disk hangs. */
+  /**
+   * The check in progress. Only one runs at a time, because each check would occupy a thread of the pool for as long as
+   * the disk hangs.
+   */
   #check: Promise<void> | null = null;
 
   constructor(deps: DiskDeps) {
@@ -101,7 +109,8 @@ export class DiskMonitor implements DiskReport {
   async #measureSpace(): Promise<void> {
     const { self, volume, now, emit } = this.#deps;
     this.#spaceDueAt = now() + SPACE_INTERVAL_MS;
-    // The question can hang like a sync, but its answer does not show that writes work.
+    // Asking for the free space can hang like a sync, so it counts as pending. Its answer does not show that writes
+    // work.
     const question = { began: now(), allowanceMs: 0 };
     this.#pending.add(question);
     const space = await volume.space().finally(() => this.#pending.delete(question));

@@ -111,7 +111,10 @@ export class Frontiers {
     return frontier?.epoch === genesis.epoch.number && !this.#marks.isOutdated(id) ? frontier : undefined;
   }
 
-  /** A peer's frontier is durable, so it exposes an old copy even if the peer has lost its log marks in a crash. */
+  /**
+   * Checks that this member has all of its own writes that a peer has. A peer's frontier is durable, so it exposes an
+   * old copy of this member even if the peer has lost its log marks in a crash.
+   */
   async #verifyOwnWrites(theirs: VersionVector): Promise<void> {
     const { self, genesis, descriptor, driver } = this.#member;
     if (descriptor.capabilities.continues === undefined || driver.ended !== null) return;

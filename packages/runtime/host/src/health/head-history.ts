@@ -5,8 +5,8 @@ export const MAX_LAG_MS = 5000;
 const SAMPLE_MS = 100;
 
 /**
- * The recent history of the number of decisions in the cluster. Measuring lag against it, in time, treats a busy
- * cluster and a nearly idle one alike.
+ * The recent history of the number of decisions in the cluster. Lag is measured in time against this history, which
+ * treats a busy cluster and a nearly idle one alike.
  */
 export class HeadHistory {
   readonly #samples: { readonly at: number; readonly head: number }[] = [];

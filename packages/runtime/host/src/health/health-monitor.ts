@@ -53,7 +53,7 @@ export interface MonitorDeps
     Pick<SelfCheckDeps, 'emit' | 'isCongested' | 'onAbsenceChanged'> {
   readonly node: MonitoredNode;
   readonly storage: NodeStorage;
-  /** Without it, the node sends no progress reports. */
+  /** If this is absent, the node sends no progress reports. */
   readonly reporting?: Reporting;
   readonly plugin: (mechanism: string) => AdmittedPlugin;
   /** Returns 32 random bits. */
@@ -100,7 +100,7 @@ export class HealthMonitor {
     this.selfCheck.start();
   }
 
-  /** Sends a last report. */
+  /** Sends a last report, and stops the periodic checks. */
   stop(): void {
     if (this.#timer !== undefined) this.#report();
     clearTimeout(this.#timer);
@@ -123,7 +123,7 @@ export class HealthMonitor {
   /**
    * Call with every control message.
    *
-   * @param isRecognized Whether the peer is who this node's epoch says. Otherwise its progress says nothing.
+   * @param isRecognized Whether the peer is who this node's epoch says. The progress of any other peer is ignored.
    */
   receive(from: NodeId, message: PeerMessage, lane: Lane, isRecognized: boolean): void {
     this.exchange.observe(from, message);
@@ -143,17 +143,17 @@ export class HealthMonitor {
     const { lastStatus: status } = driver;
     const peers = new Map(node.peers.map((peer) => [peer.id, peer]));
     const { behind } = node;
-    // A peer announces a new epoch before its next report, and one that has sent neither may be in any epoch.
+    // A peer announces a new epoch before its next report, and a peer that has sent neither may be in any epoch.
     const isInEarlierEpoch = (id: NodeId): boolean =>
       behind.includes(id) && (this.progress.lastReportOf(id)?.epoch ?? Infinity) < genesis.epoch.number;
     const lags = kind.hasLog || this.progress.frontiers !== null ? this.progress.lags() : null;
     const members = genesis.epoch.members.map(({ id, address, hasMoved }): MemberFacts => {
       const peer = peers.get(id);
+      const knownAddress = peer?.address || address || (id === self ? reporting?.address : '');
       const stall = id === self ? stalls.own : stalls.stallOf(id);
       return {
         id,
-        address:
-          hasMoved === true ? address : peer?.address || address || (id === self ? (reporting?.address ?? '') : ''),
+        address: hasMoved === true ? address : (knownAddress ?? ''),
         versions: this.#versionsOf(id),
         peer,
         absence: (id === self ? fetchingProblem(node.member) : null) ?? this.absenceOf(id),
@@ -201,8 +201,8 @@ export class HealthMonitor {
   }
 
   /**
-   * The members that this node cannot count on, if its epoch runs in rounds. It does not depend on the same list of the
-   * peers, so that two members never wait for each other's report.
+   * The members that this node cannot count on, if its epoch runs in rounds. The list does not depend on the lists that
+   * the peers report, so that two members never wait for each other's report.
    * @internal
    */
   get unreached(): readonly NodeId[] {
@@ -262,7 +262,10 @@ export class HealthMonitor {
     this.progress.tick(this.exchange.tick());
   }
 
-  /** A suspected peer still counts as available, because a pause of a few seconds says nothing about its writes. */
+  /**
+   * Returns whether a peer can pass on its writes. A suspected peer still counts as available, because a pause of a few
+   * seconds says nothing about its writes.
+   */
   #reachOf(id: NodeId): Reach {
     const peer = this.#deps.node.peers.find((each) => each.id === id);
     if (peer?.connected !== true) return peer?.problem === NOT_CONNECTED_YET ? 'available' : 'unreachable';

@@ -15,6 +15,7 @@ import { quorumOf, remainingTolerance } from '../epoch/quorum.ts';
  */
 export type MemberState = 'up' | 'behind' | 'failed' | 'unreachable';
 
+/** One member, as the judging node sees it. */
 export interface MemberHealth {
   readonly id: NodeId;
   /** The address for peer connections; empty if it is unknown. */
@@ -30,7 +31,7 @@ export interface MemberHealth {
   readonly versions: { readonly runtime: string; readonly plugin: string } | null;
 }
 
-/** @internal */
+/** @internal A member's state, and the reason if the member is not up. */
 export type Condition = Pick<MemberHealth, 'state' | 'problem'>;
 
 /** Why a node cannot serve writes. */
@@ -167,9 +168,10 @@ function cutOffAmong(members: readonly MemberFacts[], self: NodeId): ReadonlyMap
         const cuts = left.filter((other) => names(one, other) || names(other, one)).map(({ id }) => id);
         return { id: one.id, cuts, reported: left.filter((other) => names(one, other)).length };
       });
-    // Among equals the reporter goes, so that a faulty member cannot put an honest one out in its place.
+    // In a tie, the member that reported the cut is left out, so that a faulty member cannot have an honest member left
+    // out instead.
     peers.sort((a, b) => b.cuts.length - a.cuts.length || b.reported - a.reported);
-    // A peer that cannot reach this node has to go in any case, which may settle its other cuts too.
+    // A peer that cannot reach this node must be left out in any case, which also removes its other cuts.
     const worst = peers.find(({ cuts }) => cuts.includes(self)) ?? peers.find(({ cuts }) => cuts.length > 0);
     if (worst === undefined) break;
     cutOff.set(worst.id, {

@@ -14,7 +14,7 @@ type Report = Pick<Progress, 'run' | 'recordsAtStart' | 'records'>;
  * therefore report the length of their logs, and a member that starts with less than it once reported is outdated.
  *
  * A member that writes without its peers can outgrow that length before they meet. It therefore also lists its recent
- * starts, among which a peer must find the one that it saw last.
+ * starts, and a peer checks that the last start which it saw is among them.
  *
  * A virtual machine that is reverted with its memory does not start again. Its log becomes shorter within one run.
  */
@@ -46,8 +46,8 @@ export class LogMarks {
   /**
    * Checks a member's report against its earlier ones.
    *
-   * @param history The last one that the member has sent.
-   * @param isInOrder Whether the report has come on the control lane. Any other may overtake those, or fall behind.
+   * @param history The last history of starts that the member has sent.
+   * @param isInOrder Whether the report has come on the control lane. Reports on another lane can arrive out of order.
    */
   check(member: NodeId, report: Report, history: StartHistory | undefined, isInOrder: boolean): void {
     const { run } = report;
@@ -63,7 +63,8 @@ export class LogMarks {
     if (mark?.run === run && mark.records >= records) return;
     const start = starts && { start: starts.first + starts.starts.length - 1 };
     this.#set(member, { run, records, ...start, ...(mark?.writes !== undefined && { writes: mark.writes }) });
-    // A start that this node forgot in a crash would hide all that the member wrote after it.
+    // Store a new start at once. If this node forgot the start in a crash, it could not detect the loss of the member's
+    // later writes.
     if (starts !== undefined && mark?.run !== run) this.save();
   }
 

@@ -14,9 +14,15 @@ import type { Lag } from './health.ts';
 import { LogMarks } from './log-marks.ts';
 import { REPORT_MS, type OwnStatus, type StatusExchange } from './status-exchange.ts';
 
-/** Storing the log marks delays one flush of the write-ahead log, so it is rare while the peers stay connected. */
+/**
+ * How often the log marks are stored while the peers stay connected. The interval is long, because storing them delays
+ * one flush of the write-ahead log.
+ */
 const SAVE_MS = 60_000;
-/** Without a quorum, a single unnoticed old copy reuses the IDs of acknowledged writes, which is worth the delay. */
+/**
+ * Replaces `SAVE_MS` under a mechanism without a quorum. There, a single unnoticed old copy would reuse the IDs of
+ * acknowledged writes.
+ */
 const SAVE_WITHOUT_QUORUM_MS = 400;
 
 const onMarkFailed = bestEffortErrorHandler('Storing whether the member has caught up');
@@ -39,7 +45,7 @@ export interface ProgressDeps {
   readonly onArrivalChanged: () => void;
   /** Called when a member turns out to run on an old copy of its data directory. */
   readonly onPeerOutdated: (peer: NodeId) => void;
-  /** Called when enough members report the same of this node. */
+  /** Called when enough members report that this node runs on an old copy. */
   readonly onOutdated: (epoch: number) => void;
 }
 
@@ -70,7 +76,7 @@ export class MemberProgress {
     this.#savedAt = deps.now();
   }
 
-  /** @param hasReported Whether the node has just reported its progress, which its frontier then follows. */
+  /** @param hasReported Whether the node has just reported its progress, after which it also sends its frontier. */
   tick(hasReported: boolean): void {
     const { now } = this.#deps;
     if (hasReported) void this.#sendFrontier();
@@ -87,7 +93,8 @@ export class MemberProgress {
 
   /**
    * Stores that this process has opened the member's log, if the member can write without its peers. A member that has
-   * never caught up then waits for all of them, until their reports or their absence release it.
+   * never caught up then waits for the writes of each peer, until it has those writes or the peer turns out to be
+   * absent.
    */
   async recordStart(member: EpochMember): Promise<void> {
     const { self, run, storageIds, catchUpMarks } = this.#deps;

@@ -7,7 +7,10 @@ import {
 import type { Vitals } from '../epoch/messages/vitals.ts';
 import type { FeatureSupport, FrontierReport, PeerMessage, Progress, StartHistory } from '../epoch/peer-messages.ts';
 
-/** What one process of a peer has shown of its build. Each starts afresh, because it may be a rollback. */
+/**
+ * What one process of a peer has revealed about its build. Nothing carries over to the peer's next process, which may
+ * have been rolled back.
+ */
 interface Build {
   readonly run: number;
   readonly declared?: FeatureSupport;
@@ -15,7 +18,9 @@ interface Build {
   readonly hasMadeIdentifyingCall?: boolean;
 }
 
-/** A field is missing until the peer has sent it. Nodes of release 0.1.0 send none. */
+/**
+ * The last announcements of one peer. A field is missing until the peer has sent it. Nodes of release 0.1.0 send none.
+ */
 export interface PeerStatus {
   readonly build?: Build;
   /** `at` is the time of its arrival. */
@@ -34,8 +39,8 @@ export function withBuild(status: PeerStatus, message: PeerMessage): PeerStatus 
     return { ...status, build: { ...ofRun(run), declared: { runtime, plugin } } };
   }
   if (message.t === 'progress') return { ...status, build: { ...ofRun(message.run), versions: message } };
-  const isTelling = message.t === 'call' && build !== undefined && isIdentifyingCall(message.topic);
-  return isTelling ? { ...status, build: { ...build, hasMadeIdentifyingCall: true } } : status;
+  const identifiesBuild = message.t === 'call' && build !== undefined && isIdentifyingCall(message.topic);
+  return identifiesBuild ? { ...status, build: { ...build, hasMadeIdentifyingCall: true } } : status;
 }
 
 /** Returns what a peer that runs `mechanism` supports, or null if it has neither declared nor reported anything. */

@@ -12,7 +12,10 @@ import { StallDetector } from './stall-detector.ts';
 import type { StatusExchange } from './status-exchange.ts';
 
 const JUDGE_MS = 1000;
-/** When an outage is logged. A failure of the mechanism and a removal have events of their own. */
+/**
+ * How long each kind of outage lasts before it is logged. A failure of the mechanism and a removal have events of their
+ * own.
+ */
 const LOG_AFTER: Patience = { stalled: 0, 'no-quorum': 5000, behind: 5000, waiting: 5000 };
 const NO_DELAYS = { pendingMs: 0, recentMs: 0 };
 

@@ -8,10 +8,13 @@ import { NOTABLE_SYNC_MS, type DiskMonitor } from './disk-monitor.ts';
 import type { Health } from './health.ts';
 import type { StatusExchange } from './status-exchange.ts';
 
-/** The bounds on the delay at which a sync counts as hung. The upper one is the default timeout of a request. */
+/** The bounds on the delay at which a sync counts as hung. The upper bound is the default timeout of a request. */
 const MIN_HUNG_MS = 2500;
 const MAX_HUNG_MS = 10_000;
-/** Between them, a sync hangs when it takes this many times as long as the member's last ones, and as the others'. */
+/**
+ * Between those bounds, a sync counts as hung if it takes this many times as long as the member's recent syncs, and as
+ * the peers' syncs.
+ */
 const OWN_FACTOR = 2;
 const PEER_FACTOR = 4;
 /** Vitals are repeated at least once a second, and forgotten after this time. */
@@ -34,13 +37,13 @@ interface StallDeps {
 
 /**
  * Finds out whether this member is stalled, and exchanges that with its peers. It also decides whether the member
- * withdraws, which cuts its mechanism off from the others. Every mechanism replaces a leader that is cut off, and that
- * takes no write to the leader's disk.
+ * withdraws, which cuts its mechanism off from the others. Every mechanism replaces a leader that is cut off, and doing
+ * so needs no write to that leader's disk.
  */
 export class StallDetector {
   readonly #deps: StallDeps;
   readonly #commits = new CommitProgress();
-  /** Vitals that arrived before this time are forgotten. It stands still between two ticks. */
+  /** Vitals that arrived before this time are forgotten. The time advances only at a tick. */
   #freshSince = Number.NEGATIVE_INFINITY;
   #own: Stall | null = null;
   #withdrawn: EpochMember | null = null;
@@ -87,7 +90,10 @@ export class StallDetector {
     this.#announce({ t: 'vitals', stall: this.#own, syncMs, isSending });
   }
 
-  /** A change of the stall goes out at once. Vitals that show nothing are sent once, to replace the last. */
+  /**
+   * Sends the vitals to the peers. A change of the stall is sent at once. Vitals without a problem are sent only once,
+   * to replace the previous vitals.
+   */
   #announce(vitals: Vitals): void {
     const { exchange, monotonic } = this.#deps;
     const last = this.#announced;
@@ -120,12 +126,13 @@ export class StallDetector {
   #findStall(member: EpochMember, disk: DiskDelays): Stall | null {
     if (this.#isHung(member, disk)) return 'disk';
     if (this.#commits.isStalled) return 'commit';
-    // A leader may have no client of its own.
-    const isAnswerable = trustedLeaderOf(member) === member.self && this.#commits.isAtStandstill;
-    return isAnswerable && this.#vitals.some(({ stall }) => stall === 'commit') ? 'commit' : null;
+    // A leader without clients of its own cannot notice that commits stall, so it believes a follower that reports a
+    // stall.
+    const isIdleLeader = trustedLeaderOf(member) === member.self && this.#commits.isAtStandstill;
+    return isIdleLeader && this.#vitals.some(({ stall }) => stall === 'commit') ? 'commit' : null;
   }
 
-  /** Giving up early helps only if faster members can take over. */
+  /** Whether the disk hangs. Below `MAX_HUNG_MS`, the disk counts as hung only if faster members could take over. */
   #isHung(member: EpochMember, { pendingMs, recentMs }: DiskDelays): boolean {
     if (pendingMs >= MAX_HUNG_MS) return true;
     if (pendingMs < Math.max(MIN_HUNG_MS, OWN_FACTOR * recentMs)) return false;
@@ -155,7 +162,7 @@ function isHeldUp({ stall, syncMs, isSending }: Vitals): boolean {
   return stall !== null || syncMs > 0 || isSending;
 }
 
-/** Returns the leader of a crash-tolerant mechanism. A Byzantine one replaces an idle leader by itself. */
+/** Returns the leader of a crash-tolerant mechanism. A Byzantine mechanism replaces an idle leader by itself. */
 function trustedLeaderOf({ descriptor, driver }: EpochMember): NodeId | null {
   return descriptor.faults.model === 'crash' ? (driver.lastStatus?.leader ?? null) : null;
 }

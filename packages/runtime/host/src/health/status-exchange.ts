@@ -12,7 +12,7 @@ export const REPORT_MS = 1000;
 
 /** What a node announces of itself, in this order. */
 export interface OwnStatus {
-  /** It comes first, so that a peer never takes the node for an older one. */
+  /** The declaration comes first, so that a peer never assumes that the node runs an older release. */
   readonly declaration: Declaration;
   readonly starts: Extract<StatusMessage, { t: 'starts' }> | null;
   readonly progress: Progress;
@@ -43,8 +43,8 @@ const UNKNOWN: PeerStatus = {};
  * Announces this node's status to its peers, and keeps the last that each has announced. The parts of a status are
  * separate messages, because a released node drops a message that has further fields.
  *
- * A peer gets a part when it has changed, and on a new connection. An unchanged part is repeated only because the peer
- * may have ignored it, so that is the rarer the larger the cluster is.
+ * A peer gets a part when it has changed, and on a new connection. An unchanged part is repeated only in case the peer
+ * has ignored it. The larger the cluster is, the less often that happens.
  */
 export class StatusExchange {
   readonly #deps: ExchangeDeps;
@@ -77,7 +77,10 @@ export class StatusExchange {
     return this.#deps.now() - at < MAX_LAG_MS - REPORT_MS + intervalFor(this.#deps.peerCount(), REPORT_MS);
   }
 
-  /** Call with every control message. The build of a peer is of interest even while its status is not. */
+  /**
+   * Records what a control message reveals about the sender's build. Call it with every control message, even if the
+   * sender's status is being ignored.
+   */
   observe(from: NodeId, message: PeerMessage): void {
     const status = withBuild(this.of(from), message);
     if (status !== this.of(from)) this.#peers.set(from, status);
@@ -87,7 +90,7 @@ export class StatusExchange {
     this.#peers.set(from, { ...this.of(from), [message.t]: { ...message, at: this.#deps.now() } });
   }
 
-  /** Sends a message to all peers, even to those that have it. */
+  /** Sends a message to all peers, even to peers that have already received it. */
   broadcast(message: StatusMessage): void {
     for (const peer of this.#deps.connectedPeers()) this.#deps.send(peer, message, 'control');
   }
@@ -109,8 +112,8 @@ export class StatusExchange {
   }
 
   /**
-   * Call before sending a mechanism message. It puts the status in front of the first message on each lane, so that a
-   * peer never accepts a vote from an outdated member.
+   * Sends the whole status to a peer, unless that has happened on this lane already. Call it before sending a mechanism
+   * message, so that the peer can detect an outdated member before it accepts a vote.
    */
   introduce(to: NodeId, lane: Lane): void {
     if (this.#introduced[lane].has(to)) return;
@@ -119,7 +122,10 @@ export class StatusExchange {
     if (messages.every((message) => this.#deps.send(to, message, lane))) this.#introduced[lane].add(to);
   }
 
-  /** Call when a connection has changed, or without a peer when this node has entered an epoch. */
+  /**
+   * Makes the node send its whole status again. Call it with a peer whose connection has changed, or without a peer
+   * when this node has entered an epoch.
+   */
   introduceAgain(peer?: NodeId): void {
     for (const peers of [this.#sent, ...Object.values(this.#introduced)]) {
       if (peer === undefined) peers.clear();
@@ -127,7 +133,10 @@ export class StatusExchange {
     }
   }
 
-  /** Sends what is due. Returns whether the node's progress was due, which the other parts of its status follow. */
+  /**
+   * Sends what is due. Returns whether the node's progress was due, in which case the caller sends the other parts of
+   * the status.
+   */
   tick(): boolean {
     const status = this.#deps.own();
     if (status === null || !this.#isDue(status.progress)) return false;
@@ -150,7 +159,10 @@ export class StatusExchange {
     return elapsedMs >= (hasAdvanced ? this.paceMs : REPORT_MS);
   }
 
-  /** A released node takes a report for outdated after `MAX_LAG_MS`, whatever the size of its cluster. */
+  /**
+   * Returns the interval at which a peer gets an unchanged status. A released node regards a report as outdated after
+   * `MAX_LAG_MS`, whatever the size of its cluster.
+   */
   #repeatMsFor(peer: NodeId): number {
     const version = this.of(peer).build?.declared?.runtime;
     return hasFeature(version, 'pacedStatus') ? intervalFor(this.#deps.peerCount(), REPORT_MS) : REPORT_MS;

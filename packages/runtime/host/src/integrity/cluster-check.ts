@@ -1,4 +1,5 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { AbiReader, AbiWriter, type NodeId } from '@hypersync/interface';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { faultModelOf, majorityClaim } from '../epoch/fault-model.ts';
@@ -10,9 +11,16 @@ import { totalOf } from './findings.ts';
 import { hasReplicaDigest, ReplicaComparison } from './replica-comparison.ts';
 import type { Scrubber } from './scrubber.ts';
 
-/** The request is a flag that starts a verification. The reply is empty until that has ended. */
+const onCallFailed = bestEffortErrorHandler('Asking a member to compare its state');
+
+/**
+ * The call that has a member verify its files. The request is a flag that starts a new verification. The reply is empty
+ * while the verification is running.
+ */
 const VERIFY_TOPIC = 'verify-files';
-/** Asks a member to compare its state with that of the others. It decides for itself whether it differs. */
+/**
+ * Asks a member to compare its state with that of the others. The member decides for itself whether its state differs.
+ */
 const COMPARE_TOPIC = 'compare-state';
 
 /** How long one call waits for the verification. It is below the timeout of calls between members. */
@@ -36,9 +44,9 @@ export interface MemberCheck {
   readonly state: 'agrees' | 'differs' | 'disputed' | 'unknown' | 'not-compared';
   /** The SHA-256 of its state, in hex; null if it is not known. */
   readonly digest: string | null;
-  /** The damage that it has not repaired. */
+  /** The damage that the member has not repaired. */
   readonly damage: readonly Finding[];
-  /** The number of findings that it repaired during the check. */
+  /** The number of findings that the member repaired during the check. */
   readonly repaired: number;
   /** Why its files could not be verified or its state could not be compared; otherwise null. */
   readonly problem: string | null;
@@ -105,7 +113,7 @@ export class ClusterChecker {
     // A member that does not get this call finds the difference at its own next comparison.
     for (const { id, state } of members)
       if (ordered !== null && id !== self && (state === 'differs' || state === 'disputed'))
-        calls.call(id, COMPARE_TOPIC, new Uint8Array()).catch(() => {});
+        calls.call(id, COMPARE_TOPIC, new Uint8Array()).catch(onCallFailed);
     const isSound = members.every(
       ({ state, damage, problem }) =>
         (state === 'agrees' || state === 'not-compared') && damage.length === 0 && problem === null,

@@ -6,24 +6,28 @@ import type { EpochMember } from '../member/epoch-member.ts';
 import { faultModelOf, includesHonestMember, majorityClaim } from '../epoch/fault-model.ts';
 import { intervalFor } from '../primitives/repeat-interval.ts';
 import type { Checkpointed } from '../runner/node-state.ts';
-import { currentCheckpoints, currentMember, isStateLoaded, pause, peersOf } from './context.ts';
+import { currentCheckpoints, currentMember, isStateLoaded, pause } from './context.ts';
 import type { IntegrityContext } from './context.ts';
 import type { DigestExchange, Round } from './digest-exchange.ts';
 import { UnconfirmedCheckpoints } from './unconfirmed-checkpoints.ts';
 
 const TICK_MS = 500;
-/** The time between comparisons in a small cluster. After a start or a finding it grows from one tick to this. */
+/**
+ * The time between comparisons in a small cluster. After a start or a finding, the interval begins at one tick and
+ * grows to this value.
+ */
 const INTERVAL_MS = 20_000;
 
 type Verdict = 'agrees' | 'differs' | 'undecided';
 
 /**
  * Compares this node's state with that of the other members: the heads at each checkpoint, and the digests in between.
- * Each node judges only itself, and only by a majority, so no other member can have it stopped. A diverged member may
- * take its checkpoints at other positions, so one that no peer confirms leads to a comparison of digests.
+ * Each node judges only itself, and only by a majority, so no single peer can stop it. A diverged member may take its
+ * checkpoints at other positions, so a checkpoint that no peer confirms leads to a comparison of digests.
  *
  * Under a crash-tolerant mechanism, a member that is behind trusts the checkpoint of any one peer. A node therefore
- * gives its checkpoint to the mechanism and to peers only once a peer has the same, or none contradicts it.
+ * gives its checkpoint to the mechanism and to peers only once a peer has the same checkpoint, or no peer contradicts
+ * it.
  */
 export class Comparison {
   readonly #onFailed = backgroundErrorHandler('Comparing the state');
@@ -68,10 +72,10 @@ export class Comparison {
     return round;
   }
 
-  /** Resolves when the descriptor may go to the mechanism. */
+  /** Compares a new checkpoint with those of the peers. Resolves when its descriptor may go to the mechanism. */
   async onCheckpoint(checkpoint: Checkpoint): Promise<void> {
     const member = currentMember(this.#context);
-    if (member === null || peersOf(member).length === 0) return;
+    if (member === null || member.peers.length === 0) return;
     const released = this.#unconfirmed.add(checkpoint);
     this.#exchangeLists(member);
     this.compareCheckpoints();
@@ -115,7 +119,7 @@ export class Comparison {
     if (verdict === 'agrees' || (verdict === 'undecided' && isConfirmed)) this.#unconfirmed.releaseUpTo(checkpoint);
     if (verdict !== 'agrees') return verdict;
     this.#agreedHead = hash;
-    // A busy cluster needs no digests.
+    // A cluster that takes checkpoints often needs no digests, so the next comparison of digests is postponed.
     if (this.#intervalMs === INTERVAL_MS && !this.#context.findings.has('dispute')) this.#scheduleNext(member);
     return verdict;
   }
@@ -146,7 +150,7 @@ export class Comparison {
     // A member that is behind needs the checkpoint whose descriptor the mechanism has.
     if (size > 0 && lastReleased !== null) checkpointed.log.pin(lastReleased.head.hash);
     if (size > 0) this.#exchangeLists(member);
-    if (this.#isComparing || peersOf(member).length === 0) return;
+    if (this.#isComparing || member.peers.length === 0) return;
     const isOverdue = this.#unconfirmed.takeOverdue();
     if (!isOverdue && performance.now() < this.#dueAt) return;
     this.#intervalMs = Math.min(2 * this.#intervalMs, INTERVAL_MS);
@@ -157,7 +161,7 @@ export class Comparison {
   }
 
   #scheduleNext(member: EpochMember): void {
-    this.#dueAt = performance.now() + intervalFor(peersOf(member).length, this.#intervalMs);
+    this.#dueAt = performance.now() + intervalFor(member.peers.length, this.#intervalMs);
   }
 
   async #compareInBackground(member: EpochMember): Promise<void> {
@@ -166,10 +170,13 @@ export class Comparison {
     this.#isComparing = false;
   }
 
-  /** Nodes of release 0.2.0 list their checkpoints only when asked. */
+  /**
+   * Sends this node's list of checkpoints to the peers, and asks for theirs. Nodes of release 0.2.0 list their
+   * checkpoints only when asked.
+   */
   #exchangeLists(member: EpochMember): void {
     const epochs = this.#context.epochs();
-    for (const peer of peersOf(member)) {
+    for (const peer of member.peers) {
       if (isStateLoaded(this.#context)) epochs.send(peer, { t: 'checkpoints', checkpoints: epochs.state.checkpoints });
       epochs.send(peer, { t: 'want-checkpoints' });
     }

@@ -37,10 +37,6 @@ export function isStateLoaded(context: IntegrityContext): boolean {
   return currentMember(context)?.state.isLoading === false && !state.needsReload && !state.isEntering;
 }
 
-export function peersOf({ self, genesis }: EpochMember): NodeId[] {
-  return genesis.epoch.members.map(({ id }) => id).filter((id) => id !== self);
-}
-
 /** Resolves to true after a delay, or to false as soon as the signal is aborted. It does not keep the process alive. */
 export function pause(ms: number, signal: AbortSignal): Promise<boolean> {
   return new Promise((resolve) => {

@@ -2,10 +2,13 @@ import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { AbiReader, AbiWriter, type NodeId } from '@hypersync/interface';
 import type { LogPosition } from '@hypersync/kv-model';
 import type { EpochMember } from '../member/epoch-member.ts';
-import { pause, peersOf, type IntegrityContext } from './context.ts';
+import { pause, type IntegrityContext } from './context.ts';
 import type { StateDigests } from './state-digests.ts';
 
-/** The request is an epoch and a log index. The reply is the digest there, or empty if the member has missed it. */
+/**
+ * The call that asks a member for a digest. The request is an epoch and a log index. The reply is the digest there, or
+ * empty if the member has missed that position.
+ */
 const TOPIC = 'state-digest';
 const DIGEST_BYTES = 32;
 
@@ -13,15 +16,17 @@ const DIGEST_BYTES = 32;
 const SAMPLE_MS = 100;
 const LEADS = [2, 5, 15];
 
-/** A peer's requests may take this share of the time, after a first allowance. */
+/** The share of this node's time that one peer's requests may take, once they have used up `PEER_ALLOWANCE_MS`. */
 const PEER_TIME_SHARE = 0.02;
 const PEER_ALLOWANCE_MS = 1000;
 
 /** The members' digests at one log position. */
 export interface Round extends LogPosition {
   readonly digests: ReadonlyMap<NodeId, string>;
-  /** Why each of the other members has none. */
+  /** For each member without a digest, the reason. */
   readonly problems: ReadonlyMap<NodeId, string>;
+  /** @internal Whether a member was not at this position, so that another attempt may collect more digests. */
+  readonly wasMissed: boolean;
 }
 
 const MISSED = 'It was not at the same position of the log.';
@@ -33,7 +38,7 @@ const MISSED = 'It was not at the same position of the log.';
 export class DigestExchange {
   readonly #context: IntegrityContext;
   readonly #digests: StateDigests;
-  /** For each peer, when the time spent on its requests will have been earned. */
+  /** For each peer, the time by which its requests so far are within `PEER_TIME_SHARE` again. */
   readonly #paidAt = new Map<NodeId, number>();
   readonly #pending = new Map<NodeId, number>();
 
@@ -43,12 +48,14 @@ export class DigestExchange {
     context.calls.serve(TOPIC, (request, from) => this.#answer(request, from));
   }
 
-  /** Returns the attempt with the most digests. */
+  /**
+   * Collects the digests, in several attempts if members miss the position. Returns the attempt with the most digests.
+   */
   async collect(member: EpochMember): Promise<Round> {
     const { signal } = this.#context;
     let best = await this.#round(member, 0);
     for (const lead of LEADS) {
-      if (signal.aborted || ![...best.problems.values()].includes(MISSED)) break;
+      if (signal.aborted || !best.wasMissed) break;
       const before = member.state.logIndex;
       await pause(SAMPLE_MS, signal);
       const round = await this.#round(member, lead * (member.state.logIndex - before));
@@ -61,9 +68,11 @@ export class DigestExchange {
     const position = { epoch: member.genesis.epoch.number, index: member.state.logIndex + lead };
     const digests = new Map<NodeId, string>();
     const problems = new Map<NodeId, string>();
+    let wasMissed = false;
     const ask = async (id: NodeId): Promise<void> => {
       try {
         const digest = id === member.self ? (await this.#digests.at(position))?.hash : await this.#ask(id, position);
+        wasMissed ||= digest === undefined;
         if (digest === undefined) problems.set(id, MISSED);
         else digests.set(id, digest);
       } catch (thrown) {
@@ -71,8 +80,8 @@ export class DigestExchange {
       }
     };
     // The requests leave before this node spends time on its own digest.
-    await Promise.all([...peersOf(member), member.self].map(ask));
-    return { ...position, digests, problems };
+    await Promise.all([...member.peers, member.self].map(ask));
+    return { ...position, digests, problems, wasMissed };
   }
 
   async #ask(peer: NodeId, { epoch, index }: LogPosition): Promise<string | undefined> {

@@ -3,6 +3,7 @@ import type { Finding, FindingKind } from '../epoch/finding.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
 
+/** The number of findings of each kind. */
 export type FindingCounts = Readonly<Record<FindingKind, number>>;
 
 const noCounts = (): Record<FindingKind, number> => ({ segment: 0, index: 0, file: 0, divergence: 0, dispute: 0 });
@@ -41,7 +42,7 @@ export class Findings {
     return this.#found[kind] > this.#repaired[kind];
   }
 
-  /** Does nothing if the same damage is already open. */
+  /** Opens a finding. Does nothing if the same damage is already open. */
   add(finding: Finding): void {
     const key = `${finding.kind} ${finding.file}`;
     if (this.#open.has(key)) return;

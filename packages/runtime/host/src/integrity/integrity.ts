@@ -13,7 +13,10 @@ import { Scrubber } from './scrubber.ts';
 import { StateDigests } from './state-digests.ts';
 
 const CHECK_TIMEOUT_MS = 300_000;
-/** The files of earlier checkpoints are deleted when no checkpoint has followed for this long, or twice as long. */
+/**
+ * The files of earlier checkpoints are deleted once no new checkpoint has been taken for this long. The check runs at
+ * the same interval.
+ */
 const RELEASE_MS = 5000;
 
 /** What a node has found and repaired since it started. Times are in ms since the Unix epoch. */
@@ -113,7 +116,10 @@ export class Integrity {
     await Promise.all([this.#repair.idle(), this.#scrubber.idle()]);
   }
 
-  /** Checkpoints delete the files of earlier ones, so without this an idle node would keep its last few. */
+  /**
+   * Deletes the files of earlier checkpoints on an idle node. Normally each new checkpoint does that, so an idle node
+   * would keep its last few checkpoints.
+   */
   async #releaseWhenIdle(): Promise<void> {
     const { signal } = this.#context;
     let previous: Checkpoint | null = null;

@@ -7,11 +7,17 @@ import { acceptsRequests } from '../plugins/requests.ts';
 import { currentMember, pause, type IntegrityContext } from './context.ts';
 import type { Round } from './digest-exchange.ts';
 
-/** The request is a flag that makes the member hold back its clients' writes for `HOLD_MS`. */
+/**
+ * The call that asks a member for its frontier and digest. The request is a flag that makes the member hold back its
+ * clients' writes for `HOLD_MS`.
+ */
 const TOPIC = 'replica-digest';
 const HOLD_MS = 500;
 const RETRY_MS = 100;
-/** Members that keep writing never have the same writes, so the later attempts hold them back. */
+/**
+ * The attempts during which clients may still write. Members that keep accepting writes never have the same writes, so
+ * later attempts hold the writes back.
+ */
 const FREE_ATTEMPTS = 3;
 const MAX_HOLD_MS = 3_000;
 
@@ -23,6 +29,7 @@ interface Replica {
 
 type ComparedReplicas = Pick<Round, 'digests' | 'problems'>;
 
+/** Whether a member's mechanism can report a digest of its own state. */
 export function hasReplicaDigest({ descriptor, deps }: EpochMember): boolean {
   return descriptor.capabilities.continues !== undefined && acceptsRequests(deps.plugin);
 }
@@ -57,7 +64,7 @@ export class ReplicaComparison {
     }
   }
 
-  /** Adds the members that do not answer to `problems`. */
+  /** Reads the replica of each member. Adds the members that do not answer to `problems`. */
   async #readAll(ids: readonly NodeId[], holds: boolean, problems: Map<NodeId, string>): Promise<Map<NodeId, Replica>> {
     const { self, calls } = this.#context;
     const read = async (id: NodeId): Promise<Replica> =>

@@ -15,7 +15,7 @@ const FIRST_PASS_MS = 5000;
 const MIN_REST_MS = 30_000;
 const REST_FACTOR = 4;
 
-/** The finding for a pass that could not finish. */
+/** The file name in the finding for a pass that could not finish. */
 const DATA_DIRECTORY = '.';
 
 /** Reads every file of the node again and again, to find damage in data that no request reads. */
@@ -128,7 +128,7 @@ export class Scrubber {
     }
   }
 
-  /** The storage repairs what it can, and reports the rest in every pass. */
+  /** Scrubs the files outside `state/`. The storage repairs what it can, and reports the rest in every pass. */
   async *#fileSteps(): AsyncGenerator<number> {
     const { findings } = this.#context;
     const unrepaired = new Set<string>();

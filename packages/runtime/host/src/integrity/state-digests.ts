@@ -29,7 +29,8 @@ export class StateDigests {
   }
 
   /**
-   * Returns null if the node has passed the position, or does not reach it in time.
+   * Resolves to the digest at a position. The result is null if the node has passed the position, or does not reach it
+   * in time.
    *
    * @throws HS-2020 if the node has no state to compare.
    */
@@ -71,7 +72,10 @@ export class StateDigests {
   }
 }
 
-/** Captures the state before its first `await`. The store's open segment links to all earlier ones by hash. */
+/**
+ * Hashes the state, which it captures before the first `await`. For the built-in store, hashing the open segment is
+ * enough, because that segment links to all earlier segments by hash.
+ */
 async function digestOf({ state, snapshots }: EpochMember): Promise<StateDigest> {
   const began = performance.now();
   const { machine } = state;

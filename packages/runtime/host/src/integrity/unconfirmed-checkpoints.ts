@@ -7,8 +7,9 @@ const CONFIRMATION_MS = 2000;
 interface Entry {
   readonly checkpoint: Checkpoint;
   readonly release: () => void;
-  /** Infinity once it has been reported as overdue. */
-  overdueAt: number;
+  readonly overdueAt: number;
+  /** Whether `takeOverdue` has reported this checkpoint. */
+  isReported: boolean;
 }
 
 /** The checkpoints of this node that no peer is known to share yet, oldest first. */
@@ -33,15 +34,20 @@ export class UnconfirmedCheckpoints {
   /** Resolves when the checkpoint is released. */
   add(checkpoint: Checkpoint): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    this.#entries.push({ checkpoint, release: resolve, overdueAt: performance.now() + CONFIRMATION_MS });
+    this.#entries.push({
+      checkpoint,
+      release: resolve,
+      overdueAt: performance.now() + CONFIRMATION_MS,
+      isReported: false,
+    });
     this.#release(this.size - this.#limit);
     return promise;
   }
 
   /** Whether a checkpoint has become overdue since the last call. */
   takeOverdue(): boolean {
-    const overdue = this.#entries.filter(({ overdueAt }) => overdueAt <= performance.now());
-    for (const entry of overdue) entry.overdueAt = Number.POSITIVE_INFINITY;
+    const overdue = this.#entries.filter(({ overdueAt, isReported }) => !isReported && overdueAt <= performance.now());
+    for (const entry of overdue) entry.isReported = true;
     return overdue.length > 0;
   }
 

@@ -11,6 +11,7 @@ const TOPIC = 'moving the leader';
 /** How long an election or an authorized move may take. */
 const MOVE_MS = 10_000;
 
+/** Who leads, and who would follow. */
 export interface LeaderStatus {
   readonly mode: LeaderMode;
   readonly leader: NodeId | null;
@@ -18,6 +19,7 @@ export interface LeaderStatus {
   readonly successor: NodeId | null;
 }
 
+/** The result of a leadership transfer. */
 export interface LeaderMove {
   readonly previous: NodeId;
   readonly leader: NodeId;
@@ -33,7 +35,7 @@ export interface LeadershipNode {
   until(condition: () => boolean, timeoutMs: number): Promise<boolean>;
 }
 
-/** A member's word that its operator has asked for another leader. It holds for one term. */
+/** A member's statement that its operator has asked for another leader. The statement is valid for one term. */
 interface MoveRequest {
   readonly epoch: number;
   readonly term: number;
@@ -109,7 +111,7 @@ export class Leadership {
     this.#requireHealthy(to);
 
     const request = { epoch, term, to };
-    // The leader hears last, because the others accept the request only while its term lasts.
+    // The leader is told last, because the others accept the request only while its term lasts.
     await Promise.allSettled(this.#skipped(leader, to).map((id) => this.#send(id, request)));
     await this.#send(leader, request);
     if (!this.#isAuthorized(leader, to, [node.id])) await this.#awaitAuthorization(request);
@@ -163,7 +165,10 @@ export class Leadership {
     if (member.state !== 'up') throw unfit(`Node ${name} cannot lead, because its state is "${member.state}".`);
   }
 
-  /** A leader needs nobody's consent to a move in which no other member has to resign. */
+  /**
+   * Whether enough members have asked for the move. A leader needs nobody's consent to a move in which no other member
+   * has to resign.
+   */
   #isAuthorized(leader: NodeId, to: NodeId, askers: readonly NodeId[]): boolean {
     const isOwnChoice = leader === this.#node.id && askers.includes(leader) && this.#skipped(leader, to).length === 0;
     return isOwnChoice || canMoveLeader(this.#model, leader, askers);

@@ -1,4 +1,4 @@
-/** @file Who leads, who is next, and whose word moves the leadership. */
+/** @file Who leads, who is next, and which members can move the leadership. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import { canAuthorize, type FaultModel } from '../epoch/fault-model.ts';
@@ -25,7 +25,11 @@ export function leaderModeOf({ capabilities }: Descriptor, status: Status | null
   return capabilities.transfer === true || capabilities.resign === true ? 'movable' : 'fixed';
 }
 
-/** @throws HS-2019 unless the leader can be moved. */
+/**
+ * Checks that a mechanism's leader can be moved.
+ *
+ * @throws HS-2019 unless the leader can be moved.
+ */
 export function requireMovable(mechanism: string, mode: LeaderMode): void {
   if (mode === 'movable') return;
   throw new HyperSyncError(codes.unsupportedOperation, `Mechanism "${mechanism}" ${IMMOVABLE[mode]}.`, {
@@ -41,8 +45,9 @@ export function lineOfSuccession({ members }: Pick<FaultModel, 'members'>, leade
 }
 
 /**
- * Whether the word of these members moves the leadership. That of the leader alone does if no other member can be
- * faulty together with it. It then loses the leadership to an honest member, and with it the right to ask again.
+ * Whether the requests of these members are enough to move the leadership. The leader's request alone is enough if the
+ * fault model rules out that the leader and another member are both faulty. A faulty leader then loses the leadership
+ * to an honest member, and so cannot ask again.
  */
 export function canMoveLeader(model: FaultModel, leader: NodeId, askers: readonly NodeId[]): boolean {
   if (canAuthorize(model, askers)) return true;

@@ -16,12 +16,16 @@ import {
 import { peerOf, reportersOf } from './peer.ts';
 import { basePhase, updateMemory, type Draft, type Lifecycle } from './state.ts';
 
-/** With `replaced`, another storage ID has taken the place of the one with which the node has been voting. */
+/**
+ * Whether a node may enter an epoch. `replaced` means that the epoch names another storage ID for a node that is still
+ * voting.
+ */
 type Entry = 'allowed' | 'refused' | 'replaced';
 
 /**
- * Judges whether a node may enter a later epoch that lists it. This alone keeps a blank node from voting as its former
- * self. The peers check it too, but only those that have met the former storage ID.
+ * Judges whether a node may enter a later epoch that lists it. This check keeps a node that has lost its data from
+ * voting in an epoch in which it has voted before. Peers check the storage ID too, but they can do so only if they have
+ * seen the former ID.
  */
 export function judgeEntry(node: Lifecycle, epoch: Epoch): Entry {
   if (node.setup.identity === null) return 'allowed';
@@ -36,7 +40,10 @@ export function judgeEntry(node: Lifecycle, epoch: Epoch): Entry {
   return acceptsAnyStorageId(node, epoch) ? 'allowed' : 'refused';
 }
 
-/** Whether a later epoch lists the node's name with another key than both its own epoch and its cluster file. */
+/**
+ * Whether another node has taken over this node's name. That is the case if a later epoch lists the name with a signing
+ * key that is in neither this node's epoch nor its cluster file.
+ */
 export function hasSuccessorIn(node: Lifecycle, epoch: Epoch): boolean {
   if (node.epoch === null || isUnfounded(node, node.epoch.record)) return false;
   const keyIn = ({ members }: Pick<Epoch, 'members'>): string =>
@@ -45,7 +52,7 @@ export function hasSuccessorIn(node: Lifecycle, epoch: Epoch): boolean {
   return !own.includes('') && keyIn(epoch) !== '' && !own.includes(keyIn(epoch));
 }
 
-/** Whether an epoch takes any storage ID of this node, and none seems to have entered it. */
+/** Whether the epoch names no storage ID for this node, and nothing suggests that the node has entered it before. */
 function acceptsAnyStorageId(node: Lifecycle, epoch: Epoch): boolean {
   if (hasIdentity(epoch) && epoch.number !== foundingEpochOf(epoch)) return false;
   // A peer on an old copy may not know that this node has entered the epoch, so its lack of objection proves nothing.
@@ -55,7 +62,7 @@ function acceptsAnyStorageId(node: Lifecycle, epoch: Epoch): boolean {
   return epoch.number > lastEpochOf(node) && !isCredible(node, objectingPeers);
 }
 
-/** Puts an epoch into the cluster file. That precedes the node's first vote in it. */
+/** Records an epoch in the cluster file. The file must be durable before the node first votes in that epoch. */
 export function remember(node: Draft, { number: epoch, mechanism, members, clusterId }: Epoch): void {
   const { storageId, clusterId: founded } = node.memory.identity;
   const cluster = { clusterId: clusterId ?? founded, storageId, epoch, mechanism, members };
@@ -69,7 +76,7 @@ export function remember(node: Draft, { number: epoch, mechanism, members, clust
 export function isOldCopy({ setup, memory: { cluster, identity } }: Lifecycle, epoch: Epoch): boolean {
   if (cluster === null || cluster.epoch <= epoch.number || cluster.storageId === '') return false;
   const isOwnCluster = cluster.clusterId !== null && cluster.clusterId === (epoch.clusterId ?? identity.clusterId);
-  // Nobody else has a newer state of a cluster of one.
+  // In a cluster with one member, no peer could have a newer state.
   const hasOthers = cluster.members.some(({ id }) => id !== setup.self);
   return hasOthers && (isOwnCluster || cluster.storageId === identity.storageId);
 }

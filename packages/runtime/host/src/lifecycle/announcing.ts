@@ -28,6 +28,7 @@ import { REALARM_MS, REPEAT_MS, STEADY_MS } from './timeouts.ts';
 type ReceiverPart = Pick<IdentityReport, 'expected' | 'refusal' | 'hasQuorum'>;
 type CommonPart = Omit<IdentityReport, keyof ReceiverPart>;
 
+/** Sends this node's report to a peer, even if the report has not changed. */
 export function sendReport(node: Draft, to: NodeId): void {
   if (node.setup.identity === null) return;
   const common = commonPartOf(node);
@@ -35,6 +36,7 @@ export function sendReport(node: Draft, to: NodeId): void {
   send(node, to, { ...common, ...own }, textOf(JSON.stringify(common), own));
 }
 
+/** Sends each connected peer the node's report if it has changed or is due again, and logs new problems. */
 export function announceChanges(node: Draft): void {
   if (node.setup.identity === null) return;
   const [peers, common] = [connectedOf(node), commonPartOf(node)];
@@ -43,7 +45,7 @@ export function announceChanges(node: Draft): void {
     const { sentReport: sent, report } = peerOf(node, id);
     const own = partFor(node, id, common);
     const text = textOf(commonText, own);
-    // While both vote, neither is waiting for a report.
+    // Two voters repeat their reports less often, because neither is waiting for the other.
     const repeatMs =
       common.phase === 'voting' && report?.phase === 'voting' ? intervalFor(peers.length, REPEAT_MS) : REPEAT_MS;
     if (sent?.text !== text || node.facts.now - sent.at >= repeatMs) send(node, id, { ...common, ...own }, text);
@@ -82,7 +84,7 @@ function commonPartOf(node: Lifecycle): CommonPart {
     asksToRejoin: signature !== null,
     signature: signature ?? '',
     supported: supportedBy(node),
-    // The facts precede the event, which may have ended the node's vote.
+    // The facts were gathered before the event, and the event may have ended the node's right to vote.
     isReady: facts.isReady && votes(node),
   };
 }

@@ -11,24 +11,30 @@ export interface Ballot {
 /** The encoded genesis of the epoch that continues the current one, or `SEAL`. */
 export type Ending = Uint8Array;
 
-/** The epoch is not continued. The mechanism seals it, and chooses among the stop signs itself. */
+/**
+ * The ending that means that the epoch is not continued. The mechanism then seals the epoch, and chooses a stop sign by
+ * itself.
+ */
 export const SEAL: Ending = new Uint8Array();
 
 export const isSeal = (ending: Ending): boolean => ending.length === 0;
 
-/** What a member has promised and accepted in one epoch. It is durable before anybody learns of it. */
+/** What a member has promised and accepted in one epoch. The member stores its vote before it tells a peer. */
 export interface Vote {
   readonly promised: Ballot;
   readonly accepted: { readonly ballot: Ballot; readonly ending: Ending } | null;
-  /** The member has handed over its writes, and takes no more in this epoch. */
+  /** Whether the member has handed its writes over to the others, and accepts no more writes in this epoch. */
   readonly isLeaving: boolean;
 }
 
+/** The vote of a member that has promised and accepted nothing. */
 export const NO_VOTE: Vote = { promised: { round: 0, proposer: '' }, accepted: null, isLeaving: false };
 
 const STEPS = ['prepare', 'accept', 'learn'] as const;
 
-/** A proposer's message. The answer is the receiver's vote. In `prepare`, the ending means nothing. */
+/**
+ * A proposer's message, which the receiver answers with its vote. The receiver ignores `ending` in the `prepare` step.
+ */
 export interface VoteRequest {
   readonly step: (typeof STEPS)[number];
   readonly epoch: number;
@@ -36,19 +42,20 @@ export interface VoteRequest {
   readonly ending: Ending;
 }
 
+/** Returns a negative number if `a` is the earlier ballot, a positive number if `b` is, and 0 if they are equal. */
 export function compareBallots(a: Ballot, b: Ballot): number {
   return a.round - b.round || Number(a.proposer > b.proposer) - Number(a.proposer < b.proposer);
 }
 
-/** Returns an acceptor's vote after a request. It is the same object if the request is outdated. */
+/** Returns an acceptor's vote after a request. If the request is outdated, the result is the same object as `vote`. */
 export function castVote(vote: Vote, { step, ballot, ending }: VoteRequest): Vote {
   if (step === 'learn' || compareBallots(ballot, vote.promised) < 0) return vote;
   return { ...vote, promised: ballot, ...(step === 'accept' && { accepted: { ballot, ending } }) };
 }
 
 /**
- * Whether these members may decide how the epoch ends. They are a majority, or all that remain once the operator has
- * declared the others lost.
+ * Whether the voters may decide how the epoch ends. They must be a majority, or else all members that the operator has
+ * not declared lost.
  */
 export function mayDecide({ members }: Epoch, voters: readonly NodeId[], lost: readonly NodeId[]): boolean {
   const voting = members.filter(({ id }) => voters.includes(id));
@@ -68,7 +75,11 @@ export function encodeVote({ promised, accepted, isLeaving }: Vote): Uint8Array 
   return writer.written();
 }
 
-/** @throws RangeError if the bytes are malformed. */
+/**
+ * Decodes the result of `encodeVote`.
+ *
+ * @throws RangeError if the bytes are malformed.
+ */
 export function decodeVote(bytes: Uint8Array): Vote {
   const reader = new AbiReader(bytes, true);
   return {
@@ -87,7 +98,11 @@ export function encodeVoteRequest({ step, epoch, ballot, ending }: VoteRequest):
   return writer.written();
 }
 
-/** @throws RangeError if the bytes are malformed. */
+/**
+ * Decodes the result of `encodeVoteRequest`.
+ *
+ * @throws RangeError if the bytes are malformed.
+ */
 export function decodeVoteRequest(bytes: Uint8Array): VoteRequest {
   const reader = new AbiReader(bytes, true);
   const step = STEPS[reader.byte()];

@@ -1,6 +1,7 @@
 /**
- * @file Brings a node that has missed the end of an epoch up to date. Nodes announce their epoch and the digest of its
- * genesis. When enough of them announce the same later one that one must be honest, the node downloads it.
+ * @file Brings a node that has missed the end of an epoch up to date. Each node announces its epoch and the digest of
+ * its genesis. A node downloads a later genesis once so many peers announce it that at least one of them must be
+ * honest.
  */
 import { backoffDelay } from '@hypersync/base/backoff';
 import type { NodeId } from '@hypersync/interface';
@@ -27,12 +28,14 @@ import { peerOf, peersWhere, updatePeer, type Announcement } from './peer.ts';
 import { votes, type Draft, type Lifecycle } from './state.ts';
 import { ANNOUNCE_MS, ASK_MS, BRIEF_ASK_MS, FIRST_RETRY_MS, GRACE_MS, MAX_RETRY_MS } from './timeouts.ts';
 
+/** Tells a peer this node's epoch, the digest of its genesis, and whether its mechanism is running. */
 export function announce(node: Draft, to: NodeId): void {
   const { facts, phase } = node;
   // A node that waits to be added would download this epoch's initial state, only to find that it is not a member.
   if (facts.prospective.includes(to) && (peerOf(node, to).announcement?.epoch ?? 0) === 0) return;
   const epoch = announcedEpochOf(node);
-  // Between two epochs no mechanism runs, but the member has lost nothing and is about to run the next.
+  // No mechanism runs between two epochs. The member still counts as running, because it is about to start the next
+  // epoch.
   const runs = facts.isRunning || (phase.kind === 'switching' && phase.step === 'loading' && votes(node));
   const message = { t: 'at', epoch, digest: epoch === 0 ? '' : node.epoch!.digest, runs } as const;
   updatePeer(node, to, { announcedAt: facts.now });
@@ -43,11 +46,12 @@ export function announceToAll(node: Draft): void {
   for (const { id } of node.facts.links) announce(node, id);
 }
 
-/** Whether a peer that is in another epoch should be told of this node's again. */
+/** Whether enough time has passed to announce this node's epoch to the peer again. */
 export function isAnnouncementDue(node: Lifecycle, peer: NodeId, now: number): boolean {
   return now - peerOf(node, peer).announcedAt >= ANNOUNCE_MS;
 }
 
+/** Records a peer's announcement, and answers a peer that is in an earlier epoch. */
 export function onAnnouncement(node: Draft, from: NodeId, announcement: Announcement): void {
   const { now } = node.facts;
   const epoch = announcedEpochOf(node);
@@ -58,7 +62,10 @@ export function onAnnouncement(node: Draft, from: NodeId, announcement: Announce
   if (mismatch === 'lost-data') node.effects.push({ kind: 'send', to: from, message: { t: 'data-lost', epoch } });
 }
 
-/** Call when the epoch that the node announces has changed. It drops what held only for the former one. */
+/**
+ * Drops the download and the conclusions about peers that held only for the former epoch. Call it when the epoch that
+ * the node announces has changed.
+ */
 export function restartCatchingUp(node: Draft): void {
   const epoch = announcedEpochOf(node);
   for (const [id, { announcement }] of node.peers) {
@@ -69,10 +76,14 @@ export function restartCatchingUp(node: Draft): void {
   node.effects.push({ kind: 'cancel-download' });
 }
 
-/** Downloads the latest genesis that the peers prove, or that of this epoch if a majority has another. */
+/**
+ * Starts to download the latest genesis that the peers have proven. If there is none, and a majority has started the
+ * current epoch from a different genesis, it downloads the majority's genesis.
+ */
 export function catchUp(node: Draft): void {
   const later = laterGenesisOf(node);
-  const digest = later === null ? majorityGenesisOf(node) : isGraceOver(node, later) ? later : null;
+  if (later !== null && !isGraceOver(node, later)) return;
+  const digest = later ?? majorityGenesisOf(node);
   if (digest === null) return;
   const known = node.download?.digest === digest ? node.download : null;
   if (known !== null && node.facts.now < (known.retryAt ?? Number.POSITIVE_INFINITY)) return;
@@ -80,7 +91,10 @@ export function catchUp(node: Draft): void {
   node.effects.push({ kind: 'download', digest, isCorrection: later === null });
 }
 
-/** Call when the node cannot use the genesis. Every peer would send the same, and the reason may be temporary. */
+/**
+ * Schedules another download of a genesis that the node could not use. Trying another peer at once would not help,
+ * because every peer sends the same bytes. The cause may be temporary, though.
+ */
 export function retryDownloadLater(node: Draft): void {
   if (node.download === null) return;
   const { digest, attempts } = node.download;
@@ -89,9 +103,11 @@ export function retryDownloadLater(node: Draft): void {
 }
 
 /**
- * Whether the peers have proven a later epoch, or refuse this node in one. A proof stays when they become unreachable.
- * A genesis that the node cannot use proves nothing against a quorum that is still in this epoch, so one corrupt member
- * cannot stop the others.
+ * Whether the peers have proven a later epoch, or refuse this node in a later epoch. The proof still counts if those
+ * peers become unreachable.
+ *
+ * A genesis that the node could not use does not count while a quorum stays in the current epoch. Otherwise a single
+ * corrupt member could stop all others.
  */
 export function hasMissedEpoch(node: Lifecycle): boolean {
   if (isRefusedByLaterEpoch(node)) return true;
@@ -102,8 +118,10 @@ export function hasMissedEpoch(node: Lifecycle): boolean {
 }
 
 /**
- * Call when the node has resumed a stored epoch. Being able to commit does not show that this epoch is the latest, if
- * the node needs no quorum or a forced recovery has left a quorum out. Neither is possible under a Byzantine mechanism.
+ * Makes a restarted node hold its clients' requests back until the peers have announced their epochs.
+ *
+ * The ability to commit does not prove that the stored epoch is the latest: the mechanism may need no quorum, or a
+ * forced recovery may have left a whole quorum behind. Neither case can occur under a Byzantine mechanism.
  */
 export function startAsking(node: Draft): void {
   const { descriptor } = node.epoch!;
@@ -111,18 +129,21 @@ export function startAsking(node: Draft): void {
     node.asksUntil = node.facts.now + (commitsLocally(descriptor) ? BRIEF_ASK_MS : ASK_MS);
 }
 
-/** A restarted member stops asking when each peer has announced its epoch, is not running, or has had its time. */
+/** Ends the wait of a restarted member once every peer has announced its epoch or is down, or the time is up. */
 export function finishAsking(node: Draft): void {
   if (node.asksUntil === null) return;
   const isSilent = (id: NodeId): boolean => peerOf(node, id).announcement === null && !isPortClosed(node, id);
   if (node.facts.now >= node.asksUntil || !othersOf(node).some(isSilent)) node.asksUntil = null;
 }
 
-/** Returns the digest of the latest epoch after this node's own that one of `sources` has, and the peers prove. */
+/**
+ * Returns the digest of the latest proven genesis that one of `sources` announces, or null if none is later than this
+ * node's epoch.
+ */
 export function laterGenesisOf(node: Lifecycle, sources = connectedOf(node)): string | null {
   const ahead = sources.filter((id) => peerOf(node, id).aheadSince !== null && isOwnCluster(node, id));
   const announced = ahead.map((id) => peerOf(node, id).announcement!);
-  // Members of one epoch can have different initial states. A download in progress then goes on.
+  // Members of one epoch can have different initial states. Among those, the download in progress is preferred.
   const rank = ({ epoch, digest }: Announcement): number => 2 * epoch + Number(digest === node.download?.digest);
   const latestFirst = new Set(announced.sort((a, b) => rank(b) - rank(a)).map(({ digest }) => digest));
   return latestFirst.values().find((digest) => isProof(node, announcersOf(node, digest))) ?? null;
@@ -135,7 +156,10 @@ export function announcersOf(node: Lifecycle, digest: string): readonly NodeId[]
   return all.toSorted((a, b) => Number(connected.includes(b)) - Number(connected.includes(a)));
 }
 
-/** Whether nothing suggests that a peer has another cluster. An operator may add a blank node to any. */
+/**
+ * Whether a peer seems to belong to this node's cluster. A blank node accepts any cluster, because an operator may add
+ * it to a new one.
+ */
 export function isOwnCluster(node: Lifecycle, id: NodeId): boolean {
   return !isMisconfigured(node, id) && (!isForeign(node, id) || statusOf(node) === 'blank');
 }
@@ -149,7 +173,11 @@ function isProof(node: Lifecycle, announcers: readonly NodeId[]): boolean {
   return isCredible(node, related);
 }
 
-/** A node without an epoch has none to finish. It waits only for a member of whose state it has a copy. */
+/**
+ * Whether the node has had its time to finish its epoch by itself. A node that waits for admission has no epoch to
+ * finish. If that node has fetched a copy of a member's state, it waits for that member, which can send the genesis as
+ * a small delta.
+ */
 function isGraceOver(node: Lifecycle, digest: string): boolean {
   const { now, copySources } = node.facts;
   if (copySources.length === 0 && awaitsAdmission(node)) return true;

@@ -6,13 +6,14 @@ import type { ClusterMember, EpochEntry, Genesis } from '../epoch/epoch.ts';
 import type { IdentityChange, Readmission } from '../epoch/identity.ts';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
 
+/** An action that `step` asks the runner to carry out. */
 export type Effect =
   | { readonly kind: 'send'; readonly to: NodeId; readonly message: PeerMessage }
-  /** Make this message precede all later ones, on every connection. */
+  /** Send this handshake before all later messages, on every connection. */
   | { readonly kind: 'greet'; readonly message: PeerMessage }
-  /** The nodes to connect to have changed, or what to tell them in a call. */
+  /** Update the connections, because the list of peers or the content of the node's calls has changed. */
   | { readonly kind: 'connect' }
-  /** Change the data directory's record. The log acknowledges no write before the change is durable. */
+  /** Store the data directory's identity. The log acknowledges no further write until this change is durable. */
   | { readonly kind: 'set-identity'; readonly identity: StoredIdentity }
   | { readonly kind: 'set-seen'; readonly seen: SeenStorageIds }
   /** Make the latest `memory` durable. The result is `saved`. */
@@ -26,9 +27,11 @@ export type Effect =
       readonly storageId: string;
       readonly signature: string;
     }
-  /** Look for writes that only this node has, and keep its files aside if it has none. The result is `inspected`. */
+  /**
+   * Look for writes that only this node has. If there are none, move the log's files aside. The result is `inspected`.
+   */
   | { readonly kind: 'inspect-log' }
-  /** Download this genesis in place of any other. The result is `downloaded` or `genesis-unusable`. */
+  /** Download this genesis, and cancel any other download. The result is `downloaded` or `genesis-unusable`. */
   | { readonly kind: 'download'; readonly digest: string; readonly isCorrection: boolean }
   | { readonly kind: 'cancel-download' }
   /** Offer the first epoch of the configuration. */
@@ -44,7 +47,7 @@ export type Effect =
   | { readonly kind: 'deliver-early' }
   /** Stop the mechanism for the rest of its epoch. */
   | { readonly kind: 'retire'; readonly reason: HyperSyncError }
-  /** Ask the members for an epoch with these storage IDs. It is repeated until the present epoch has ended. */
+  /** Ask the members for an epoch with these storage IDs. The effect recurs until the present epoch has ended. */
   | { readonly kind: 'readmit'; readonly readmission: Readmission }
   | { readonly kind: 'report'; readonly error: HyperSyncError }
   | { readonly kind: 'log'; readonly change: IdentityChange };

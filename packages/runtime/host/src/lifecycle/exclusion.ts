@@ -1,4 +1,6 @@
-/** @file The ways in which a node ends up out of its cluster. It then serves no clients, but stays connected. */
+/**
+ * @file The ways in which a node is excluded from its cluster. An excluded node serves no clients, but stays connected.
+ */
 import type { HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { parseNonMember } from '@hypersync/network';
@@ -22,14 +24,17 @@ import {
 } from './state.ts';
 import { REFUSAL_MS } from './timeouts.ts';
 
-/** A node that has the wrong cluster or the wrong state must not even vote, so its mechanism stops. */
+/**
+ * Excludes the node. If it has the wrong cluster or the wrong state, it must not vote either, so its mechanism is
+ * stopped.
+ */
 export function exclude(node: Draft, cause: ExclusionCause, error: HyperSyncError): void {
   moveTo(node, { kind: 'excluded', cause, error, from: basePhase(node) });
   if (cause === 'superseded' || cause === 'diverged') node.effects.push({ kind: 'retire', reason: error });
   node.effects.push({ kind: 'report', error });
 }
 
-/** Call when the cluster has begun an epoch without this node. The removal is durable before it is reported. */
+/** Handles an epoch that the cluster has begun without this node. The node stores its removal before it reports it. */
 export function leave(node: Draft, genesis: Genesis): void {
   const { epoch, phase, setup } = node;
   if (epoch === null || (phase.kind === 'excluded' && phase.cause === 'removed')) return;
@@ -38,14 +43,17 @@ export function leave(node: Draft, genesis: Genesis): void {
   moveTo(node, { kind: 'leaving', error: removedError(setup.self, number, genesis), from: phase });
 }
 
-/** Call when a peer has connected, disconnected or refused this node. */
+/**
+ * Schedules the judgement of a peer's refusal. Call it when a peer has connected, disconnected or refused this node.
+ */
 export function noteRefusal(node: Draft, link: Link): void {
   const { phase, epoch, facts } = node;
   // A peer that accepts this node shows that it has not been removed after all.
   if (link.connected && phase.kind === 'excluded' && phase.cause === 'presumed') moveTo(node, phase.from);
   if (link.connected || epoch === null || !isRefusal(node, link)) return;
-  // The node must stop at once if it could still acknowledge writes that never reach the cluster. It can if it needs no
-  // quorum, or if a forced recovery has left a quorum behind. Only a recovery advances the epoch number that far.
+  // The node must stop at once if it could still acknowledge writes that never reach the cluster. That is possible if
+  // its mechanism needs no quorum, or if a forced recovery has left a quorum behind. Only a recovery advances the epoch
+  // number by `EPOCH_JUMP`.
   const isRecovery = (parseNonMember(link).epoch ?? 0) >= epoch.record.number + EPOCH_JUMP;
   const mayCommit = isRecovery || (commitsLocally(epoch.descriptor) && !facts.isEnding);
   const isUrgent = mayCommit && isRefusedByLaterEpoch(node, [link]);
@@ -68,8 +76,11 @@ export function judgeRefusals(node: Draft): void {
 }
 
 /**
- * A peer proves that its cluster is the older one by knowing an earlier storage ID of this node. That does not count
- * after a rebuild: if this cluster has a member of its own under the peer's name, or has forgotten the older one.
+ * Stops this node if its cluster was founded under the names of an older cluster. A peer proves that its cluster is the
+ * older one by knowing an earlier storage ID of this node.
+ *
+ * Such a peer is ignored after the operator has rebuilt the cluster on purpose. A rebuild shows in two ways: this
+ * cluster has its own member under the peer's name, or this node was told to forget the peer's cluster.
  */
 export function checkForOlderCluster(node: Draft): void {
   const { record, descriptor } = node.epoch!;
@@ -92,7 +103,10 @@ export function checkForOlderCluster(node: Draft): void {
   exclude(node, 'superseded', exclusionError(node.setup.self, 'superseded'));
 }
 
-/** Returns the peers that are left over from a cluster which the operator gave up, unless they are its majority. */
+/**
+ * Returns the peers from a cluster that the operator has told this node to forget. Returns none if those peers are a
+ * majority of that cluster.
+ */
 function formerClusterPeersOf(node: Lifecycle): readonly NodeId[] {
   const forgotten = node.setup.identity?.clusterFile.forgotten ?? null;
   if (forgotten === null) return [];

@@ -5,6 +5,7 @@ import type { NodeId } from '@hypersync/interface';
 import { hasIdentity, type IdentityAlarm, type RejoinRefusal } from '../epoch/identity.ts';
 import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import type { Condition } from '../health/health.ts';
+import { refusalCodeOf } from '../primitives/link-problems.ts';
 import type { TransferProgress } from '../transfer/progress.ts';
 import { hasMissedEpoch, isOwnCluster, laterGenesisOf } from './catching-up.ts';
 import { waitingError } from './errors.ts';
@@ -95,7 +96,10 @@ export function waitingErrorOf(node: Lifecycle, transfer: TransferProgress | nul
   return waitingError(`Node "${self}" is waiting for its state transfer (${percent}%).`, reason !== null);
 }
 
-/** Returns null for a node that takes part, and for a new one that waits to be added. */
+/**
+ * Returns why the node does not vote, with the operator's next step. Returns null for a node that votes, and for a new
+ * node that waits to be added.
+ */
 export function explainWaiting(node: Lifecycle): string | null {
   const { self, identity } = node.setup;
   if (identity === null) return null;
@@ -132,7 +136,7 @@ function nextStep(node: Lifecycle): string {
   const { links } = node.facts;
   const refusal = links.map(({ id }) => peerOf(node, id).report?.refusal).find((one) => one != null);
   if (refusal != null) return explainRefusal(refusal, node.setup.self);
-  if (links.some(({ problem }) => problem?.startsWith(codes.duplicateProcess) === true))
+  if (links.some(({ problem }) => refusalCodeOf(problem) === codes.duplicateProcess))
     return explainRefusal('duplicate', node.setup.self);
 
   const unproven = unprovenPeers(node);
@@ -140,7 +144,7 @@ function nextStep(node: Lifecycle): string {
     return `Some nodes (${unproven.join(', ')}) claim a later epoch, but too few of the members that it knows confirm that. ${unprovenEpochSteps()}.`;
   const [intact, connected] = [intactPeersOf(node), connectedOf(node)];
   if (meetsOnlyOtherCluster(node)) return joinOtherCluster();
-  const isRefused = links.some(({ problem }) => problem?.startsWith(codes.peerNotAMember) === true);
+  const isRefused = links.some(({ problem }) => refusalCodeOf(problem) === codes.peerNotAMember);
   if ((isRefused && connected.length === 0) || isRefusedByLaterEpoch(node))
     return `The members do not list it. To make it a member, ${steps().admit}. To retire it, ${steps().retire}.`;
   if (intact.length > 0 && intact.every((id) => peerOf(node, id).report?.clusterId == null) && hasQuorum(node))
@@ -150,14 +154,20 @@ function nextStep(node: Lifecycle): string {
   return quorumStep(node);
 }
 
-/** Without a quorum, raising the feature version needs the writes of every member, and so of this node too. */
+/**
+ * Returns the advice for a cluster below feature version 4. Under a mechanism without a quorum, raising the version is
+ * no option, because it needs the writes of every member, including this node.
+ */
 function stepWithoutIdentity(node: Lifecycle): string {
   if (commitsLocally(knownClusterOf(node).descriptor))
     return 'That needs feature version 4. Add a node with a new name, and remove this one with --allow-weaker.';
   return 'That needs feature version 4. Upgrade every member, and run hypersync feature-version raise on another one, which readmits it. Or add a node with a new name, and remove this one.';
 }
 
-/** The members' reports take precedence, because a node without its data may have an outdated list of them. */
+/**
+ * Whether the members that have their data are a quorum. Their own reports take precedence, because a node without data
+ * may have an outdated list of members.
+ */
 function hasQuorum(node: Lifecycle): boolean {
   const intact = intactPeersOf(node);
   const answers = intact.flatMap((id) => peerOf(node, id).report?.hasQuorum ?? []);
@@ -187,7 +197,10 @@ function lastResort(node: Lifecycle): string {
   return `recover from a member that has its data: ${steps().recover(survivor)}. This node then joins by itself. If there is no such member, ${rebuild(node)}`;
 }
 
-/** Members that are no majority can start an epoch only without all the others, and so without this node too. */
+/**
+ * Returns the advice to remove this node and add it again. A minority can start an epoch only by removing all members
+ * without data, which includes this node.
+ */
 function removeAndAdd(node: Lifecycle): string {
   const { self } = node.setup;
   const intact = intactPeersOf(node);
@@ -212,7 +225,10 @@ export function absenceOf(node: Lifecycle, id: NodeId): string | null {
   return announcement?.runs === false ? 'its mechanism is not running, or it is still fetching the state' : null;
 }
 
-/** Returns why a participating peer does not count toward this node's quorum, by what it has announced; or null. */
+/**
+ * Returns why a peer does not count toward this node's quorum, according to the peer's announcements; null if it
+ * counts.
+ */
 export function conditionOf(node: Lifecycle, id: NodeId): Condition | null {
   const { report, announcement } = peerOf(node, id);
   if (report?.lacksWrites === true) return { state: 'behind', problem: 'it is fetching the state from its peers' };
@@ -234,8 +250,8 @@ function identityProblem(node: Lifecycle, id: NodeId): string | null {
 }
 
 /**
- * Returns the peers that keep claiming a later epoch, which too few known members confirm. The claim of a known or a
- * removed member does not count while a quorum stays in this epoch. The node's own weight alone is no such quorum.
+ * Returns the peers that keep claiming a later epoch which too few known members confirm. The claim of a current or
+ * removed member is ignored while a quorum stays in this epoch. Such a quorum must include at least one peer.
  */
 function unprovenPeers(node: Lifecycle): readonly NodeId[] {
   const { now } = node.facts;
@@ -247,7 +263,7 @@ function unprovenPeers(node: Lifecycle): readonly NodeId[] {
   const ahead = peersWhere(node, ({ callerAddress, aheadSince, refusedSince, report }, id) => {
     if (isSteady(refusedSince)) return !hasQuorumOf(connected);
     if (!isSteady(aheadSince) || !connected.includes(id) || !isOwnCluster(node, id)) return false;
-    // A member that is not ready may only be waiting for those that would confirm its claim.
+    // A member that is not ready may merely be waiting for the members that would confirm its claim.
     const isServingWithout = report?.isReady === true && lastEpochOf(node) > 0 && !isConfirmed;
     return callerAddress !== null || isServingWithout;
   });

@@ -7,6 +7,7 @@ import type { NodeId } from '@hypersync/interface';
 import { compareBallots, decodeVote, type Ballot, type Vote } from './ballots.ts';
 import { isRandomId } from '../epoch/identity.ts';
 
+/** What one founder knows about the votes of all founders. */
 export interface Votes {
   readonly self: NodeId;
   /** The last known vote of each founder, including this one. */
@@ -14,7 +15,7 @@ export interface Votes {
   readonly isQuorum: (founders: readonly NodeId[]) => boolean;
 }
 
-/** Returns null if the text is not a vote on a cluster ID. */
+/** Decodes a vote from hex. Returns null if the text is not a vote on a cluster ID. */
 export function parseVote(hex: string): Vote | null {
   try {
     const vote = decodeVote(Buffer.from(hex, 'hex'));
@@ -25,6 +26,7 @@ export function parseVote(hex: string): Vote | null {
   }
 }
 
+/** Returns the cluster ID that a founder has accepted, or null if it has accepted none. */
 export function acceptedId({ accepted }: Vote): string | null {
   return accepted === null ? null : toHex(accepted.ending);
 }
@@ -38,7 +40,10 @@ export function chosenId({ self, votes, isQuorum }: Votes): string | null {
   return isQuorum(agreeing.map(([id]) => id)) ? acceptedId(own) : null;
 }
 
-/** Returns this founder's vote after it has reacted to the others. It is the same object if there is nothing to do. */
+/**
+ * Returns this founder's vote after it has reacted to the others. If there is nothing to do, the result is the same
+ * object as before.
+ */
 export function nextVote({ self, votes, isQuorum }: Votes, newId: () => Uint8Array): Vote {
   const own = votes.get(self)!;
   const promised = highestBallot(votes);

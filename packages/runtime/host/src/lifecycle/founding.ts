@@ -1,6 +1,7 @@
 /**
- * @file Decides what a node with an empty data directory and no cluster file does. It first asks its peers. If none
- * knows of a cluster, a quorum of founders chooses an ID. Otherwise it takes its place only if nobody has used that.
+ * @file Decides what a node with an empty data directory and no cluster file does. The node first asks its peers. If no
+ * peer knows of a cluster, a quorum of founders chooses a cluster ID. If the cluster exists, the node joins the first
+ * epoch only if no earlier data directory has voted there under its name.
  */
 import { toHex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
@@ -26,10 +27,18 @@ import { withdraw } from './rejoining.ts';
 import { moveTo, updateIdentity, votes, type Draft, type Founding, type Lifecycle } from './state.ts';
 import { ASK_MS, BALLOT_MS, BRIEF_LISTEN_MS, FOUNDING_MS, LISTEN_MS } from './timeouts.ts';
 
-/** With `too-late`, the cluster exists, and must admit this node before it votes. */
+/** The round from which a founder's delay before a ballot stops growing. */
+const MAX_BACKOFF_ROUNDS = 10;
+
+/**
+ * The result of looking for the cluster. `too-late` means that the cluster exists, and must admit this node before the
+ * node may vote.
+ */
 type Outcome = 'pending' | 'too-late' | { readonly clusterId: string };
 
-/** Takes the next steps that the peers' reports allow. A node that needs no quorum does so while it votes. */
+/**
+ * Takes the next steps that the peers' reports allow. A node whose mechanism needs no quorum already votes meanwhile.
+ */
 export function advanceFounding(node: Draft): void {
   const outcome = findCluster(node);
   if (outcome === 'too-late') return withdraw(node);
@@ -62,8 +71,9 @@ export function isAboutToVote(node: Lifecycle): boolean {
 }
 
 /**
- * Whether any peer says that the cluster has been founded. That is reason enough not to found another. A node that
- * votes in the first epoch expects peers to have lost data of that epoch.
+ * Whether any peer indicates that the cluster has been founded. One such peer is enough to keep this node from founding
+ * a second cluster. If this node already votes in the first epoch, a peer that has lost data of that epoch is no such
+ * sign.
  */
 export function hasSignsOfCluster(node: Lifecycle): boolean {
   const knowing = reportersOf(node, (report) => {
@@ -73,7 +83,9 @@ export function hasSignsOfCluster(node: Lifecycle): boolean {
   return knowing.length > 0 || node.facts.links.some((link) => (parseNonMember(link).epoch ?? 0) > 1);
 }
 
-/** Returns the node's durable vote on the cluster's ID. Only that may reach the other founders. */
+/**
+ * Returns the node's durable vote on the cluster's ID. The other founders must never see a vote that is not durable.
+ */
 export function foundingVoteOf({ saved: { identity } }: Lifecycle): Vote {
   return (identity.foundingVote === null ? null : parseVote(identity.foundingVote)) ?? NO_VOTE;
 }
@@ -147,7 +159,7 @@ function isBallotDue(node: Draft): boolean {
     return false;
   }
   // The delay grows with the round, so that slow disks get their time.
-  const turns = present.sort().indexOf(setup.self) + Math.min(foundingVoteOf(node).promised.round, 10);
+  const turns = present.sort().indexOf(setup.self) + Math.min(foundingVoteOf(node).promised.round, MAX_BACKOFF_ROUNDS);
   return facts.now - node.founding.votedAt >= turns * BALLOT_MS;
 }
 
@@ -159,7 +171,8 @@ function followFounded(node: Lifecycle): Outcome {
     if (acceptedId(foundingVoteOf(node)) === clusterId && isCredible(node, knowing)) return { clusterId };
     const founded = knowing.filter((id) => peerOf(node, id).report!.status === 'member');
     if (!isCredible(node, founded)) continue;
-    // Those that knew an earlier storage ID may be gone. A node that has served follows like any member.
+    // The members that knew an earlier storage ID of this node may have left since the first epoch. A node that has
+    // already served is exempt, and catches up like any other member.
     const movedOn = founded.filter((id) => peerOf(node, id).report!.epoch > 1);
     if (isCredible(node, movedOn) && !hasServedAlone(node)) return 'too-late';
     if (node.founding.hasAsked && isFirstStart(node, founded)) return { clusterId };
@@ -174,8 +187,11 @@ function hasServedAlone(node: Lifecycle): boolean {
 }
 
 /**
- * It is certain if one of `founded` must be in any quorum that this node was in. A late founder may be needed for the
- * quorum, so it also goes by a missing cluster file, or by a member that has always been running and has not met it.
+ * Whether this node has never voted in the cluster that the peers in `founded` belong to.
+ *
+ * The answer is certain if every quorum with this node would include one of those peers. The cluster may need a late
+ * founder for its quorum, so two weaker signs are accepted too: the node could have written a cluster file and has
+ * none, or a member that has been running since the founding has never met the node.
  */
 function isFirstStart(node: Lifecycle, founded: readonly NodeId[]): boolean {
   const { setup, epoch } = node;

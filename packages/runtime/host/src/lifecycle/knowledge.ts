@@ -11,6 +11,7 @@ import {
 } from '../epoch/identity.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
+import { isConnectionRefused } from '../primitives/link-problems.ts';
 import { peerOf } from './peer.ts';
 import { basePhase, type Lifecycle } from './state.ts';
 
@@ -20,7 +21,7 @@ export interface KnownCluster extends FaultModel {
   readonly descriptor: Descriptor;
 }
 
-/** Returns the ID that the node has, or remembers after the loss of its data. */
+/** Returns the ID of the node's cluster. A node that has lost its data takes the ID from its cluster file. */
 export function clusterIdOf({ epoch, memory }: Lifecycle): string | null {
   if (epoch === null) return memory.cluster?.clusterId ?? null;
   return epoch.record.clusterId ?? memory.identity.clusterId;
@@ -41,10 +42,12 @@ export function statusOf(node: Lifecycle): MemberStatus {
   return isUnfounded(node, epoch.record) ? 'founding' : 'member';
 }
 
+/** Whether a node with this status has no usable data. */
 export function isWithoutData(status: MemberStatus | undefined): boolean {
   return status === 'blank' || status === 'lost';
 }
 
+/** Whether the node waits for an epoch that admits it. */
 export function awaitsAdmission(node: Lifecycle): boolean {
   return node.epoch === null || basePhase(node).kind === 'awaiting-admission';
 }
@@ -65,11 +68,14 @@ export function followsClusterFile(node: Lifecycle): boolean {
   return (memory.cluster?.epoch ?? 0) > (epoch?.record.number ?? 0) && isWithoutData(statusOf(node));
 }
 
+/**
+ * Returns the latest members and mechanism that the node knows, from its epoch, its cluster file or its configuration.
+ */
 export function knownClusterOf(node: Lifecycle): KnownCluster {
   const { epoch, setup, memory } = node;
   let record = epoch?.record ?? setup.configured;
   if (followsClusterFile(node)) {
-    // The file has no settings, and those of another mechanism do not apply.
+    // The cluster file holds no settings. The epoch's settings apply only if the mechanism is the same.
     const { members, mechanism } = memory.cluster!;
     const config = mechanism === record.mechanism ? record.config : setup.defaultsOf(mechanism);
     record = { ...record, members, mechanism, config };
@@ -87,16 +93,20 @@ export function isMemberOf({ members }: Pick<FaultModel, 'members'>, node: NodeI
   return members.some(({ id }) => id === node);
 }
 
+/** Returns the peers that are connected. */
 export function connectedOf({ facts }: Lifecycle): readonly NodeId[] {
   return facts.links.flatMap(({ id, connected }) => (connected ? id : []));
 }
 
-/** Whether a peer's host has refused the connection, so that no node runs there. Any other failure leaves that open. */
+/**
+ * Whether a peer's host has refused the connection, so that no node runs there. After any other failure, the peer may
+ * be running.
+ */
 export function isPortClosed({ facts }: Lifecycle, peer: NodeId): boolean {
-  return facts.links.some(({ id, problem }) => id === peer && problem?.includes('ECONNREFUSED') === true);
+  return facts.links.some(({ id, problem }) => id === peer && isConnectionRefused(problem));
 }
 
-/** Whether these nodes are a quorum of the known cluster. Under a mechanism that needs none, that is a majority. */
+/** Whether these nodes are a quorum of the known cluster. If the mechanism needs no quorum, a majority is required. */
 export function isQuorum(node: Lifecycle, ids: readonly NodeId[]): boolean {
   const cluster = knownClusterOf(node);
   if (commitsLocally(cluster.descriptor)) return 2 * ids.length > cluster.members.length;
@@ -113,7 +123,9 @@ export function intactPeersOf(node: Lifecycle): readonly NodeId[] {
   return connectedOf(node).filter((id) => hasData(node, id) && !isForeign(node, id));
 }
 
-/** Whether these nodes with data could start an epoch. Those that this node does not know count as further members. */
+/**
+ * Whether these nodes with data could start an epoch. A node that this node does not know counts as a further member.
+ */
 export function areEnoughToReadmit(node: Lifecycle, intact: readonly NodeId[]): boolean {
   const cluster = knownClusterOf(node);
   const unknown = intact.filter((id) => !isMemberOf(cluster, id)).map((id) => ({ id, weight: 1 }));
@@ -131,7 +143,10 @@ export function trustedBy(node: Lifecycle): FaultModel {
   return { ...cluster, members: cluster.members.filter(({ id }) => id !== node.setup.self) };
 }
 
-/** Whether one of these peers must be honest. If no node is assumed to lie, that includes unknown members. */
+/**
+ * Whether at least one of these peers must be honest. If the fault model allows no lies, any peer is enough, even a
+ * non-member.
+ */
 export function isCredible(node: Lifecycle, peers: readonly NodeId[]): boolean {
   if (peers.length === 0) return false;
   const cluster = trustedBy(node);
@@ -146,8 +161,9 @@ export function newcomersOf(node: Lifecycle): readonly NodeId[] {
 }
 
 /**
- * Where members can lie, a node cannot verify the successors of those that it knows. Its operator can vouch for them,
- * by listing them as peers. That counts only while the node has no quorum, so an outdated list misleads no cluster.
+ * Whether the operator vouches for these peers by listing them in the configuration. Under a Byzantine mechanism, a
+ * node cannot verify the successors of the members that it knows. The list counts only while the node has no quorum, so
+ * that an outdated list cannot mislead a working cluster.
  */
 function areNamedByOperator(node: Lifecycle, peers: readonly NodeId[]): boolean {
   const { self, configuredPeers } = node.setup;
@@ -160,7 +176,10 @@ function areNamedByOperator(node: Lifecycle, peers: readonly NodeId[]): boolean 
   return includesHonestMember(listed, ({ id }) => peers.includes(id));
 }
 
-/** Returns the first storage ID with which this node has met a member, while that must keep its storage ID. */
+/**
+ * Returns the first storage ID that a member has presented to this node. Returns null if there is none, or if the
+ * member was free to change its ID since.
+ */
 export function firstSeenOf({ seen, setup }: Lifecycle, epoch: Epoch, member: NodeId): string | null {
   const isCurrent = seen.epoch >= storageIdsFixedSince(epoch, setup.identity !== null);
   return isCurrent && Object.hasOwn(seen.storageIds, member) ? seen.storageIds[member]! : null;
@@ -171,7 +190,7 @@ export function storageIdsFixedSince(epoch: Epoch, canRejoin: boolean): number {
   return canRejoin && hasIdentity(epoch) ? foundingEpochOf(epoch) : epoch.number;
 }
 
-/** Returns the storage ID with which a member votes; null if it is unknown, or this is no member. */
+/** Returns the storage ID with which a member must vote; null if the ID is unknown or the peer is not a member. */
 export function expectedOf(node: Lifecycle, peer: NodeId): string | null {
   const epoch = node.epoch?.record;
   if (epoch === undefined || !isMemberOf(epoch, peer)) return null;
@@ -192,7 +211,7 @@ export function isForeign(node: Lifecycle, id: NodeId): boolean {
   if (report === null || introduction.epoch === 0) return false;
   const isVoter = introduction.storageId !== '';
   if (report.clusterId !== null) return !isVoter && report.clusterId !== clusterId;
-  // A cluster never loses its ID, so a later epoch without one is not its own.
+  // A cluster never loses its ID, so a peer in a later epoch without an ID belongs to another cluster.
   return (!isVoter || report.status === 'member') && Math.min(introduction.epoch, report.epoch) > lastEpochOf(node);
 }
 
@@ -201,6 +220,7 @@ export function isMisconfigured(node: Lifecycle, id: NodeId): boolean {
   return peerOf(node, id).mismatch === 'other-record';
 }
 
+/** Whether two processes have recently been running under a peer's name. */
 export function isDuplicated(node: Lifecycle, id: NodeId): boolean {
   return node.facts.now < peerOf(node, id).duplicateUntil;
 }

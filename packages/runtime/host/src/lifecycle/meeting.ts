@@ -27,10 +27,13 @@ import { DUPLICATE_MS } from './timeouts.ts';
 
 const MAX_CALLERS = 64;
 const PROCESSES_KEPT = 8;
-/** A peer asks to be dialed only while it is disconnected, so this many requests come from another process. */
+/**
+ * A peer asks to be dialed only while it is disconnected. So many requests during a connection must come from a second
+ * process.
+ */
 const DUPLICATE_CALLS = 4;
 
-/** What a node accepts from one that it does not list. None of it asks for data, or for a change. */
+/** The messages that a node accepts from a non-member. None of them asks for data or for a change. */
 const CALLER_MESSAGES: ReadonlySet<PeerMessage['t']> = new Set([
   'at',
   'handshake',
@@ -42,7 +45,10 @@ const CALLER_MESSAGES: ReadonlySet<PeerMessage['t']> = new Set([
   'vouch',
 ] as const);
 
-/** Links a caller that knows a later epoch or another cluster. Any other has been removed, and must be refused. */
+/**
+ * Connects to a non-member that has called, if the caller knows a later epoch or another cluster. Any other caller has
+ * been removed, and stays refused.
+ */
 export function onCall(node: Draft, { id, address, listedIn, clusterId = null, isConnected }: UnexpectedCall): void {
   if (node.setup.identity === null) return;
   if (isConnected) return countCall(node, id);
@@ -64,7 +70,10 @@ function countCall(node: Draft, id: NodeId): void {
   if (calls + 1 >= DUPLICATE_CALLS) updatePeer(node, id, { duplicateUntil: node.facts.now + DUPLICATE_MS });
 }
 
-/** A member stops calling a caller that has gone. A node without data needs it, and keeps its report. */
+/**
+ * Stops dialing a non-member that has disconnected. A node without data keeps dialing, because it needs that peer to
+ * rejoin.
+ */
 export function onDisconnected(node: Draft, id: NodeId): void {
   const { callerAddress, introduction } = peerOf(node, id);
   if (callerAddress === null || introduction === null || statusOf(node) !== 'member') return;
@@ -72,6 +81,7 @@ export function onDisconnected(node: Draft, id: NodeId): void {
   node.effects.push({ kind: 'connect' });
 }
 
+/** Returns the non-members to which the node connects only because they have called. */
 export function callersOf({ peers }: Lifecycle): readonly { readonly id: NodeId; readonly address: string }[] {
   return [...peers].flatMap(([id, { callerAddress: address }]) => (address === null ? [] : { id, address }));
 }
@@ -98,6 +108,7 @@ export function handshakeOf(node: Lifecycle): Handshake {
   return { t: 'handshake', epoch, record: epoch === 0 ? '' : node.epoch!.recordDigest, introduction };
 }
 
+/** Checks a peer's handshake. A handshake for a later epoch is kept until this node enters that epoch. */
 export function onHandshake(node: Draft, from: NodeId, handshake: Handshake): void {
   updatePeer(node, from, { introduction: parseIntroduction(handshake) });
   if (!acceptsMessage(node, from, 'handshake')) return;
@@ -107,7 +118,7 @@ export function onHandshake(node: Draft, from: NodeId, handshake: Handshake): vo
     updatePeer(node, from, { earlyHandshakes: [handshake.epoch === first.epoch ? first : handshake, handshake] });
 }
 
-/** Call when the node has entered an epoch. The peers that were there first do not repeat their handshakes. */
+/** Checks the handshakes that arrived before the node entered its epoch. The peers do not repeat them. */
 export function checkEarlyHandshakes(node: Draft): void {
   for (const [id, { earlyHandshakes }] of node.peers)
     for (const handshake of earlyHandshakes) checkHandshake(node, id, handshake);
@@ -122,7 +133,7 @@ function checkHandshake(node: Draft, from: NodeId, handshake: Handshake): void {
   if (!isKnown) node.effects.push({ kind: 'send', to: from, message: { t: 'data-lost', epoch } });
 }
 
-/** Whether a member presents the storage ID with which it votes. The first one of each member is stored. */
+/** Whether a member presents the storage ID with which it votes. The first ID that each member presents is stored. */
 function recognize(node: Draft, member: NodeId, storageId: string): boolean {
   if (storageId === '') return true;
   const { seen, setup } = node;
@@ -149,6 +160,7 @@ function mayBeUnfounded(node: Lifecycle): boolean {
   return cluster?.epoch === 1 && cluster.clusterId === null && commitsLocally(knownClusterOf(node).descriptor);
 }
 
+/** Records a peer's report, and notices if two processes report under the peer's name. */
 export function recordReport(node: Draft, from: NodeId, report: IdentityReport): void {
   const { processes, wasBlank } = peerOf(node, from);
   const { cluster } = node.memory;
@@ -159,6 +171,6 @@ export function recordReport(node: Draft, from: NodeId, report: IdentityReport):
   if (processes.at(-1) === report.process) return;
 
   updatePeer(node, from, { processes: [...processes, report.process].slice(-PROCESSES_KEPT) });
-  // A process that has been restarted does not speak again.
+  // A process never reports again after a restart, so an earlier process that reports is still running.
   if (processes.includes(report.process)) updatePeer(node, from, { duplicateUntil: node.facts.now + DUPLICATE_MS });
 }

@@ -3,7 +3,9 @@ import type { NodeId } from '@hypersync/interface';
 import type { IdentityReport, RejoinRefusal } from '../epoch/identity.ts';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
 
+/** The first message on a connection, which names the sender's epoch and storage ID. */
 export type Handshake = Extract<PeerMessage, { t: 'handshake' }>;
+/** The message in which a peer names its epoch and the digest of its genesis. */
 export type Announcement = Extract<PeerMessage, { t: 'at' }>;
 
 /** The part of a handshake that identifies its sender. */
@@ -24,6 +26,7 @@ export interface Introduction {
  */
 export type Mismatch = 'other-record' | 'lost-data';
 
+/** A peer's request to be readmitted, and how far this node has got in checking it. */
 export interface RejoinRequest {
   readonly storageId: string;
   readonly process: string;
@@ -31,6 +34,7 @@ export interface RejoinRequest {
   readonly state: 'verifying' | 'settling' | 'supported' | RejoinRefusal;
 }
 
+/** What the lifecycle knows about one peer. */
 export interface Peer {
   /** The last message of each kind. They stay when the peer disconnects. */
   readonly introduction: Introduction | null;
@@ -42,30 +46,33 @@ export interface Peer {
   /** The first and the latest handshake for an epoch that this node has not entered yet. */
   readonly earlyHandshakes: readonly Handshake[];
   readonly mismatch: Mismatch | null;
-  /** Whether it calls this node forgetful. */
+  /** Whether the peer says that this node has lost its data. */
   readonly reportsOurLoss: boolean;
-  /** Since when it has been announcing a later epoch than that of this node. */
+  /** Since when the peer has been announcing a later epoch than that of this node. */
   readonly aheadSince: number | null;
-  /** Since when this node has refused its calls from a later epoch, because it is a removed member. */
+  /** Since when this node has refused the peer's calls from a later epoch, because the peer is a removed member. */
   readonly refusedSince: number | null;
-  /** When to judge its refusal of this node's calls. */
+  /** When to judge the peer's refusal of this node's calls. */
   readonly refusalDueAt: number | null;
-  /** Whether it has been blank since this process started, and has not returned to the remembered cluster. */
+  /** Whether the peer has been blank since this process started, and has not returned to the remembered cluster. */
   readonly wasBlank: boolean;
 
   /** The last processes that have reported under its name, oldest first. */
   readonly processes: readonly string[];
-  /** Its requests to be dialed since the connection last changed, and whether a report has followed the last. */
+  /**
+   * The peer's requests to be dialed since the connection last changed, and whether a report has followed the last
+   * request.
+   */
   readonly calls: number;
   readonly hasReportedSinceCall: boolean;
   /** Until when two processes count as running under its name. */
   readonly duplicateUntil: number;
 
   readonly request: RejoinRequest | null;
-  /** When it would have its full budget of rejoins again, and the last storage ID that has used some of it. */
+  /** The peer's budget of rejoins: when the budget is full again, and the last storage ID that was charged to it. */
   readonly budget: { readonly fullAt: number; readonly storageId: string };
 
-  /** What this node has last sent to it. */
+  /** What this node has last sent to the peer. */
   readonly sentReport: { readonly text: string; readonly at: number } | null;
   readonly announcedAt: number;
 }
@@ -98,6 +105,7 @@ interface WithPeers {
   readonly peers: ReadonlyMap<NodeId, Peer>;
 }
 
+/** Returns the record of a peer, which is empty if the node knows nothing about the peer. */
 export function peerOf({ peers }: WithPeers, id: NodeId): Peer {
   return peers.get(id) ?? UNKNOWN;
 }
@@ -118,11 +126,15 @@ export function reportersOf(
   return peersWhere(node, ({ report }, id) => report !== null && predicate(report, id));
 }
 
-/** Both go into one field of the handshake, because a released node drops a handshake with further fields. */
+/**
+ * Joins the storage ID and the cluster ID into one field, because a released node drops a handshake that has further
+ * fields.
+ */
 export function formatIntroduction({ storageId, clusterId }: Omit<Introduction, 'epoch'>): string {
   return clusterId === null ? storageId : `${storageId}@${clusterId}`;
 }
 
+/** Splits the field that `formatIntroduction` has built. */
 export function parseIntroduction({ introduction, epoch }: Handshake): Introduction {
   const [storageId = '', clusterId = null] = introduction.split('@');
   return { storageId, clusterId, epoch };

@@ -32,18 +32,21 @@ export function readmitPeers(node: Draft): void {
   node.effects.push({ kind: 'readmit', readmission: { clusterId, storageIds } });
 }
 
+/** Handles the result of verifying the signature on a request to rejoin. */
 export function onVerified(node: Draft, id: NodeId, storageId: string, isValid: boolean): void {
   const { request } = peerOf(node, id);
   if (request?.state === 'verifying' && request.storageId === storageId)
     updatePeer(node, id, { request: { ...request, since: node.facts.now, state: isValid ? 'settling' : 'wrong-key' } });
 }
 
+/** Returns the requests to rejoin that this node supports. */
 export function supportedBy({ peers }: Lifecycle): IdentityReport['supported'] {
   return [...peers].flatMap(([id, { request }]) =>
     request?.state === 'supported' ? { id, storageId: request.storageId } : [],
   );
 }
 
+/** Returns why this node does not support a peer's request to rejoin, or null if it has no objection. */
 export function refusalFor(node: Lifecycle, peer: NodeId): IdentityReport['refusal'] {
   const state = peerOf(node, peer).request?.state ?? null;
   return state === 'verifying' || state === 'settling' || state === 'supported' ? null : state;
@@ -68,13 +71,16 @@ function judge(node: Draft, member: ClusterMember, report: IdentityReport): Rejo
   return { ...request, state: charge(node, member.id, request.storageId) ? 'supported' : 'too-often' };
 }
 
-/** A member without a signing key has only its certificate to show. */
+/** Starts to check a request to rejoin. A member without a signing key is authenticated only by its TLS certificate. */
 function open(node: Draft, member: ClusterMember, { storageId, process, signature }: IdentityReport): RejoinRequest {
   if (member.publicKey !== '') node.effects.push({ kind: 'verify', member, storageId, signature });
   return { storageId, process, since: node.facts.now, state: member.publicKey === '' ? 'settling' : 'verifying' };
 }
 
-/** Returns whether a rejoin is within the member's budget. A storage ID pays once, however often it reconnects. */
+/**
+ * Charges a rejoin to the member's budget, and returns false if the budget is used up. Each storage ID is charged only
+ * once, however often the member reconnects.
+ */
 function charge(node: Draft, id: NodeId, storageId: string): boolean {
   const { budget } = peerOf(node, id);
   if (budget.storageId === storageId) return true;

@@ -1,6 +1,6 @@
 /**
- * @file What a node does when it lacks votes that it has cast. It stops voting, takes a new storage ID, proves that
- * with its key, and waits for an epoch that names it. `readmitting.ts` has the part of the other members.
+ * @file What a node does when it has lost votes that it has cast. The node stops voting, takes a new storage ID, signs
+ * that ID, and waits for an epoch that names the ID. `readmitting.ts` has the other members' side.
  */
 import { toHex } from '@hypersync/base';
 import { hasIdentity } from '../epoch/identity.ts';
@@ -11,26 +11,36 @@ import { isForeign, statusOf } from './knowledge.ts';
 import { peerOf } from './peer.ts';
 import { moveTo, updateIdentity, updateMemory, votes, type Draft, type Lifecycle } from './state.ts';
 
-/** Call when the node turns out to lack votes. In other phases it casts none, or is leaving the epoch anyway. */
+/**
+ * Makes a node stop voting because it has lost votes. Nothing happens in the phases in which the node casts no votes or
+ * is leaving the epoch anyway.
+ */
 export function withdraw(node: Draft): void {
   const { phase } = node;
   const { kind } = phase;
-  // An epoch that continues the log cannot be loaded if that is damaged, so the loss includes the stored epoch.
+  // The stored epoch cannot be loaded if it continues a damaged log, so that epoch counts as lost too.
   const isStuck = kind === 'switching' && phase.step === 'failed' && votes(node);
   if (isStuck) updateIdentity(node, { lostIn: phase.to });
-  // Such a node would vote again as soon as a peer accepts it.
+  // A node that only presumes its removal would vote again as soon as a peer accepts it.
   const mayReturn = kind === 'excluded' && phase.cause === 'presumed' && votes(node);
   if (isStuck || mayReturn || kind === 'founding' || kind === 'registering' || kind === 'voting' || kind === 'old-copy')
     moveTo(node, { kind: 'withdrawing', isInspecting: false });
 }
 
-/** A node takes a new storage ID only after it has made sure that it discards no write that only it has. */
+/**
+ * Starts to look for writes that only this node has. The node must not take a new storage ID if that would discard such
+ * a write.
+ */
 export function inspectLog(node: Draft): void {
   if (node.setup.identity === null || !hasIdentity(node.epoch!.record)) return finishWithdrawal(node, false);
   moveTo(node, { kind: 'withdrawing', isInspecting: true });
   node.effects.push({ kind: 'inspect-log' });
 }
 
+/**
+ * Stores the loss of the node's votes. With `takesNewId`, the node also takes a new storage ID, so that it can be
+ * readmitted.
+ */
 export function finishWithdrawal(node: Draft, takesNewId: boolean): void {
   const { record } = node.epoch!;
   const last = isOldCopy(node, record) ? node.memory.cluster!.epoch : record.number;
@@ -61,7 +71,7 @@ export function waitAfterLoss(node: Draft): void {
   }
 }
 
-/** The node signs its storage ID once that is durable. Its reports then ask the members to readmit it. */
+/** Has the node sign its storage ID once the ID is durable. The node's reports then ask the members to readmit it. */
 export function awaitAdmission(node: Draft): void {
   if (node.setup.identity === null) return;
   if (forgetIfAllBlank(node) && !node.setup.joins) node.effects.push({ kind: 'bootstrap' });
@@ -71,7 +81,9 @@ export function awaitAdmission(node: Draft): void {
   node.effects.push({ kind: 'sign', storageId });
 }
 
-/** Lets the node found a new cluster once all members of the remembered one are blank. Returns whether they are. */
+/**
+ * Lets the node found a new cluster once all members of its former cluster are blank. Returns whether that is the case.
+ */
 export function forgetIfAllBlank(node: Draft): boolean {
   if (!areAllBlank(node)) return false;
   node.effects.push({ kind: 'log', change: { kind: 'all-blank', formerId: node.memory.cluster!.clusterId } });

@@ -17,12 +17,15 @@ import { FUTILE_ROUND_MS, ROUND_MS } from './timeouts.ts';
 /** A stop sign's metadata in base64, a period, and the digest of a final state unless each member keeps its own. */
 export type Outcome = string;
 
+/** Builds an outcome from a stop sign's metadata and the digest of a final state, which may be empty. */
 export const toOutcome = (metadata: Uint8Array, digest: string): Outcome =>
   `${Buffer.from(metadata).toString('base64')}.${digest}`;
 
+/** Returns the stop sign's metadata in an outcome. */
 export const metadataOf = (outcome: Outcome): Uint8Array =>
   new Uint8Array(Buffer.from(withoutState(outcome).slice(0, -1), 'base64'));
 
+/** Returns the digest of the final state in an outcome; empty if each member keeps its own state. */
 export const digestOf = (outcome: Outcome): string => outcome.slice(outcome.indexOf('.') + 1);
 
 const withoutState = (outcome: Outcome): Outcome => outcome.slice(0, outcome.indexOf('.') + 1);
@@ -32,7 +35,7 @@ interface Claim {
   readonly outcome: Outcome;
 }
 
-/** All that a member has said about the end of an epoch. It is durable before anybody learns of it. */
+/** All that a member has said about the end of an epoch. The member stores its vote before it tells a peer. */
 export interface SealVote {
   readonly round: number;
   readonly proposal: Outcome;
@@ -55,10 +58,12 @@ export const isSealVote = record<SealVote>({
   decided: nullable(isOutcome),
 });
 
+/** Returns the vote with which a member proposes its own outcome in round 0. */
 export function firstVote(proposal: Outcome): SealVote {
   return { round: 0, proposal, endorsed: [], lock: null, decided: null };
 }
 
+/** Returns every outcome that a vote names. */
 export function outcomesIn({ proposal, endorsed, lock, decided }: SealVote): readonly Outcome[] {
   return [proposal, ...endorsed.map(({ outcome }) => outcome), lock?.outcome ?? proposal, decided ?? proposal];
 }
@@ -87,9 +92,10 @@ export interface Poll extends Electorate {
 const ROUNDS_WITH_STATE = 4;
 
 /**
- * Returns a member's vote after all the steps that it can take. It is the same object if there are none.
+ * Returns a member's vote after all the steps that it can take. If there is no such step, the result is the same object
+ * as `own`.
  *
- * @param roundMs How long its round has been under way. That affects only progress.
+ * @param roundMs How long the member's round has been under way. This time affects liveness, but not safety.
  */
 export function advance(own: SealVote, poll: Poll, roundMs: number): SealVote {
   let vote = own;
@@ -181,7 +187,7 @@ class Tally {
     return latest?.outcome;
   }
 
-  /** Returns the smallest outcome that an honest member proposes, so that a faulty one cannot make one up. */
+  /** Returns the smallest outcome that an honest member proposes, so that a faulty member cannot invent an outcome. */
   #freeProposal(round: number): Outcome {
     const { self, isCredible } = this.#poll;
     const keepsState = round < ROUNDS_WITH_STATE || isCredible([self]);

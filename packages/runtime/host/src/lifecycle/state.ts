@@ -10,31 +10,39 @@ import type { Effect } from './effects.ts';
 import type { Peer } from './peer.ts';
 import type { IdentitySettings } from './settings.ts';
 
-/** What a node is doing. A phase with `from` has interrupted another, which still decides whether the node votes. */
+/**
+ * What a node is doing. A phase with `from` has interrupted that other phase, which still decides whether the node
+ * votes.
+ */
 export type Phase =
-  /** It is reading its data directory, and has no connections yet. */
+  /** The node is reading its data directory, and has no connections yet. */
   | { readonly kind: 'starting' }
-  /** It has the first epoch from its configuration, and finds out whether that cluster exists. */
+  /** The node has the first epoch from its configuration, and finds out whether that cluster exists. */
   | { readonly kind: 'founding' }
-  /** It has found its place in the first epoch, and is making that durable. */
+  /** The node may vote in the first epoch, and is storing that fact. */
   | { readonly kind: 'registering' }
-  /** It exchanges mechanism messages, and serves clients. */
+  /** The node exchanges mechanism messages, and serves clients. */
   | { readonly kind: 'voting' }
-  /** Its cluster file is ahead of its data directory. It changes nothing until a peer confirms that. */
+  /**
+   * The cluster file is ahead of the data directory. The node changes nothing until a peer confirms the later epoch.
+   */
   | { readonly kind: 'old-copy' }
-  /** It lacks votes that it has cast, and checks its log for writes that only it has. */
+  /** The node has lost votes that it has cast, and checks its log for writes that only it has. */
   | { readonly kind: 'withdrawing'; readonly isInspecting: boolean }
-  /** Its storage ID has never voted, and it waits for an epoch that names that storage ID. */
+  /** The node has never voted with its storage ID, and waits for an epoch that names the ID. */
   | { readonly kind: 'awaiting-admission' }
-  /** It lacks votes that it has cast, and cannot take a new storage ID. An operator must step in. */
+  /** The node has lost votes that it has cast, and cannot take a new storage ID. An operator must step in. */
   | { readonly kind: 'outdated'; readonly error: HyperSyncError }
-  /** It is entering a later epoch. After `storing`, it never returns to an earlier one. */
+  /** The node is entering a later epoch. After the step `storing`, it never returns to an earlier epoch. */
   | { readonly kind: 'switching'; readonly to: number; readonly step: SwitchStep; readonly from: Phase }
-  /** The cluster has begun an epoch without it, and it is making that durable. */
+  /** The cluster has begun an epoch without the node, which is storing its removal. */
   | { readonly kind: 'leaving'; readonly error: HyperSyncError; readonly from: Phase }
-  /** It serves no clients. A removed member still votes, because slower ones may need it to end their epoch. */
+  /**
+   * The node serves no clients. A removed member still votes, because slower members may need its vote to end the
+   * epoch.
+   */
   | { readonly kind: 'excluded'; readonly cause: ExclusionCause; readonly error: HyperSyncError; readonly from: Phase }
-  /** It has broken an invariant. It only tells its peers that its mechanism is not running. */
+  /** The node has broken an invariant. All it still does is tell its peers that its mechanism is not running. */
   | { readonly kind: 'failed'; readonly error: HyperSyncError; readonly from: Phase }
   | { readonly kind: 'stopped'; readonly error: HyperSyncError; readonly from: Phase };
 
@@ -72,7 +80,7 @@ export interface Setup {
   readonly configuredPeers: readonly NodeId[];
   /** Whether a node without data waits to be added, instead of starting `configured`. */
   readonly joins: boolean;
-  /** Null for a node that ends with its process. It cannot lose its data, so it neither founds nor rejoins. */
+  /** Null for a node whose data ends with its process. Such a node neither founds a cluster nor rejoins one. */
   readonly identity: IdentitySettings | null;
   readonly descriptorOf: (mechanism: string) => Descriptor;
   readonly defaultsOf: (mechanism: string) => Epoch['config'];
@@ -103,6 +111,7 @@ export interface Memory {
   readonly exclusion: StoredExclusion | null;
 }
 
+/** The state of the connection to a peer. */
 export type Link = Pick<PeerState, 'id' | 'connected' | 'problem'>;
 
 /** What the runner observes at the time of an event. */
@@ -133,7 +142,7 @@ export interface Facts {
 export interface Founding {
   readonly beganAt: number | null;
   readonly votedAt: number;
-  /** Whether every peer has answered, is not running, or has had its time. */
+  /** Whether the node has finished asking: every peer has answered or is down, or the time is up. */
   readonly hasAsked: boolean;
   /** Whether this process has voted before it heard of a founded cluster. */
   readonly isWitness: boolean;
@@ -155,7 +164,10 @@ export interface Lifecycle {
   readonly facts: Facts;
   readonly phase: Phase;
   readonly epoch: LoadedEpoch | null;
-  /** What should be durable, what is, and whether the runner has been asked to close that gap. */
+  /**
+   * `memory` is what should be durable, and `saved` is what is durable. `isSaving` is set while the runner stores
+   * `memory`.
+   */
   readonly memory: Memory;
   readonly saved: Memory;
   readonly isSaving: boolean;
@@ -165,7 +177,7 @@ export interface Lifecycle {
   /** The signature with which the node proves a storage ID. It is null while the runner computes it. */
   readonly proof: { readonly storageId: string; readonly signature: string | null } | null;
   readonly download: Download | null;
-  /** The epoch in which, as its record shows, a node with another key has this one's name; otherwise null. */
+  /** The epoch whose record gives this node's name to a node with another signing key; otherwise null. */
   readonly replacedIn: number | null;
   /** Until when a restarted member may wait for its peers' epochs; null once it has stopped asking. */
   readonly asksUntil: number | null;
@@ -183,6 +195,7 @@ export type Draft = { -readonly [Field in keyof Lifecycle]: Lifecycle[Field] } &
   readonly randomId: () => Uint8Array;
 };
 
+/** Returns the state of a node that has not read its data directory yet. */
 export function initialState(setup: Setup, memory: Memory, seen: SeenStorageIds): Lifecycle {
   const mechanism = { isRunning: false, isEnding: false, isUnused: true, status: null };
   const health = { isReady: false, lacksWrites: false, unreached: [] };
@@ -207,6 +220,7 @@ export function initialState(setup: Setup, memory: Memory, seen: SeenStorageIds)
   };
 }
 
+/** Changes the node's phase, and asserts that `TRANSITIONS` allows the change. */
 export function moveTo(node: Draft, next: Phase): void {
   const { kind } = node.phase;
   const isEnd = next.kind === 'stopped' ? kind !== 'stopped' : next.kind === 'failed' && !hasEnded(node);
@@ -214,6 +228,7 @@ export function moveTo(node: Draft, next: Phase): void {
   node.phase = next;
 }
 
+/** Whether the node has failed or has been stopped. */
 export function hasEnded({ phase }: Lifecycle): boolean {
   return phase.kind === 'failed' || phase.kind === 'stopped';
 }
@@ -241,6 +256,7 @@ export function updateIdentity(node: Draft, change: Partial<StoredIdentity>): vo
   updateMemory(node, { identity: { ...node.memory.identity, ...change } });
 }
 
+/** Whether all of the node's memory is durable. */
 export function isSaved({ memory, saved }: Lifecycle): boolean {
   return memory.identity === saved.identity && memory.cluster === saved.cluster && memory.exclusion === saved.exclusion;
 }

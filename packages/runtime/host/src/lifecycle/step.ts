@@ -56,6 +56,7 @@ import {
   onSwitchFailed,
 } from './switching.ts';
 
+/** The peer messages that the lifecycle handles. */
 export type LifecycleMessage = Extract<PeerMessage, { t: 'identity' | 'handshake' | 'at' | 'data-lost' }>;
 
 /** What happens on the network. */
@@ -89,11 +90,13 @@ type NodeEvent =
   | { readonly kind: 'inspected'; readonly result: 'has-own-writes' | 'dispensable' | 'failed' }
   | { readonly kind: 'diverged' | 'failed' | 'stopped'; readonly error: HyperSyncError };
 
+/** An input of the state machine. */
 export type LifecycleEvent = PeerEvent | EpochEvent | NodeEvent;
 
+/** The result of one event. */
 export interface Step {
   readonly next: Lifecycle;
-  /** The runner carries them out in this order. */
+  /** The runner carries the effects out in this order. */
   readonly effects: readonly Effect[];
 }
 
@@ -213,7 +216,7 @@ function apply(node: Draft, event: LifecycleEvent): void {
     case 'saved':
       node.saved = event.memory;
       node.isSaving = false;
-      // A removed node must not serve while its disk refuses the record of that.
+      // A removed node must stop serving even if its disk fails to store the removal.
       return event.hasFailed && node.phase.kind === 'leaving' ? exclude(node, 'removed', node.phase.error) : undefined;
     case 'signed':
       if (node.proof?.storageId === event.storageId) node.proof = { ...node.proof, signature: event.signature };
@@ -281,7 +284,7 @@ function onMessage(node: Draft, from: NodeId, message: LifecycleMessage): void {
   if (message.t === 'identity') {
     const isNewProcess = peerOf(node, from).report?.process !== message.process;
     recordReport(node, from, message);
-    // The peer must hear of this node as it is now, before its report can change that.
+    // Answer with this node's present state first, because the peer's report may change that state.
     if (isNewProcess) sendReport(node, from);
   } else if (acceptsMessage(node, from, message.t)) {
     if (message.t === 'at') onAnnouncement(node, from, message);

@@ -14,7 +14,7 @@ import { updatePeer } from './peer.ts';
 import { forgetIfAllBlank, waitAfterLoss, withdraw } from './rejoining.ts';
 import { moveTo, updateIdentity, updateMemory, votes, type Draft, type Lifecycle, type LoadedEpoch } from './state.ts';
 
-/** Call with the latest epoch and the exclusion in the data directory, before the node loads that epoch. */
+/** Takes note of the latest epoch and the exclusion in the data directory. Call it before the node loads that epoch. */
 export function onOpened(node: Draft, stored: Genesis | null, exclusion: StoredExclusion | null): void {
   updateMemory(node, { exclusion });
   node.saved = node.memory;
@@ -22,7 +22,7 @@ export function onOpened(node: Draft, stored: Genesis | null, exclusion: StoredE
   const { identity } = node.memory;
   const isOutdated =
     identity.lostIn >= logEpochOf(stored, node.setup.self) && identity.replacedIdIn !== identity.lostIn;
-  // The operator has deleted the exclusion, in order to save the node's own writes. Its peers still refuse it.
+  // The operator has deleted the exclusion in order to save the node's own writes. The peers still refuse the node.
   if (isOutdated && exclusion === null && hasIdentity(stored.epoch)) updateIdentity(node, { lostIn: 0 });
 }
 
@@ -64,13 +64,17 @@ export function mayChangeEpoch({ phase }: Lifecycle): boolean {
   return ['founding', 'registering', 'voting', 'awaiting-admission', 'outdated'].includes(phase.kind);
 }
 
-/** A genesis of the present epoch is that of the majority, from which this node has diverged. */
+/**
+ * Handles a downloaded genesis. If it belongs to the present epoch, it is the majority's genesis, from which this node
+ * has diverged.
+ */
 export function onDownloaded(node: Draft, genesis: Genesis): void {
   const isPresent = genesis.epoch.number === announcedEpochOf(node) && node.phase.kind !== 'switching';
   if (isPresent) node.effects.push({ kind: 'correct', genesis });
   else onOffered(node, { genesis, offer: null });
 }
 
+/** Handles the event that the next epoch is durable, so that the node can start to load it. */
 export function onStored(node: Draft): void {
   const { phase } = node;
   if (phase.kind !== 'switching') return;
@@ -79,7 +83,10 @@ export function onStored(node: Draft): void {
   moveTo(node, { ...phase, step: 'loading', from });
 }
 
-/** The application's state belongs to a stored epoch even if loading it has failed, so there is no way back. */
+/**
+ * Handles a failed switch. Once the epoch is stored, the application's state belongs to it, so the node cannot return
+ * to its former phase.
+ */
 export function onSwitchFailed(node: Draft): void {
   const { phase } = node;
   if (phase.kind !== 'switching') return;
@@ -87,14 +94,17 @@ export function onSwitchFailed(node: Draft): void {
   if (phase.step === 'loading') announceToAll(node);
 }
 
-/** Call when the node has opened the log of an epoch, before anybody can hear from it there. */
+/**
+ * Records the epoch in the cluster file. Call it when the node has opened the epoch's log, before it sends any message
+ * in that epoch.
+ */
 export function onLoaded(node: Draft, epoch: Epoch): void {
   const isKnown = node.setup.identity !== null && !isUnfounded(node, epoch);
   const isCopy = node.phase.kind === 'starting' && isOldCopy(node, epoch);
   if (isKnown && !isCopy && node.memory.identity.lostIn < epoch.number) remember(node, epoch);
 }
 
-/** Call when the node has made an epoch its present one. */
+/** Makes an epoch the node's present one, and chooses the phase in which the node starts there. */
 export function onEntered(node: Draft, epoch: LoadedEpoch): void {
   const before = node.epoch?.record ?? null;
   const isResumed = node.phase.kind === 'starting';
@@ -123,8 +133,8 @@ function choosePhase(node: Draft, { record, logEpoch }: LoadedEpoch, isResumed: 
 function logRejoined(node: Draft, before: Epoch | null, epoch: Epoch): void {
   const { self, identity } = node.setup;
   const hasReturned = before === null && epoch.number > 1 && identity?.clusterFile.found != null;
-  // A node that has skipped epochs cannot tell in which of them its peers came back. One that is added again after
-  // its removal gets a new entry in the record, although it has lost nothing.
+  // A node that has skipped epochs cannot tell in which epoch its peers came back. A node that is added again after its
+  // removal gets a new entry in the record, although it has lost no data.
   const isNext = before?.number === epoch.number - 1;
   const replaced = replacedBetween(before ?? epoch, epoch).filter((id) => (id === self ? !votes(node) : isNext));
   for (const member of hasReturned ? [self] : replaced)

@@ -1,7 +1,8 @@
 /**
- * @file Every duration of the lifecycle, in ms. A duration bounds how long a node waits for something. None of them is
- * needed for safety, with two exceptions. Only asking and listening keep a node without a cluster file from founding a
- * second cluster, and only asking keeps restarted members from serving after they were left out.
+ * @file Every duration of the lifecycle, in ms. A duration bounds how long a node waits for something. Safety depends
+ * on the durations in only two cases. The times for asking and listening keep a node without a cluster file from
+ * founding a second cluster. The time for asking also keeps restarted members from serving after the cluster has left
+ * them out.
  */
 import { invariant } from '@hypersync/base';
 
@@ -16,11 +17,17 @@ export const ANNOUNCE_MS = 100;
 export const ASK_MS = 3_000;
 /** Replaces `ASK_MS` for a restarted member that needs no quorum, because its clients expect it to serve offline. */
 export const BRIEF_ASK_MS = 1_000;
-/** Slightly longer than the longest delay between a member's attempts to connect. */
+/**
+ * How long a founder listens for members that its configuration lacks. This time is slightly longer than the longest
+ * delay between a member's attempts to connect.
+ */
 export const LISTEN_MS = 6_000;
-/** Likewise for a member that was added later, which retries sooner. It must do where a first start is likely. */
+/**
+ * Replaces `LISTEN_MS` where a first start is likely. It is long enough for a member that was added later, because such
+ * a member retries sooner.
+ */
 export const BRIEF_LISTEN_MS = 1_500;
-/** A founder starts a ballot after this long without progress, times its place among those that are connected. */
+/** A founder starts a ballot after this long without progress, multiplied by its rank among the connected founders. */
 export const BALLOT_MS = 1_000;
 /** How long a request waits for founders that have just met. */
 export const FOUNDING_MS = 3_000;
@@ -42,19 +49,22 @@ export const NEWCOMER_MS = 10_000;
 
 /** How long members may take to enter a scheduled epoch, before a node reports that they are not ready. */
 export const EPOCH_ENTRY_MS = 15_000;
-/** How long they may then take to become ready in it. */
+/** How long members may take to become ready after they have entered a scheduled epoch. */
 export const EPOCH_READY_MS = 3_000;
 
 /** The least pause after a failed ballot on how an epoch continues. */
 export const OUTBID_MS = 50;
-/** How long a proposer waits for the others to hear the decision. Those that miss it fetch the genesis. */
+/** How long a proposer waits for the others to hear the decision. Members that miss the decision fetch the genesis. */
 export const LEARN_MS = 1_000;
-/** After this long without a word from a proposer, a member finishes what that has begun. */
+/** If a proposer is silent for this long, a member takes over and finishes its proposal. */
 export const TAKE_OVER_MS = 10_000;
 
 /** The interval at which a member repeats its vote on a sealed epoch. */
 export const SEAL_VOTE_MS = 100;
-/** How long the first round of that vote may take once a quorum is in it. Each later round gets this much more. */
+/**
+ * How long the first round of the vote on a sealed epoch may take once a quorum has reached it. Each later round gets
+ * this much more.
+ */
 export const ROUND_MS = 2_000;
 /** How long a round lasts that cannot succeed, so that a faulty member cannot keep the others' disks busy. */
 export const FUTILE_ROUND_MS = 50;
@@ -63,7 +73,10 @@ export const FINAL_STATE_MS = 30_000;
 
 /** A member repeats its request to readmit a peer, because a change of leader may have dropped it. */
 export const READMIT_MS = 2_000;
-/** How long a request to rejoin must stand. If the former storage ID is still running, it reconnects in that time. */
+/**
+ * How long members wait before they support a request to rejoin. A process that still runs with the former storage ID
+ * reconnects in that time.
+ */
 export const SETTLE_MS = 1_500;
 /** A member may rejoin `REJOIN_BURST` times in a row, and then at this interval, which limits new epochs. */
 export const REJOIN_INTERVAL_MS = 60_000;
@@ -71,7 +84,7 @@ export const REJOIN_BURST = 3;
 /** How long a second process under a member's name counts as running after the last sign of it. */
 export const DUPLICATE_MS = 30_000;
 
-/** A problem is logged once it has stood this long, so that a normal start prints no recovery steps. */
+/** A problem is logged once it has lasted this long, so that a normal start prints no recovery steps. */
 export const STEADY_MS = 4_000;
 /** An alarm is logged again if it has been absent for this long. */
 export const REALARM_MS = 60_000;

@@ -25,7 +25,7 @@ const BATCH_BYTES = 512 * 1024;
 export async function saveState(state: StateRequests, options: StateOptions): Promise<SavedState> {
   const all = { from: '', to: null, limit: UNLIMITED, maxBytes: UNLIMITED, form: 'saved' } as const;
   const { timeoutMs = TIMEOUT_MS } = options;
-  // One attempt gets all the time. A second one would copy the whole state beside the first.
+  // One attempt gets all the time. A second attempt would copy the whole state beside the first.
   const { result, position } = await state.scan(all, { ...options, timeoutMs: 0, waitMs: timeoutMs });
   const mechanism = state.plugin.id;
   if (result.more)
@@ -36,6 +36,7 @@ export async function saveState(state: StateRequests, options: StateOptions): Pr
   return { mechanism, position, typed: true, entries: result.entries.map(savedValuesOf) };
 }
 
+/** Converts an entry to the form in which a backup holds it. */
 export function savedValuesOf({ key, values }: StateEntry): SavedValues {
   const types = values.map(({ type }) => type ?? null);
   const saved = values.map((one) => one.saved ?? null);
@@ -47,7 +48,11 @@ export function savedValuesOf({ key, values }: StateEntry): SavedValues {
   };
 }
 
-/** @throws HS-2019 unless the plugin imports entries. */
+/**
+ * Checks that a backup can be restored through the plugin.
+ *
+ * @throws HS-2019 unless the plugin imports entries.
+ */
 export function requireImports(plugin: AdmittedPlugin): void {
   if (exportsState(plugin)) return;
   throw new HyperSyncError(codes.unsupportedOperation, `Mechanism "${plugin.id}" does not import a state itself.`, {
@@ -55,7 +60,11 @@ export function requireImports(plugin: AdmittedPlugin): void {
   });
 }
 
-/** @throws HS-2018 for a backup whose exact restore would delete keys that its cluster had. */
+/**
+ * Checks that a backup is complete enough for an exact restore.
+ *
+ * @throws HS-2018 for a backup whose exact restore would delete keys that its cluster had.
+ */
 export function requireWholeState({ partial }: Pick<SavedState, 'partial'>): void {
   if (partial !== true) return;
   const message =
@@ -204,6 +213,7 @@ function checkSize({ key, values }: StateEntry): void {
     throw unfitKey(key, `has a value of more than ${LIMITS.proposalBytes} bytes`);
 }
 
+/** Returns the error for a saved key that the mechanism cannot hold. */
 export function unfitKey(key: string, problem: string): HyperSyncError {
   const message = `The saved key ${JSON.stringify(key.slice(0, 200))} ${problem}. Nothing was restored.`;
   return new HyperSyncError(codes.limitExceeded, message, {

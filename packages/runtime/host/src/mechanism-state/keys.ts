@@ -16,6 +16,7 @@ interface Page {
   readonly position?: Position | undefined;
 }
 
+/** Converts a mechanism's entry to the form in the store's responses, without revisions or a lease. */
 export function keyEntryOf({ key, values }: StateEntry): KeyEntry {
   const { type, value = NOTHING } = values.at(-1) ?? {};
   return {
@@ -30,6 +31,7 @@ export function keyEntryOf({ key, values }: StateEntry): KeyEntry {
   };
 }
 
+/** Returns the bytes in an entry's key and values. */
 export function sizeOf({ key, values }: StateEntry): number {
   return values.reduce((sum, { value, saved }) => sum + value.length + (saved?.length ?? 0), key.length);
 }
@@ -39,6 +41,7 @@ export function stampOf(position: Position | undefined): Pick<StoreResponse, 're
   return position?.class === 'causal' ? { revision: 0, position } : { revision: 0 };
 }
 
+/** Answers a range request from the mechanism's keys. */
 export async function readKeys(
   state: StateRequests,
   request: RangeRequest,
@@ -104,6 +107,7 @@ async function* keysIn(
 
 type Deleted = StoreResponse<DeleteRequest>;
 
+/** Deletes one key or a range of keys. */
 export async function deleteKeys(
   state: StateRequests,
   request: DeleteRequest,

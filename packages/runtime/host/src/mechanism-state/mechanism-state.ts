@@ -55,7 +55,10 @@ export class MechanismState {
     return { output: result.output, position, node };
   }
 
-  /** @private Each save copies the whole state, so they take turns, and callers that wait together share one. */
+  /**
+   * @private Returns the whole state. Each save copies the whole state, so they take turns, and callers that wait
+   * together share one.
+   */
   save(options: CallOptions): Promise<SavedState> {
     const isShared = Object.keys(options).length === 0;
     if (isShared && this.#nextSave !== null) return this.#nextSave;

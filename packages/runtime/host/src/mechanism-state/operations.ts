@@ -24,6 +24,7 @@ const MAX_WAIT_MS = 60_000;
 const validators = new WeakMap<OperationSpec, ValidateFunction>();
 let ajvModule: Promise<{ readonly Ajv2020: typeof Ajv2020 }> | undefined;
 
+/** Lists the operations that a plugin declares, with their schemas. */
 export function listOperations(plugin: AdmittedPlugin): OperationList {
   const operations = Object.entries(operationsOf(plugin)).map(([name, spec]) => {
     const { summary, access, input, output, featureVersion, follows } = spec;
@@ -33,7 +34,11 @@ export function listOperations(plugin: AdmittedPlugin): OperationList {
   return { mechanism: plugin.id, operations };
 }
 
-/** @throws HS-2019, with the known names, if the plugin has no such operation. */
+/**
+ * Returns the declaration of an operation.
+ *
+ * @throws HS-2019, with the known names, if the plugin has no such operation.
+ */
 export function requireOperation(plugin: AdmittedPlugin, name: string): OperationSpec {
   const operations = operationsOf(plugin);
   if (Object.hasOwn(operations, name)) return operations[name]!;
@@ -69,7 +74,10 @@ export async function callOperation(
   return state.read(request, { ...options, waitMs: Math.max(0, Math.min(waitMs, MAX_WAIT_MS)) });
 }
 
-/** Every call awaits the same promise, so pipelined calls keep their order. */
+/**
+ * Checks an input against the operation's schema. Every call awaits the same promise, so pipelined calls keep their
+ * order.
+ */
 async function validate(name: string, spec: OperationSpec, input: JsonObject): Promise<void> {
   ajvModule ??= import('ajv/dist/2020.js');
   const { Ajv2020: Validator } = await ajvModule;

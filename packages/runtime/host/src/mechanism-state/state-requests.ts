@@ -7,6 +7,7 @@ import { submitWithRetries } from '../requests/retry.ts';
 import { StateCall, type StateAnswer } from '../requests/state-call.ts';
 import type { Traces } from '../telemetry/traces.ts';
 
+/** The options of a request to a keyed mechanism. */
 export interface StateOptions extends ProposeOptions {
   readonly level?: ReadLevel;
   readonly waitMs?: number;

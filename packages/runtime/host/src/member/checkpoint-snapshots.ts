@@ -68,7 +68,7 @@ export class CheckpointSnapshots implements Snapshots {
     return log.backlog > this.#deps.maxBacklog ? log.idle() : null;
   }
 
-  /** `prepare` has loaded it already. */
+  /** Does nothing, because `prepare` has already loaded the checkpoint. */
   install(): void {}
 
   includes(index: number): boolean {
@@ -91,7 +91,10 @@ export class CheckpointSnapshots implements Snapshots {
     this.#deps.applied();
   }
 
-  /** Returns the durable checkpoint of the final state. Repeating the call, even after a restart, gives the same. */
+  /**
+   * Returns the durable checkpoint of the final state. Repeating the call returns the same checkpoint, even after a
+   * restart.
+   */
   final(): Promise<Checkpoint> {
     return this.#decisions === 0 && this.#last !== null ? this.#last() : this.#take();
   }
@@ -134,7 +137,8 @@ export class CheckpointSnapshots implements Snapshots {
     loading(true);
     await log.idle();
     const { checkpoint, dedup } = await this.#restore(wanted, signal);
-    // The next run of the mechanism loads it again, so that its first decision follows what it was told.
+    // The next run of the mechanism loads the checkpoint again, so that its first decision follows the index with which
+    // that run was created.
     signal.throwIfAborted();
     this.#loaded = this.#indexOf(checkpoint);
     invariant(this.#loaded >= state.logIndex, 'the applied index never falls', {
@@ -163,7 +167,10 @@ export class CheckpointSnapshots implements Snapshots {
     }
   }
 
-  /** The checkpoint with which an epoch starts has a position in an earlier one. */
+  /**
+   * Returns a checkpoint's index in this epoch. The index is 0 for the epoch's initial checkpoint, whose position is in
+   * an earlier epoch.
+   */
   #indexOf(checkpoint: Checkpoint | null): number {
     return checkpoint?.epoch === this.#member.genesis.epoch.number ? checkpoint.index : 0;
   }

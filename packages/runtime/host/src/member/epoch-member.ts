@@ -46,6 +46,7 @@ import { frontierOf } from '../epoch/lineage.ts';
 import { limitLogRetention } from '../plugins/log-retention.ts';
 import type { Snapshots } from './snapshots.ts';
 
+/** Wraps a realm so that its inputs are recorded for a replay. */
 export type RealmRecorder = (realm: Realm, plugin: AdmittedPlugin, epoch: number) => Promise<Realm>;
 
 /** The dependencies of an {@link EpochMember}. */
@@ -91,7 +92,7 @@ export interface MemberEvents {
   failed(error: HyperSyncError): void;
 }
 
-/** A member only moves forward through these stages, also across restarts. A drained one receives no messages. */
+/** The stages of a member. A restart of the mechanism does not reset them. A drained member receives no messages. */
 type Stage = { readonly kind: 'active' | 'drained' } | { readonly kind: 'retired'; readonly reason: HyperSyncError };
 
 const CERTIFICATES_KEPT = 1024;
@@ -129,6 +130,7 @@ export class EpochMember {
   #recordsAtStart: number | null = null;
   #lastOutput: Uint8Array | null = null;
   #sealed = false;
+  #export: Promise<ExportedState> | null = null;
   /** The certificates of the most recent log entries, by index. */
   readonly #certificates = new Map<number, Uint8Array>();
   /** Aborted when the current run ends. */
@@ -152,12 +154,15 @@ export class EpochMember {
     return this.exportState();
   }
 
-  /** @internal */
+  /** @internal Exports the mechanism's own state. Concurrent callers share one export. */
   exportState(): Promise<ExportedState> {
-    return this.deps.exportState(this);
+    return (this.#export ??= this.deps.exportState(this).finally(() => (this.#export = null)));
   }
 
-  /** @internal Returns the sandbox's room for a state that is on the disk or, if that is empty, in the genesis. */
+  /**
+   * @internal Returns how much room the sandbox needs for a state that is on the disk or, if that is empty, in the
+   * genesis.
+   */
   capacityFor(diskBytes: number): number {
     const { epoch, transferred } = this.genesis;
     const init = transferred.kind === 'continued' ? { ...epoch, lineage: transferred.lineage } : epoch;
@@ -219,7 +224,9 @@ export class EpochMember {
     if (this.#stage.kind === 'active' && !this.isWithdrawn) this.#driver?.receive(from, bytes, lane);
   }
 
-  /** Whether the member refuses writes, because it has handed its own over to those that stay in the cluster. */
+  /**
+   * Whether the member refuses writes, because it has handed its writes over to the members that stay in the cluster.
+   */
   get isLeaving(): boolean {
     return this.fence?.isClosed === true;
   }
@@ -397,7 +404,10 @@ export class EpochMember {
     return this.state.machine instanceof BuiltInMachine;
   }
 
-  /** Only the built-in store is applied in slices, because only it can hide a paused command from readers. */
+  /**
+   * Delivers a decision. Only the built-in store is applied in slices, because only it can hide a paused command from
+   * readers.
+   */
   #deliver(decision: Decision, signal: AbortSignal): Work | undefined {
     const { position } = decision;
     if (position.class !== 'total-order') {
@@ -437,7 +447,10 @@ export class EpochMember {
     this.snapshots.applied(index, entry.value, packed?.length ?? 1);
   }
 
-  /** Returns the long part of the checkpoint that is certain to follow the current entry, if one is. */
+  /**
+   * Returns the long part of the checkpoint that is certain to follow the current entry, or null if no checkpoint is
+   * due.
+   */
   #prepareCheckpoint(value: Uint8Array, writes: number): Work | null {
     const { machine } = this.state;
     const isDue = machine instanceof BuiltInMachine && this.snapshots.isCheckpointDue(value, writes);

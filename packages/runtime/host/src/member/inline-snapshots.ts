@@ -83,6 +83,7 @@ export class InlineSnapshots implements Snapshots {
   }
 }
 
+/** Returns the error for a mechanism that installs a snapshot which is older than the applied state. */
 export function staleSnapshotError({ self, state }: SnapshotOwner, index: number): HyperSyncError {
   return new HyperSyncError(
     codes.pluginViolatedInterface,

@@ -10,7 +10,9 @@ export interface BackupFacts {
   readonly failure: object | null;
 }
 
-/** The families have no samples on a host that has never attempted a backup. */
+/**
+ * Returns the metrics of scheduled backups. The families have no samples on a host that has never attempted a backup.
+ */
 export function backupMetrics(facts: BackupFacts | null): readonly Family[] {
   return [
     single(

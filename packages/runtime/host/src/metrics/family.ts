@@ -9,6 +9,7 @@ export interface Family {
   readonly samples: readonly Sample[];
 }
 
+/** One value of a metric, with its labels. */
 export interface Sample {
   readonly labels: Readonly<Record<string, string>>;
   readonly value: number | Distribution;

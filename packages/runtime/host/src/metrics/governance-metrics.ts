@@ -8,7 +8,7 @@ import { multisigMetrics } from './multisig-metrics.ts';
 
 /**
  * Returns the metrics of a Byzantine mechanism: each member's voting weight, and nineteen governance metrics. The names
- * of those have no `hypersync_` prefix, so that existing dashboards can use them.
+ * of the governance metrics have no `hypersync_` prefix, so that existing dashboards can use them.
  */
 export function governanceMetrics(node: Node): readonly Family[] {
   const report = governanceReportOf(node);

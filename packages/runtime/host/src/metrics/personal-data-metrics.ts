@@ -1,11 +1,14 @@
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { Node } from '../node/node.ts';
 import { single, type Family } from './family.ts';
+
+const onCountFailed = bestEffortErrorHandler('Counting the personal values');
 
 /** Returns the metrics of personal data. A node that does not run the service lacks the key of every value. */
 export async function personalDataMetrics({ personalData }: Node): Promise<readonly Family[]> {
   const { missingValues, outdatedBackups } = personalData.service?.gauges ?? {
     // A damaged store must not fail the scrape, which reports the damage.
-    missingValues: await personalData.countValues().catch(() => null),
+    missingValues: (await personalData.countValues().catch(onCountFailed)) ?? null,
     outdatedBackups: 0,
   };
   return [

@@ -11,12 +11,16 @@ type Addresses = Readonly<Record<NodeId, string>>;
 const HOST_NAME = /^(?=.{1,253}$)(?![\d.]+$)\w[\w-]{0,62}(\.\w[\w-]{0,62})*\.?$/;
 const WILDCARD = /^[0.:]+$/;
 
-/** Returns the members of the next epoch with the given addresses. Those that have moved earlier stay moved. */
+/**
+ * Returns the members of the next epoch with the given addresses. A member whose address was changed earlier keeps that
+ * address.
+ */
 export function withAddresses(members: Epoch['members'], current: Epoch, addresses: Addresses = {}): Epoch['members'] {
   return members.map(({ hasMoved: _hasMoved, ...member }): ClusterMember => {
     if (Object.hasOwn(addresses, member.id)) return { ...member, address: addresses[member.id]!, hasMoved: true };
     const before = current.members.find(({ id }) => id === member.id);
-    // Nobody updates the peers in the files of hosts from `join`, so they may list a former member of this name.
+    // Nobody updates the peers in the configuration of hosts that used `hypersync join`, so they may still list the
+    // address of a former member with this name.
     const isReused = current.credentials?.some(({ role, name }) => role === 'member' && name === member.id) === true;
     if (before === undefined && isReused && member.address !== '') return { ...member, hasMoved: true };
     if (before?.hasMoved !== true) return member;
@@ -32,6 +36,8 @@ export function movedBetween(current: Epoch, next: Epoch): Epoch['members'] {
 }
 
 /**
+ * Checks the new addresses in a request.
+ *
  * @param addressOf Returns the address at which this node knows a member.
  * @throws HS-1007 if a name is not a member's, or an address is invalid or taken.
  * @throws HS-2053 if the feature version is too low.

@@ -39,6 +39,7 @@ export type { Presence } from './preflight-exchange.ts';
  */
 export type MigrationPhase = 'idle' | 'preparing' | 'sealing' | 'draining';
 
+/** The options of `Migration.start`. */
 export interface MigrationOptions {
   /** Accepts the losses listed in the plan. @default false */
   readonly allowWeaker?: boolean;
@@ -59,7 +60,7 @@ export interface MigrationDeps extends PreflightDeps, Mechanisms, JoinerDeps {
   readonly addressOf: (member: NodeId) => string | undefined;
   readonly continuation: Pick<Continuation, 'decide'>;
   /**
-   * Returns the last epoch that this node has learned from a majority, even if that epoch leaves it out.
+   * Returns the last epoch that this node has learned from a majority, even if this node is not a member of that epoch.
    * @internal
    */
   readonly continuedWith: () => EpochStart | null;
@@ -87,7 +88,9 @@ export interface MigrationDeps extends PreflightDeps, Mechanisms, JoinerDeps {
 
 interface Deadline {
   at: number;
-  /** Whether the caller has set it. Otherwise it starts anew once the new members have caught up. */
+  /**
+   * Whether the caller has set the deadline. Otherwise the timeout starts again once the new members have caught up.
+   */
   readonly isFixed: boolean;
 }
 
@@ -127,7 +130,9 @@ export class Migration {
     return this.#deps.behind().length > 0 ? 'draining' : 'idle';
   }
 
-  /** @private Whether a scheduled epoch is about to begin or has just begun, so that members may briefly lag. */
+  /**
+   * @private Whether a scheduled epoch change is in progress, so that members may briefly lag. The name is released.
+   */
   get isRenewing(): boolean {
     return this.#recent.isEpochChanging;
   }
@@ -288,7 +293,7 @@ export class Migration {
     return next;
   }
 
-  /** Resolves to null if the end of the member's epoch has interrupted the planning. */
+  /** Plans a request. Resolves to null if the end of the member's epoch has interrupted the planning. */
   #plan(
     member: EpochMember,
     target: MigrationTarget,
@@ -344,7 +349,7 @@ export class Migration {
     };
   }
 
-  /** Tries to end one epoch after the other with the request, as long as only scheduled epochs come first. */
+  /** Asks to end the current epoch. If a scheduled epoch comes first, the request is repeated in that epoch. */
   async #migrate(
     target: MigrationTarget,
     base: EpochStart,
@@ -404,7 +409,7 @@ export class Migration {
     if (!isAutomatic) throw lostToRivalError(genesis.epoch, plan.to.number);
   }
 
-  /** Returns the plan if that is what has removed this node, and throws otherwise. */
+  /** Returns the plan if this node's own request has removed it, and throws if another request has. */
   #confirmDeparture(plan: MigrationPlan, last: EpochStart): MigrationPlan {
     const { self, continuedWith } = this.#deps;
     const chosen = continuedWith();
@@ -432,7 +437,10 @@ export class Migration {
     return hasFetched;
   }
 
-  /** Waits until these members are ready in an epoch or a later one. Resolves to those that are not by then. */
+  /**
+   * Waits until these members are ready in an epoch or a later one. Resolves to the members that are not ready by the
+   * deadline.
+   */
   async #awaitReady(members: readonly NodeId[], epoch: number, until: number): Promise<readonly NodeId[]> {
     const { notifier, ended, isReadyIn } = this.#deps;
     const unready = new Set(members);
@@ -468,7 +476,9 @@ export class Migration {
       throw new HyperSyncError(codes.migrationCancelled, 'The migration was cancelled before the epoch ended.');
   }
 
-  /** Whether this node has left the member's epoch. If that is sealed, it waits for the next one. */
+  /**
+   * Whether this node has left the member's epoch. If that epoch is sealed, the node first waits for the next epoch.
+   */
   async #hasEnded({ genesis: { epoch }, sealed }: EpochMember): Promise<boolean> {
     const hasLeft = (): boolean => this.#epoch.number > epoch.number;
     return sealed ? this.#until(hasLeft, SWITCH_MS) : hasLeft();

@@ -21,16 +21,24 @@ export function unfinishedError(message: string): HyperSyncError {
 /** From this many retired writers on, a change at which every member is present seals the epoch to drop them. */
 const FOLD_WRITERS = 32;
 
+/**
+ * Returns the next epoch's members that have not passed their preflight. A plan lists a ready member without a reason.
+ */
+function unreadyMembersOf({ to, members }: MigrationPlan): readonly NodeId[] {
+  return to.members.map(({ id }) => id).filter((id) => members[id] !== '');
+}
+
 /** Whether a plan seals an epoch that a majority could otherwise continue. */
-export function endsLineage(member: EpochMember, { to, members }: MigrationPlan): boolean {
-  if (!canContinueWith(member, to)) return isContinuable(member);
-  // A seal costs the history of events, so it waits until there is no choice.
+export function endsLineage(member: EpochMember, plan: MigrationPlan): boolean {
+  if (!canContinueWith(member, plan.to)) return isContinuable(member);
+  // A seal drops the history of events, so a mechanism with events is sealed only when the limit on retired writers is
+  // reached.
   const limit = hasEvents(member.descriptor) ? LIMITS.retiredWriters : FOLD_WRITERS;
-  return to.members.every(({ id }) => members[id] === '') && retiredWriters(member.genesis) >= limit;
+  return unreadyMembersOf(plan).length === 0 && retiredWriters(member.genesis) >= limit;
 }
 
 /**
- * Has the members of an epoch that can be continued decide whether it is, or whether the caller must seal it.
+ * Has the members decide whether an epoch is continued, or whether the caller must seal it.
  *
  * @throws HS-2017 if they do not decide in time.
  * @throws HS-2054 if an earlier request has bound them to a seal, for which a member is missing.
@@ -41,9 +49,9 @@ export async function decideEnding(
   plan: MigrationPlan,
   until: number,
 ): Promise<'continued' | 'seal'> {
-  const { to, lost, members } = plan;
+  const { to, lost } = plan;
   const { number } = member.genesis.epoch;
-  const absent = to.members.map(({ id }) => id).filter((id) => members[id] !== '');
+  const absent = unreadyMembersOf(plan);
   const next = endsLineage(member, plan) ? null : to;
   const result = await continuation.decide(member, { next, lost, until });
   switch (result) {

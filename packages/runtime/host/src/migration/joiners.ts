@@ -6,22 +6,27 @@ import { isPrefetchStatus, type PrefetchStatus } from '../epoch/messages/prefetc
 import type { PeerCalls } from '../requests/peer-calls.ts';
 
 const POLL_MS = 100;
-/** What was written during a round this short is fetched about as quickly once the epoch has ended. */
+/**
+ * A round this short is the last. The writes that arrived during it can be fetched about as quickly once the epoch has
+ * ended.
+ */
 const SHORT_ROUND_MS = 500;
 /** After this many rounds that gain nothing on the writes, the last one must be within `MAX_PAUSE_MS`. */
 const MAX_FUTILE_ROUNDS = 3;
 const MAX_PAUSE_MS = 10_000;
-/** Long enough for a restart. */
+/** A round gains on the writes if it takes at most this share of the shortest round so far. */
+const GAINING_SHARE = 0.9;
+/** How long a new member may be silent. This is long enough for a restart. */
 const SILENCE_MS = 15_000;
 const STALL_MS = 60_000;
 /** Indexing reports no progress, so it counts as stalled only below this rate. */
 const MIN_INDEXED_BYTES_PER_MS = 1024;
 
-/** How much of the state a node has fetched that is about to be added. */
+/** How much of the state a prospective member has fetched. */
 export interface JoinProgress {
   readonly id: NodeId;
   readonly bytes: number;
-  /** It is 0 until the node knows, and grows with further writes. */
+  /** The size of the state. It is 0 until the node knows the size, and grows with further writes. */
   readonly totalBytes: number;
 }
 
@@ -93,7 +98,7 @@ export class Joiners {
       const fetchingMs = await this.#runRound(source, pause);
       const roundMs = performance.now() - began;
       if (fetchingMs === null || roundMs <= SHORT_ROUND_MS) return true;
-      if (roundMs > 0.9 * shortestMs) futile++;
+      if (roundMs > GAINING_SHARE * shortestMs) futile++;
       if (futile === MAX_FUTILE_ROUNDS) {
         if (fetchingMs > MAX_PAUSE_MS) throw outpacedError(fetchingMs, source);
         return true;
@@ -130,7 +135,7 @@ class Joiner {
   #answeredAt = 0;
   #advancedAt = 0;
   #mostBytes = 0;
-  /** The last failure since it has advanced, as a sentence. */
+  /** The last failure since the node last made progress, as a sentence. */
   #problem = '';
 
   constructor(id: NodeId, calls: JoinerDeps['calls'], source: PrefetchSource) {

@@ -9,6 +9,7 @@ import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import type { MigrationAssessment } from './compatibility.ts';
 import { describeLoss, type DataLoss } from './data/losses.ts';
 
+/** Adds further losses to an assessment. A refusal stays a refusal. */
 export function withLosses(assessment: MigrationAssessment, more: readonly string[]): MigrationAssessment {
   if (more.length === 0 || assessment.kind === 'refused') return assessment;
   return { kind: 'consent', losses: [...(assessment.kind === 'consent' ? assessment.losses : []), ...more] };
@@ -61,7 +62,9 @@ export function lostOperations(machine: StateMachine, to: Descriptor): readonly 
   ];
 }
 
-/** Words the losses of data. Members at an older feature version must all export typed values as their plugin did. */
+/**
+ * Describes the losses of data. Members at an older feature version must all export typed values as their plugin did.
+ */
 export function lostData(data: readonly DataLoss[], next: Epoch): readonly string[] {
   const isEncoded = data.some(({ kind }) => kind === 'types') && !hasFeature(next.featureVersion, 'checkedLosses');
   const encoding =

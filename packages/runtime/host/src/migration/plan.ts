@@ -18,6 +18,7 @@ import { nextSettings, withCurrentNames } from '../epoch/settings.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { governEpoch } from '../governance/ledger.ts';
 import { withConfiguredWeights, withGovernance, type GovernanceChange } from '../governance/requests.ts';
+import { refusalCodeOf } from '../primitives/link-problems.ts';
 import { movedBetween, withAddresses } from './addresses.ts';
 import { assessMigration, requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
 import type { DataLoss } from './data/losses.ts';
@@ -65,7 +66,7 @@ export interface MigrationPlan {
   readonly to: Epoch;
   /** Members that are replaced, or are unreachable and not part of the next epoch. The epoch ends without them. */
   readonly lost: readonly NodeId[];
-  /** Whether the migration is possible in principle, and what it loses. */
+  /** The assessment of the migration: whether it is possible in principle, and what it loses. */
   readonly move: MigrationAssessment;
   /** The data on this node that the migration drops or changes. `move` includes it. */
   readonly data?: readonly DataLoss[];
@@ -94,12 +95,12 @@ type ConnectionProblem = (member: NodeId) => string | null;
 /** @internal Settings as requests give them: null returns one to its default. */
 export type SettingChanges = Readonly<Record<string, Epoch['config'][string] | null>>;
 
-/** @internal */
+/** @internal Returns a target's settings and resets as one set of changes. */
 export function changesIn({ config, resets = [] }: MigrationTarget): SettingChanges {
   return { ...Object.fromEntries(resets.map((name) => [name, null])), ...config };
 }
 
-/** @internal */
+/** @internal Splits a set of changes into the settings and the resets of a target. */
 export function targetSettings(changes: SettingChanges): Pick<MigrationTarget, 'config' | 'resets'> {
   const entries = Object.entries(changes);
   const resets = entries.flatMap(([name, value]) => (value === null ? name : []));
@@ -129,7 +130,7 @@ export function requestEpoch(
 }
 
 /**
- * Judges the move from a member's epoch to the requested one.
+ * Builds the plan of a migration from a member's epoch to the requested one.
  *
  * @param next The descriptor of the requested mechanism.
  * @param results Each member's preflight result.
@@ -260,19 +261,21 @@ export function retiredWriters(genesis: Genesis): number {
   return lineageOf(genesis).writers.filter(({ isRetired }) => isRetired).length;
 }
 
-/** Says why new members are not connected. One that runs can still reject this node, or be rejected by it. */
+/**
+ * Says why new members are not connected. A new member that is running may be refusing this node, or be refused by it.
+ */
 function explainAbsentNewcomers(ids: readonly NodeId[], current: Epoch, connectionProblem: ConnectionProblem): string {
   const silent: NodeId[] = [];
   const sentences: string[] = [];
   const attempts: string[] = [];
   for (const id of ids) {
     const problem = connectionProblem(id)?.replace(/\.$/, '');
-    if (problem?.startsWith(codes.peerNotAMember) === true) {
+    if (refusalCodeOf(problem) === codes.peerNotAMember) {
       const members = current.members.map((member) => member.id).join(', ');
       sentences.push(
         `Node "${id}" is running, but refuses the connection (${problem}). List every current member (${members}) under "peers" in its configuration, and restart it`,
       );
-    } else if (problem?.startsWith('HS-') === true) {
+    } else if (refusalCodeOf(problem) !== null) {
       sentences.push(
         `A node runs at the address of "${id}", but the connection is refused (${problem}). Correct the address, or that node's configuration`,
       );
@@ -294,6 +297,7 @@ export function withAssessment(plan: MigrationPlan, further: MigrationAssessment
   return further.kind === 'consent' ? { ...plan, move: withLosses(plan.move, further.losses) } : plan;
 }
 
+/** Adds the data that a migration drops or changes to its plan. */
 export function withDataLosses(plan: MigrationPlan, data: readonly DataLoss[]): MigrationPlan {
   return { ...plan, data, move: withLosses(plan.move, lostData(data, plan.to)) };
 }

@@ -27,7 +27,7 @@ interface PlannerDeps extends Pick<Mechanisms, 'descriptorOf'>, Pick<PreflightDe
   readonly waitUntil: (condition: () => boolean, timeoutMs: number) => Promise<boolean>;
 }
 
-/** Finds out whether the cluster can move to an epoch, and what it would lose. It changes nothing. */
+/** Finds out whether the cluster can migrate to an epoch, and what it would lose. It changes nothing. */
 export class Planner {
   readonly #deps: PlannerDeps;
 

@@ -123,7 +123,8 @@ export class PreflightExchange {
       isNewLink(id) ? presence(id) !== 'connected' : presence(id) === 'pending';
     const awaited = (): NodeId[] => (this.#deps.epochNumber() === current.number ? others.filter(isAwaited) : []);
     await this.#waitFor(awaited, CONNECT_MS, until);
-    // The connection to a member that has moved may still lead to its former process. The new one is asked again.
+    // The connection to a member that has moved may still lead to its former process. The new process is asked again
+    // when it connects.
     const mayReconnect = moved.map((member) => member.id).filter((member) => presence(member) === 'connected');
     const id = ++this.#lastId;
     const epoch = encodeEpoch(to);

@@ -2,6 +2,7 @@
 import { isHyperSyncError } from '@hypersync/base';
 import { isReleasedFeatureRefusal } from '@hypersync/manifest/builds';
 
+/** The result of one member's preflight checks. */
 export type Readiness =
   | { readonly kind: 'ready' }
   | { readonly kind: 'unreachable' }
@@ -9,7 +10,10 @@ export type Readiness =
   | { readonly kind: 'unsupported'; readonly featureVersion: number }
   /** The member is to be replaced, but the node that answers under its name has data. */
   | { readonly kind: 'in-use' }
-  /** Likewise, but the request changes neither its key nor its address, so that node may be the replacement. */
+  /**
+   * The member to be replaced has data, but the request changes neither its key nor its address, so that node may be
+   * the replacement.
+   */
   | { readonly kind: 'in-place' }
   /** This node has too many unanswered requests of the coordinator. */
   | { readonly kind: 'busy' }
@@ -18,7 +22,7 @@ export type Readiness =
   /** A peer has objected in these words, which are only for people to read. */
   | { readonly kind: 'refused'; readonly detail: string };
 
-/** Words a result to follow the member's name. The text is empty if the member is ready. */
+/** Describes a result in words that follow the member's name. The text is empty if the member is ready. */
 export function describeReadiness(readiness: Readiness): string {
   switch (readiness.kind) {
     case 'ready':

@@ -1,6 +1,6 @@
 /**
- * @file Tells scheduled epochs from an operator's changes. A scheduled epoch renews the one before it: it recomputes
- * the weights and expels convicted members, and changes nothing else.
+ * @file Distinguishes scheduled epochs from an operator's changes. A scheduled epoch recomputes the voting weights and
+ * expels convicted members, and changes nothing else.
  */
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId, StopSign } from '@hypersync/interface';
@@ -61,8 +61,8 @@ export class RecentEpochs {
   }
 
   /**
-   * Whether the log decided on this request. If the next epoch differs from it nevertheless, the state did not fit, and
-   * repeating the request cannot help.
+   * Whether the log decided on this request. If the next epoch nevertheless differs from the request, the state did not
+   * fit, and repeating the request cannot help.
    */
   wasOverruled(requested: Epoch): boolean {
     return this.#decided !== null && isSame(this.#decided, encodeEpoch(requested));
@@ -83,7 +83,11 @@ export class RecentEpochs {
   }
 }
 
-/** @throws HS-2054 if the target sets the stake of a member that was convicted after `base`. */
+/**
+ * Checks that a request does not undo a slash that happened after the request was made.
+ *
+ * @throws HS-2054 if the target sets the stake of a member that was convicted after `base`.
+ */
 export function requireNoSlashUndone(target: MigrationTarget, base: EpochStart, now: EpochStart): void {
   const convicted = convictedSince(base, now);
   const slashed = convicted.find(({ member }) => Object.hasOwn(target.governance?.stakes ?? {}, member));

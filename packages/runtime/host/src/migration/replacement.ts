@@ -6,6 +6,8 @@ import { hasIdentity, replacedBetween } from '../epoch/identity.ts';
 import { movedBetween } from './addresses.ts';
 
 /**
+ * Checks the names of the members that a request replaces.
+ *
  * @throws HS-1007 unless each name is that of another member of both epochs.
  * @throws HS-2053 if the feature version is too low.
  */

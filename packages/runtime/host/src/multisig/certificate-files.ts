@@ -7,6 +7,7 @@ import type { MemberKeys, MultiSignatureCertificate, Statement } from './certifi
 /** Checkpoints are frequent, so only the latest certificates of them are kept. Those of epochs are all kept. */
 const CHECKPOINTS_KEPT = 16;
 
+/** Returns the name of the file that holds the certificate of a statement. */
 export function fileNameOf(statement: Statement): string {
   const { type, epoch } = statement;
   return type === 'epoch' ? `epoch-${epoch}.json` : `checkpoint-${epoch}-${statement.index}.json`;

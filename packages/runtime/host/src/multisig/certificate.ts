@@ -11,6 +11,7 @@ export type Statement =
   | { readonly type: 'epoch'; readonly epoch: number; readonly record: string; readonly beginning: string }
   | { readonly type: 'checkpoint'; readonly epoch: number; readonly index: number; readonly head: string };
 
+/** A member with its voting weight. */
 export interface Voter {
   readonly id: string;
   readonly weight: number;
@@ -28,6 +29,7 @@ export interface MultiSignatureCertificate {
   readonly aggregate: string;
 }
 
+/** The part of a certificate that the signatures cover. */
 export type Certified = Pick<MultiSignatureCertificate, 'statement' | 'threatLevel' | 'members'>;
 
 /** The raw ML-DSA-87 public key of each member. */
@@ -49,9 +51,10 @@ export function statementText({ statement, threatLevel }: Certified): string {
   return [...head, ...fields, `threat ${threatLevel}`, ''].join('\n');
 }
 
+/** Returns the digest that the members sign. */
 export const digestOf = (certified: Certified): Uint8Array => hash('sha512', statementText(certified), 'buffer');
 
-/** The t of t-of-n. */
+/** Returns how many members must sign, which is more than two thirds. */
 export const thresholdOf = (members: number): number => Math.floor((2 * members) / 3) + 1;
 
 /**
@@ -70,7 +73,8 @@ export function managerFor(members: readonly Voter[], keys: MemberKeys): MultiSi
 
 /**
  * Verifies a certificate against the keys that the caller trusts. The certificate names its own members and weights, so
- * more than two thirds of the trusted keys must have signed it: one of them is then honest, and vouches for those.
+ * more than two thirds of the trusted keys must have signed it: at least one signer is then honest, and vouches for the
+ * members and weights.
  *
  * @throws HS-2681 if it is invalid.
  */

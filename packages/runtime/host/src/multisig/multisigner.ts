@@ -35,7 +35,10 @@ interface OwnSignature {
 
 interface Collection {
   readonly collector: Collector;
-  /** Collects with the recorded weights, if those differ from the voting weights and a member refuses these. */
+  /**
+   * Collects with the recorded weights, if those differ from the voting weights and a member refuses to sign with the
+   * voting weights.
+   */
   readonly fallback: Collector | null;
   readonly keys: MemberKeys;
   readonly startedAt: number;
@@ -124,7 +127,8 @@ export class MultiSigner {
 
   #findSurplusKeys(): readonly string[] {
     if (!this.#node.isMember || this.#node.ended !== null) return [];
-    // Where hosts join by invitation, nobody maintains the file, and auditors use that of each epoch.
+    // Where hosts join by invitation, nobody maintains the file, and auditors use the members file that is stored with
+    // each epoch.
     if (this.#node.epoch.credentials !== undefined) return [];
     const members = new Set(this.#node.epoch.members.map(({ id }) => id));
     try {
@@ -268,8 +272,8 @@ export class MultiSigner {
     this.#waitingSince ??= now;
     const { rejected, refusals } = outstanding.collector;
     // A collection that has just begun has no answers yet, and leaves the last reason in place.
-    const isTelling = now - outstanding.startedAt >= 2 * TICK_MS;
-    if (now - this.#waitingSince < this.#stallMs || !isTelling) return;
+    const mayHaveAnswers = now - outstanding.startedAt >= 2 * TICK_MS;
+    if (now - this.#waitingSince < this.#stallMs || !mayHaveAnswers) return;
     if (rejected.length > 0) this.#stop(codes.invalidMemberKeys, mismatchProblem(rejected));
     else if (refusals.size > 0) this.#stop(codes.connectionLost, tooFewProblem(refusals));
   }

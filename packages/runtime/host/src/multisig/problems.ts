@@ -6,12 +6,14 @@ import type { MultiSignatureProblem } from '../telemetry/multisig-status.ts';
 /** The members whose answers a message quotes. */
 const MAX_QUOTED = 5;
 
+/** Describes a members file that is unusable. */
 export function membersFileProblem({ message }: HyperSyncError): MultiSignatureProblem {
   const hint =
     'Give the members file of every node one line for each member, as hypersync multisig keygen prints it. That needs no restart.';
   return { reason: 'members-file', message, hint };
 }
 
+/** Describes recorded keys that no peer provides. */
 export function missingKeysProblem(members: readonly NodeId[]): MultiSignatureProblem {
   return {
     reason: 'members-file',
@@ -20,6 +22,7 @@ export function missingKeysProblem(members: readonly NodeId[]): MultiSignaturePr
   };
 }
 
+/** Describes members whose signatures do not verify. */
 export function mismatchProblem(members: readonly NodeId[]): MultiSignatureProblem {
   return {
     reason: 'key-mismatch',
@@ -28,7 +31,11 @@ export function mismatchProblem(members: readonly NodeId[]): MultiSignatureProbl
   };
 }
 
-/** @param refusals What each member that has not signed last answered. */
+/**
+ * Describes the members that do not sign.
+ *
+ * @param refusals What each member that has not signed last answered.
+ */
 export function tooFewProblem(refusals: ReadonlyMap<NodeId, string>): MultiSignatureProblem {
   const answers = [...refusals].sort(([a], [b]) => (a < b ? -1 : 1)).map(([id, why]) => `Node "${id}": ${why}`);
   const more = answers.length > MAX_QUOTED ? [`${answers.length - MAX_QUOTED} more do not sign.`] : [];

@@ -1,4 +1,7 @@
-/** @file Tells the listeners' check what the cluster has decided about keys. */
+/**
+ * @file Keeps the certificate check of a node's listeners informed of the keys that the cluster has recorded or
+ * revoked.
+ */
 import { isHyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { CertificateCheck, ClusterKeys } from '@hypersync/network/server';
@@ -8,7 +11,7 @@ import { periodsSince } from '../epoch/epoch-history.ts';
 import type { Genesis } from '../epoch/epoch.ts';
 import type { Node } from './node.ts';
 
-/** @internal */
+/** @internal Returns what a certificate check needs to know about an epoch and its history. */
 export function clusterKeysOf({ epoch, history = [] }: Pick<Genesis, 'epoch' | 'history'>): ClusterKeys {
   // The history can be long, and is rarely needed.
   let ever: ReadonlyMap<NodeId, ReadonlySet<string>> | undefined;

@@ -8,7 +8,10 @@ interface StoppingNode {
   until(condition: () => boolean, timeoutMs: number): Promise<boolean>;
 }
 
-/** Hands the leadership over or announces the departure, and waits for pending requests. Each may take `drainMs`. */
+/**
+ * Hands the leadership over or announces the departure, and waits for pending requests. Each of the two waits lasts at
+ * most `drainMs`.
+ */
 export async function drain(node: StoppingNode, drainMs: number): Promise<void> {
   const { driver, descriptor } = node.member;
   if (driver.ended !== null) return;

@@ -37,7 +37,8 @@ export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChang
     self: deps.self,
     isInactive: (peer: NodeId) => epochs.health.absenceOf(peer) !== null,
     isOut: () => epochs.ended !== null,
-    // Every release with calls sends a report before it announces its epoch.
+    // Every release that answers calls sends a report before it announces its epoch, so a peer without a report is
+    // older.
     ignoresCalls: (peer: NodeId) =>
       deps.reporting !== undefined && epochs.health.supportOf(peer) === null && !isBehind(peer),
   };
@@ -57,7 +58,7 @@ export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChang
     report: (thrown) => epochs.failures.report(thrown),
   });
   const isReadyIn = async (peer: NodeId, epoch: number): Promise<boolean> => {
-    // A peer's last report outlasts its connection.
+    // A peer's last report is kept after it disconnects, so the connection is checked first.
     if (presenceOf(peerOf(peer)) !== 'connected') return false;
     const { report } = knownPeer(epochs.lifecycle, peer);
     if (report?.isReady !== undefined) return report.isReady && report.epoch >= epoch;
@@ -103,8 +104,8 @@ export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChang
 }
 
 /**
- * Checks the key with which an epoch admits this node. Under every mechanism, a member needs it to certify epochs and
- * to rejoin. A member that stays is not checked, so that a wrong key on record does not block other changes.
+ * Checks the key with which an epoch admits this node. Under every mechanism, a member needs its key to certify epochs
+ * and to rejoin. A member that stays is not checked, so that a wrong key on record does not block other changes.
  *
  * @throws HS-2056 if the key is not this node's.
  */

@@ -1,6 +1,6 @@
 import { WHOLE, type StakeChange, type ThreatLevel } from '@hypersync/governance';
 import type { NodeId } from '@hypersync/interface';
-import type { GovernanceSettings } from '../epoch/governance-record.ts';
+import { type GovernanceLedger, type GovernanceSettings } from '../epoch/governance-record.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import { threatOf } from '../epoch/threat.ts';
 import { accountsOf, type Accounts } from '../governance/ledger.ts';
@@ -25,7 +25,10 @@ export interface GovernanceReport {
   readonly diverged: readonly NodeId[];
 }
 
-/** The fields that come from the ledger are null if it has no entry for the node. */
+/**
+ * One node's stake, reputation and voting weight. The fields that come from the stake ledger are null if it has no
+ * entry for the node.
+ */
 export interface MemberStanding {
   readonly id: NodeId;
   readonly isMember: boolean;
@@ -33,13 +36,14 @@ export interface MemberStanding {
   readonly unbonding: number | null;
   readonly reputation: number | null;
   readonly uptime: number | null;
-  /** Its share of the voting weight that the mechanism applies. */
+  /** The node's share of the voting weight that the mechanism applies. */
   readonly weight: number;
   /** Whether this node throttles its messages on suspicion, which does not affect its vote. */
   readonly isQuarantined: boolean;
   readonly evidence: readonly { readonly offence: string; readonly epoch: number; readonly isConviction: boolean }[];
 }
 
+/** One change of a member's stake. */
 export interface StakeHistoryEntry {
   readonly member: NodeId;
   readonly epoch: number;
@@ -49,6 +53,7 @@ export interface StakeHistoryEntry {
   readonly offence: string;
 }
 
+/** Describes the governance of a node's cluster. */
 export function governanceReportOf(node: Node): GovernanceReport {
   const { genesis } = node.member;
   const { epoch, ledger } = genesis;
@@ -66,7 +71,7 @@ export function governanceReportOf(node: Node): GovernanceReport {
     node: node.id,
     epoch: epoch.number,
     mechanism: epoch.mechanism,
-    state: ledger === undefined ? 'off' : ledger.isActive ? 'active' : 'suspended',
+    state: stateOf(ledger),
     settings: epoch.governance === undefined ? null : settingsOf(epoch.governance),
     threat: { level, threshold: threshold / WHOLE, detectionRate: detectionRate / WHOLE },
     members: memberReportsOf(node, convicted, seen),
@@ -112,6 +117,11 @@ function memberReportsOf(node: Node, convicted: readonly Fork[], seen: readonly 
       evidence: [...evidenceIn(convicted, true), ...evidenceIn(seen, false)],
     };
   });
+}
+
+function stateOf(ledger: GovernanceLedger | undefined): GovernanceReport['state'] {
+  if (ledger === undefined) return 'off';
+  return ledger.isActive ? 'active' : 'suspended';
 }
 
 function currentAccounts({ member: { genesis } }: Node): Accounts {

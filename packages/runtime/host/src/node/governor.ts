@@ -20,7 +20,9 @@ const REPORTS_PER_EPOCH = 10;
 const MIN_SAMPLES = 3;
 /** How often a request to end the epoch is repeated, because a failed migration may have replaced it. */
 const REPEAT_MS = 10_000;
-/** How long a scheduled end yields to a migration that a peer prepares. A faulty peer can delay it by no more. */
+/**
+ * How long a scheduled end yields to a migration that a peer prepares. A faulty peer cannot delay the end for longer.
+ */
 const YIELD_MS = 20_000;
 
 /** The parts of a node that its governor uses. */
@@ -34,9 +36,12 @@ interface Round {
   readonly member: EpochMember;
   readonly intervalMs: number;
   readonly startedAt: number;
-  /** How long the epoch had lasted when the node restarted, or else 0. It is null until it has been read. */
+  /**
+   * How long the epoch had already lasted when the node restarted; 0 if the node has not restarted, and null until the
+   * time has been read.
+   */
   earlierMs: number | null;
-  /** What the member had reported by then. It is read before the round's first report. */
+  /** The uptimes that the member had reported before its restart. They are read before the round's first report. */
   earlierUptimes: readonly number[] | null;
   /** For each member, the number of samples in which it was reachable. */
   readonly reachable: Map<NodeId, number>;
@@ -141,12 +146,18 @@ export class Governor {
     await driver.seal({ nextEpoch: next.number, metadata: encodeEpoch(next) }, []);
   }
 
-  /** A restarted member takes a few samples first, so that its last report counts the peers that restarted with it. */
+  /**
+   * Returns how long after this round's start the epoch is due to end. A restarted member takes a few samples first, so
+   * that its last report counts the peers that restarted with it.
+   */
   #remainingMs({ intervalMs, earlierMs }: Round): number {
     return Math.min(intervalMs, Math.max(intervalMs - (earlierMs ?? 0), MIN_SAMPLES * TICK_MS));
   }
 
-  /** The wall clock is used only across a restart, so a step of it does not affect a member that keeps running. */
+  /**
+   * Returns how long the epoch had lasted before this round. The wall clock is used only across a restart, so a jump of
+   * that clock does not affect a member that keeps running.
+   */
   async #readEarlierMs({ member, startedAt, intervalMs }: Round): Promise<number> {
     const { epoch } = member.genesis;
     if (!hasFeature(epoch.featureVersion, 'storedEpochStart')) return 0;
@@ -176,7 +187,10 @@ export class Governor {
     });
   }
 
-  /** Reports go through the built-in store. With another state machine, only a read is committed. */
+  /**
+   * Commits this member's report of the uptimes. Reports go through the built-in store. With another state machine,
+   * only a read is committed.
+   */
   async #report(round: Round): Promise<void> {
     const { member } = round;
     const uptimes = await this.#uptimesOf(round);

@@ -15,11 +15,15 @@ import { prefetchSourceFor, type SourceParts } from './prefetch-sources.ts';
 const NOTHING_TO_FETCH: PrefetchStatus = { phase: 'done', bytes: 0, totalBytes: 0 };
 const PROSPECTIVE = { prospective: true } as const;
 
+/** The parts of a node that fetch and serve the state for a new member. */
 export interface JoiningParts extends SourceParts {
   readonly calls: PeerCalls;
 }
 
-/** Fetches what coordinators ask for, unless the node takes part in an epoch. */
+/**
+ * Answers a coordinator's requests to fetch the state in advance. A node that already takes part in an epoch has
+ * nothing to fetch.
+ */
 export function servePrefetch({ epochs, calls }: JoiningParts): void {
   const serve = (topic: string, answer: (request: Uint8Array, from: NodeId) => PrefetchStatus): void => {
     const isWaiting = (): boolean => (epochs.isMember ? epochs.ended !== null : epochs.state.isUnused);

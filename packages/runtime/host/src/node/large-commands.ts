@@ -22,8 +22,8 @@ export class LargeCommands {
   }
 
   /**
-   * Proposes the parts, and then the command that joins them and alone has an effect. Without a timeout in `options`,
-   * each of the two steps has the node's default.
+   * Proposes the parts, and then the command that joins them. Only that last command has an effect. Without a timeout
+   * in `options`, each of the two steps has the node's default.
    *
    * @throws The errors of `Node.propose`.
    */

@@ -8,12 +8,16 @@ import type { StoreHost } from './store-host.ts';
 
 /** How long the lease clock runs after a tick. A node that takes longer until the next one is not serving clients. */
 const CLOCK_RUN_MS = 1000;
-/** How long the other members leave an expiry to the leader, where one vote is enough. */
+/** How long followers leave an expiry to the leader, under a mechanism in which one vote is enough. */
 const FOLLOWER_DELAY_MS = 1000;
 const LEASES_PER_VOTE = 1000;
-/** Other writes wait while a vote deletes keys, so it names no further lease once it covers this many. */
+/**
+ * A vote names no further lease once it covers this many keys, because other writes wait while the keys are deleted.
+ */
 const KEYS_PER_VOTE = 2000;
-/** How long a vote waits for delayed renewals after an outage, whose first moments no member notices. */
+/**
+ * How long a vote waits for delayed lease renewals after an outage. No member notices the start of an outage at once.
+ */
 const GRACE_MS = 1000;
 /** A read barrier that takes longer than this makes the vote wait as long again. */
 const SLOW_BARRIER_MS = 100;
@@ -48,7 +52,10 @@ export class LeaseExpiry {
   /** Since when a vote has been waiting for its barrier, including failed attempts; null if none is. */
   #waitingSince: number | null = null;
   #reportAt = 0;
-  /** It doubles with each report, so that members which restart often still record their progress. */
+  /**
+   * The interval starts short and doubles with each report, so that members which restart often still record their
+   * progress.
+   */
   #reportIntervalMs = 0;
 
   constructor(node: StoreHost, time: Time) {
@@ -93,7 +100,10 @@ export class LeaseExpiry {
     return isReady && !member.sealed && mayStillFail >= 0 && !isLeaderLost && !isStalled;
   }
 
-  /** A member that has come up may not know the ages, and the next one to restart should not take them along. */
+  /**
+   * Restarts the reports when the epoch, the leader or the set of working members changes. A member that has just come
+   * up may not know the leases' ages, and the ages must not be lost if another member restarts next.
+   */
   #trackView({ members }: Health): void {
     const { member, leader } = this.#node;
     const up = members.filter(({ state }) => state === 'up').map(({ id }) => id);
@@ -108,7 +118,7 @@ export class LeaseExpiry {
   #overdue({ state, rules }: Store, at: number): LeaseTerm[] {
     const { id, leader } = this.#node;
     const delayMs = this.#isCrashModel && (leader ?? id) !== id ? FOLLOWER_DELAY_MS : 0;
-    // Votes that were too few may suffice in a later epoch. Repeating one then ends the lease.
+    // Votes that were too few may suffice in a later epoch. Repeating a vote then ends the lease.
     const needsVote = ({ votes }: LeaseTerm): boolean => !votes.includes(id) || rules.mayExpire(votes);
     return state.leases.endedBy(at - delayMs, LEASES_PER_VOTE, needsVote);
   }

@@ -70,6 +70,7 @@ import { executeWithoutStore, noStoreError } from './store-fallback.ts';
 import type { StoreHost } from './store-host.ts';
 import type { StoreHousekeeping } from './store-housekeeping.ts';
 
+/** The options of a request to the built-in store. */
 export interface StoreOptions extends ProposeOptions {
   /** The consistency level of a query. The default is the mechanism's strongest. */
   readonly level?: ReadLevel;
@@ -104,8 +105,8 @@ export interface StoreWatch extends AsyncIterableIterator<KeyWatchBatch> {
   /** Whether `next` has returned every change up to the node's current revision. */
   readonly isSynced: boolean;
   /**
-   * With `poll`, it does what `next` does, but lets the caller wait until it has room for the changes before they are
-   * read. It resolves with true when there may be a batch, and with false once the watch has ended.
+   * Resolves to true when there may be a batch, and to false once the watch has ended. Calling `ready` and then `poll`
+   * has the effect of `next`, but lets the caller wait for memory before the changes are read.
    */
   ready(): Promise<boolean>;
   /** Returns the next batch, or null if there is none yet. */
@@ -119,6 +120,7 @@ export interface StoreWatch extends AsyncIterableIterator<KeyWatchBatch> {
   takeSmall(maxBytes: number): KeyWatchBatch | null;
 }
 
+/** The options of a key watch. */
 export interface WatchOptions extends CallOptions, WatcherOptions {
   /**
    * Lets watches return the same object for the same change, so that a listener can encode it once for all of them. The
@@ -400,7 +402,10 @@ export class NodeStore {
     return this.#queries.run(readResponse(state.keyspace, command, result), check);
   }
 
-  /** From feature version 3 on, the store itself skips the reserved keys. */
+  /**
+   * Proposes a command that must spare the reserved keys. Below feature version 3, its ranges are split around them.
+   * From that version on, the store itself skips the reserved keys.
+   */
   async #proposeAroundReserved(store: Store, request: KeyCommand, options: StoreOptions): Promise<StoreResponse> {
     const isSplit = !hasFeature(this.#featureVersion, 'storeSkipsReservedKeys');
     const count: CountKeys = (range, limit) =>
@@ -410,7 +415,10 @@ export class NodeStore {
     return { ...joinResults(request, response, isSplit), revision: response.revision };
   }
 
-  /** Commands are applied while a long query runs. It reads one revision, and starts again if the store loses that. */
+  /**
+   * Commands are applied while a long query runs. The query reads one revision, and starts again if that revision is
+   * compacted meanwhile.
+   */
   async #query(request: StoreQuery, options: StoreOptions, retries = QUERY_RETRIES): Promise<StoreResponse> {
     if (request.type === 'lease' && request.keys === true) while (this.#store().isBusy) await this.#store().untilIdle();
     const { state } = this.#store();
@@ -421,7 +429,7 @@ export class NodeStore {
       request.type === 'range'
         ? readRange(keyspace, request, options.poolsBytes)
         : this.#describeLeases(state, request, options.actor);
-    // A page is bounded, so it can be read at once if the history is too short for anything else.
+    // A page is bounded, so the last attempt reads it without pausing. No compaction can then overtake the read.
     if (retries === 0 && !(request.type === 'range' && request.count === true)) return complete<StoreResponse>(work);
     let isOvertaken = false;
     try {

@@ -13,9 +13,9 @@ import type { PeerCalls } from '../requests/peer-calls.ts';
 import type { NodeStore } from './node-store.ts';
 
 const TOPIC = 'personal data';
-/** An exchange without a subject or keys. Only a member that counts toward a majority of the keys answers it. */
+/** A request without a subject or keys. Only a member that counts toward a majority of the keys answers it. */
 const PROBE = new Uint8Array(17).fill(1, 0, 1);
-/** Asks for the digests of a member's keys, which are zero if it has none. */
+/** The request that asks for the digests of a member's keys, which are zero if it has none. */
 const DIGESTS = Uint8Array.of(2);
 /** How long a change of members waits for a member that has just joined to copy the keys. */
 const COPY_WAIT_MS = 5000;

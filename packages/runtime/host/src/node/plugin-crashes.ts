@@ -18,7 +18,10 @@ interface WatchedNode {
   readonly health: Health;
 }
 
-/** @internal Tells a plugin that keeps crashing from one that has restarted once, on this member and on the others. */
+/**
+ * @internal Distinguishes a plugin that keeps crashing from a plugin that has restarted once, on this member and on the
+ * others.
+ */
 export class PluginCrashes {
   readonly #node: WatchedNode;
   /** The times of the last two crashes in this epoch, oldest first. */

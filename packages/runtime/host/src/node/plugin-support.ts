@@ -19,7 +19,7 @@ import type { Host } from '../plugins/host.ts';
  * installations of an older release all have the same default, whatever their tier.
  */
 export function defaultFeatureVersion(host: Host): number {
-  // This host keeps the state on disk with the sandbox of any runtime.
+  // This host supports checkpoints with the sandbox of any runtime, so an old sandbox does not rule them out.
   const ofSandbox = Math.max(FEATURES.checkpoints, runtimeCapabilities(host.manifest.runtime).featureVersion);
   const ofPlugins = host.mechanisms.map(({ id }) => pluginFeatureVersion(host.plugin(id)));
   return Math.min(FEATURE_VERSION, ofSandbox, ...ofPlugins);
@@ -34,7 +34,11 @@ export function pluginsLimitedTo(host: Host, featureVersion: number): readonly P
     .map(({ entry }) => entry);
 }
 
-/** @throws HS-1007 if the installed plugin of the epoch's mechanism cannot run at its feature version or format. */
+/**
+ * Checks that the installed plugin can run an epoch.
+ *
+ * @throws HS-1007 if the installed plugin of the epoch's mechanism cannot run at its feature version or format.
+ */
 export function requireFeatureSupport(host: Host, epoch: Epoch): void {
   const plugin = host.plugin(epoch.mechanism);
   const { name, version } = plugin.entry;

@@ -21,12 +21,16 @@ const MIN_FILL = 1 / 64;
 const MIN_COPY_BYTES = 16 * 1024;
 const CHECKPOINT_TIMEOUT_MS = 60_000;
 
+/** The parts of a node that provide the state for a new member. */
 export interface SourceParts {
   readonly epochs: EpochManager;
   readonly propose: (command: CommandOp, options: ProposeOptions) => Promise<unknown>;
 }
 
-/** Returns null if no quorum of the next mechanism waits for the state, or it gets the state in another form. */
+/**
+ * Returns the source from which new members fetch the state in advance. Returns null if the current mechanism does not
+ * wait for a quorum, or if the next mechanism gets the state in another form.
+ */
 export function prefetchSourceFor(next: Descriptor, parts: SourceParts, copies: CopyServer): PrefetchSource | null {
   const { epochs } = parts;
   const { descriptor, kind, genesis, snapshots, state, deps } = epochs.member;
@@ -54,7 +58,10 @@ function storeCheckpoints({ epochs, propose }: SourceParts): PrefetchSource {
   return checkpointsOf(refresh, () => epochs.state.checkpoints);
 }
 
-/** An application's machine has no command that makes the members take a checkpoint, so this node stages its own. */
+/**
+ * Offers the state of a custom state machine. Such a machine has no command that makes the members take a checkpoint,
+ * so this node stages its own.
+ */
 function streamedCheckpoints(epochs: EpochManager): PrefetchSource {
   let staged: Checkpoint | null = null;
   const refresh = async (): Promise<void> => {
@@ -94,8 +101,8 @@ function copiesOf(copies: CopyServer, read: () => Promise<Uint8Array>): Prefetch
 }
 
 /**
- * Returns this member's replica. The closer a plugin's sealed state is to this encoding, the shorter is the delta
- * between them. That of `writeEntries` in the consensus kit is the same.
+ * Encodes this member's replica of the registers. The encoding is that of `writeEntries` in the consensus kit, so that
+ * the delta to a plugin's sealed state is short.
  */
 async function encodeRegisters(member: EpochMember): Promise<Uint8Array> {
   const { reads } = member.descriptor;

@@ -1,4 +1,5 @@
 import { codes, isHyperSyncError, type HyperSyncError } from '@hypersync/base';
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { formatsOf, type Descriptor, type NodeId, type Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import { featureVersionOf } from '../epoch/features.ts';
@@ -18,6 +19,8 @@ import { isPluginFault } from '../plugins/faults.ts';
 import type { IdentityStatus } from './identity-status.ts';
 import type { TransferProgress } from '../transfer/progress.ts';
 import type { Node } from './node.ts';
+
+const onStatusFailed = bestEffortErrorHandler('Reading the status of the mechanism');
 
 /** One member, as the reporting node sees it. */
 export interface MemberReport {
@@ -78,8 +81,8 @@ export interface NodeReport {
 const EPOCH_CHANGE_WAIT_MS = 2000;
 
 /**
- * Waits briefly while members are on their way into the first epoch or a scheduled one. That needs no operator, so
- * it should not be reported as a loss of the quorum.
+ * Waits briefly while members are on their way into the first epoch or a scheduled one. Such a change needs no
+ * operator, so it should not be reported as a loss of the quorum.
  */
 export async function awaitScheduledEpoch(node: Node): Promise<void> {
   const isSettled = (): boolean => {
@@ -97,7 +100,7 @@ export async function reportOf(node: Node): Promise<Required<NodeReport>> {
   await awaitScheduledEpoch(node);
   const crashingOn = node.ended === null ? await node.crashes.members() : [];
   // If the mechanism fails during this call, the report shows that as `fault`.
-  const status = (node.ended ?? node.fault) === null ? await node.status().catch(() => null) : null;
+  const status = (node.ended ?? node.fault) === null ? ((await node.status().catch(onStatusFailed)) ?? null) : null;
   const settingsProblem = status === null ? null : await askSettingsProblem(node);
   const state = (node.ended ?? node.fault) === null ? await node.stateUsage() : null;
   const { descriptor, epoch, member, leader, health } = node;
@@ -155,7 +158,10 @@ async function askSettingsProblem({ member, epoch }: Node): Promise<string | nul
   }
 }
 
-/** A version of a package never changes its bytes, so members that run this node's version support its formats. */
+/**
+ * Returns the highest format that every member is known to support. A version of a package never changes its bytes, so
+ * members that run this node's version support its formats.
+ */
 function availableFormat({ descriptor, epoch }: Node, { members }: Health): number {
   const areAlike = members.every(({ state, versions }) => state === 'up' && versions?.plugin === descriptor.version);
   return areAlike ? formatsOf(descriptor).max : formatOf(epoch);

@@ -28,7 +28,7 @@ export interface UpgradeOptions {
 export async function startUpgrades(node: Node, options: UpgradeOptions): Promise<AsyncDisposable> {
   const { host, dataDir, link, onError } = options;
   const path = join(dataDir, 'upgrade');
-  // A damaged record counts as missing. The peers and the updater know everything in it.
+  // A damaged record counts as missing, because the peers and the updater can restore everything in it.
   const stored = await readExpendable(path, LIMITS.upgradeMessageBytes);
   const upgrades = new ClusterUpgrades(
     {
@@ -50,13 +50,16 @@ export async function startUpgrades(node: Node, options: UpgradeOptions): Promis
       monotonic: () => performance.now(),
       wall: () => Date.now(),
     },
-    typeof stored === 'string' ? null : shape.decode(stored, isPart),
+    stored.kind === 'intact' ? shape.decode(stored.content, isPart) : null,
   );
   node.upgrades = upgrades;
   return upgrades;
 }
 
-/** The view is taken several times a second, and between upgrades nothing reads its costly parts. */
+/**
+ * Returns the cluster as the upgrade protocol sees it. The view is taken several times a second, so its costly fields
+ * are computed only when they are read.
+ */
 function viewOf(node: Node): ClusterView | null {
   if (!node.isMember || node.ended !== null) return null;
   const { epoch, descriptor, fault, leader } = node;

@@ -16,7 +16,11 @@ import { isKeyed } from '../plugins/requests.ts';
 import type { CallOptions, ProposeOptions } from '../requests/calls.ts';
 import type { StoreHost } from './store-host.ts';
 
-/** @throws HS-2019, with the reason, for any other request. */
+/**
+ * Lists keys, or carries out a plain put or delete.
+ *
+ * @throws HS-2019, with the reason, for any other request.
+ */
 export async function executeWithoutStore(
   node: StoreHost,
   request: StoreRequest,
@@ -52,7 +56,7 @@ async function list(node: StoreHost, request: RangeRequest, options: CallOptions
   return { type: 'range', entries, more, ...(request.count === true && { count: matching.length }), revision: 0 };
 }
 
-/** Without total order, these are the entries of this node's replica. */
+/** Returns all entries. Without total order, these are the entries of this node's replica. */
 async function entriesOn(node: StoreHost, options: CallOptions): Promise<readonly KeyedValues[]> {
   const { member } = node;
   const { id, operations } = member.descriptor;
@@ -71,22 +75,23 @@ function textOf(key: Uint8Array): string {
 
 /** Returns the error that says why this member's epoch lacks the built-in store. */
 export function noStoreError({ descriptor, kind, state }: EpochMember, what: string): HyperSyncError {
-  const [reason, hint] = !kind.hasLog
-    ? [
-        `a total order, which mechanism "${descriptor.id}" does not provide`,
-        'Migrate to a total-order mechanism, such as raft.',
-      ]
-    : state.machine instanceof KeyValue
-      ? [
-          'feature version 2, and this cluster is at 1',
-          'Upgrade every member, and then run hypersync feature-version raise.',
-        ]
-      : [
-          'the built-in store, and this cluster has its own state machine',
-          'Submit commands of that state machine instead.',
-        ];
-  return new HyperSyncError(codes.unsupportedOperation, `${what} need ${reason}.`, {
-    hint,
-    details: { mechanism: descriptor.id },
-  });
+  const needs = (requirement: string, hint: string): HyperSyncError =>
+    new HyperSyncError(codes.unsupportedOperation, `${what} need ${requirement}.`, {
+      hint,
+      details: { mechanism: descriptor.id },
+    });
+  if (!kind.hasLog)
+    return needs(
+      `a total order, which mechanism "${descriptor.id}" does not provide`,
+      'Migrate to a total-order mechanism, such as raft.',
+    );
+  if (state.machine instanceof KeyValue)
+    return needs(
+      'feature version 2, and this cluster is at 1',
+      'Upgrade every member, and then run hypersync feature-version raise.',
+    );
+  return needs(
+    'the built-in store, and this cluster has its own state machine',
+    'Submit commands of that state machine instead.',
+  );
 }

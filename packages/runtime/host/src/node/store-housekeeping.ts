@@ -31,7 +31,7 @@ export class StoreHousekeeping {
     this.#expiry = new LeaseExpiry(node, time);
   }
 
-  /** Call when the store may have gained work. */
+  /** Starts the timer. Call it when the store may have gained work. */
   readonly wake = (): void => {
     if (this.#isScheduled) return;
     // The first lease is measured from its grant, and not from the first tick.
@@ -84,7 +84,7 @@ export class StoreHousekeeping {
     return isReclaiming ? this.#tookMs : CLEANING_INTERVAL_MS;
   }
 
-  /** Whether this node is the one to take on a task. Without a leader, all do. */
+  /** Whether this node is responsible for maintenance. If there is no leader, every member is. */
   get #leads(): boolean {
     return (this.#node.leader ?? this.#node.id) === this.#node.id;
   }

@@ -103,6 +103,7 @@ function enqueue<T>(host: Host, task: () => Promise<T>): Promise<T> {
     throw new HyperSyncError(codes.rateLimited, `Too many configuration checks are pending (limit: ${MAX_PENDING}).`);
   queue.open++;
   const answer = queue.last.then(task).finally(() => queue.open--);
+  // The caller gets the error through `answer`. The next task only needs to wait for this one.
   queue.last = answer.catch(() => {});
   return answer;
 }

@@ -1,6 +1,9 @@
 import { isHyperSyncError, systemClock } from '@hypersync/base';
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { followNewestCatalog, newestCatalog, openStore, type VerifiedGeneration } from '@hypersync/store';
 import { readNodeLimits, type NodeLimits } from './node-limits.ts';
+
+const onCheckFailed = bestEffortErrorHandler('Checking the license');
 
 /** The limits of an installation whose license may be renewed while the process runs. */
 export interface FollowedLicense {
@@ -29,7 +32,7 @@ export function followLicense(
     try {
       return store.readLicense();
     } catch (thrown) {
-      // A user who cannot read the license goes by the one that it has.
+      // A process that may not read the license file keeps the license that it started with.
       if (isHyperSyncError(thrown)) return token;
       throw thrown;
     }
@@ -49,7 +52,7 @@ export function followLicense(
     }
   };
   // After a failure, the limits stay as they are.
-  const poll = (): void => void check().catch(() => {});
+  const poll = (): void => void check().catch(onCheckFailed);
   const timer = manifest.evidence.license ? setInterval(poll, CHECK_INTERVAL_MS).unref() : undefined;
   return { limits: () => limits, stop: () => clearInterval(timer) };
 }

@@ -3,7 +3,7 @@ import { clip, oneOf, record, text } from '@hypersync/base/shape';
 import { graceEnd } from '@hypersync/entitlement';
 import type { NodeLimits } from './node-limits.ts';
 
-/** @internal */
+/** @internal A license that needs the operator's attention. */
 export interface LicenseWarning {
   /** A node whose license is `unusable` runs on, but cannot start again. */
   readonly state: 'expiring' | 'grace' | 'expired' | 'unusable';

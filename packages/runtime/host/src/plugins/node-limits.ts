@@ -1,4 +1,4 @@
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { decide, parseLicenseKeys, verifyLicense, type License } from '@hypersync/entitlement';
 import {
   nextTierFor,
@@ -55,7 +55,7 @@ export async function readNodeLimits(options: {
   try {
     verified = await verifyLicense(license, parseLicenseKeys(options.licenseKeys, 'license-keys.json'));
   } catch (error) {
-    return { ...base, byLicense: null, license: null, refusal: error as HyperSyncError };
+    return { ...base, byLicense: null, license: null, refusal: errorFrom(error) };
   }
   if (!tierCovers(verified.tier as TierId, manifest.tier)) {
     const message = `License ${verified.serial} covers tier ${verified.tier}, but the installed tier is ${manifest.tier}.`;

@@ -48,6 +48,7 @@ function quarantineOf({ name, version }: ArtifactEntry, list: RevocationList): Q
   return yank?.level === 'quarantine' ? { name, version, reason: yank.reason, replacement: yank.replacement } : null;
 }
 
+/** Explains a quarantine to the operator. */
 export function describeQuarantine({ name, version, reason, replacement }: Quarantine): string {
   const instead = replacement === null ? '' : ` Use ${replacement} instead.`;
   return `${name} ${version} is quarantined: ${reason.replace(/\.$/, '')}.${instead}`;

@@ -1,5 +1,5 @@
 import { availableParallelism } from 'node:os';
-import type { HyperSyncError } from '@hypersync/base';
+import { errorFrom, type HyperSyncError } from '@hypersync/base';
 import { memoryLimit } from '@hypersync/base/memory-limit';
 import { limitsForState, PluginWorker, type PluginLimits, type Realm, type SandboxCode } from '@hypersync/sandbox';
 import { checkModule, type AdmittedPlugin } from './admission.ts';
@@ -57,7 +57,7 @@ export function realmSource(
         const realm = await load(worker, plugin);
         return { call: realm.call, release: (reason) => end(worker, reason) };
       } catch (error) {
-        await end(worker, error as HyperSyncError);
+        await end(worker, errorFrom(error));
         throw error;
       }
     },

@@ -39,6 +39,7 @@ export function stateCapacity(
   return Math.max(states * limit, MIN_STATES * storedBytes);
 }
 
+/** Returns the size of the keys and values on a mechanism's disk. */
 export function imageBytes(image: DurableImage): number {
   return image.entries().reduce((sum, [key, value]) => sum + key.length + value.length, 0);
 }

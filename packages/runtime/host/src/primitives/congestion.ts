@@ -1,6 +1,8 @@
 import type { NodeId } from '@hypersync/interface';
 
-/** Covers the time between one hop of a write and the next. */
+/**
+ * How long congestion counts as active after it has ended. This covers the gap between one hop of a write and the next.
+ */
 const LINGER_MS = 1000;
 /** The most that congestion adds to one timeout. */
 const MAX_EXTENSION_MS = 300_000;

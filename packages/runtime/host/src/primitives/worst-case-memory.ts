@@ -15,7 +15,7 @@ const RUNTIME_BYTES = 96 * MIB;
 const GARBAGE_BYTES = 48 * MIB;
 const LANES = 2;
 
-/** @internal */
+/** @internal The role of a member, and the cluster for which its memory is added up. */
 export interface Situation {
   /**
    * A leader is ahead of its peers and sends them what they lack. A follower is behind, and receives it. Under a
@@ -27,7 +27,7 @@ export interface Situation {
   readonly mechanism: 'crash' | 'byzantine' | 'own-state';
 }
 
-/** @internal */
+/** @internal The most memory that a member holds, in total and for each holder. */
 export interface WorstCase {
   /** The bytes of each holder. */
   readonly holders: Readonly<Record<string, number>>;

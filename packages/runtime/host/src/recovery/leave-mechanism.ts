@@ -20,7 +20,7 @@ import { Preloader } from '../runner/preload.ts';
 import { scanStored } from '../runner/state-export.ts';
 import { commitWholeLog, salvageEntry, type SalvageDeps } from './salvage.ts';
 
-/** @internal */
+/** @internal The request to recover a cluster with another mechanism. */
 export interface Departure {
   /** The mechanism of the recovered cluster. */
   readonly to: string;
@@ -28,7 +28,7 @@ export interface Departure {
   readonly allowWeaker: boolean;
 }
 
-/** @internal */
+/** @internal The state of a surviving member, and the epoch that the recovered cluster starts with it. */
 export interface Salvaged {
   /** The last epoch, with the state that the next one starts from. */
   readonly last: Genesis;
@@ -40,7 +40,10 @@ export interface Salvaged {
 
 type Reading = Pick<Salvaged, 'gap'> & { readonly transferred: TransferredState };
 
-/** @internal Returns the salvage of a recovery, which keeps the mechanism unless there is a departure. */
+/**
+ * @internal Returns the function that reads the survivor's state. The recovery keeps the mechanism unless there is a
+ * departure.
+ */
 export function salvageFor(
   departure: Departure | undefined,
 ): (...survivor: Parameters<typeof salvageEntry>) => Promise<Salvaged> {
@@ -78,12 +81,16 @@ async function leave(
       hint: 'A fixed version of the plugin keeps all data, and so do backups that hypersync snapshot save FILE --local has taken from the running members. To continue, repeat this command with --allow-weaker.',
     });
   if (!kindOf(descriptor).hasLog) await requireImport(transferred, next, deps);
-  // The members may have issued revisions, and so fencing tokens, that the state lacks. A checkpoint has skipped them.
+  // The members may have issued revisions, and so fencing tokens, that the state lacks. A salvaged checkpoint has
+  // already skipped those revisions.
   const revision = transferred.kind === 'checkpoint' ? 0 : rebuiltRevision(entry.genesis.revision ?? 0, Date.now());
   return { last: { ...entry.genesis, ledger, transferred, revision }, next, gap };
 }
 
-/** The other members start empty, and take the state from this one. Byzantine members would not trust it. */
+/**
+ * Checks that a mechanism can start from one member's state. The other members start empty and take the state from the
+ * survivor, which Byzantine members would not trust.
+ */
 function requireRecoverable(descriptor: Descriptor): void {
   const { id, faults, capabilities } = descriptor;
   if (faults.model === 'crash' && (kindOf(descriptor).hasLog || capabilities.keyed !== undefined)) return;
@@ -125,7 +132,7 @@ async function readState(
   return { transferred: await commitWholeLog(start, new Map(), storage, deps), gap };
 }
 
-/** The plugin is gone, may not be started, or cannot give up its state on one member. */
+/** The errors that mean that the plugin is gone, may not be started, or cannot give up its state on one member. */
 const WITHOUT_PLUGIN: ReadonlySet<string> = new Set([
   codes.mechanismNotInstalled,
   codes.versionQuarantined,

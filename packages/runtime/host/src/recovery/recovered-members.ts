@@ -45,8 +45,8 @@ export function recoveredMembers(
 }
 
 /**
- * Whether a configuration lists members that the cluster has never had together, up to the first epoch of its node. It
- * may have been written some epochs before that one.
+ * Whether the operator has edited the peers in the configuration. An unedited configuration matches the members of some
+ * epoch up to the one that added this node, because it may have been written several epochs before that.
  */
 function isEdited(past: Past, self: NodeId, configured: readonly NodeId[]): boolean {
   const periods = Array.from(periodsSince(past, 1), ({ members }) => idsOf(members));

@@ -30,8 +30,8 @@ const REMOVE_LOST_MEMBERS =
 
 /**
  * Atomically starts a new epoch from the result of `salvage`, in the salvaged data directory, which holds its
- * checkpoint. The epoch number is far ahead, so that leftover members follow it or are refused. It is also partly
- * random, so that if two survivors are both recovered, one follows the other.
+ * checkpoint. The epoch number is far ahead, so that former members that return follow it or are refused. It is also
+ * partly random, so that if two survivors are both recovered, one follows the other.
  *
  * @throws HS-2051 if the directory is in a different epoch.
  */
@@ -62,7 +62,8 @@ export async function beginRecovered(
   const number = epoch.number + EPOCH_JUMP + Buffer.from(random.bytes(2)).readUInt16BE();
   const { storageId: own, clusterId: founded } = storage.storageIds.identity;
   const clusterId = epoch.clusterId ?? founded ?? toHex(random.bytes(16));
-  // The survivor cannot know the storage IDs of the others, so the epoch takes them as the first epoch does.
+  // The survivor cannot know the storage IDs of the others, so the epoch accepts any ID from them, as the first epoch
+  // does.
   const identity = hasIdentity(bootstrap) ? { clusterId, incarnations: { [self]: own }, recoveredIn: number } : {};
   const next = withIdentity({ ...bootstrap, number }, identity);
   const history = extendHistory({ ...left, epoch }, next);
@@ -194,6 +195,7 @@ export async function commitWholeLog(
   const hasNoBlobs = (await survivor.blobs.list()).length === 0;
   const simulated: NodeDriver[] = [];
   const { promise: failure, reject: failed } = Promise.withResolvers<never>();
+  // The race below reports the failure. This handler only keeps an earlier failure from counting as unhandled.
   failure.catch(() => {});
   try {
     const common = { epoch, plugin, plan: survivor.plan, image: survivor.image, network, failed };
@@ -205,6 +207,7 @@ export async function commitWholeLog(
     const last = node.propose(new Uint8Array(), { timeoutMs: DECIDE_MS }).finally(() => (isOver = true));
     // If the log ends with a stop sign, the majority was lost during a migration, and the proposal will never commit.
     const isDone = (): boolean => isOver || node.member.sealed || (hasNoBlobs && node.member.state.isLoading);
+    // A failure of the last proposal is thrown further down, unless the epoch turns out to be sealed.
     await Promise.race([failure, last.catch(() => {}), node.until(() => isDone() || node.fault !== null, DECIDE_MS)]);
     if (node.fault !== null) throw node.fault;
     if (node.member.state.isLoading) throw missingState();
@@ -217,7 +220,10 @@ export async function commitWholeLog(
   }
 }
 
-/** The lost members may have issued revisions, and so fencing tokens, that the survivor has never seen. */
+/**
+ * Advances the store's revision. The lost members may have issued revisions, and so fencing tokens, that the survivor
+ * has never seen.
+ */
 async function skipLostRevisions({ member: { state, snapshots } }: Node): Promise<void> {
   const { machine } = state;
   if (!(machine instanceof Store && snapshots instanceof CheckpointSnapshots)) return;

@@ -11,9 +11,11 @@ import { lockDataFolder } from '../datadir/durable-storage.ts';
 import { readExclusion } from '../datadir/exclusion-file.ts';
 import { OwnerFile } from '../datadir/owner-file.ts';
 
-/** Only these are deleted, because the directory may also hold the operator's files. */
+/**
+ * The folders that a wipe empties. Nothing else is touched, because the directory may also hold the operator's files.
+ */
 const FOLDERS = ['epochs', 'state', 'before-recovery', 'set-aside', 'dropped'];
-/** The exclusion comes last, so that an interrupted wipe can be repeated. */
+/** The files that a wipe deletes. The exclusion comes last, so that an interrupted wipe can be repeated. */
 const FILES = [
   'checkpointed',
   'lives',
@@ -79,7 +81,10 @@ export async function wipeNode({
   return { hadKeys };
 }
 
-/** The keys are overwritten first, as in an erasure, because deleting a file leaves its blocks on the disk. */
+/**
+ * Destroys the data keys. They are overwritten first, as in an erasure, because deleting a file leaves its blocks on
+ * the disk.
+ */
 async function destroyKeys(keyDir: string): Promise<void> {
   const path = join(keyDir, 'keys');
   await using file = await open(path, 'r+');
@@ -90,7 +95,9 @@ async function destroyKeys(keyDir: string): Promise<void> {
   await flush(keyDir);
 }
 
-/** The folder itself stays, because it may be a mount point or a link to another volume. */
+/**
+ * Deletes a folder's contents. The folder itself stays, because it may be a mount point or a link to another volume.
+ */
 async function emptyFolder(folder: string): Promise<void> {
   if (!existsSync(folder)) return;
   for (const name of await readdir(folder)) await rm(join(folder, name), { recursive: true });

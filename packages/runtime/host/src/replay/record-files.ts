@@ -30,6 +30,7 @@ export interface EpochRecord {
   readonly directory: string;
 }
 
+/** The file operations of Node.js. */
 export const nodeRecordFiles: RecordFiles = {
   makeFolder: async (path) => void (await mkdir(path, { recursive: true, mode: 0o700 })),
   list: (folder) => readdir(folder),
@@ -46,6 +47,7 @@ export interface RecordPart {
   readonly path: string;
 }
 
+/** Returns the file that holds one part of a run's recording. */
 export function partOf(folder: string, run: number, part: number): RecordPart {
   const name = `${String(run).padStart(6, '0')}-${String(part).padStart(6, '0')}.record`;
   return { run, part, path: join(folder, name) };

@@ -33,7 +33,9 @@ export type RecordEntry =
 
 const FORMAT = 1;
 const CHUNK_HEADER = 8;
+const ENTRY_TAGS = { asked: 0, answered: 1, failed: 2 } as const;
 
+/** Encodes the header as the first chunk of a file. */
 export function encodeRecordHead(head: RecordHead): Buffer {
   const writer = new AbiWriter(4096, 256);
   writer.text('hypersync record');
@@ -50,6 +52,7 @@ export function decodeRecordHead(content: Uint8Array | undefined): RecordHead | 
   return { plugin: reader.text(), version: reader.text(), module: reader.text() };
 }
 
+/** Frames content with its length and checksum. */
 export function encodeChunk(content: Uint8Array): Buffer {
   const chunk = Buffer.allocUnsafe(CHUNK_HEADER + content.length);
   chunk.writeUInt32LE(content.length, 0);
@@ -58,6 +61,7 @@ export function encodeChunk(content: Uint8Array): Buffer {
   return chunk;
 }
 
+/** Yields the content of each chunk, up to the first chunk that is incomplete or corrupt. */
 export function* decodeChunks(file: Buffer): Generator<Uint8Array, undefined> {
   for (let at = 0; at + CHUNK_HEADER <= file.length;) {
     const end = at + CHUNK_HEADER + file.readUInt32LE(at);
@@ -69,7 +73,7 @@ export function* decodeChunks(file: Buffer): Generator<Uint8Array, undefined> {
 }
 
 export function writeEntry(writer: AbiWriter, entry: RecordEntry): void {
-  writer.byte(entry.t === 'asked' ? 0 : entry.t === 'answered' ? 1 : 2);
+  writer.byte(ENTRY_TAGS[entry.t]);
   writer.uint(entry.call);
   if (entry.t === 'asked') writer.bytes(entry.request);
   else if (entry.t === 'failed') writer.text(entry.code);
@@ -79,12 +83,14 @@ export function writeEntry(writer: AbiWriter, entry: RecordEntry): void {
   }
 }
 
+/** Yields the entries in the content of a chunk. */
 export function* readEntries(content: Uint8Array): Generator<RecordEntry> {
   const reader = new AbiReader(content, false);
   while (!reader.atEnd) {
     const [kind, call] = [reader.byte(), reader.uint()];
-    if (kind === 0) yield { t: 'asked', call, request: reader.bytes() };
-    else if (kind === 1) yield { t: 'answered', call, length: reader.uint(), checksum: reader.uint() };
+    if (kind === ENTRY_TAGS.asked) yield { t: 'asked', call, request: reader.bytes() };
+    else if (kind === ENTRY_TAGS.answered)
+      yield { t: 'answered', call, length: reader.uint(), checksum: reader.uint() };
     else yield { t: 'failed', call, code: reader.text() };
   }
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { decodeInit, type Descriptor } from '@hypersync/interface';
 import { limitsForState } from '@hypersync/sandbox';
+import { storageError } from '@hypersync/storage';
 import type { RealmRecorder } from '../member/epoch-member.ts';
 import type { Host } from '../plugins/host.ts';
 import { kindOf } from '../epoch-kinds/kind-of.ts';
@@ -31,7 +32,8 @@ export async function recordInFolder(dataDir: string, epoch?: number): Promise<E
 }
 
 /**
- * Lists a recording's runs (starts of the mechanism) and identifies the plugin of the last one.
+ * Lists the runs of the mechanism in a recording, under the released name `incarnations`, and identifies the plugin of
+ * the last one.
  *
  * @throws HS-2028 if the recording is missing or malformed.
  */
@@ -98,4 +100,13 @@ async function firstRecord(dataDir: string, epochs: readonly number[]): Promise<
   );
 }
 
-const namesIn = (folder: string): Promise<string[]> => readdir(folder).catch(() => []);
+/** Lists a folder, which is empty if it does not exist. */
+async function namesIn(folder: string): Promise<readonly string[]> {
+  try {
+    return await readdir(folder);
+  } catch (thrown) {
+    const { code } = thrown as NodeJS.ErrnoException;
+    if (code === 'ENOENT' || code === 'ENOTDIR') return [];
+    throw storageError(thrown, `Cannot read ${folder}`);
+  }
+}

@@ -23,7 +23,7 @@ export interface ReplayOptions {
   readonly module: Uint8Array;
   /** The code of the sandbox; see {@link Host.parts}. */
   readonly parts: SandboxCode;
-  /** The run to replay, counted from 1. The default is the newest. */
+  /** The run of the mechanism to replay, counted from 1. The option's name is released. The default is the newest. */
   readonly incarnation?: number;
   readonly limits?: PluginLimits;
   /** Decisions from other members' recordings, to check agreement. This member's decisions are added to it. */
@@ -115,8 +115,10 @@ interface CallResult {
 }
 
 async function replayCall(realm: Realm, { call, request, end }: RecordedCall): Promise<CallResult> {
-  const verdictOf = (same: boolean): CallResult['verdict'] =>
-    end === null ? 'unchecked' : same ? 'same' : 'different';
+  const verdictOf = (same: boolean): CallResult['verdict'] => {
+    if (end === null) return 'unchecked';
+    return same ? 'same' : 'different';
+  };
   let reply: Uint8Array;
   try {
     reply = await realm.call(call === 0 ? 'create' : 'step', request);
@@ -141,6 +143,7 @@ function describer(realm: Realm): DescribeMessage {
     try {
       return new AbiReader(await realm.call('describeMessage', bytes), false).text();
     } catch {
+      // The description only decorates the trace. The replay itself reports any fault of the plugin.
       return `${bytes.length} bytes`;
     }
   };

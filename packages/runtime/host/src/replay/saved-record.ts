@@ -73,7 +73,8 @@ function listedIn(head: Uint8Array, file: string): readonly string[] | null {
       paths.push(partOf(file, reader.uint(), reader.uint()).path);
     reader.end();
     return paths;
-  } catch {
-    return null;
+  } catch (thrown) {
+    if (thrown instanceof RangeError) return null;
+    throw thrown;
   }
 }

@@ -44,6 +44,7 @@ import type { LowestCapacities, MemberCapacity } from './member-limits.ts';
 import { stateExceedsMemory, UNMEASURED, type StateMemory } from './state-memory.ts';
 import { isDelete, sizeOfProposal } from './write-sizes.ts';
 
+/** The options that every request to a node accepts. */
 export interface CallOptions {
   /**
    * Timeout for the call, including retries, in ms. The default follows from the node's retry policy, and is 10,000
@@ -61,12 +62,13 @@ export interface CallOptions {
   /** The client's W3C `tracestate` header, if any. */
   readonly tracestate?: string;
   /**
-   * @private Called before the request is repeated in a later epoch, which may have another access policy. If it
-   * throws, the call fails with that error and has had no effect.
+   * @private Reauthorizes the request before it is repeated in a later epoch, which may have another access policy. If
+   * the function throws, the call fails with that error and has had no effect. The option's name is released.
    */
   readonly readmit?: (() => void) | undefined;
 }
 
+/** The options of a write. */
 export interface ProposeOptions extends CallOptions {
   /**
    * Identifies the operation for deduplication: retries with the same ID and sequence number take effect once. Sequence
@@ -80,6 +82,7 @@ export interface ProposeOptions extends CallOptions {
   readonly repeats?: number;
 }
 
+/** The options of a read. */
 export interface ReadOptions extends CallOptions {
   /** The consistency level. The default is the mechanism's strongest. */
   readonly level?: ReadLevel;
@@ -149,6 +152,7 @@ export class CommandOp {
   }
 }
 
+/** One proposal, which the retry loop submits until it has an outcome. */
 export class ProposeCall implements RetryableRequest {
   readonly what = 'propose';
   /** The ID under which the operation is proposed. */
@@ -194,7 +198,10 @@ export class ProposeCall implements RetryableRequest {
     this.#began = context.record.clock();
   }
 
-  /** The ID can change only with the epoch, when an attempt that has not been decided no longer can be. */
+  /**
+   * Chooses the operation's ID for the member's epoch. The ID changes only with the epoch, because an undecided attempt
+   * of an earlier epoch can no longer be decided.
+   */
   prepare(member: EpochMember): void {
     const { state } = member;
     if (member !== this.#member && this.#operation instanceof ClientOperation) {
@@ -204,7 +211,10 @@ export class ProposeCall implements RetryableRequest {
     if (wasEvictedEarly(state, this.session)) throw resultGone();
   }
 
-  /** A write that an earlier epoch has decided only fetches its result. */
+  /**
+   * @internal Checks the client's access again. A write that an earlier epoch has decided is exempt, because it only
+   * fetches its result.
+   */
   reauthorize({ state }: EpochMember): void {
     if (!wasDecided(state, this.session)) this.#reauthorize?.();
   }
@@ -277,6 +287,7 @@ export class ProposeCall implements RetryableRequest {
   }
 }
 
+/** One read, which the retry loop submits until it has an answer. */
 export class ReadCall implements RetryableRequest {
   readonly what = 'read';
   /** @internal */
@@ -302,6 +313,7 @@ export class ReadCall implements RetryableRequest {
     this.#began = context.record.clock();
   }
 
+  /** @internal */
   reauthorize(): void {
     this.#options.readmit?.();
   }
@@ -323,7 +335,10 @@ export class ReadCall implements RetryableRequest {
     this.#answerWithTypes(member, answer);
   }
 
-  /** The read has succeeded, so it is answered even if the types cannot be had. */
+  /**
+   * Adds the typed values to an answer. The read has already succeeded, so it is answered even if the types are not
+   * available.
+   */
   #answerWithTypes(member: EpochMember, answer: ReadAnswer): void {
     const resolve = (got: Outcome): void => {
       const typed = got.kind === 'result' && got.result.type === 'get' ? got.result.values : [];
@@ -401,6 +416,7 @@ export function causalDependencies(
   return isUnsealed && after.epoch <= epoch.number ? after.seen : afterIn(after, epoch.number);
 }
 
+/** Returns the error for a mechanism whose answer does not match the type of the request. */
 export function unexpectedOutcome(
   { self: node }: EpochMember,
   { what }: RetryableRequest,
@@ -439,11 +455,12 @@ export function checkStateQuota(
     throw stateExceedsMemory(bound);
 }
 
-/** An ID of 0 means no session. */
+/** Whether the options name a session. A session ID of 0 means none. */
 export function isSession(session: ProposeOptions['session']): session is ProposeCall['session'] {
   return session !== undefined && session.id !== 0;
 }
 
+/** Passes the result of a promise to a caller. */
 export function settle<T>(caller: Caller<T>, answer: Promise<T>): void {
   answer.then(
     (value) => caller.resolve(value),

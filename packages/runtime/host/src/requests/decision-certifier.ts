@@ -45,8 +45,9 @@ export function promisesCertificates({ descriptor, genesis }: EpochMember): bool
 
 /**
  * Certifies a write for which the mechanism has left no certificate on this member, by collecting the signatures of
- * members that know its decision. Each finds that out by retrying the write. A Byzantine mechanism recognizes a retry
- * by its session and its value, also after a snapshot, and otherwise decides it again, which has no effect.
+ * members that know its decision. Each member finds the decision by retrying the write. A Byzantine mechanism
+ * recognizes a retry by its session and its value, even after a snapshot. If it does not, it decides the write again,
+ * which has no effect.
  */
 export class DecisionCertifier {
   readonly #node: CertifyingNode;
@@ -65,7 +66,7 @@ export class DecisionCertifier {
    * write, or if too few members sign while some may run a release that cannot.
    *
    * @param until The deadline, in `performance.now()` time.
-   * @throws HS-2017 if it passes, or the node stops.
+   * @throws HS-2017 if the deadline passes, or the node stops.
    */
   async certify(write: DecidedWrite, until: number): Promise<Certified | null> {
     for (let member = this.#member; member !== null && performance.now() < until; member = this.#member) {
@@ -147,7 +148,10 @@ export class DecisionCertifier {
   }
 }
 
-/** A command can count as its proposer's vote, so a member proposes none for a peer, alone or in a packed entry. */
+/**
+ * Whether a member may retry this write for a peer. A store command can count as the vote of the member that proposes
+ * it, so commands and packed entries are refused.
+ */
 function isPlain({ state }: EpochMember, { id, sequence, value }: DecidedWrite): boolean {
   const entry = { session: id, sequence, value };
   return !(state.machine instanceof Store && isCommand(value)) && unpackWrites(entry) === null;

@@ -3,6 +3,7 @@ import type { LeaseActor, StoreResponse } from '@hypersync/kv-model';
 import { decodeRenewResult, MAX_RENEWALS, Refusal } from '@hypersync/state';
 import { CommandOp, type Caller, type Committed, type ProposeOptions } from './calls.ts';
 
+/** The options of a lease renewal. */
 export interface RenewalOptions extends ProposeOptions {
   readonly actor?: LeaseActor | undefined;
 }
@@ -21,8 +22,8 @@ export function canShareCommand({ session, timeoutMs, repeats, traceparent }: Pr
 
 /**
  * Decides the lease renewals that arrive together in one command for each owner, from feature version 4 on. A renewal
- * joins only a command that has yet to be proposed, and is answered once that is applied. So its TTL never starts
- * before it was asked for.
+ * joins only a command that has not been proposed yet, and is answered once that command is applied. The new TTL
+ * therefore never starts before the client has asked for it.
  */
 export class LeaseRenewals {
   readonly #propose: Propose;

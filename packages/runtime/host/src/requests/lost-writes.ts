@@ -37,9 +37,9 @@ interface WaitingContext {
 }
 
 /**
- * A session's write is lost if every member lacks it when asked after the request has arrived. Frontiers only grow, and
- * a member that has lost its data or is catching up gives no answer. While any member is silent, nothing is concluded,
- * because it may have the write.
+ * Detects requests that wait for a lost write. A session's write is lost if every member lacks it when asked after the
+ * request has arrived. Frontiers only grow, and a member that has lost its data or is catching up gives no answer.
+ * While any member is silent, nothing is concluded, because it may have the write.
  * @internal
  */
 export class LostWrites {
@@ -56,7 +56,8 @@ export class LostWrites {
   }
 
   /**
-   * Judges a session by the last survey. That holds for the rest of its epoch only for writers that cannot write again.
+   * Checks a session against the last survey, without asking the members. An earlier survey is conclusive only for
+   * retired writers, which cannot write again.
    *
    * @throws HS-2063 if the session names a lost write.
    */
@@ -123,7 +124,8 @@ export class LostWrites {
     const { number: epoch } = genesis.epoch;
     const theirs = await Promise.all(peers.map((id) => this.#ask(id, epoch)));
     if (!theirs.every((frontier) => frontier !== null)) return null;
-    // This member comes last, because its step wakes the waiting requests, which would ask again without a pause.
+    // This member is asked last, because its step wakes the waiting requests, which would otherwise ask again without a
+    // pause.
     const own = await this.#ask(self, epoch);
     if (own === null) return null;
     this.#latest = { epoch, own, all: [own, ...theirs] };
@@ -132,8 +134,8 @@ export class LostWrites {
 }
 
 /**
- * Whether the members lack a write of these writers. It is false until this member has the session's other writes, so
- * that a client which starts a new session here loses no more than it must.
+ * Whether the members lack a write of these writers. The result is false until this member has the session's other
+ * writes, so that a client which starts a new session here loses no more than it must.
  */
 function isLost(seen: VersionVector, writers: readonly string[], { own, all }: Survey): boolean {
   const surviving = (id: string): number =>

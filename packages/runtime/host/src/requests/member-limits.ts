@@ -1,7 +1,7 @@
 /**
  * @file Every member must apply what is decided, so a member refuses a request that any member's memory cannot hold.
- * Members announce their capacity to each other, outside the log: it changes with a restart, and no decision depends on
- * it. A member of release 0.4.0 or older announces none, and so does not count.
+ * Members announce their capacity to each other, outside the log, because a capacity changes with a restart, and no
+ * decision depends on it. A member of release 0.4.0 or older announces none, and so does not count.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { planFor } from '@hypersync/base/memory-plan';
@@ -12,7 +12,7 @@ import type { Capacity } from '../epoch/messages/capacity.ts';
 
 type Figure = Exclude<keyof Capacity, 'limit'>;
 
-/** @internal */
+/** @internal A capacity, together with the member that has it. */
 export interface MemberCapacity extends Capacity {
   readonly node: NodeId;
 }
@@ -20,7 +20,9 @@ export interface MemberCapacity extends Capacity {
 /** @internal For each figure, the member that has the lowest. */
 export type LowestCapacities = Readonly<Record<Figure, MemberCapacity>>;
 
-/** No peer counts as smaller than this, so that a faulty one cannot have ordinary requests refused. */
+/**
+ * The lowest capacity that is assumed for a peer, so that a faulty peer cannot make this node refuse ordinary requests.
+ */
 const SMALLEST: Capacity = planFor(0);
 
 /**
@@ -41,7 +43,10 @@ export class MemberLimits {
     this.#lowest = this.#findLowest(this.#members);
   }
 
-  /** It is the same object until an epoch begins or a capacity changes. */
+  /**
+   * The lowest capacities among the current members. The result is the same object until an epoch begins or a capacity
+   * changes.
+   */
   get lowest(): LowestCapacities {
     return this.#lowest;
   }
@@ -57,7 +62,7 @@ export class MemberLimits {
     this.#store(Object.entries(this.#stored.capacities).filter(([id]) => this.#members.includes(id)));
   }
 
-  /** Takes a peer's announcement. That of a prospective member counts once it has joined. */
+  /** Records a peer's announcement. The capacity of a prospective member counts once it has joined. */
   record(peer: NodeId, capacity: Capacity): void {
     this.#store([...Object.entries(this.#stored.capacities), [peer, capacity]]);
   }

@@ -8,13 +8,14 @@ import type { Congestion } from '../primitives/congestion.ts';
 import type { Links } from '../transfer/links.ts';
 
 const TIMEOUT_MS = 5000;
-/** Calls of one member that are handled at the same time. */
+/** The most calls of one member that are handled at the same time. */
 const MAX_ACTIVE = 1024;
 const MAX_PROBLEM_LENGTH = 300;
-/** Every release that answers calls uses these words. */
+/** The start of the reply to a call with an unknown topic. Every release sends and expects exactly these words. */
 const UNKNOWN_TOPIC = 'It is starting, or is not configured for';
 const EMPTY = new Uint8Array();
 
+/** Answers a call. If it throws, the caller receives the error's message. */
 export type PeerCallHandler = (request: Uint8Array, from: NodeId) => Promise<Uint8Array>;
 
 export interface PeerCallDeps {
@@ -27,15 +28,15 @@ export interface PeerCallDeps {
 type Reply = Extract<CallMessage, { t: 'reply' }>;
 
 /**
- * Request and reply between the members of the current epoch, over their authenticated connections. Nothing passes
- * through the mechanism, its log or a recording.
+ * Carries requests and replies between the members of the current epoch, over their authenticated connections. Nothing
+ * passes through the mechanism, its log or a recording.
  */
 export class PeerCalls {
   readonly #deps: PeerCallDeps;
   readonly #handlers = new Map<string, { readonly handler: PeerCallHandler; readonly prospective: boolean }>();
   readonly #pending = new Map<string, (reply: Reply) => void>();
   readonly #active = new Map<NodeId, number>();
-  /** It starts at random, so that a reply to an earlier process does not match. */
+  /** The ID of the next call. It starts at random, so that a reply to an earlier process does not match. */
   #nextId = randomInt(2 ** 47);
 
   constructor(deps: PeerCallDeps) {
@@ -52,7 +53,11 @@ export class PeerCalls {
     return () => void this.#handlers.delete(topic);
   }
 
-  /** @throws HS-2213 if the member cannot be reached, does not answer in time or reports a problem. */
+  /**
+   * Sends a request to a member, and resolves to its reply.
+   *
+   * @throws HS-2213 if the member cannot be reached, does not answer in time or reports a problem.
+   */
   async call(to: NodeId, topic: string, bytes: Uint8Array, lane: Lane = 'bulk'): Promise<Uint8Array> {
     const id = this.#nextId++;
     const { promise, resolve, reject } = Promise.withResolvers<Reply>();
@@ -69,7 +74,7 @@ export class PeerCalls {
       if (!this.#deps.isConnected(to) || !this.#deps.send(to, { t: 'call', id, topic, bytes }, lane))
         throw failure('It is not connected.');
       const reply = await promise;
-      if (reply.problem !== '') throw failure(reply.problem.slice(0, MAX_PROBLEM_LENGTH));
+      if (reply.problem !== '') throw errorFromReply(reply);
       return reply.bytes;
     } finally {
       clearTimeout(timer);
@@ -115,10 +120,13 @@ export function peerCallsOf(
   });
 }
 
-/**
- * Whether a call has failed because the peer does not serve its topic.
- * @internal
- */
-export const isUnknownTopic = (thrown: unknown): boolean => errorFrom(thrown).message.startsWith(UNKNOWN_TOPIC);
+/** @internal The failure of a call whose topic the peer does not serve. */
+export class UnknownTopicError extends HyperSyncError {}
+
+/** Converts a failed reply to an error. Released peers send only a text, so only its wording shows an unknown topic. */
+function errorFromReply({ problem }: Reply): HyperSyncError {
+  const message = problem.slice(0, MAX_PROBLEM_LENGTH);
+  return problem.startsWith(UNKNOWN_TOPIC) ? new UnknownTopicError(codes.connectionLost, message) : failure(message);
+}
 
 const failure = (message: string): HyperSyncError => new HyperSyncError(codes.connectionLost, message);

@@ -1,6 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId, Outcome } from '@hypersync/interface';
 
+/** A mechanism's refusal of a request. */
 export type Rejection = Extract<Outcome, { kind: 'rejected' }>;
 
 const MAX_DETAIL_LENGTH = 2000;

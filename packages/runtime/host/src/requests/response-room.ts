@@ -5,6 +5,7 @@ import type { ResponseRoom } from '@hypersync/network';
 import { countResultEntries, maxResponseBytes, measurePage, RESPONSE_ENTRY_BYTES } from '@hypersync/state';
 import type { StoreState } from '@hypersync/state';
 
+/** What is needed to estimate the size of a response. */
 export interface ResponseSource {
   /** The size of the largest key with its value. */
   readonly entryBytes: number;
@@ -12,6 +13,7 @@ export interface ResponseSource {
   readonly state: () => StoreState | null;
 }
 
+/** Reserves memory for the response to a query. */
 export function roomForQuery(room: ResponseRoom, query: StoreQuery, source: ResponseSource): Promise<void> | null {
   if (query.type === 'leases') return room.reserve((source.state()?.leases.size ?? 0) * RESPONSE_ENTRY_BYTES);
   if (query.type === 'lease') {
@@ -26,6 +28,7 @@ export function roomForQuery(room: ResponseRoom, query: StoreQuery, source: Resp
   });
 }
 
+/** Reserves memory for the response to a command that has been applied. */
 export function roomForResult(
   room: ResponseRoom,
   { type }: StoreCommand,

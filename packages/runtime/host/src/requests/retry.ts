@@ -23,6 +23,7 @@ export interface RetryPolicy {
   readonly retries: number;
 }
 
+/** One attempt, which may take the whole default timeout. */
 export const DEFAULT_RETRY_POLICY: RetryPolicy = { attemptMs: DEFAULT_TIMEOUT_MS, retries: 0 };
 
 /** @internal Returns the timeout of a call for which neither its caller nor a retry policy gives one. */
@@ -54,7 +55,7 @@ export interface RetryableRequest {
   readonly bytes?: number | undefined;
   /** The deadline for all attempts, in `performance.now()` time. */
   readonly until: number;
-  /** Whether `until` moves while messages are crossing a slow link. A caller's own deadline does not. */
+  /** Whether `until` moves while messages are crossing a slow link. A deadline that the caller has set never moves. */
   readonly isExtensible?: boolean;
   /** Whether another attempt would send a large, undecided write across the network again. */
   readonly isCostlyToRepeat?: boolean;
@@ -62,7 +63,7 @@ export interface RetryableRequest {
   readonly timeoutMs: number;
   /** Called before each attempt, once the member has its state. It may change `session`. */
   prepare?(member: EpochMember): void;
-  /** Called before the first attempt in another epoch than that in which the request arrived. It may throw. */
+  /** @internal Checks the client's access again, before the first attempt in a later epoch. It may throw. */
   reauthorize?(member: EpochMember): void;
   /** Submits one attempt. */
   submit(member: EpochMember, listener: OutcomeListener): void;
@@ -308,7 +309,10 @@ class RetryLoop {
     void this.#target.notifier.next(atMostMs).then(() => this.attempt());
   }
 
-  /** Reads can always be retried. Writes can be retried only under total order, which deduplicates them. */
+  /**
+   * Whether the request can be retried safely. Reads can always be retried. Writes can be retried only under total
+   * order, which deduplicates them.
+   */
   #isRepeatable({ kind }: EpochMember): boolean {
     return this.#request.what === 'read' || kind.hasLog;
   }

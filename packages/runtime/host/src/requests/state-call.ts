@@ -16,13 +16,17 @@ import type { RetryableRequest, Success } from './retry.ts';
 import { UNMEASURED } from './state-memory.ts';
 import { sizeOfStateRequest } from './write-sizes.ts';
 
+/** A mechanism's answer to a request, with the position that the answer reflects. */
 export interface StateAnswer<Type extends StateRequest['type'] = StateRequest['type']> {
   readonly result: StateResult<Type>;
   readonly position: Position;
 }
 
+/** The options of a request to a mechanism that holds its own state. */
 export interface StateCallOptions extends ProposeOptions {
-  /** The mechanism against whose descriptor the request was checked. No other one gets it. */
+  /**
+   * The mechanism against whose descriptor the request was checked. The request fails if another mechanism is running.
+   */
   readonly mechanism: string;
   /** How long the mechanism may hold the request, in ms. It extends the timeout. */
   readonly waitMs?: number;
@@ -72,6 +76,7 @@ export class StateCall implements RetryableRequest {
     this.#began = context.record.clock();
   }
 
+  /** @internal */
   reauthorize(): void {
     this.#options.readmit?.();
   }
@@ -84,7 +89,10 @@ export class StateCall implements RetryableRequest {
     const { bytes } = this;
     const { type } = this.#request;
     if (type === 'delete' || this.#options.cannotGrow === true) stateMemory.noteDelete();
-    else if (bytes !== undefined && !stateMemory.admit(member, bytes, capacities().stateBytes, type === 'import'))
+    else if (
+      bytes !== undefined &&
+      !stateMemory.admit(member, bytes, capacities().stateBytes, { isRestore: type === 'import' })
+    )
       return listener.resolve(UNMEASURED);
     const operation = this.#operation;
     const { id: session, sequence } = operation instanceof ClientOperation ? operation.idIn(member) : operation;
@@ -96,7 +104,7 @@ export class StateCall implements RetryableRequest {
       throw unexpectedOutcome(member, this, outcome);
     const { record } = this.#context;
     if (this.what === 'propose') record.committed(this.#began);
-    // Waiting for news is not latency.
+    // The time that a request waits for an event does not count as latency.
     else if (!this.#options.waitMs) record.wasRead(this.#began);
     this.#caller.resolve(outcome);
   }

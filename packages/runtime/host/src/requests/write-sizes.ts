@@ -4,7 +4,7 @@ import type { Proposal } from '@hypersync/state';
 
 const lengthOf = (part: unknown): number => (typeof part === 'string' || part instanceof Uint8Array ? part.length : 0);
 
-/** The proposal has not been validated yet, so it may have any form. */
+/** Returns the bytes in a proposal. The proposal has not been validated yet, so it may have any form. */
 export function sizeOfProposal(proposal: Proposal): number {
   const { key, value, expected } = Object(proposal) as Record<string, unknown>;
   return lengthOf(proposal) + lengthOf(key) + lengthOf(value) + lengthOf(expected);
@@ -15,6 +15,7 @@ export function isDelete(proposal: Proposal): boolean {
   return 'kind' in proposal ? proposal.kind === 'delete' : proposal.value === null;
 }
 
+/** Returns by how many bytes a request can grow the state. */
 export function sizeOfStateRequest(request: StateRequest): number {
   if (request.type === 'call') return JSON.stringify(request.input).length;
   if (request.type !== 'import') return 0;

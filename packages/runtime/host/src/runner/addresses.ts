@@ -11,7 +11,8 @@ type Located = Pick<ClusterMember, 'id' | 'address' | 'hasMoved'>;
 
 /**
  * Returns the address of each other member, without duplicates. A locally configured address overrides the one in the
- * epoch record, unless the member has moved. It is then the fallback, because it may lead through a NAT or a proxy.
+ * epoch record, unless the member has moved. The configured address is then the fallback, because it may lead through a
+ * NAT or a proxy.
  */
 export function peerAddresses(
   members: readonly Located[],
@@ -34,8 +35,9 @@ function locate({ id, address, hasMoved }: Located, configured: string | null): 
 }
 
 /**
- * Returns the configured peers that have never been members, as far as this node knows. A majority may have replaced
- * all that it knows while it was away, and it can then learn the current epoch only from these.
+ * Returns the configured peers that have never been members, as far as this node knows. While the node was away, a
+ * majority may have replaced all members that it knows. The node can then learn the current epoch only from these
+ * peers.
  */
 function configuredNewcomers(genesis: Genesis, deps: Pick<NodeDeps, 'configuredPeers'>): readonly NodeId[] {
   const known = membersEver(genesis);

@@ -1,3 +1,4 @@
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { NodeId } from '@hypersync/interface';
 import { isSameCheckpoint, type BlobRef, type Checkpoint, type CheckpointLog } from '@hypersync/state';
 import { includesHonestMember, type FaultModel } from '../epoch/fault-model.ts';
@@ -8,6 +9,8 @@ import { CHUNK_BYTES } from '../transfer/download.ts';
 import type { TransferProgress } from '../transfer/progress.ts';
 import type { TransferPeers } from '../transfer/links.ts';
 import { POLL_MS } from '../transfer/part-requests.ts';
+
+const onReadFailed = bestEffortErrorHandler('Reading a blob for a peer');
 
 const LIST_INTERVAL_MS = 25;
 
@@ -68,8 +71,9 @@ export class CheckpointTransfer {
   }
 
   /**
-   * Stores all blobs of a checkpoint and returns it. If the peers no longer have them, it switches to a later
-   * checkpoint of the epoch that enough members list that one of them must be honest. It keeps trying until aborted.
+   * Fetches and stores all blobs of a checkpoint, and returns the checkpoint. If the peers no longer have the blobs, it
+   * switches to a later checkpoint of the epoch, which at least one honest member must have listed. It keeps trying
+   * until `signal` is aborted.
    */
   async fetch(wanted: Checkpoint, epoch: TransferEpoch, signal: AbortSignal): Promise<Checkpoint> {
     const abort = (): void => this.#notifier.notify();
@@ -87,7 +91,10 @@ export class CheckpointTransfer {
     }
   }
 
-  /** Stores all blobs of exactly this checkpoint, and returns their size. Returns null if no peer provides one. */
+  /**
+   * Stores all blobs of exactly this checkpoint, and returns their size. Returns null if some blob is not available
+   * from any peer.
+   */
   async fetchOnce(checkpoint: Checkpoint, signal: AbortSignal): Promise<number | null> {
     try {
       if (!(await this.#fetchAll(checkpoint, signal))) return null;
@@ -103,8 +110,9 @@ export class CheckpointTransfer {
   }
 
   /**
-   * Gives the peers time to list their checkpoints. It keeps asking meanwhile, because a busy peer replaces all of its
-   * checkpoints in that time, and this node would choose one that is gone again and again.
+   * Gives the peers time to list their checkpoints. The question is repeated meanwhile, because a busy peer replaces
+   * all its checkpoints within that time. With an old list, this node would keep choosing checkpoints that no longer
+   * exist.
    */
   async #collectLists(signal: AbortSignal): Promise<void> {
     for (let waitedMs = 0; waitedMs < POLL_MS; waitedMs += LIST_INTERVAL_MS) {
@@ -155,13 +163,14 @@ export class CheckpointTransfer {
     return isAvailable;
   }
 
-  /** An empty chunk says that this node does not have the blob. */
+  /** Returns the requested chunk of a blob. An empty chunk tells the peer that this node does not have the blob. */
   #chunkFor({ head, blob, offset }: Extract<TransferMessage, { t: 'want-blob' }>): Uint8Array {
     this.#log.pin(head);
     try {
       if (this.#log.has({ hash: blob })) return this.#log.blobs.read(blob, offset, CHUNK_BYTES);
-    } catch {
-      // The read has reported the damage, and the peer asks another node.
+    } catch (thrown) {
+      // A failed read reports the damage by itself, and the empty chunk makes the peer ask another node.
+      onReadFailed(thrown);
     }
     return new Uint8Array();
   }

@@ -41,14 +41,17 @@ export class Connections {
     return epoch === undefined ? [] : this.#invited.flatMap(({ id }) => (isMemberOf(epoch, id) ? [] : id));
   }
 
-  /** Call when an epoch is proposed. If it moves this node, it may need peers that cannot find the node. */
+  /**
+   * Announces this node's new address if a proposed epoch changes it. The change may need the votes of peers that
+   * cannot reach the old address.
+   */
   onProposal({ members }: Epoch): void {
     if (this.#isMoving || !this.#hasMovedIn(members)) return;
     this.#isMoving = true;
     this.update();
   }
 
-  /** Call when the node enters an epoch. It takes effect with the next `update`. */
+  /** Forgets the invitations and the proposal of the former epoch. The connections change at the next `update`. */
   reset(): void {
     this.#isMoving = false;
     this.#invited = [];
@@ -64,11 +67,11 @@ export class Connections {
     const members = [...(epoch ?? this.#deps.bootstrap.epoch).members, ...remembered];
     const all = [...callersOf(state), ...(previous()?.genesis.epoch.members ?? []), ...members, ...this.#invited];
     const announcesMove = this.#isMoving || this.#hasMovedIn([...members, ...this.#invited]);
-    const unaware = current === null ? [] : foundersWithout(current);
+    const founders = current === null ? [] : foundersBefore(current);
     const peers = peerAddresses(all, this.#deps, current).map((peer) => ({
       ...peer,
       ...(epoch?.members.some(({ id }) => id === peer.id) === true && { listedIn: epoch.number }),
-      ...(unaware.includes(peer.id) && { isEager: true }),
+      ...(founders.includes(peer.id) && { isEager: true }),
       ...(announcesMove && { announcesMove }),
     }));
     transport()?.connect(peers, epoch?.number, clusterIdOf(state) ?? undefined);
@@ -80,8 +83,11 @@ export class Connections {
   }
 }
 
-/** Returns the founders if this node came later. One that is rebuilt from its configuration listens only briefly. */
-function foundersWithout({ self, genesis }: EpochMember): readonly NodeId[] {
+/**
+ * Returns the founders of the cluster, or none if this node is a founder. A later member dials the founders often,
+ * because a founder that is rebuilt from its configuration listens only briefly.
+ */
+function foundersBefore({ self, genesis }: EpochMember): readonly NodeId[] {
   const [first] = periodsSince(genesis, 1);
   const founders = first?.members.map(({ id }) => id) ?? [];
   return founders.includes(self) ? [] : founders;

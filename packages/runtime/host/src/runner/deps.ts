@@ -79,7 +79,7 @@ export interface NodeDeps {
   readonly traces?: Traces;
 }
 
-/** Learns what the comparison and the repair of a node's state depend on. */
+/** Receives the events that the comparison and the repair of a node's state depend on. */
 export interface StateObserver {
   onDamage(damage: Damage): void;
   /** Called when a majority has started this epoch from another state than this node. */
@@ -105,7 +105,7 @@ export interface EpochManagerEvents {
   /** Receives peers' migration messages. */
   readonly peerMessage: (from: NodeId, message: MigrationMessage) => void;
   /**
-   * Has the members agree on the end of an epoch that a mechanism has sealed. Then it calls `conclude`.
+   * Has the members agree on the end of an epoch that a mechanism has sealed. Calls `conclude` with the agreed end.
    * @internal
    */
   readonly settleSeal: (member: EpochMember, end: Sealed, conclude: (agreed: Sealed) => void) => void;

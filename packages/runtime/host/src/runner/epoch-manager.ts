@@ -165,8 +165,8 @@ export class EpochManager {
     if (member === null || member.isRetired || this.lifecycle.phase.kind === 'stopped') return;
     const cancelled = (): boolean => member !== this.#member || this.ended !== null;
     const options = { session: this.#randomSeed() + 1, notifier, cancelled };
-    // Offer our state even if the start fails: the mechanism will be restarted, and no other member may have a state to
-    // offer.
+    // Offer this member's state even if the start fails. The mechanism will be restarted, and no other member may have
+    // a state to offer.
     await this.failures.run(member).finally(() => void member.kind.offer(member, this.#offer, options));
   }
 
@@ -237,7 +237,7 @@ export class EpochManager {
     return this.#transport?.peers() ?? [];
   }
 
-  /** The leader that the mechanism last reported. A node that no longer hears from the others knows none. */
+  /** The leader that the mechanism last reported. It is null for a node that no longer hears from the others. */
   get leader(): NodeId | null {
     return hasServed(this.lifecycle.phase) && this.#member?.isWithdrawn !== true ? this.#reports.leader : null;
   }
@@ -275,7 +275,7 @@ export class EpochManager {
     this.#events.emit({ type: 'node-restarted', node: this.#deps.self });
   }
 
-  /** Call when damage has been repaired, so that a mechanism that has failed because of it need not wait. */
+  /** Shortens the backoff of a failed mechanism. Call it when the damage that caused the failure has been repaired. */
   resetRestarts(): void {
     this.#supervisor.resetRestarts();
   }
@@ -290,7 +290,10 @@ export class EpochManager {
     this.#offerEpoch(async () => ({ genesis, offer: null }));
   }
 
-  /** Checks that this node could enter the epoch and preloads its mechanism. Throws the reason if it could not. */
+  /**
+   * Checks that this node could enter the epoch and preloads its mechanism. Throws the reason if the node could not
+   * enter.
+   */
   preflight(epoch: Epoch): Promise<void> {
     this.#connections.onProposal(epoch);
     const bound = this.limits.lowestIn(epoch).stateBytes;
@@ -450,7 +453,10 @@ export class EpochManager {
     });
   }
 
-  /** The previous epoch has ended, so retrying is the only way forward. A full disk, for one, may be temporary. */
+  /**
+   * Handles a failure to enter an epoch. The previous epoch has ended, so the node can only retry. The cause, such as a
+   * full disk, may be temporary.
+   */
   #offerAgain(find: () => Promise<EpochEntry | null>, thrown: unknown): void {
     this.failures.report(thrown);
     if (this.#deps.autoRestart) this.#supervisor.scheduleTransition(() => this.#offerEpoch(find));
@@ -463,8 +469,8 @@ export class EpochManager {
   }
 
   /**
-   * Stores a genesis, loads its mechanism and then switches to it. So after a crash at any point, the node resumes in
-   * either the old epoch or the new one.
+   * Stores a genesis, loads its mechanism and then switches to it. With this order, after a crash at any point, the
+   * node resumes in either the old epoch or the new one.
    */
   async #enter({ entry, keepsFiles }: Extract<EpochEffect, { kind: 'enter' }>): Promise<void> {
     if (hasEnded(this.lifecycle)) return;
@@ -557,7 +563,7 @@ export class EpochManager {
     this.#events.notifier.notify();
   }
 
-  /** Nodes that share a process, and so send no reports, have the same plan. */
+  /** Tells a peer this node's memory plan. The nodes of an embedded cluster skip this, because they share one plan. */
   #announceCapacity(to: NodeId): void {
     if (this.#deps.reporting !== undefined) this.send(to, { t: 'capacity', capacity: this.#deps.plan, isReply: false });
   }

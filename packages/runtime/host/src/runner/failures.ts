@@ -16,7 +16,7 @@ interface FailingNode {
 
 /**
  * Reports a node's failures and decides what follows. A failed mechanism restarts. A broken invariant stops the node
- * for the rest of its life, because a restart would hide a bug that can lose or corrupt data.
+ * until its process ends, because a restart would hide a bug that can lose or corrupt data.
  */
 export class Failures {
   readonly #deps: NodeDeps;
@@ -48,7 +48,8 @@ export class Failures {
     } catch (thrown) {
       const error = errorFrom(thrown);
       if (error.code === codes.invariantBroken) this.#stop(member, error);
-      // The peers may object to the node's data while it starts. It stays up, to rejoin or to say why not.
+      // The peers may object to the node's data while the node starts. The node then stays up, so that it can rejoin or
+      // explain why it cannot.
       if (this.#fatal === null && member.isRetired) return;
       throw this.#fatal ?? thrown;
     }

@@ -67,6 +67,7 @@ export async function validateGenesis(
   try {
     genesis = decodeGenesis(bytes, `The data from node "${from}"`);
   } catch {
+    // `decodeGenesis` does no I/O, so every failure is due to the bytes that the peer has sent.
     const report = { culprit: from, kind: 'no-beginning', provable: false, proof: new Uint8Array() };
     emit({ type: 'evidence', node: self, report });
     return null;

@@ -76,7 +76,10 @@ export class LifecycleRunner {
     return this.#handshake;
   }
 
-  /** Applies an event, after any that is in progress. While the node starts, a failure is thrown to the caller. */
+  /**
+   * Applies an event. If another event is in progress, the new event is queued behind it. While the node starts, a
+   * failure is thrown to the caller.
+   */
   dispatch(event: LifecycleEvent): void {
     if (this.#pending.push(event) > 1) return;
     try {
@@ -92,7 +95,8 @@ export class LifecycleRunner {
     const { memory, saved } = this.#state;
     const exclusion = await durable(memory.exclusion, saved.exclusion, () => storage.writeExclusion(memory.exclusion));
     const stored = await durable(memory.identity, saved.identity, () => storage.storageIds.flush());
-    // A node runs without the file if it must, because released configurations may be in read-only folders.
+    // A failure to write the cluster file is only logged, because existing configurations may place the file in a
+    // read-only folder.
     if (memory.cluster !== saved.cluster) await identity?.clusterFile.write(memory.cluster).catch(this.#logUnrecorded);
     const hasFailed = exclusion !== memory.exclusion || stored !== memory.identity;
     this.dispatch({ kind: 'saved', memory: { ...memory, exclusion, identity: stored }, hasFailed });
@@ -163,7 +167,10 @@ export class LifecycleRunner {
     }
   }
 
-  /** A node without a signing key has only its certificate to show. */
+  /**
+   * Signs the request to rejoin. If signing fails, as it does without a key, the signature is empty. Only the TLS
+   * certificate then authenticates the node.
+   */
   async #sign(storageId: string): Promise<void> {
     const { self, keys } = this.#deps;
     const [signed] = await Promise.allSettled([keys([]).sign(self, rejoinStatement(self, storageId))]);
@@ -180,7 +187,7 @@ export class LifecycleRunner {
 
   async #inspectLog(member: EpochMember): Promise<void> {
     try {
-      // The member's next log starts with what is intact of one that is set aside.
+      // If the log is set aside, the member's next log starts with its intact part, so no write is discarded.
       const isSetAside = await this.#deps.storage.setAsideIfDamaged?.(logEpochOf(member.genesis, member.self));
       const hasOwnWrites = isSetAside !== true && (await mayHaveOwnWrites(member));
       if (isSetAside !== true && !hasOwnWrites && member.recordsAtStart > 0) await this.#deps.storage.keep?.();
@@ -209,7 +216,7 @@ async function durable<Part>(wanted: Part, saved: Part, write: () => Promise<voi
   }
 }
 
-/** Only a mechanism without a quorum acknowledges writes that no other member has. */
+/** Whether the member may have the only copy of a write. That is possible only under a mechanism without a quorum. */
 async function mayHaveOwnWrites(member: EpochMember): Promise<boolean> {
   if (member.kind.waitsFor !== 'nobody') return false;
   if (member.driver.lastStatus === null) return member.recordsAtStart > 0;

@@ -70,7 +70,10 @@ export async function loadMember(genesis: Genesis, node: MemberSurroundings): Pr
 
 const ignore = (): void => {};
 
-/** The application state has moved on, so it counts as including every entry. */
+/**
+ * The snapshots of a former member. The application state is already in a later epoch, so it counts as including every
+ * entry.
+ */
 const WITHOUT_STATE: Snapshots = {
   prepare: () => null,
   install: ignore,

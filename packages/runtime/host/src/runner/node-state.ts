@@ -56,7 +56,10 @@ export class NodeState {
   readonly #events: NodeStateEvents;
   /** Null until an epoch needs checkpoints. */
   #checkpointed: Checkpointed | null = null;
-  /** The checkpoint with which this node last ended an epoch. The machine stays at it until the next one starts. */
+  /**
+   * The checkpoint with which this node last ended an epoch. The state machine stays at this checkpoint until the next
+   * epoch starts.
+   */
   #final: Checkpoint | null = null;
   /** Whether the state in memory must not be used again. */
   #isInvalid = false;
@@ -287,7 +290,8 @@ export class NodeState {
       return await log.restore(checkpoint, persistence);
     } catch (thrown) {
       if (errorFrom(thrown).code !== codes.storageCorrupt || log.damaged.size === 0) throw thrown;
-      // Without its head, the root may merely be outdated. The mechanism then has the descriptor of a later checkpoint.
+      // If the head is missing, the root file may merely be outdated. The mechanism then has the descriptor of a later
+      // checkpoint.
       const isAlone = epoch.members.length === 1 && (log.has(checkpoint.head) || log.isEmpty);
       if (isAlone || !this.#deps.autoRestart) throw unrepairableError([...log.damaged]);
       return null;

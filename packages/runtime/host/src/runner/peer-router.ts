@@ -19,7 +19,7 @@ import type { LifecycleRunner } from './lifecycle-runner.ts';
 export interface PeerRoutes {
   /** This node's member in the current epoch. */
   readonly current: () => EpochMember | null;
-  /** Its member in the previous epoch, while that is still running for slower peers. */
+  /** This node's member in the previous epoch, while that member is still running for slower peers. */
   readonly previous: () => EpochMember | null;
   /** Called when a peer is still in the previous epoch, and this node has no member there. */
   readonly resume: (epoch: number) => void;
@@ -53,7 +53,7 @@ export class PeerRouter {
   readonly #suspected = new Map<NodeId, number>();
   /**
    * The peers that have announced that their mechanism is not running. They send heartbeats but count as suspected, so
-   * that nobody waits for a new member to lead while it fetches the state. A peer can announce this only of itself.
+   * that nobody waits for a new member to lead while it fetches the state. A peer can announce this only about itself.
    */
   readonly #notRunning = new Set<NodeId>();
   #enteredAt = 0;

@@ -16,7 +16,8 @@ import type { Preloader } from './preload.ts';
  * advance because the end of the current epoch cannot be undone. Throws the first problem found.
  *
  * @param current This node's member in the current epoch; null for a joining node.
- * @param bound The member of the epoch that has the least memory. It may be down, and so unable to object itself.
+ * @param bound The member of the epoch that has the least memory. That member may be down, and so unable to object by
+ * itself.
  * @internal
  */
 export async function preflight(
@@ -51,7 +52,10 @@ export async function preflight(
   if (entries !== null) await preloader.requireImport(plugin, epoch, entries);
 }
 
-/** A member would ignore a default that only a later release has, and so start with other settings than its peers. */
+/**
+ * Refuses an epoch with a setting that only a later release knows. This member would ignore the setting, and so run
+ * with other settings than its peers.
+ */
 function requireKnownSettings(plugin: AdmittedPlugin, epoch: Epoch): void {
   const unknown = pendingDefaults(buildOf(plugin), epoch).find((setting) => setting.default === null);
   if (unknown === undefined) return;

@@ -34,7 +34,10 @@ interface PreloadedRealm {
 
 export interface PreloadOptions {
   readonly keepsLog?: boolean;
-  /** The epoch that this node runs. Without it, the next epoch runs as the cluster does already. */
+  /**
+   * The epoch that this node runs. If it is given and the next epoch differs from it, the plugin is checked instead of
+   * only warmed up.
+   */
   readonly current?: Epoch | undefined;
 }
 
@@ -157,7 +160,10 @@ export class Preloader {
     await Promise.all([releaseRealm(realm, reason), closeDisk(disk?.opening)]);
   }
 
-  /** A plugin that the cluster runs already, and that fails the check as it is, must not bar a change of settings. */
+  /**
+   * Checks the plugin with the next epoch's settings. If the running plugin also fails the check with its current
+   * settings, the failure is ignored, so that it cannot block a change of settings.
+   */
   async #checkChange(preloaded: PreloadedRealm, current: Epoch, next: Epoch): Promise<void> {
     try {
       await this.#check(preloaded, next);
@@ -232,7 +238,7 @@ export class Preloader {
       return await work;
     } catch (error) {
       if (this.#realm === preloaded) this.#realm = null;
-      await releaseRealm(preloaded, error as HyperSyncError);
+      await releaseRealm(preloaded, errorFrom(error));
       throw error;
     }
   }
@@ -243,6 +249,7 @@ export class Preloader {
     const last = this.#disk;
     const preloaded = last?.epoch === epoch ? last : { epoch, opening: this.#deps.openDisk(epoch) };
     this.#disk = preloaded;
+    // Avoid an unhandled rejection before the promise is awaited below.
     preloaded.opening.catch(() => {});
     if (preloaded !== last) await closeDisk(last?.opening);
     try {
@@ -275,7 +282,7 @@ async function initOf(plugin: AdmittedPlugin, realm: Realm, epoch: Epoch): Promi
 }
 
 async function releaseRealm(preloaded: PreloadedRealm | null, reason: HyperSyncError): Promise<void> {
-  // If opening failed, there is nothing to release.
+  // A failure to open the realm was thrown to the caller of `preload`, and leaves nothing to release.
   const realm = await preloaded?.opening.catch(() => null);
   try {
     await realm?.release(reason);
@@ -286,6 +293,7 @@ async function releaseRealm(preloaded: PreloadedRealm | null, reason: HyperSyncE
 
 /** Closes an unused disk, if it could be opened. */
 async function closeDisk(disk: Promise<Disk> | undefined): Promise<void> {
+  // A failure to open the disk was thrown to the caller of `preload`, and leaves nothing to close.
   const opened = await disk?.catch(() => null);
   await opened?.close().catch(onReleaseFailed);
 }

@@ -11,8 +11,8 @@ import type { NodeDeps } from './deps.ts';
 const onResumeFailed = bestEffortErrorHandler('Resuming the previous epoch');
 
 /**
- * Stops a member whose epoch has ended without a seal on this node. It could still deliver decisions that the next
- * genesis includes, or write to the log that the next epoch continues.
+ * Stops a member whose epoch has ended without a seal on this node. Otherwise the member could still deliver decisions
+ * that the next genesis includes, or write to the log that the next epoch continues.
  */
 export async function retireUnsealed(member: EpochMember, { epoch, transferred }: Genesis): Promise<void> {
   if (transferred.kind === 'continued' && !member.isRetired)
@@ -36,7 +36,8 @@ export class PreviousEpoch {
 
   /**
    * Runs the previous epoch's mechanism again for a peer that is still in it. Under the Byzantine fault model, that
-   * peer does not take this node's word for the next epoch, and may have no quorum without it. It tries once.
+   * peer does not trust this node alone about the next epoch, and may have no quorum without this node. There is only
+   * one attempt for each epoch.
    */
   resume(epoch: number, create: (genesis: Genesis) => EpochMember): Promise<void> {
     const hasLog = epoch >= this.#droppedBefore && epoch > this.#deps.storage.storageIds.identity.lostIn;

@@ -31,7 +31,7 @@ export class Readmitter {
     this.#deps = deps;
   }
 
-  /** Call it repeatedly until the epoch has ended. */
+  /** Asks to end the member's epoch, at most once every `READMIT_MS`. Call it repeatedly until the epoch has ended. */
   request(member: EpochMember, readmission: Readmission): void {
     if (member.sealed || !member.state.complete || this.#deps.isCoordinating()) return;
     if (this.#last?.member === member && performance.now() - this.#last.at < READMIT_MS) return;

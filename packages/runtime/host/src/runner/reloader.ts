@@ -27,7 +27,10 @@ export class Reloader {
     return this.#deps.state.needsReload && snapshots instanceof CheckpointSnapshots;
   }
 
-  /** Ends a member and returns its successor, which is not running yet. Returns null if it was retired meanwhile. */
+  /**
+   * Ends a member and returns its successor, which is not running yet. Returns null if the old member was retired
+   * meanwhile.
+   */
   async reload(old: EpochMember): Promise<EpochMember | null> {
     const { state, load } = this.#deps;
     await old.end(reloadingError(old));

@@ -11,27 +11,22 @@ import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { exportsState } from '../plugins/requests.ts';
 import { imageBytes } from '../plugins/state-capacity.ts';
 
-const exportsInFlight = new WeakMap<EpochMember, Promise<ExportedState>>();
-
 /**
- * Exports the durable state of a member of a mechanism that holds its own. Concurrent callers share one export.
+ * Exports the durable state of a member of a mechanism that holds its own.
  *
  * @throws HS-2009 to HS-2011 if the plugin fails.
  * @throws HS-2017 on timeout.
  * @throws HS-2019 if the mechanism cannot end an epoch.
  */
-export async function exportState(member: EpochMember): Promise<ExportedState> {
-  const { self, genesis, disk, deps } = member;
-  const pending = exportsInFlight.get(member) ?? withReplica({ self, genesis, image: disk.image(), deps }, sealAlone);
-  exportsInFlight.set(member, pending);
-  try {
-    return await pending;
-  } finally {
-    exportsInFlight.delete(member);
-  }
+export async function exportState({ self, genesis, disk, deps }: EpochMember): Promise<ExportedState> {
+  return withReplica({ self, genesis, image: disk.image(), deps }, sealAlone);
 }
 
-/** @throws HS-2019 if the mechanism holds its own state and never reveals all of it. */
+/**
+ * Checks that the state of a member can be exported.
+ *
+ * @throws HS-2019 if the mechanism holds its own state and never reveals all of it.
+ */
 export function requireExportable({ kind, descriptor: { id, capabilities } }: EpochMember): void {
   if (kind.hasLog || capabilities.stop !== 'none') return;
   throw new HyperSyncError(
@@ -41,7 +36,10 @@ export function requireExportable({ kind, descriptor: { id, capabilities } }: Ep
   );
 }
 
-/** Registers end an epoch only with a quorum, so their replica has to be the only member. */
+/**
+ * Returns the genesis with `self` as its only member. A register mechanism needs a quorum to end an epoch, and the
+ * replica has no peers.
+ */
 function alone(self: string, genesis: Genesis): Genesis {
   const { members, config } = genesis.epoch;
   const epoch = {
@@ -90,7 +88,10 @@ export function scanStored(
   });
 }
 
-/** Some mechanisms reveal their state only when an epoch ends. The replica treats all other members as lost. */
+/**
+ * Reads the state by sealing the replica's epoch, because some mechanisms reveal their state only then. The replica
+ * treats all other members as lost.
+ */
 async function sealAlone(replica: EpochMember, sealed: Promise<Sealed>): Promise<ExportedState> {
   requireExportable(replica);
   const { epoch } = replica.genesis;
@@ -107,7 +108,7 @@ async function withReplica<T>(
 ): Promise<T> {
   const { promise: sealed, resolve } = Promise.withResolvers<Sealed>();
   const { promise: failed, reject } = Promise.withResolvers<never>();
-  // The race below reports the failure. This only keeps an earlier one from counting as unhandled.
+  // The race below reports the failure. This handler only keeps an earlier failure from counting as unhandled.
   failed.catch(() => {});
   const ignore = (): void => {};
   const events = { decided: ignore, membership: ignore, evidence: ignore, status: ignore, stepped: ignore };

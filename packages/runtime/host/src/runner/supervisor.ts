@@ -12,8 +12,9 @@ export interface SupervisorOptions {
 }
 
 /**
- * The node's one queue of slow work: epoch transitions, restarts of the mechanism and the lifecycle's writes. So a
- * mechanism is never restarted while the node loads the next epoch. It retries both with exponential backoff.
+ * The node's one queue of slow work: epoch transitions, restarts of the mechanism and the lifecycle's writes. Because
+ * they share the queue, a mechanism is never restarted while the node loads the next epoch. Failed restarts and
+ * transitions are retried with exponential backoff.
  */
 export class Supervisor {
   readonly #options: SupervisorOptions;
@@ -45,7 +46,9 @@ export class Supervisor {
     if (!this.#stopped) this.#restartBackoff.schedule(async () => this.enqueue(() => this.#restart(member)));
   }
 
-  /** Call when the cause of earlier failures is gone. A pending restart and the next one are prompt again. */
+  /**
+   * Resets the backoff, including that of a pending restart. Call it when the cause of the earlier failures is gone.
+   */
   resetRestarts(): void {
     if (!this.#stopped) this.#restartBackoff.reset();
   }

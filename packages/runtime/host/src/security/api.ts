@@ -5,6 +5,7 @@ import type { AuditRequirements, SecuritySettings } from '../epoch/security-sett
 /** Who decides the settings: the epoch record, or the configuration of each member. */
 export type SettingsSource = 'cluster' | 'files';
 
+/** The settings on which all members must agree. */
 export const SETTING_NAMES = ['policy', 'audit', 'personalData', 'multiSignatures'] as const;
 export type SettingName = (typeof SETTING_NAMES)[number];
 
@@ -55,6 +56,7 @@ export interface SecurityAuthor {
   readonly address: string | undefined;
 }
 
+/** What a change of the security settings would lead to. */
 export interface SecurityPlan {
   readonly source: SettingsSource;
   readonly before: SecuritySettings;
@@ -74,6 +76,7 @@ export interface ExpiringCertificate {
   readonly renewal: string;
 }
 
+/** The security settings of a served node, and the means to compare and change them. */
 export interface NodeSecurity {
   /** @internal */
   readonly expiring?: readonly ExpiringCertificate[];

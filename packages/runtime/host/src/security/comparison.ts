@@ -119,7 +119,10 @@ export class SettingsComparison implements Disposable {
     return other === null ? [] : SETTING_NAMES.filter((name) => other[name] !== own[name]);
   }
 
-  /** Both sides compare, because the objection of a coordinator that leaves the cluster does not count. */
+  /**
+   * Refuses an epoch that adds a member with different settings. The coordinator and the new member both compare,
+   * because the objection of a coordinator that leaves the cluster does not count.
+   */
   async #checkNewMembers(next: Epoch, coordinator: NodeId): Promise<void> {
     const node = this.#node;
     if (next.security !== undefined || (node.isMember && coordinator !== node.id)) return;

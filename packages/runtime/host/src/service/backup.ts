@@ -21,7 +21,10 @@ const MAX_PAGE_KEYS = 256;
 /** How long reading a page should take. A value that the system has not cached takes a hundred times as long. */
 const PAGE_MS = 2;
 const NO_BOUND = new Uint8Array();
-/** A backup lists the reserved keys between these, because a single range would skip them. */
+/**
+ * A backup reads these two ranges and the reserved keys between them separately, because a single range would skip the
+ * reserved keys.
+ */
 const BEFORE_RESERVED: KeyRange = { key: NO_BOUND, end: RESERVED_KEYS.key };
 const AFTER_RESERVED: KeyRange = { key: RESERVED_KEYS.end, end: NO_BOUND };
 
@@ -95,7 +98,7 @@ export async function resumeBackup(node: Node, cursor: BackupCursor): Promise<As
 export interface HeldRevision extends AsyncDisposable {
   readonly epoch: number;
   readonly revision: number;
-  /** All but those of backups and restores. */
+  /** The leases, except those of backups and restores. */
   readonly leases: readonly Omit<LeaseInfo, 'remainingSeconds'>[];
   /** Yields all keys in order, except the reserved ones. It throws HS-2401 as a backup does. */
   pages(): AsyncIterable<readonly KeyEntry[]>;
@@ -200,7 +203,10 @@ async function* pagesOf(
   }
 }
 
-/** Returns the size of the page that follows one of this size and duration. It shrinks at once, and at most doubles. */
+/**
+ * Returns the size of the page that follows one of this size and duration. The size can shrink by any amount, but at
+ * most doubles.
+ */
 export function nextPageKeys(keys: number, tookMs: number): number {
   const fitting = Math.floor(keys * Math.min(2, PAGE_MS / tookMs));
   return Math.max(MIN_PAGE_KEYS, Math.min(fitting, MAX_PAGE_KEYS));

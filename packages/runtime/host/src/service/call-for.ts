@@ -25,10 +25,10 @@ export async function callFor(
   return guard.perform(permissionsFor(`keys:${right}`, keyOfCall(spec, input)), async (reauthorize) => {
     const send = (): Promise<OperationAnswer> => node.call(name, input, { ...options, readmit: reauthorize });
     if (spec.access !== 'read') return write(send);
-    // A request that waits for news would keep the memory from others for as long as there is none.
+    // A request that waits for an event reserves no memory, because it would block other requests for the whole wait.
     if (spec.follows !== true) await room?.reserve(LIMITS.proposalBytes);
     const answer = await send();
-    // The right may have been revoked while the request waited for news.
+    // The right may have been revoked while the request waited for an event.
     if (spec.follows === true) reauthorize();
     return answer;
   });

@@ -9,7 +9,9 @@ import type { Log } from '../telemetry/log.ts';
 import { migrateFor } from './migrate-for.ts';
 
 const TOPIC = 'pending-defaults';
-/** A change that needs the operator's consent fails every time, so the attempts become rare. */
+/**
+ * The backoff between checks. A change that needs the operator's consent fails every time, so the attempts become rare.
+ */
 const CHECKS: Backoff = { firstMs: 2000, maxMs: 2000 * 2 ** 10 };
 
 interface Sinks {
@@ -56,7 +58,10 @@ function digestOf({ epoch }: Node, due: readonly SettingInForce[]): Uint8Array {
   return toUtf8(sha256Hex(toUtf8(canonicalJson([epoch.mechanism, values]))));
 }
 
-/** Resolves to false if the members agree on a change, and it fails. */
+/**
+ * Applies the changed defaults if all members have them. Resolves to false if the members agree on a change, and it
+ * fails.
+ */
 async function applyIfAgreed(node: Node, { log, audit }: Sinks): Promise<boolean> {
   const due = dueOn(node);
   if (due.length === 0 || !isAsker(node)) return true;
@@ -77,8 +82,9 @@ async function applyIfAgreed(node: Node, { log, audit }: Sinks): Promise<boolean
 }
 
 /**
- * The first member asks for the epoch. If the others would not take its word alone, all do. An operator's change comes
- * first, where it can be told from the requests of the other members.
+ * Whether this node should ask for the new epoch. Normally only the first member asks. If one member's request is not
+ * enough, all members ask. An operator's change takes precedence, as far as it can be distinguished from the other
+ * members' requests.
  */
 function isAsker({ id, epoch, descriptor, health, migration }: Node): boolean {
   if (health.members.some(({ state }) => state !== 'up')) return false;

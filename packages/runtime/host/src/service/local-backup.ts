@@ -10,7 +10,10 @@ import { isPluginFault } from '../plugins/faults.ts';
 import { exportsState } from '../plugins/requests.ts';
 import { scanStored } from '../runner/state-export.ts';
 
-/** Less than the minute for which the CLI waits, so that it shows the reason. */
+/**
+ * How long a backup waits for the log to be applied. The CLI waits for a minute, so it can still show the reason for a
+ * timeout.
+ */
 const REPLAY_MS = 50_000;
 
 /**
@@ -35,7 +38,10 @@ async function ownEntries(node: Node): Promise<SavedState> {
   return { mechanism: member.descriptor.id, ...(await member.exportState()) };
 }
 
-/** A replica without peers and clients avoids most causes of a crash. */
+/**
+ * Reads the entries of a plugin that keeps crashing, through a temporary replica. A replica without peers and clients
+ * avoids most causes of a crash.
+ */
 async function entriesFromDisk({ self, genesis, disk, deps }: EpochMember): Promise<SavedState> {
   const { position, entries } = await scanStored({ self, genesis, image: disk.image(), deps }, 'saved');
   const typed = exportsState(deps.plugin) && { typed: true as const };

@@ -7,7 +7,11 @@ import type { Node } from '../node/node.ts';
 import { noStoreError } from '../node/store-fallback.ts';
 import type { ReadOptions } from '../requests/calls.ts';
 
-/** @throws HS-2019 if the epoch has no store, or the reason why the node has ended or is loading its state. */
+/**
+ * Returns this node's copy of the built-in store.
+ *
+ * @throws HS-2019 if the epoch has no store, or the reason why the node has ended or is loading its state.
+ */
 export function localState({ ended, member }: Node): StoreState {
   if (ended !== null) throw ended;
   if (member.state.machine instanceof Store) return member.state.machine.state;
@@ -28,6 +32,7 @@ export function localPage(node: Node, request: RangeRequest): StoreResponse<Rang
   }
 }
 
+/** The result of `readEntry`. */
 export interface EntryReading {
   readonly entry: KeyEntry | undefined;
   /** The revision that was read. */

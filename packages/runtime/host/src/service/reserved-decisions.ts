@@ -13,7 +13,7 @@ export function withoutReserved(decision: Decision, maySee: () => boolean): Deci
 
 function canHoldReserved({ position, key, value }: Decision): boolean {
   if (position.class !== 'total-order') return isReserved(key);
-  // These are cut at any byte, so the prefix may be in another part.
+  // An offer or a slice can be cut at any byte, so the reserved prefix may be in another part.
   if (isOffer(value) || isSlice(value)) return true;
   if (!Buffer.from(value.buffer, value.byteOffset, value.length).includes(RESERVED_PREFIX)) return false;
   if (!isCommand(value)) return isReserved(decodeWrite(value)?.key ?? '');

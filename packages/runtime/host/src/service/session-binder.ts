@@ -42,6 +42,7 @@ interface Client {
 /** Whether a session ID looks like the 48 random bits that client libraries draw, which nobody else can guess. */
 const isRandom = (id: number): boolean => id >= 2 ** 32 && id <= 2 ** 48;
 
+/** Converts the session IDs that clients choose into IDs that are bound to the client's name. */
 export class SessionBinder {
   readonly #node: BindingNode;
   readonly #clients = new Map<string, Client>();
@@ -102,12 +103,16 @@ class BoundOperation extends ClientOperation {
     if (!kind.hasLog) return this.#bound;
     if (!hasFeature(genesis.epoch.featureVersion, 'boundSessions') && this.#staysUnbound(member))
       return wasDecided(state, this.#bound) ? this.#bound : this;
-    // The earlier decision may be this client's or another's, so it is neither repeated nor revealed.
+    // The earlier decision under the unbound ID may belong to this client or to another client, so the write is not
+    // repeated and the result is not revealed.
     if (this.id < FIRST_DERIVED && wasDecided(state, this) && !wasDecided(state, this.#bound)) throw resultGone();
     return this.#bound;
   }
 
-  /** A random session that has begun unbound continues so, because members learn of an upgrade at different times. */
+  /**
+   * Whether the operation keeps the client's own ID. A random session that has begun unbound continues so, because
+   * members learn of an upgrade at different times.
+   */
   #staysUnbound({ state }: EpochMember): boolean {
     const { olderMembers } = this.#binder;
     if (olderMembers === 'present') return true;
@@ -122,7 +127,10 @@ function boundSessionId(client: string, session: number, range: number): number 
   return FIRST_BOUND + (digest[6]! & 0x07) * 2 ** 48 + digest.readUIntBE(0, 6);
 }
 
-/** Release 0.1.0 sends no reports. Nor do the nodes of an in-process cluster, which all run this release. */
+/**
+ * Finds out whether members of older releases are present. A member without reports runs release 0.1.0, unless the
+ * cluster is in-process and so sends no reports at all.
+ */
 function findOlderMembers(node: BindingNode): OlderMembers {
   if (node.supportOf(node.id) === null) return 'absent';
   const members = node.health.members.map(({ id, state }) => ({ state, support: node.supportOf(id) }));

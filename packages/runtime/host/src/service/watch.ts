@@ -14,8 +14,9 @@ const RETRY_MS = 500;
 
 /**
  * Watches a node's decisions and events until it stops. Under total order, decisions start at `from` if the node still
- * buffers them. Otherwise, and for other events, the watch starts now. The first item is a `bearing` (a watch cursor),
- * and another one marks each gap in the decisions. A position that is not part of this cluster's history gives a gap.
+ * buffers them. Otherwise, and for other events, the watch starts now. The first item is a watch cursor, whose released
+ * type name is `bearing`. A further cursor marks each gap in the decisions. A position that is not part of this
+ * cluster's history gives a gap.
  *
  * @throws HS-2020 if the node is not a member yet.
  */

@@ -1,6 +1,7 @@
 import { codes } from '@hypersync/base';
 import { describeConviction } from '../epoch/convictions.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
+import { isConnectionRefused } from '../primitives/link-problems.ts';
 import type { EventDescription } from './event-description.ts';
 import { describeIdentityChange } from './identity-texts.ts';
 
@@ -224,7 +225,7 @@ function describePeer({ peer, isFounding = false }: Extract<NodeEvent, { type: '
   const { id, connected, problem } = peer;
   if (connected) return { id: 'peer.connected', level: 'info', text: `Node "${id}" is connected`, facts: { peer: id } };
   // The founders never start at the same instant, so a closed port is normal. Any other problem needs the operator.
-  if (isFounding && problem?.includes('ECONNREFUSED') === true) {
+  if (isFounding && isConnectionRefused(problem)) {
     const text = `Waiting for node "${id}" to start at ${peer.address}`;
     return { id: 'peer.awaited', level: 'info', text, facts: { peer: id, problem } };
   }

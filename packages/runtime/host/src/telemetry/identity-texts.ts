@@ -2,6 +2,7 @@ import { steps, unprovenEpochSteps } from '@hypersync/base/steps';
 import type { IdentityAlarm, IdentityChange } from '../epoch/identity.ts';
 import type { EventDescription } from './event-description.ts';
 
+/** Explains an alarm to the operator, with the steps to take. */
 export function describeAlarm({ kind, peer }: IdentityAlarm): string {
   switch (kind) {
     case 'foreign-cluster':
@@ -13,6 +14,7 @@ export function describeAlarm({ kind, peer }: IdentityAlarm): string {
   }
 }
 
+/** Describes a change of a node's or cluster's identity as a log event. */
 export function describeIdentityChange(change: IdentityChange): EventDescription {
   const { kind: _kind, ...facts } = change;
   switch (change.kind) {

@@ -6,6 +6,7 @@ export interface MultiSignatureStatus {
   readonly surplusKeys: readonly string[];
 }
 
+/** Why a node completes no multi-signature certificates. */
 export interface MultiSignatureProblem {
   /**
    * - `members-file`: this node's members file is unusable or lacks a member.

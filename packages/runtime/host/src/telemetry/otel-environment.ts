@@ -140,7 +140,8 @@ function pairsIn(text: string): (readonly [string, string])[] | undefined {
       const cut = member.indexOf('=');
       return [decodeURIComponent(member.slice(0, cut).trim()), decodeURIComponent(member.slice(cut + 1).trim())];
     });
-  } catch {
-    return undefined;
+  } catch (thrown) {
+    if (thrown instanceof URIError) return undefined;
+    throw thrown;
   }
 }

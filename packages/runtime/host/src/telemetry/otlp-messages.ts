@@ -4,7 +4,9 @@
  */
 import { delimitedField, fixed32Field, fixed64Field, varintField } from '@hypersync/network/protobuf';
 
+/** OTLP's `SPAN_KIND_SERVER`. */
 export const SERVER_KIND = 2;
+/** OTLP's `STATUS_CODE_ERROR`. */
 export const ERROR_STATUS = 2;
 
 export interface Attribute {

@@ -7,7 +7,7 @@ import type { NodeEvent } from '../epoch/node-event.ts';
 
 /**
  * A watch cursor, which gives the position of the next decision. It is the first item of a watch, and also marks each
- * gap.
+ * gap. Its type has the released name `bearing`.
  */
 export interface WatchCursor {
   readonly type: 'bearing';
@@ -305,6 +305,7 @@ export function checksumOf({ position, session, sequence, value }: Decision): st
     .padStart(8, '0');
 }
 
+/** Whether the first position precedes the second. */
 export function isBefore(one: LogPosition, other: LogPosition): boolean {
   return one.epoch < other.epoch || (one.epoch === other.epoch && one.index < other.index);
 }

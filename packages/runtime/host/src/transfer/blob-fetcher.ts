@@ -21,8 +21,9 @@ export interface Attempt {
 }
 
 /**
- * Downloads, verifies and stores blobs. Another peer continues where one has stopped. Over a slow link it asks for one
- * chunk at a time and saves each, so other messages wait behind one chunk at most, and a restart loses no more.
+ * Downloads, verifies and stores blobs. If a peer stops answering, the download continues from another peer. Over a
+ * slow link it asks for one chunk at a time and saves each, so other messages wait behind one chunk at most, and a
+ * restart loses no more.
  */
 export class BlobFetcher {
   readonly #log: CheckpointLog;

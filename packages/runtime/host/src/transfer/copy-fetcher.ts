@@ -43,7 +43,10 @@ export class CopyFetcher {
     return [...this.#sources].flatMap(([id, { copy }]) => (copy === null ? [] : id));
   }
 
-  /** Starts to fetch a coordinator's copy, or reports on that. After it has reported a failure, it tries again. */
+  /**
+   * Starts to fetch a coordinator's copy, or returns the progress of that download. After a failure, it throws the
+   * error once and starts another attempt.
+   */
   request(from: NodeId, id: string, call: PartCall): PrefetchStatus {
     const source = this.#sourceOf(from, call);
     const { copy, error } = source;
@@ -107,7 +110,10 @@ export class CopyFetcher {
   }
 }
 
-/** A copy has no digest. Only the genesis that is built from it can be verified. */
+/**
+ * Creates an unverified download. A copy has no digest, so only the genesis that is built from the copy can be
+ * verified.
+ */
 function createFetch(target: string): Fetch {
   return { target, download: new Download({ ...STATE_LIMITS, isIntact: () => true }) };
 }

@@ -5,7 +5,7 @@ import { CHUNK_BYTES } from './download.ts';
 
 /** How long an unused copy is kept. The end of an epoch with a large state can take minutes. */
 export const COPY_EXPIRY_MS = 300_000;
-/** The same, once a new member has asked for the genesis. */
+/** Replaces `COPY_EXPIRY_MS` once a new member has asked for the genesis. */
 const FINAL_EXPIRY_MS = 30_000;
 
 const UNAVAILABLE: Part = { total: 0, bytes: new Uint8Array() };
@@ -14,7 +14,7 @@ const UNAVAILABLE: Part = { total: 0, bytes: new Uint8Array() };
 export class CopyServer {
   readonly #genesisOf: (digest: string) => Uint8Array | null;
   #copies = new Map<string, Uint8Array>();
-  /** By base and target. */
+  /** The encoded deltas, by base and target. */
   readonly #deltas = new Map<string, Promise<Uint8Array>>();
   #expiry: NodeJS.Timeout | undefined;
 

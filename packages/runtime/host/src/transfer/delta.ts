@@ -49,7 +49,11 @@ export async function encodeDelta(base: Uint8Array, target: Uint8Array): Promise
   return writer.written();
 }
 
-/** @throws RangeError if the delta is malformed, or its result would exceed `maxBytes`. */
+/**
+ * Returns the target that a delta from `encodeDelta` describes.
+ *
+ * @throws RangeError if the delta is malformed, or its result would exceed `maxBytes`.
+ */
 export function applyDelta(base: Uint8Array, delta: Uint8Array, maxBytes: number): Uint8Array {
   const reader = new AbiReader(delta, false);
   const length = reader.uint();
@@ -71,7 +75,7 @@ export function applyDelta(base: Uint8Array, delta: Uint8Array, maxBytes: number
   return target;
 }
 
-/** A hash table of the aligned blocks of a base. Of two that collide, it keeps the later. */
+/** A hash table of the aligned blocks of a base. If two blocks collide, the table keeps the later block. */
 class BlockIndex {
   readonly #base: Uint8Array;
   /** The offset of a block plus one, or 0. */

@@ -23,13 +23,16 @@ export type Transfer =
 
 /**
  * A resumable download of a blob, a genesis or a copy of a state. Any peer can continue where another has stopped.
- * Nothing is verified before all parts have arrived, so a peer counts as faulty only if it has sent them all.
+ * Nothing is verified before all parts have arrived, so a peer counts as faulty only if it has sent all parts.
  */
 export class Download {
   readonly #expected: Expected;
-  /** The peers that have contributed to the content. Null stands for those of an earlier process. */
+  /**
+   * The peers that have contributed to the content. Null stands for the unknown sources of the parts that an earlier
+   * process has saved.
+   */
   readonly #sources = new Set<NodeId | null>();
-  /** Null until its size is known. */
+  /** The buffer for the content; null until its size is known. */
   #content: Uint8Array | null = null;
   #length = 0;
 

@@ -11,6 +11,7 @@ import { RepairGate } from './repair-gate.ts';
 /** A queue this short may hold only the small messages of the current step. */
 const SMALL_MESSAGES_BYTES = 4096;
 
+/** The connections through which a transfer reaches the peers. */
 export interface TransferPeers {
   readonly send: (to: NodeId, message: PeerMessage) => boolean;
   readonly connected: () => readonly NodeId[];

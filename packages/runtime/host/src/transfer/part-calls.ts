@@ -18,7 +18,10 @@ export const STATE_LIMITS: Omit<Expected, 'isIntact'> = {
 /** Sends an encoded request for a part to a member, and resolves to the reply. */
 export type PartCall = (request: Uint8Array) => Promise<Uint8Array>;
 
-/** The reader throws HS-2213 if the member does not answer, and a RangeError if what it sends is malformed. */
+/**
+ * Returns a reader that fetches parts through calls, and adapts their size to the link's speed. The reader throws
+ * HS-2213 if the member does not answer, and a RangeError if what it sends is malformed.
+ */
 export function readerOfCalls(
   call: PartCall,
   content: Pick<PartRequest, 'target' | 'base'>,

@@ -5,11 +5,15 @@ import type { PeerMessage } from '../epoch/peer-messages.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
 import type { TransferPeers } from './links.ts';
 
+/** How often a transfer checks for progress while it waits. */
 export const POLL_MS = 250;
 /** After this long without a byte, a request is repeated. After `GIVE_UP_MS`, the peer counts as silent. */
 const RESEND_MS = 2_000;
 const GIVE_UP_MS = 10_000;
-/** Arriving bytes excuse a missing part for this long. They may belong to other messages, or be a faulty trickle. */
+/**
+ * The longest that a peer gets for one part while bytes keep arriving. The bytes may belong to other messages, or a
+ * faulty peer may be sending slowly on purpose.
+ */
 const MAX_PART_MS = 120_000;
 
 type Request = Extract<PeerMessage, { t: 'want' | 'want-blob' }>;
@@ -18,7 +22,7 @@ type Request = Extract<PeerMessage, { t: 'want' | 'want-blob' }>;
 export class PartRequests {
   readonly #peers: TransferPeers;
   readonly #notifier = new ChangeNotifier();
-  /** By content, offset and peer. */
+  /** The unanswered requests, by content, offset and peer. */
   readonly #pending = new Map<string, { answer: Part | null }>();
 
   constructor(peers: TransferPeers) {
@@ -45,7 +49,10 @@ export class PartRequests {
     return pending.answer;
   }
 
-  /** It adds up polls instead of reading a clock, so that a pause of this process is not held against the peer. */
+  /**
+   * Sends a request until it is answered or the peer counts as silent. Time is measured by counting polls, so that a
+   * pause of this process does not count as the peer's silence.
+   */
   async #repeat(peer: NodeId, request: Request, isOver: () => boolean): Promise<void> {
     let [seen, silentMs] = [this.#peers.progress(peer), 0];
     if (!isOver()) this.#peers.send(peer, request);

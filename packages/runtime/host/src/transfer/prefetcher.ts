@@ -37,8 +37,8 @@ export class Prefetcher {
   }
 
   /**
-   * Starts to fetch the last of a coordinator's checkpoints, or reports on that. After it has reported a failure, the
-   * next request tries again.
+   * Starts to fetch the last of a coordinator's checkpoints, or returns the progress of that download. After a failure
+   * has been reported, the next request starts another attempt.
    */
   request(from: NodeId, listed: readonly Checkpoint[], cluster: FaultModel): PrefetchStatus {
     const known = this.#jobs.get(from);
@@ -81,6 +81,7 @@ export class Prefetcher {
       // Unlike a blob, an index cannot be checked against the genesis.
       if (!controller.signal.aborted && this.#isVouchedFor(wanted, cluster)) await this.#deps.index(wanted);
     });
+    // The error is thrown below. The next job only needs to wait for this one.
     this.#indexing = indexed.catch(() => {});
     await indexed;
     job.status = { ...job.status, phase: 'done' };

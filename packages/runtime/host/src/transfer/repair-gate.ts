@@ -1,14 +1,17 @@
 import type { Micros, NodeId } from '@hypersync/interface';
 import type { Time } from '../primitives/time.ts';
 
-/** Smaller messages are cheap to repeat. */
+/** The size from which a repair is held back. Smaller messages are cheap to repeat. */
 const MIN_BYTES = 32 * 1024;
 /** Unbroken congestion of this length shows a slow link, which is remembered for a while. */
 const SLOW_AFTER: Micros = 700_000;
 const SLOW_FOR: Micros = 5_000_000;
 /** The transport takes up to this long to report the congestion that a message causes. */
 const REPORT_DELAY: Micros = 50_000;
-/** A request for the next part can overtake the news that the last one has arrived, so its answer waits this long. */
+/**
+ * A request for the next part can arrive before the transport reports that the previous part was delivered, so the
+ * answer waits this long.
+ */
 const HOLD: Micros = 300_000;
 /** After congestion, the member that was sending gets this long to continue before another one may. */
 const HEAD_START: Micros = 700_000;
@@ -32,8 +35,9 @@ interface Recipient {
 }
 
 /**
- * Drops large repairs for a member that is already receiving over a slow link. Every peer sees what that member lacks,
- * and none sees that it is on its way, so each would send a copy. The mechanism asks again for what is still missing.
+ * Drops large repairs for a member that is already receiving over a slow link. Every peer sees which data that member
+ * lacks, but no peer sees that the data is already on its way. Each peer would therefore send a copy. The mechanism
+ * asks again for what is still missing.
  */
 export class RepairGate {
   readonly #time: Time;
@@ -76,7 +80,7 @@ export class RepairGate {
   #hold(recipient: Recipient, repair: Repair, isSending: boolean): void {
     const now = this.#time.monotonic();
     recipient.refusedSince ??= now;
-    // The request was made before the last repair arrived, so it asks for that again.
+    // The request was made before the last repair arrived, so it asks for the same data again.
     if (isSending) return;
     recipient.held = repair;
     this.#time.wake(now + HOLD, () => {

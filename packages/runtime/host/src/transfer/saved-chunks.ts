@@ -41,7 +41,7 @@ export class SavedChunks {
   }
 
   #chunkAt(offset: number): BlobRef {
-    // Reversed, the name is not the hash of any content that somebody could know.
+    // The digest is reversed, so that nobody can construct a blob whose hash is this name.
     const digest = Buffer.from(refOf(Buffer.from(`${this.#hash} ${offset}`)).hash, 'hex');
     return { hash: digest.reverse().toString('hex'), size: CHUNK_BYTES };
   }

@@ -12,13 +12,19 @@ const MINUTE_MS = 60_000;
 const PLAN_INTERVAL_MS = 10 * MINUTE_MS;
 /** The shortest time between two plans if a member or an updater has come or gone. */
 const REPLAN_MS = 30_000;
-/** The pause after an upgrade that failed or was aborted. It is under a day, so that a daily window loses no turn. */
+/**
+ * The pause after an upgrade that failed or was aborted. The pause is shorter than a day, so that the next daily window
+ * is not missed.
+ */
 const BACKOFF_MS = 20 * 60 * MINUTE_MS;
 /** The end of a window in which nothing starts, because the hosts would not be prepared before it closes. */
 const CLOSING_MS = 5 * MINUTE_MS;
-/** A larger difference between the progress of the wall clock and that of the monotonic clock is a step. */
+/**
+ * A larger difference between the progress of the wall clock and that of the monotonic clock counts as a jump of the
+ * wall clock.
+ */
 const CLOCK_STEP_MS = MINUTE_MS;
-/** The pause after a step, in which a clock that was set wrongly can be set again. */
+/** The pause after a jump of the clock, in which a wrongly set clock can be corrected. */
 const CLOCK_SETTLE_MS = 10 * MINUTE_MS;
 
 export interface SchedulerDeps {
@@ -39,7 +45,7 @@ export interface SchedulerDeps {
 /** Why no upgrade starts. */
 interface Hold {
   readonly message: string;
-  /** An operator should look into a `problem`. A `blocker` is one that keeps a due upgrade from starting. */
+  /** An operator should look into a `problem`. A `blocker` is a problem that keeps a due upgrade from starting. */
   readonly kind: 'waiting' | 'problem' | 'blocker';
 }
 
@@ -56,9 +62,10 @@ const blocker = (message: string): Hold => ({ message, kind: 'blocker' });
 const isoOf = (instant: number): string => new Date(instant).toISOString();
 
 /**
- * Starts the upgrades that the cluster's policy calls for. Every member has one, and only one of them acts. It stores
- * nothing, so any member can take over. The wall clock decides whether the window is open; intervals are measured on
- * the monotonic clock. In a Byzantine cluster, its request makes the others check for themselves that one is due.
+ * Starts the upgrades that the cluster's policy calls for. Every member has a scheduler, but only one scheduler acts.
+ * The scheduler stores nothing, so any member can take over. The wall clock decides whether the window is open;
+ * intervals are measured on the monotonic clock. In a Byzantine cluster, its request makes the other members check for
+ * themselves that an upgrade is due.
  */
 export class Scheduler {
   readonly #deps: SchedulerDeps;
@@ -167,7 +174,10 @@ export class Scheduler {
     if (outcome.error !== null) throw outcome.error;
   }
 
-  /** Returns the policy if it is this member's turn to apply it, or another member needs its word to. */
+  /**
+   * Returns the policy if it is this member's turn to apply it, or if another member has asked for an unattended
+   * upgrade and needs this member's authorization.
+   */
   #activePolicy(): UpgradePolicy | null {
     const { policy, scheduler, self, upgrades } = this.#deps;
     const current = policy();

@@ -12,6 +12,7 @@ const MAX_REASON_BYTES = 2048;
 
 const schedulers = new WeakMap<Node, Scheduler>();
 
+/** The policy of unattended upgrades, its next window, and why no upgrade starts. */
 export interface UnattendedReport {
   /** Null while unattended upgrades are off. */
   readonly policy: UpgradePolicy | null;
@@ -52,7 +53,9 @@ export function startUnattendedUpgrades(node: Node, { log, audit }: Pick<Schedul
   };
 }
 
-/** Returns the first member that is up. A node that is not ready may be cut off from it, and names none. */
+/**
+ * Returns the first member that is up. A node that is not ready may be cut off from that member, so it returns null.
+ */
 function schedulingMember(node: Node): NodeId | null {
   return node.health.ready ? (membersUp(node)[0] ?? null) : null;
 }
@@ -61,7 +64,7 @@ function membersUp({ health }: Node): readonly NodeId[] {
   return health.members.filter(({ state }) => state === 'up').map(({ id }) => id);
 }
 
-/** Whether this node schedules the upgrades, and one that is due cannot start; null if it runs no scheduler. */
+/** Whether this node schedules the upgrades, and an upgrade that is due cannot start; null if it runs no scheduler. */
 export function isUpgradeBlocked(node: Node): boolean | null {
   return schedulers.get(node)?.isBlocked ?? null;
 }

@@ -1,6 +1,6 @@
 /**
- * @file What a member believes if its peers may be Byzantine. It joins, stops or ends an upgrade only on its own
- * observation, or on the word of members that can authorize a migration.
+ * @file How a member decides when its peers may be Byzantine. The member joins, stops or ends an upgrade only on its
+ * own observation, or on matching statements from enough members to authorize a migration.
  */
 import { sha256Hex } from '@hypersync/base';
 import { shape } from '@hypersync/base/updater';
@@ -8,11 +8,12 @@ import type { NodeId } from '@hypersync/interface';
 import { abortReason, merged, stopped, stoppedInPlace, type Part, type Report, type Upgrade } from './part.ts';
 
 /** What one member says: its part, and the request that its operator is waiting for. */
-export type Word = Pick<Report, 'part' | 'start' | 'abort'>;
+export type Statement = Pick<Report, 'part' | 'start' | 'abort'>;
 
-export interface Hearing {
-  /** The word of each member, beginning with this one. */
-  readonly words: ReadonlyMap<NodeId, Word>;
+/** What all members have last said about upgrades. */
+export interface Poll {
+  /** The statement of each member, with this member first. */
+  readonly statements: ReadonlyMap<NodeId, Statement>;
   readonly canAuthorize: (members: readonly NodeId[]) => boolean;
   /** The time in ms since the Unix epoch. */
   readonly now: number;
@@ -33,31 +34,31 @@ export function withSharedId(upgrade: Upgrade, clusterId = ''): Upgrade {
   return { ...upgrade, id: digest.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5') };
 }
 
-/** Returns this member's part after it has heard all members. */
-export function agreedPart(own: Part | null, hearing: Hearing): Part | null {
-  const joined = laterPart(own, hearing) ?? own;
+/** Returns this member's part after it has weighed the statements of all members. */
+export function agreedPart(own: Part | null, poll: Poll): Part | null {
+  const joined = laterPart(own, poll) ?? own;
   if (joined === null) return null;
-  const part = withAgreedEnd(joined, hearing);
-  const reason = part.end === null ? agreedStop(part, hearing) : null;
+  const part = withAgreedEnd(joined, poll);
+  const reason = part.end === null ? agreedStop(part, poll) : null;
   return reason === null ? part : stopped(part, reason);
 }
 
 /** Returns why enough members want to go back, or null if they do not. */
-export function agreedStop({ upgrade: { id } }: Part, hearing: Hearing): string | null {
-  return agreedClaim(hearing, ({ part, abort }) => {
+export function agreedStop({ upgrade: { id } }: Part, poll: Poll): string | null {
+  return agreedClaim(poll, ({ part, abort }) => {
     if (part?.upgrade.id === id && part.stop !== null && part.end?.outcome !== 'stopped') return part.stop;
     return abort?.id === id && !abort.keep ? abortReason(abort.by) : null;
   });
 }
 
-function laterPart(own: Part | null, hearing: Hearing): Part | null {
+function laterPart(own: Part | null, poll: Poll): Part | null {
   const isLater = ({ number }: Upgrade): boolean => number > (own?.upgrade.number ?? 0);
-  const claimOf = ({ part, start }: Word): Omit<Part, 'step'> | null => {
+  const claimOf = ({ part, start }: Statement): Omit<Part, 'step'> | null => {
     if (start !== undefined && isLater(start)) return { upgrade: start, stop: null, end: null };
     return part !== null && isLater(part.upgrade) ? part : null;
   };
-  // The word that an upgrade has ended must not help to start it again.
-  const later = agreedClaim(hearing, claimOf, ({ upgrade, end }) => JSON.stringify([termsOf(upgrade), end?.outcome]));
+  // A statement that an upgrade has ended must not help to start it again.
+  const later = agreedClaim(poll, claimOf, ({ upgrade, end }) => JSON.stringify([termsOf(upgrade), end?.outcome]));
   if (later === null) return null;
   const { stop, end } = later;
   const upgrade = { ...termsOf(later.upgrade), by: later.upgrade.by, startedAt: later.upgrade.startedAt };
@@ -65,19 +66,20 @@ function laterPart(own: Part | null, hearing: Hearing): Part | null {
   return { upgrade, step: 'unchanged', stop, end: { outcome: end.outcome, at: end.at } };
 }
 
-function withAgreedEnd(own: Part, hearing: Hearing): Part {
+function withAgreedEnd(own: Part, poll: Poll): Part {
   const { id, order } = own.upgrade;
-  const { words, now } = hearing;
-  const claimOf = ({ part, abort }: Word): Part | null => {
+  const { statements, now } = poll;
+  const claimOf = ({ part, abort }: Statement): Part | null => {
     if (part?.upgrade.id === id && part.end !== null)
       return part.end.outcome === own.end?.outcome ? null : { ...part, end: { outcome: part.end.outcome, at: now } };
     return abort?.id === id && abort.keep ? stoppedInPlace(own, abortReason(abort.by), now) : null;
   };
-  const ended = agreedClaim(hearing, claimOf, ({ end }) => end?.outcome ?? '');
+  const ended = agreedClaim(poll, claimOf, ({ end }) => end?.outcome ?? '');
   if (ended !== null) return merged(own, { ...ended, upgrade: own.upgrade }, now) ?? own;
 
-  // Only the last member can tell that nobody will go back. It is believed if each member confirms its own step.
-  const parts = order.map((member) => words.get(member)?.part);
+  // Only the last member can tell that nobody will go back. That member is believed if each member confirms its own
+  // step.
+  const parts = order.map((member) => statements.get(member)?.part);
   const areUpgraded = parts.every((part) => part?.upgrade.id === id && part.step === 'upgraded');
   const isDone = own.end === null && areUpgraded && parts.at(-1)?.end?.outcome === 'done';
   return isDone ? { ...own, stop: null, end: { outcome: 'done', at: now } } : own;
@@ -85,12 +87,12 @@ function withAgreedEnd(own: Part, hearing: Hearing): Part {
 
 /** Returns a claim that enough members make. Claims with the same key count as one. */
 function agreedClaim<Claim>(
-  { words, canAuthorize }: Hearing,
-  claimOf: (word: Word) => Claim | null,
+  { statements, canAuthorize }: Poll,
+  claimOf: (statement: Statement) => Claim | null,
   keyOf: (claim: Claim) => string = () => '',
 ): Claim | null {
-  const claims = [...words].flatMap(([member, word]) => {
-    const claim = claimOf(word);
+  const claims = [...statements].flatMap(([member, statement]) => {
+    const claim = claimOf(statement);
     return claim === null ? [] : [{ member, claim }];
   });
   const groups = Map.groupBy(claims, ({ claim }) => keyOf(claim)).values();

@@ -37,6 +37,7 @@ export interface UpgradeTarget {
   readonly isAsked?: boolean;
 }
 
+/** A request to start an upgrade. */
 export interface UpgradeRequest extends UpgradeTarget {
   /** Who asks, for the status and the audit log. */
   readonly by: string;
@@ -52,9 +53,10 @@ export interface UpgradeRequest extends UpgradeTarget {
   readonly notAfter?: number;
 }
 
+/** What an upgrade would change on one member. */
 export interface PlannedMember {
   readonly id: NodeId;
-  /** The release that it runs; null if it did not answer. */
+  /** The release that the member runs; null if the member did not answer. */
   readonly from: number | null;
   /** The packages that change on its host. `id` is a mechanism or `runtime`. */
   readonly changes: readonly { readonly id: string; readonly from: string | null; readonly to: string | null }[];
@@ -62,22 +64,26 @@ export interface PlannedMember {
   readonly warnings: readonly string[];
 }
 
+/** What an upgrade would do, and what prevents it. */
 export interface UpgradePlan {
   /** The release that the hosts are offered; null if none could tell. */
   readonly release: number | null;
   readonly name: string | null;
   readonly notes: string | null;
-  /** Set if the release is a required step. It is the release that the cluster is on its way to. */
+  /** Set if the release is a required step. The value is the release that the cluster will install after this step. */
   readonly target?: number;
   /** Set if the release would take a member back, whatever its number is. */
   readonly isBehind?: boolean;
-  /** Set if the last upgrade was stopped or rolled back, and its release has the same contents. It is that release. */
+  /**
+   * Set if this release has the same contents as the release of the last upgrade, which was stopped or rolled back. The
+   * value is that earlier release.
+   */
   readonly sameAs?: number;
   /** Set if the hosts install the release, but no member restarts, because all run its contents. */
   readonly installsOnly?: boolean;
   /** The channel that the hosts will follow; null if they will be pinned. */
   readonly channel: string | null;
-  /** In the order of their restarts. */
+  /** The members, in the order of their restarts. */
   readonly members: readonly PlannedMember[];
   /** False if every member already runs the release and has this channel or pin. */
   readonly isPending: boolean;
@@ -89,10 +95,11 @@ export interface UpgradePlan {
   readonly problems: readonly string[];
 }
 
+/** One member's release and its step in the latest upgrade. */
 export interface MemberUpgradeStatus {
   readonly id: NodeId;
   readonly isReachable: boolean;
-  /** The release that it last reported; null if it has not, as with a runtime before 0.3.0. */
+  /** The release that the member last reported; null if it has not, as with a runtime before 0.3.0. */
   readonly release: number | null;
   /** Whether its updater is connected; null if that is unknown. */
   readonly hasUpdater: boolean | null;
@@ -100,6 +107,7 @@ export interface MemberUpgradeStatus {
   readonly step: UpgradeStep | null;
 }
 
+/** How far one upgrade has got. */
 export interface UpgradeProgress {
   readonly id: string;
   readonly release: number;
@@ -109,11 +117,13 @@ export interface UpgradeProgress {
   readonly startedAt: string;
   readonly endedAt: string | null;
   readonly state: 'preparing' | 'restarting' | 'rolling-back' | UpgradeOutcome;
-  /** Why it was stopped, and what the hosts warn of in going back, as sentences; null if it was not stopped. */
+  /**
+   * Why the upgrade was stopped, and the hosts' warnings about the rollback, as sentences; null if it was not stopped.
+   */
   readonly reason: string | null;
-  /** What it waits for, as a sentence; null once it has ended. */
+  /** What the upgrade waits for, as a sentence; null once it has ended. */
   readonly waitingFor: string | null;
-  /** Whether it has been stopped, and going back has made no progress within its timeout. */
+  /** Whether the upgrade has been stopped, and the rollback has made no progress within its timeout. */
   readonly isStuck: boolean;
 }
 
@@ -124,12 +134,13 @@ export interface PendingRequest {
   readonly by: string;
 }
 
+/** The latest upgrade of a cluster, and the state of each member. */
 export interface UpgradeStatus {
   /** @internal The members whose licenses need attention, as they last reported; absent if there are none. */
   readonly licenses?: readonly (LicenseWarning & { readonly member: NodeId })[];
   /** The upgrade in progress, or else the last one; null if there has been none. */
   readonly upgrade: UpgradeProgress | null;
-  /** In the order of that upgrade while it is in progress. */
+  /** The members. While an upgrade is in progress, they are in the order of their restarts. */
   readonly members: readonly MemberUpgradeStatus[];
   /** Present only if members with more than a third of the weight must each receive a request. */
   readonly requests?: readonly PendingRequest[];

@@ -31,6 +31,7 @@ export interface ExchangeDeps {
   readonly answer: (selector: Selector) => Promise<Answer>;
 }
 
+/** Exchanges reports with the other members, and asks them what their hosts would install. */
 export class UpgradeExchange implements Disposable {
   readonly #deps: ExchangeDeps;
   readonly #served = new DisposableStack();
@@ -46,7 +47,7 @@ export class UpgradeExchange implements Disposable {
     this.#served.defer(deps.calls.serve(QUESTIONS, (bytes, from) => this.#onQuestion(from, bytes)));
   }
 
-  /** Exchanges reports with a peer. One that is down or of an older release is skipped. */
+  /** Exchanges reports with a peer. A peer that is down or runs an older release is skipped. */
   async sync(peer: NodeId): Promise<void> {
     const { calls, member } = this.#deps;
     try {

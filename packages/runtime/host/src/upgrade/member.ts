@@ -1,6 +1,6 @@
 import type { NodeState, UpdaterState } from '@hypersync/base/updater';
 import type { NodeId } from '@hypersync/interface';
-import { agreedPart, agreedStop, type Hearing, type Word } from './agreement.ts';
+import { agreedPart, agreedStop, type Poll, type Statement } from './agreement.ts';
 import type { PendingRequest, UpgradeStatus, UpgradeStep } from './api.ts';
 import { merged, type Part, type Report } from './part.ts';
 import { progressOf } from './progress.ts';
@@ -36,9 +36,11 @@ const HAND_OVER_MS = 3000;
 const REQUEST_MS = 15_000;
 const WITHDRAWN: ReadonlySet<UpgradeStep> = new Set(['unchanged', 'reverting', 'reverted']);
 
-/** One member's side of the upgrade protocol. Nobody learns of a step before it is durable. */
+/** One member's side of the upgrade protocol. The member stores each step before it tells its peers or its updater. */
 export class UpgradeMember {
-  /** The request for which this member waits for the word of others. */
+  /**
+   * The operator's request that this member has received, while it waits for enough other members to receive it too.
+   */
   request: Pick<Report, 'start' | 'abort'> = {};
   readonly #deps: MemberDeps;
   readonly #reports = new Map<NodeId, Report & { readonly heardAt: number }>();
@@ -46,7 +48,10 @@ export class UpgradeMember {
   #serial = 0;
   #writes: Promise<unknown> = Promise.resolve();
   #readiness: { readonly isReady: boolean; readonly since: number };
-  /** The steps seen so far. A repeated one is no progress, so that no member can put off the timeout forever. */
+  /**
+   * The steps seen so far. A repeated step does not count as progress, so that no member can put off the timeout
+   * forever.
+   */
   #progress: { readonly steps: ReadonlySet<string>; readonly since: number };
   #handOverUntil: number | null = null;
 
@@ -87,8 +92,8 @@ export class UpgradeMember {
     await this.update((own) => {
       const cluster = this.#deps.cluster();
       if (cluster === null) return own;
-      const hearing = this.#hearing(own, cluster);
-      if (hearing !== null) return agreedPart(own, hearing);
+      const poll = this.#poll(own, cluster);
+      if (poll !== null) return agreedPart(own, poll);
       return part === null ? own : merged(own, part, this.#deps.wall());
     });
   }
@@ -98,8 +103,8 @@ export class UpgradeMember {
     return this.update((part) => {
       const cluster = this.#deps.cluster();
       if (cluster === null) return part;
-      const hearing = this.#hearing(part, cluster);
-      const agreed = hearing === null ? part : agreedPart(part, hearing);
+      const poll = this.#poll(part, cluster);
+      const agreed = poll === null ? part : agreedPart(part, poll);
       if (part === null || agreed !== part) return agreed;
       this.#observe(part, cluster);
       return advance(part, this.#situation(part, cluster));
@@ -118,11 +123,12 @@ export class UpgradeMember {
         this.#progress = { steps: new Set(), since: this.#deps.monotonic() };
       this.#deps.onChange(before, after);
     });
+    // The caller gets the error through `done`. The next change only needs to wait for this one.
     this.#writes = done.catch(() => {});
     return done;
   }
 
-  /** Returns what to tell the updater. A leader whose turn has come first hands over. */
+  /** Returns what to tell the updater. A leader whose turn has come first hands over its leadership. */
   instruct(): Pick<NodeState, 'order' | 'mayRestart'> {
     const part = this.#part;
     const cluster = this.#deps.cluster();
@@ -156,7 +162,7 @@ export class UpgradeMember {
         step: isSameUpgrade ? (report.part?.step ?? null) : null,
       };
     });
-    const hearing = this.#hearing(part, cluster);
+    const poll = this.#poll(part, cluster);
     const upgrade = part && progressOf(part, this.#situation(part, cluster), this.#parts(part));
     const licenses = cluster.members.flatMap((member) => {
       const license = member === self ? this.#deps.license?.() : this.#reports.get(member)?.license;
@@ -166,19 +172,19 @@ export class UpgradeMember {
       upgrade,
       members,
       ...(licenses.length > 0 && { licenses }),
-      ...(hearing && { requests: pendingRequests(hearing) }),
+      ...(poll && { requests: pendingRequests(poll) }),
     };
   }
 
-  /** Returns null if the word of any member counts. */
-  #hearing(part: Part | null, { members, canAuthorize }: ClusterView): Hearing | null {
+  /** Collects the members' statements. Returns null if the fault model trusts every single member. */
+  #poll(part: Part | null, { members, canAuthorize }: ClusterView): Poll | null {
     if (canAuthorize === undefined) return null;
     const { self, monotonic, wall } = this.#deps;
-    const words = new Map<NodeId, Word>([[self, { part, ...this.request }]]);
+    const statements = new Map<NodeId, Statement>([[self, { part, ...this.request }]]);
     for (const [id, report] of this.#reports)
       if (members.includes(id))
-        words.set(id, monotonic() - report.heardAt < REQUEST_MS ? report : { part: report.part });
-    return { words, canAuthorize, now: wall() };
+        statements.set(id, monotonic() - report.heardAt < REQUEST_MS ? report : { part: report.part });
+    return { statements, canAuthorize, now: wall() };
   }
 
   /** Returns the part that each member has in this member's upgrade, as far as it is known. */
@@ -222,7 +228,7 @@ export class UpgradeMember {
     const { self, generation, release, updater, monotonic, wall } = this.#deps;
     const job = updater()?.job;
     const { isReady, since } = this.#readiness;
-    const hearing = this.#hearing(part, cluster);
+    const poll = this.#poll(part, cluster);
     const elapsedMs = monotonic() - since;
     return {
       self,
@@ -230,7 +236,7 @@ export class UpgradeMember {
       generation,
       release,
       steps: this.#steps(part),
-      hasStoppedAlone: hearing !== null && part.stop !== null && agreedStop(part, hearing) === null,
+      hasStoppedAlone: poll !== null && part.stop !== null && agreedStop(part, poll) === null,
       withdrawn: this.#withdrawn(part),
       releaseOf: (peer) => this.#reports.get(peer)?.release,
       job: job?.upgrade === part.upgrade.id ? job : null,
@@ -242,8 +248,8 @@ export class UpgradeMember {
   }
 }
 
-function pendingRequests({ words }: Hearing): readonly PendingRequest[] {
-  return [...words].flatMap(([member, { start, abort }]): PendingRequest[] => {
+function pendingRequests({ statements }: Poll): readonly PendingRequest[] {
+  return [...statements].flatMap(([member, { start, abort }]): PendingRequest[] => {
     if (start !== undefined) return [{ member, action: 'start', by: start.by }];
     return abort === undefined ? [] : [{ member, action: 'abort', by: abort.by }];
   });

@@ -30,6 +30,7 @@ export interface Upgrade {
 /** Who asks for an upgrade that the cluster's policy calls for. */
 export const UNATTENDED = 'unattended';
 
+/** How and when an upgrade has ended. */
 export interface End {
   readonly outcome: UpgradeOutcome;
   readonly at: number;
@@ -46,6 +47,7 @@ export interface Part {
   readonly warning?: string | undefined;
 }
 
+/** What a member tells its peers about its release and the latest upgrade. */
 export interface Report {
   /** Identifies the sender's process. `serial` orders the reports of one process. */
   readonly run: number;
@@ -60,6 +62,7 @@ export interface Report {
   readonly abort?: Abort | undefined;
 }
 
+/** An operator's request to stop an upgrade. With `keep`, the members stay as they are instead of rolling back. */
 export interface Abort {
   /** The ID of the upgrade. */
   readonly id: string;
@@ -111,7 +114,7 @@ export const isReport = record<Report>({
 
 export const abortReason = (by: string): string => `The upgrade was aborted by ${by}.`;
 
-/** Stops an upgrade. The first reason stands. */
+/** Stops an upgrade. If the upgrade is already stopped, the first reason is kept. */
 export function stopped(part: Part, reason: string): Part {
   return part.stop === null ? { ...part, stop: shape.clip(reason) } : part;
 }
@@ -130,7 +133,7 @@ const PRECEDENCE: readonly (UpgradeOutcome | undefined)[] = [undefined, 'cancell
 /** Bounds the numbers that a faulty member can use up with one report. */
 const MAX_NUMBER_STEP = 1_000_000;
 
-/** Returns this member's part after it has heard a peer's. */
+/** Returns this member's part after it has received a peer's part. */
 export function merged(own: Part | null, other: Part, now: number): Part | null {
   const distance = other.upgrade.number - (own?.upgrade.number ?? 0);
   if (distance < 0 || distance > MAX_NUMBER_STEP) return own;
@@ -138,7 +141,7 @@ export function merged(own: Part | null, other: Part, now: number): Part | null 
   if (own === null || distance > 0) return { upgrade, step: end === null ? 'preparing' : 'unchanged', stop, end };
   if (other.upgrade.id !== own.upgrade.id) {
     if (own.end !== null) return own;
-    // The peer never joins this upgrade, so it cannot get past its preparation.
+    // The peer never joins this upgrade, so the upgrade cannot get past its preparation.
     return { ...stopped(own, 'Another upgrade was started at the same time.'), end: { outcome: 'cancelled', at: now } };
   }
   if (PRECEDENCE.indexOf(other.end?.outcome) > PRECEDENCE.indexOf(own.end?.outcome))

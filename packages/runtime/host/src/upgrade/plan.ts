@@ -19,7 +19,11 @@ export const isAnswer = shape.record<Answer>({
   running: shape.nullable(shape.record({ generation: shape.count, release: shape.count })),
 });
 
-/** @throws HS-1002 if the target is contradictory or malformed. */
+/**
+ * Converts a target to the selector that an updater takes.
+ *
+ * @throws HS-1002 if the target is contradictory or malformed.
+ */
 export function selectorOf({ release, channel, isAsked = false }: UpgradeTarget): Selector {
   const selector = { release: release ?? null, channel: channel ?? null, isAsked: isAsked && channel !== undefined };
   if (release !== undefined && channel !== undefined)
@@ -29,7 +33,11 @@ export function selectorOf({ release, channel, isAsked = false }: UpgradeTarget)
   return selector;
 }
 
-/** @param stopped The release that the hosts were asked to compare their offer with. */
+/**
+ * Builds the plan of an upgrade from the members' answers.
+ *
+ * @param stopped The release that the hosts were asked to compare their offer with.
+ */
 export function planOf(
   answers: ReadonlyMap<NodeId, Answer>,
   cluster: ClusterView,
@@ -66,15 +74,18 @@ export function planOf(
   };
 }
 
-/** An updater of 0.3.0 knows no lineage, so for its host the numbers are all that there is to go by. */
+/**
+ * Whether an offer would take a member back. An updater of 0.3.0 knows no release lines, so for its host the release
+ * numbers are compared.
+ */
 function goesBack({ offer, running }: Answer): boolean {
   return offer !== null && (offer.isBehind ?? (running !== null && running.release > offer.release));
 }
 
 /**
- * Asks every host what it would install. If only some have a required step before them, it asks the others to wait on
- * that step, so that all members pass it before any goes beyond it. If only some know of a rollback, it tells the
- * others.
+ * Asks every host what it would install. If only some hosts still have to pass a required release, the other hosts are
+ * asked to offer that release too, so that all members pass it before any member goes beyond it. If only some hosts
+ * remember a rollback, the other hosts are told about it.
  */
 export async function collectAnswers(
   selector: Selector,
@@ -94,7 +105,7 @@ export async function collectAnswers(
 
 /**
  * Returns the releases that the cluster has gone back from and that some host does not decline. A rollback counts as
- * the cluster's if all members run the same, and at least half of them remember it.
+ * the cluster's if all members run the same release or contents, and at least half of them remember the rollback.
  */
 function declinesToShare(
   answers: ReadonlyMap<NodeId, Answer>,
@@ -110,7 +121,10 @@ function declinesToShare(
   });
 }
 
-/** Answers a peer. A host keeps what it declines, so a Byzantine member first asks the others whether that is right. */
+/**
+ * Answers a peer. A host remembers the releases that it is told to decline. Under a Byzantine mechanism, the member
+ * therefore confirms the peer's list with the other members first.
+ */
 export async function answerPeer(
   selector: Selector,
   cluster: ClusterView | null,
@@ -129,15 +143,20 @@ function stepsIn(answers: ReadonlyMap<NodeId, Answer>): ReadonlySet<number> {
 }
 
 /**
- * Puts the leader last, so that leadership changes only once. Several authorizers may see different leaders, so they
- * go against the line of succession instead, in which a leader hands over to a member that has had its turn.
+ * Returns the order of the restarts. The leader comes last, so that the leadership changes only once.
+ *
+ * If several members must authorize the upgrade, they may see different leaders. The order is then the reverse of the
+ * line of succession, so that a leader hands over to a member that has already been upgraded.
  */
 function orderOf({ members, leader, canAuthorize }: ClusterView): readonly NodeId[] {
   if (canAuthorize !== undefined) return members.toSorted().toReversed();
   return members.toSorted((a, b) => Number(a === leader) - Number(b === leader));
 }
 
-/** A recall overrides the maintenance window and admits an older release, so it takes as many members as a start. */
+/**
+ * Returns the description of a recall, or null. A recall overrides the maintenance window and permits an older release,
+ * so as many members must report it as must authorize an upgrade.
+ */
 function recallOf(answers: ReadonlyMap<NodeId, Answer>, cluster: ClusterView, mechanism: string): string | null {
   const reports = [...answers].flatMap(([member, { offer }]) => {
     const recall = offer?.recalls.find(({ id }) => id === 'runtime' || id === mechanism);
@@ -164,7 +183,10 @@ function problemOf(id: NodeId, answer: Answer | undefined, { up }: ClusterView):
   return up.includes(id) ? null : `Node "${id}" is not healthy; hypersync status says why.`;
 }
 
-/** A plan leaves out a quarantined plugin, and a release can drop one from the tier. */
+/**
+ * Reports an offer that would remove the cluster's mechanism. That happens if the plugin is quarantined, or if the
+ * release has dropped it from the tier.
+ */
 function removalProblem(offers: readonly Offer[], mechanism: string): readonly string[] {
   const offer = offers.find(({ changes }) => changes.some(({ id, to }) => id === mechanism && to === null));
   if (offer === undefined) return [];
@@ -206,7 +228,11 @@ export function settingsOf(
   };
 }
 
-/** @throws HS-2800 if the plan does not allow the request. */
+/**
+ * Returns the upgrade that carries out a plan.
+ *
+ * @throws HS-2800 if the plan does not allow the request.
+ */
 export function upgradeFrom(
   plan: UpgradePlan,
   request: UpgradeRequest,

@@ -3,12 +3,16 @@ import { mayStop } from '@hypersync/base/may-stop';
 import type { NodeId } from '@hypersync/interface';
 import type { UpgradeProgress, UpgradeStep } from './api.ts';
 import type { Part } from './part.ts';
-import { quoted, stepOf, unsettled, type Situation } from './turn.ts';
+import { quoted, stepOf, yetToRevert, type Situation } from './turn.ts';
 
-/** The steps of a member that a stop leaves on, or takes back to, what it ran before. */
+/** The steps in which a member of a stopped upgrade keeps its former release, or returns to it. */
 const FALLING_BACK: ReadonlySet<UpgradeStep> = new Set(['preparing', 'prepared', 'unchanged', 'reverting', 'reverted']);
 
-/** @param parts The part of each member in the same upgrade. */
+/**
+ * Describes how far an upgrade has got.
+ *
+ * @param parts The part of each member in the same upgrade.
+ */
 export function progressOf(part: Part, situation: Situation, parts: ReadonlyMap<NodeId, Part>): UpgradeProgress {
   const { upgrade, stop, end } = part;
   const { id, release, name, by, startedAt } = upgrade;
@@ -33,6 +37,7 @@ function warningsIn(parts: ReadonlyMap<NodeId, Part>): readonly string[] {
   );
 }
 
+/** Whether no member has taken a step within the upgrade's timeout. */
 export function hasTimedOut({ upgrade, stop }: Part, { idleMs }: Situation): boolean {
   return idleMs > 1000 * (upgrade.timeoutSeconds + (stop === null ? upgrade.soakSeconds : 0));
 }
@@ -55,7 +60,7 @@ export function waitingFor(part: Part, situation: Situation): string {
     if (unprepared.length > 0) return `These members have yet to download and test the release: ${quoted(unprepared)}.`;
   }
   const next =
-    part.stop === null ? order.find((id) => step(id) !== 'upgraded') : unsettled(order, part, situation).at(-1);
+    part.stop === null ? order.find((id) => step(id) !== 'upgraded') : yetToRevert(order, part, situation).at(-1);
   if (next === undefined) return 'The members have yet to hear from each other.';
   const { cluster, self } = situation;
   if (next !== self && !cluster.connected.includes(next)) return `Node "${next}" has yet to come back.`;

@@ -5,7 +5,7 @@ import { stopped, stoppedInPlace, type Part } from './part.ts';
 import { hasTimedOut, waitingFor } from './progress.ts';
 import { isTurnToRevert, mayAdvance, outcomeOf, quoted, type Situation } from './turn.ts';
 
-/** How long an upgrade goes on after a member has withdrawn from it, without which it cannot finish. */
+/** How long an upgrade goes on after a member has withdrawn. The upgrade cannot finish without that member. */
 const WITHDRAWAL_SECONDS = 20;
 /** How long after the timeout of a step a Byzantine cluster stops waiting for a member to go back. */
 const GIVE_UP_SECONDS = 60;
@@ -32,8 +32,8 @@ export function advance(stored: Part, situation: Situation): Part {
 }
 
 /**
- * Ends an upgrade among members that may be Byzantine. An upgrade in progress holds off the migration that would
- * remove a faulty member, so the others do not wait for it forever.
+ * Ends an upgrade among members that may be Byzantine. An upgrade in progress holds off the migration that would remove
+ * a faulty member, so the others do not wait for that member forever.
  */
 function endedIfDue(part: Part, situation: Situation): Part {
   const { timeoutSeconds, soakSeconds } = part.upgrade;
@@ -56,10 +56,13 @@ function ended(part: Part, outcome: UpgradeOutcome, { self, release, releaseOf, 
   return stoppedInPlace(part, `These members still run release ${target}: ${quoted(changed)}.`, now);
 }
 
-/** A member that is behind may merely have missed an epoch. */
+/** Whether this member's view of the cluster is up to date. A member that is behind may merely have missed an epoch. */
 const isFingerprintCurrent = ({ self, cluster }: Situation): boolean => cluster.isReady && cluster.up.includes(self);
 
-/** Follows the updater's journal. That also restores the step of a member whose own record was lost. */
+/**
+ * Returns the step that follows from the updater's journal. This also restores the step of a member whose own record
+ * was lost.
+ */
 function stepAfterJob({ step }: Part, job: JobStatus, { self, cluster, generation }: Situation): UpgradeStep {
   switch (job.state) {
     case 'preparing':

@@ -1,7 +1,7 @@
 /**
  * @file Decides whose turn it is. There is no coordinator: members restart in a fixed order and go back in the reverse
- * order, and each waits for a step of its neighbour that is stored and never taken back. So a late or lost report only
- * delays a turn.
+ * order, and each member waits until its neighbor has stored a step, which is never taken back. A late or lost report
+ * therefore only delays a turn.
  */
 import { mayStop } from '@hypersync/base/may-stop';
 import type { JobStatus } from '@hypersync/base/updater';
@@ -25,7 +25,10 @@ export interface ClusterView {
   /** Whether a scheduled epoch is beginning, during which healthy members are briefly behind or not ready. */
   readonly isEpochChanging?: boolean;
   readonly isQuorum: (members: readonly NodeId[]) => boolean;
-  /** Whether the word of these members starts or stops an upgrade. It is absent if that of any member does. */
+  /**
+   * Whether the requests of these members are enough to start or stop an upgrade. It is absent if any single member is
+   * enough.
+   */
   readonly canAuthorize?: (members: readonly NodeId[]) => boolean;
   readonly clusterId?: string | undefined;
 }
@@ -36,7 +39,7 @@ export interface Situation {
   readonly cluster: ClusterView;
   /** The last steps that the peers have reported for this upgrade. */
   readonly steps: ReadonlyMap<NodeId, UpgradeStep>;
-  /** Whether this member has stopped, and too few others have for the cluster to follow. */
+  /** Whether this member has stopped, but too few other members have stopped for the cluster to follow. */
   readonly hasStoppedAlone: boolean;
   /** The peers that have gone back or refuse their turn, with the reasons that they give. */
   readonly withdrawn: ReadonlyMap<NodeId, string>;
@@ -60,6 +63,7 @@ const UNREADY_MS = 5000;
 
 export const quoted = (ids: readonly NodeId[]): string => ids.map((id) => `"${id}"`).join(', ');
 
+/** Returns a member's last known step, or undefined if it has reported none. */
 export function stepOf(id: NodeId, part: Part, { self, steps }: Situation): UpgradeStep | undefined {
   return id === self ? part.step : steps.get(id);
 }
@@ -77,16 +81,20 @@ export function mayAdvance(part: Part, situation: Situation): boolean {
   return isTurn && (job.generation === generation || mayStop(self, cluster, part.upgrade));
 }
 
-/** Returns those of the members that may still be restarted. None after an unchanged member ever had its turn. */
-export function unsettled(members: readonly NodeId[], part: Part, situation: Situation): readonly NodeId[] {
+/**
+ * Returns the members that have yet to roll back. The members after an unchanged member never had their turn, so they
+ * are left out.
+ */
+export function yetToRevert(members: readonly NodeId[], part: Part, situation: Situation): readonly NodeId[] {
   const firstUnchanged = members.findIndex((id) => stepOf(id, part, situation) === 'unchanged');
   const affected = firstUnchanged < 0 ? members : members.slice(0, firstUnchanged);
   return affected.filter((id) => stepOf(id, part, situation) !== 'reverted');
 }
 
+/** Whether all members after this one in the order are back on their former release. */
 export function isTurnToRevert(part: Part, situation: Situation): boolean {
   const { order } = part.upgrade;
-  return unsettled(order.slice(order.indexOf(situation.self) + 1), part, situation).length === 0;
+  return yetToRevert(order.slice(order.indexOf(situation.self) + 1), part, situation).length === 0;
 }
 
 /** Whether this member may restart with the release that it ran before. */
@@ -101,9 +109,9 @@ export function mayRevert(part: Part, situation: Situation): boolean {
 export function outcomeOf(part: Part, situation: Situation): UpgradeOutcome | null {
   const { order } = part.upgrade;
   const steps = order.map((id) => stepOf(id, part, situation));
-  // Going back starts at the last member, so only that one can tell that nobody will.
+  // A rollback starts at the last member, so only that member can tell that no rollback will start.
   if (part.stop === null)
     return order.at(-1) === situation.self && steps.every((step) => step === 'upgraded') ? 'done' : null;
-  if (unsettled(order, part, situation).length > 0) return null;
+  if (yetToRevert(order, part, situation).length > 0) return null;
   return steps[0] === 'unchanged' ? 'cancelled' : 'rolled-back';
 }

@@ -59,7 +59,7 @@ export class UpdaterLink implements Disposable {
     return this.#updater;
   }
 
-  /** Tells the updater about a change. A node that is stopping stays so. */
+  /** Tells the updater about a change. Once the phase is `stopping`, further changes are ignored. */
   tell(change: Partial<Pick<NodeState, 'phase' | 'order' | 'mayRestart' | 'failure'>>): void {
     const next = { ...this.#own, ...change };
     if (this.#own.phase === 'stopping' || JSON.stringify(next) === JSON.stringify(this.#own)) return;

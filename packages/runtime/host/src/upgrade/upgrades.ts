@@ -26,7 +26,10 @@ const BUSY = { tickMs: 50, repeatMs: 500 } as const;
 const IDLE = { tickMs: 500, repeatMs: 5000 } as const;
 const EPOCH_POLL_MS = 100;
 const EPOCH_POLLS = 50;
-/** The other members begin to plan an unattended upgrade only when they hear of the first request. */
+/**
+ * How long an unattended upgrade waits for authorization. The wait is long, because the other members begin to plan
+ * only when they hear of the first request.
+ */
 const UNATTENDED_AUTHORIZATION_MS = 150_000;
 
 /** Runs a node's part in the upgrades of its cluster. */
@@ -138,7 +141,7 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.#deps.self}" is not a member of a cluster.`);
   }
 
-  /** Gives the members a few seconds to enter a scheduled epoch, so that none is taken for unhealthy. */
+  /** Gives the members a few seconds to enter a scheduled epoch, so that no member is mistaken for unhealthy. */
   async #awaitScheduledEpoch(): Promise<void> {
     for (let polls = 0; polls < EPOCH_POLLS; polls++) {
       const { isEpochChanging, up, members } = this.#cluster();
@@ -147,7 +150,7 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     }
   }
 
-  /** Gives this member's word for a request until it has taken effect. A later request replaces it. */
+  /** Announces a request to the peers until it has taken effect. A later request replaces the announcement. */
   async #authorize(request: UpgradeMember['request'], waitMs: number, isDone: (part: Part) => boolean): Promise<void> {
     const { self, monotonic } = this.#deps;
     const member = this.#member;
@@ -167,7 +170,10 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     );
   }
 
-  /** Tells the other members before it returns, so that the caller's request outlives this one. */
+  /**
+   * Tells the other members about a change, and returns the progress. The change then survives a failure of this
+   * member.
+   */
   async #spread(): Promise<UpgradeProgress> {
     await Promise.all(this.#cluster().connected.map((peer) => this.#exchange.sync(peer)));
     const { upgrade } = this.status;

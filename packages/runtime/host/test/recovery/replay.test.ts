@@ -1,5 +1,5 @@
 // @module-tag slow
-import { mkdtempSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HyperSyncError, toUtf8 } from '@hypersync/base';
@@ -10,6 +10,7 @@ import type { AdmittedPlugin } from '../../src/plugins/admission.ts';
 import { realmSource } from '../../src/plugins/realms.ts';
 import { nodeRecordFiles, type RecordFiles } from '../../src/replay/record-files.ts';
 import { recordRealm } from '../../src/replay/recorder.ts';
+import { recordInFolder } from '../../src/replay/replay-node.ts';
 import { replayRecord, type ReplayedCall, type ReplayOptions } from '../../src/replay/replay.ts';
 import { packRecord, unpackRecord } from '../../src/replay/saved-record.ts';
 import { runtimeParts } from '../../../sandbox/test/bundle.ts';
@@ -209,4 +210,11 @@ describe('a recorded mechanism', () => {
     await expect(replayed(directory, { incarnation: 9 })).rejects.toMatchObject({ code: 'HS-2028' });
     await expect(replayed(root)).rejects.toMatchObject({ code: 'HS-2028' });
   });
+});
+
+it('does not take a folder that cannot be read for a missing recording', async () => {
+  const dataDir = mkdtempSync(join(root, 'data-'));
+  await expect(recordInFolder(dataDir)).rejects.toMatchObject({ code: 'HS-2028' });
+  symlinkSync('epochs', join(dataDir, 'epochs'));
+  await expect(recordInFolder(dataDir)).rejects.toMatchObject({ code: 'HS-2027' });
 });

@@ -4,11 +4,11 @@ import type { AbiReader, AbiWriter } from '@hypersync/interface';
 /** @internal The figures of a member's memory plan that bound what any member may propose, and its memory limit. */
 export type Capacity = Pick<MemoryPlan, 'limit' | 'transactionOperations' | 'deletionBytes' | 'stateBytes'>;
 
-/** @internal */
+/** @internal The message in which a member announces its capacity. */
 export interface CapacityMessage {
   readonly t: 'capacity';
   readonly capacity: Capacity;
-  /** Unless it is set, the receiver answers with its own capacity. */
+  /** If this is false, the receiver answers with its own capacity. */
   readonly isReply: boolean;
 }
 

@@ -1,6 +1,7 @@
 /**
- * @file The peer call with which a coordinator has a prospective member fetch a checkpoint. It repeats the call for
- * the progress. The request lists its checkpoints, of which the last is wanted. The reply is a status in JSON.
+ * @file The peer call with which a coordinator has a prospective member fetch a checkpoint. The coordinator repeats the
+ * call to learn the progress. The request lists the coordinator's checkpoints, and asks for the last of them. The reply
+ * is a status in JSON.
  */
 import { count, oneOf, record } from '@hypersync/base/shape';
 import { AbiReader, AbiWriter } from '@hypersync/interface';
@@ -10,6 +11,7 @@ export const PREFETCH_TOPIC = 'prefetch';
 
 const MAX_LISTED = 16;
 
+/** How far a prospective member has got in fetching the state. */
 export interface PrefetchStatus {
   /** With `unavailable`, no peer provides the checkpoint at present. */
   readonly phase: 'fetching' | 'indexing' | 'done' | 'unavailable';

@@ -3,7 +3,7 @@ import type { AbiReader, AbiWriter } from '@hypersync/interface';
 /** Why a running member makes no progress: a sync does not end, or its writes do not commit. */
 export type Stall = 'disk' | 'commit';
 
-/** A member's report on what holds it up. A member that nothing holds up sends none. */
+/** A member's report on what delays it. A member without delays sends no vitals. */
 export interface Vitals {
   readonly t: 'vitals';
   readonly stall: Stall | null;

@@ -40,7 +40,9 @@ async function readDefaultKey(member: EpochMember): Promise<readonly TypedValue[
   return entries.find(({ key }) => key === DEFAULT_KEY)?.values ?? [];
 }
 
-/** Returns how many retained events a sealed state would lack. It has those that a read returns. */
+/**
+ * Returns how many retained events a sealed state would lack. A sealed state has only the events that a read returns.
+ */
 async function countOldEvents(member: EpochMember): Promise<number> {
   const { driver, descriptor, self } = member;
   // In this order, an event that arrives in between does not count as lost.
@@ -51,8 +53,8 @@ async function countOldEvents(member: EpochMember): Promise<number> {
 }
 
 /**
- * Returns what the migration loses under the default key, beyond what `countLosses` finds; null if that is nothing. Older
- * releases do not know these losses, so they need consent and are saved, but never undo a migration.
+ * Returns what the migration loses under the default key, beyond what `countLosses` finds; null if that is nothing.
+ * Older releases do not know these losses, so they need consent and are saved, but never undo a migration.
  */
 async function lossUnderDefaultKey(
   member: EpochMember,
@@ -87,7 +89,7 @@ async function countLossesAt(
   const { machine } = member.state;
   if (!(machine instanceof Store)) return countLosses(await member.kind.entries(member), change, mayShow);
 
-  // The store can lose only all of its keys, and may be too large to read.
+  // The built-in store loses either all its keys or none. It may be too large to read, so only a sample is inspected.
   const first = entriesIn(machine, ALL_KEYS).take(MAX_EXAMPLES);
   const sample = first.map(({ key, value }) => ({ key: Buffer.from(key).toString(), values: [{ value }] })).toArray();
   return countLosses(sample, change, mayShow).map((loss) => ({ ...loss, count: machine.state.keyspace.usage.keys }));

@@ -30,7 +30,7 @@ export interface DataLoss {
   readonly reason?: string;
 }
 
-/** The mechanisms of the current and the next epoch. */
+/** @internal The mechanisms of the current and the next epoch. */
 export interface MechanismChange {
   readonly from: Descriptor;
   readonly to: Descriptor;
@@ -42,23 +42,24 @@ export const MAX_EXAMPLES = 3;
 const EXAMPLE_VALUES = 4;
 const EXAMPLE_CHARACTERS = 40;
 
+/** Whether a mechanism lets clients publish events. */
 export const hasEvents = ({ operations }: Descriptor): boolean => operations.includes('publish');
 
 /**
- * Whether {@link countLosses} can find anything. Members of all releases must agree on these two functions, because
- * they decide with them whether a sealed epoch moves to the next mechanism.
+ * @internal Whether {@link countLosses} can find anything. Members of all releases must agree on these two functions,
+ * because they decide with them whether a sealed epoch moves to the next mechanism.
  */
 export function mayLoseData({ from, to, resets = false }: MechanismChange): boolean {
   if (from.id === to.id) return resets;
   return to.guarantee === 'approximate' || commitsLocally(from);
 }
 
-/** Whether a key does not arrive as it is. */
+/** @internal Whether the migration drops or changes a key. */
 export function isAffected(entry: StateEntry, change: MechanismChange): boolean {
   return Object.values(countsIn(entry, change)).some((count) => count > 0);
 }
 
-/** Counts what the migration does to these entries. Only the keys that `mayShow` admits become examples. */
+/** @internal Counts what the migration does to these entries. Only the keys that `mayShow` admits become examples. */
 export function countLosses(
   entries: readonly StateEntry[],
   change: MechanismChange,
@@ -96,7 +97,10 @@ export function lossOfOldEvents(count: number): DataLoss {
   return { kind: 'events', count, examples: [], reason };
 }
 
-/** Words a loss for a list. It names no key or value of the application's choice, because errors are logged. */
+/**
+ * Describes a loss as an item of a list. The text names no key or value of the application's choice, because errors are
+ * logged.
+ */
 export function describeLoss({ kind, count, reason }: DataLoss): string {
   const counted = (noun: string): string =>
     `${count} ${noun}${count === 1 ? '' : 's'}${reason === undefined ? '' : ` (${reason})`}`;
