@@ -19,6 +19,8 @@ export interface Reporter {
   item(value: Result, text: string): void;
   /** Prints a progress or diagnostic message to stderr. */
   note(text: string): void;
+  /** Prints a warning to stderr. The text may contain untrusted names, because control characters are removed. */
+  warn(text: string): void;
   error(error: HyperSyncError, verbose?: boolean): void;
   /** Sends all later results to stderr, because stdout carries data. */
   reserveStdout(): void;
@@ -38,6 +40,8 @@ export function createReporter(environment: Environment, form: OutputForm): Repo
   let { stdout } = environment;
   const style = styleFor(wantsColour(stdout, env));
   const errorStyle = styleFor(wantsColour(stderr, env));
+  const print = (priority: 'info' | 'warn', text: string): void =>
+    void stderrAt(environment, priority).write(ended(withProgramPaths(environment, text)));
   return {
     form,
     style,
@@ -48,8 +52,8 @@ export function createReporter(environment: Environment, form: OutputForm): Repo
       else (stdout as BinaryOutput).write(text);
     },
     item: (value, text) => void stdout.write(form === 'json' ? `${JSON.stringify(value)}\n` : ended(text)),
-    note: (text) =>
-      void stderrAt(environment, isWarning(text) ? 'warn' : 'info').write(ended(withProgramPaths(environment, text))),
+    note: (text) => print('info', text),
+    warn: (text) => print('warn', `Warning: ${plain(text)}`),
     error: (error, verbose = false) => {
       const hint = withProgramPaths(environment, hintHere(error));
       const value = { schemaVersion: 1, kind: 'error', error: { ...error.toJSON(), hint, exitCode: error.exitCode } };
@@ -58,11 +62,6 @@ export function createReporter(environment: Environment, form: OutputForm): Repo
       stderrAt(environment, 'error').write(errorText(error, hint, errorStyle, verbose));
     },
   };
-}
-
-/** Whether a note is a warning. Commands mark a warning by starting the note with `Warning:`. */
-export function isWarning(note: string): boolean {
-  return note.startsWith('Warning:');
 }
 
 function errorText(error: HyperSyncError, hint: string, style: Style, verbose: boolean): string {

@@ -139,8 +139,8 @@ function chooseMechanism(context: Context, members: readonly NewMember[]): strin
   const installed = defaultActiveMechanism(catalog, members.length);
   if (installed !== recommended && members.some(({ joins }) => !joins)) {
     const guarantee = GUARANTEE_NAMES[offeredMechanism(catalog, installed).guarantee];
-    context.report.note(
-      `Warning: The nodes will need ${recommended}, which is not installed here. For this installation, pass --mechanism ${installed} (${guarantee}) and an empty --out directory.`,
+    context.report.warn(
+      `The nodes will need ${recommended}, which is not installed here. For this installation, pass --mechanism ${installed} (${guarantee}) and an empty --out directory.`,
     );
   }
   return recommended;

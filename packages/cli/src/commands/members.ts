@@ -146,8 +146,8 @@ async function warnIfUnlisted({ report }: Context, remote: Remote, id: string): 
     const { Policy } = await import('@hypersync/server/policy');
     const { ruleSet } = await Policy.parse(text, 'the policy in force');
     if (!ruleSet.deniesUnlisted || ruleSet.principals.has(id)) return;
-    report.note(
-      `Warning: The access policy has unlisted: deny and does not list "${id}", so commands that use that node's certificate are denied. Add "${id}: {}" to its principals, and run hypersync access apply FILE.`,
+    report.warn(
+      `The access policy has unlisted: deny and does not list "${id}", so commands that use that node's certificate are denied. Add "${id}: {}" to its principals, and run hypersync access apply FILE.`,
     );
   } catch (thrown) {
     // The member has been added. The client may lack the right to read the policy, or the node may be too old.
@@ -158,7 +158,7 @@ async function warnIfUnlisted({ report }: Context, remote: Remote, id: string): 
 /** An expired license lets the cluster regain its size, but an unusable one keeps a new node from starting. */
 function warnIfUnlicensed({ report }: Context, { upgrades }: Members): void {
   const unusable = upgrades?.licenses?.filter(({ state }) => state === 'unusable') ?? [];
-  for (const line of licenseLines(unusable, report.style)) report.note(`Warning: ${line}`);
+  for (const line of licenseLines(unusable, report.style)) report.warn(line);
 }
 
 function warnIfFragile(context: Context, id: string, size: number): void {
@@ -166,7 +166,7 @@ function warnIfFragile(context: Context, id: string, size: number): void {
   const mechanism = activeCatalog(context).mechanisms.find((one) => one.id === id);
   if (mechanism === undefined || size < mechanism.profile.minNodes || survives(mechanism, size) > 0) return;
   const members = size === 1 ? 'one member' : `${size} members`;
-  report.note(`Warning: with ${members}, ${id} tolerates no failure. Use at least three members in production.`);
+  report.warn(`With ${members}, ${id} tolerates no failure. Use at least three members in production.`);
 }
 
 function newMembers(

@@ -9,7 +9,7 @@ import { aborted, type Context } from '../context.ts';
 import { openEventLog } from '../event-log.ts';
 import { NUMERIC_DURATIONS } from '../generated/serve-flags.ts';
 import { openInstallation, withInstallation } from '../installation.ts';
-import { plain, quotedList } from '../report.ts';
+import { quotedList } from '../report.ts';
 import { logLicenseChanges } from '../service/license-notices.ts';
 import { checkNode, rememberMounts } from '../service/node-checks.ts';
 import { nodeStatus } from '../service/node-status.ts';
@@ -92,7 +92,7 @@ function serviceLog(log: Log): ServiceLog {
 function warnOnce({ report }: Context): (message: string) => void {
   const printed = new Set<string>();
   return (message) => {
-    if (!printed.has(message)) report.note(plain(`Warning: ${message}`));
+    if (!printed.has(message)) report.warn(message);
     printed.add(message);
   };
 }

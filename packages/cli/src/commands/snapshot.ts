@@ -35,7 +35,7 @@ export async function snapshot(
     ? save(context, flags, file)
     : read(context, flags, action, file));
   const { mechanism, position, at, revision, localMember } = head;
-  if (localMember !== undefined) context.report.note(localWarning(head));
+  if (localMember !== undefined) context.report.warn(localWarning(head));
   context.report.result(
     {
       schemaVersion: 1,
@@ -56,7 +56,7 @@ export async function snapshot(
 }
 
 function localWarning({ localMember, position }: SnapshotHead): string {
-  const copy = `Warning: this backup is the copy of member "${localMember}" alone, at epoch ${position.epoch}`;
+  const copy = `This backup is the copy of member "${localMember}" alone, at epoch ${position.epoch}`;
   if (position.class !== 'total-order')
     return `${copy}. It lacks every acknowledged write that has not reached this member, and other members may have different ones.`;
   return `${copy}, index ${position.index}. Later acknowledged writes may be missing. Of several members' files, the newest has the highest epoch, and then the highest index.`;

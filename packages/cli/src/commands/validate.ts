@@ -4,7 +4,6 @@ import type { NodeConfiguration } from '@hypersync/settings';
 import { findConfiguration, offerOf, offerOfVendor } from '../configuration.ts';
 import { usageError, type Context } from '../context.ts';
 import { withInstallation } from '../installation.ts';
-import { plain } from '../report.ts';
 import { refuseWarnings } from './access/strict.ts';
 import { locateNode } from './data-directory/locate.ts';
 import { checkGovernable, loneQuorumWarning } from './governance/check-configuration.ts';
@@ -29,7 +28,7 @@ export async function validate(
       'No configuration file was given, none exists in the default locations, and CONSENSUS_NODE_ID is not set.',
     );
   const { configuration: written, askedPlugin } = await examine(context, flags);
-  const warn = (message: string): void => context.report.note(plain(`Warning: ${message}`));
+  const warn = (message: string): void => context.report.warn(message);
   const configuration = await checkConfiguration(written, { host: null, root: context.root, warn });
   checkGovernable(context, configuration);
   const { nodeId: node, protocol, peers } = configuration;

@@ -13,7 +13,7 @@ import {
 import { findConfiguration, readConfiguration, uncheckedOffer } from '../configuration.ts';
 import { aborted, absolute, usageError, type Context } from '../context.ts';
 import { explainMissingNode } from '../host-nodes.ts';
-import { plain, type Reporter } from '../report.ts';
+import { type Reporter } from '../report.ts';
 import { Remote } from './remote.ts';
 
 /** Flags that select the target node and the credentials. */
@@ -211,6 +211,6 @@ const printed = new WeakMap<Reporter, Set<string>>();
 
 function warnOnce({ report }: Context, warning: string): void {
   const known = printed.get(report) ?? new Set();
-  if (!known.has(warning)) report.note(plain(`Warning: ${warning}`));
+  if (!known.has(warning)) report.warn(warning);
   printed.set(report, known.add(warning));
 }

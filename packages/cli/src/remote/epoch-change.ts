@@ -2,7 +2,6 @@ import type { CallArguments, Migrated, Results } from '@hypersync/api/rest';
 import { codes, errorFrom } from '@hypersync/base';
 import { authorizersOf, type AuthorizerFlags, type EpochChange } from './authorizers.ts';
 import type { Context } from '../context.ts';
-import { plain } from '../report.ts';
 import { JoinMonitor } from './join-progress.ts';
 
 /** The operations that end the current epoch. */
@@ -24,7 +23,7 @@ export async function changeEpoch<Id extends EpochOperation>(
   const asked = remotes.map((remote) => remote.waitingWhile(isWorking).call(id, ...request));
   try {
     const result = (await Promise.all(asked))[0]!;
-    for (const warning of warningsOf(result)) context.report.note(plain(`Warning: ${warning}`));
+    for (const warning of warningsOf(result)) context.report.warn(warning);
     return result;
   } catch (thrown) {
     // The operator has cancelled at one member, and the others would go on.

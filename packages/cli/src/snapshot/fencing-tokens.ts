@@ -8,7 +8,7 @@ import type { Context } from '../context.ts';
 const CANNOT_SKIP: ReadonlySet<ErrorCode> = new Set([codes.clientForbidden, codes.unsupportedOperation]);
 
 const NOT_SKIPPED =
-  'Warning: The revision was not advanced. If this cluster replaces the saved one, it can repeat its fencing tokens. ' +
+  'The revision was not advanced. If this cluster replaces the saved one, it can repeat its fencing tokens. ' +
   'To prevent that, restore the file atomically, with the admin role.';
 
 /**
@@ -36,7 +36,7 @@ export async function skipRevisions(
   if (revision === undefined) return;
   const reached = await trySkip(client, rebuiltRevision(revision, environment.clock.now(), Date.parse(at)));
   // An interrupted run has skipped by an earlier time and left keys, so the smallest jump counts.
-  if (reached === null || reached < rebuiltRevision(revision, 0)) report.note(NOT_SKIPPED);
+  if (reached === null || reached < rebuiltRevision(revision, 0)) report.warn(NOT_SKIPPED);
 }
 
 /** Returns the cluster's revision afterwards, or null if the cluster or this client cannot skip. */

@@ -18,8 +18,8 @@ export async function watchingKeyBackups<T>(
   const changed = after === null ? [] : before.filter((record) => !after.includes(record));
   if (changed.length === 0) return result;
   const head =
-    'Warning: The record of these key backups was set back or changed, so an erasure may not name them. Run hypersync personal-data keys save on each file again:';
-  report.note([head, ...changed.map(locationIn)].join('\n'));
+    'The record of these key backups was set back or changed, so an erasure may not name them. Run hypersync personal-data keys save on each file again:';
+  report.warn([head, ...changed.map(locationIn)].join('\n'));
   return result;
 }
 

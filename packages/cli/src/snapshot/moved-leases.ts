@@ -28,9 +28,8 @@ export async function reportMovedLeases({ report }: Context, client: Client, sou
     .slice(0, NAMED_LEASES)
     .map(({ from, to, owner }) => plain(`Lease ${from}${owner === null ? '' : ` of ${owner}`} is now lease ${to}.`));
   if (movedLeases.length > NAMED_LEASES) lines.push(`--output json lists all ${movedLeases.length}.`);
-  const head =
-    'Warning: Other leases have taken the IDs of saved leases. Their keys expire unless the new IDs are renewed:';
-  report.note([head, ...lines].join('\n'));
+  const head = 'Other leases have taken the IDs of saved leases. Their keys expire unless the new IDs are renewed:';
+  report.warn([head, ...lines].join('\n'));
   return { movedLeases };
 }
 

@@ -9,7 +9,6 @@ import { usageError, type Context } from '../context.ts';
 import { readCredentialRecord } from '../remote/credential-record.ts';
 import { namedApis, remoteOf, type NodeFlags } from '../remote/endpoints.ts';
 import { changeEpoch } from '../remote/epoch-change.ts';
-import { plain } from '../report.ts';
 import type { Restorable } from './restore.ts';
 
 /** A failure is a warning, because restoring keys has never needed the right to change these. */
@@ -39,10 +38,8 @@ export async function restoreRevocations(
     await changeEpoch(context, flags, command, 'startMigration', { body: { mechanism, credentials } });
   } catch (thrown) {
     if (!isHyperSyncError(thrown) || context.environment.interrupted.aborted) throw thrown;
-    context.report.note(
-      plain(
-        `Warning: The backup's record of issued and revoked keys was not restored. That matters only in a cluster that was rebuilt with its old CA. ${thrown.message}`,
-      ),
+    context.report.warn(
+      `The backup's record of issued and revoked keys was not restored. That matters only in a cluster that was rebuilt with its old CA. ${thrown.message}`,
     );
   }
 }

@@ -6,7 +6,6 @@ import { commitChange, planChange, readSecurity, type ChangeFlags } from '../com
 import { differenceLines } from '../commands/access/settings-text.ts';
 import type { Context } from '../context.ts';
 import { namedApis, remoteOf, type NodeFlags } from '../remote/endpoints.ts';
-import { plain } from '../report.ts';
 import type { Restorable } from './restore.ts';
 
 export interface SecurityFlags extends NodeFlags {
@@ -62,8 +61,8 @@ export async function restoreSecurity(
         `The security settings of the backup, and so its keys, were not restored. ${message}`,
         { hint: `${advice}${alternative}` },
       );
-    context.report.note(
-      `Warning: The backup has security settings, which were not compared or restored. ${message} If this cluster has no access policy, every client can read all restored keys.`,
+    context.report.warn(
+      `The backup has security settings, which were not compared or restored. ${message} If this cluster has no access policy, every client can read all restored keys.`,
     );
     return 'kept';
   }
@@ -93,8 +92,8 @@ async function restoreInto(
   };
   // No revocation is undone.
   const wanted = withRevocations(merged, saved.revoked ?? [], context.environment.clock.now());
-  if (saved.multiSignatures && !present.multiSignatures) report.note(needsKeys('multi-signatures'));
-  if (saved.audit.checkpoints && !present.audit.checkpoints) report.note(needsKeys('audit-checkpoints'));
+  if (saved.multiSignatures && !present.multiSignatures) report.warn(needsKeys('multi-signatures'));
+  if (saved.audit.checkpoints && !present.audit.checkpoints) report.warn(needsKeys('audit-checkpoints'));
   const difference = differenceLines(present, wanted);
   if (difference.length === 0) return 'unchanged';
   const hasOwn = present.policy !== null || (source === 'cluster' && saved.policy === null);
@@ -109,7 +108,7 @@ async function restoreInto(
   const { epoch } = await change(flags).catch((thrown: unknown) => {
     const { code, message } = errorFrom(thrown);
     if (!WAIVED_FOR_BACKUPS.has(code)) throw thrown;
-    report.note(plain(`Warning: The settings are restored as they were saved. ${message}`));
+    report.warn(`The settings are restored as they were saved. ${message}`);
     return change({ ...flags, fromBackup: true });
   });
   report.note([`The security settings of the backup are in force from epoch ${epoch}:`, ...difference].join('\n'));
@@ -117,4 +116,4 @@ async function restoreInto(
 }
 
 const needsKeys = (flag: string): string =>
-  `Warning: The saved cluster had ${flag} on. Give every member a key, and run hypersync access set --${flag} on.`;
+  `The saved cluster had ${flag} on. Give every member a key, and run hypersync access set --${flag} on.`;

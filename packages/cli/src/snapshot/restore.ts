@@ -130,8 +130,8 @@ function reportLosses({ report }: Context, { head, survey }: Restorable, losses:
   if (untyped > 0)
     report.note(`Keys with a data type of ${plain(head.mechanism)}: ${untyped}. They were restored as text or JSON.`);
   if (head.typed !== true && survey.maybeEncoded > 0 && head.position.class === 'convergent')
-    report.note(
-      `Warning: The file does not record data types, and has binary values under ${keysText(survey.maybeEncoded)}. ` +
+    report.warn(
+      `The file does not record data types, and has binary values under ${keysText(survey.maybeEncoded)}. ` +
         'Any counter, set, map, list or text among them can only be restored as the plain bytes of its encoding.',
     );
   if (kept > 0) report.note(`Keys that hold a typed value now, and were therefore left as they are: ${kept}.`);
@@ -325,8 +325,8 @@ function reportNotAtomic(context: Context, survey: Survey, reason: string): void
   if (survey.usedLeases.size > 0)
     context.report.note('Keys that had a lease are restored without it, and will not expire.');
   if (survey.reservedKeys > 0)
-    context.report.note(
-      `Warning: The personal data in the file, ${keysText(survey.reservedKeys)} below ${RESERVED_PREFIX}, is left out. ` +
+    context.report.warn(
+      `The personal data in the file, ${keysText(survey.reservedKeys)} below ${RESERVED_PREFIX}, is left out. ` +
         'Only an atomic restore, with the admin role and into a total-order cluster, brings it back.',
     );
 }

@@ -5,7 +5,6 @@ import { cannotWrite, codes, errorFrom, HyperSyncError, systemClock, type ErrorC
 import { SnapshotReader } from '@hypersync/host';
 import { usageError, type Context } from '../context.ts';
 import type { Remote } from '../remote/remote.ts';
-import { plain } from '../report.ts';
 import { detectFileKind, type FileKind } from './file-kind.ts';
 import { keysText, linesIn, progressOf, summaryOf, type SnapshotSummary } from './file.ts';
 import { fileInput } from './input.ts';
@@ -53,8 +52,8 @@ export async function saveSnapshot(
   const partial = `${file}.partial`;
   const replaced = await checkReplaceable(file);
   await checkReplaceable(partial);
-  if (replaced === 'other') context.report.note(plain(`Warning: ${file} is not a snapshot, and will be replaced.`));
-  if (replaced === 'etcd') context.report.note(plain(`Warning: ${file} is a snapshot of etcd, and will be replaced.`));
+  if (replaced === 'other') context.report.warn(`${file} is not a snapshot, and will be replaced.`);
+  if (replaced === 'etcd') context.report.warn(`${file} is a snapshot of etcd, and will be replaced.`);
   const resumed = flags.local === true ? null : await resume(context, remote, partial);
   const summary = resumed ?? (await start(context, remote, partial, flags));
   await writing(file, () => rename(partial, file));

@@ -7,7 +7,6 @@ import type { AuthorizerFlags, EpochChange } from '../../remote/authorizers.ts';
 import { remoteOf } from '../../remote/endpoints.ts';
 import { changeEpoch } from '../../remote/epoch-change.ts';
 import type { Remote } from '../../remote/remote.ts';
-import { plain } from '../../report.ts';
 import { differenceLines } from './settings-text.ts';
 
 export interface ChangeFlags extends AuthorizerFlags {
@@ -69,7 +68,7 @@ export async function changeSettings(
     report.result({ schemaVersion: 1, kind: 'access-change', ...result }, text);
     return 0;
   };
-  for (const warning of warnings) report.note(plain(`Warning: ${warning}`));
+  for (const warning of warnings) report.warn(warning);
   if (source === 'cluster' && difference.length === 0)
     return finish('unchanged', 'The cluster already has these settings.');
   const adoption = "From now on the cluster decides the security settings, and the members' files no longer do.";

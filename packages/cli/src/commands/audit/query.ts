@@ -72,9 +72,9 @@ async function readLog(
   const summary = await asNodeUser(directory, () => verifyAudit(directory, { entry }));
   const { first, events } = summary;
   if (first > 1 && evidence.prunedBy === null)
-    report.note(`Warning: Entries 1 to ${first - 1} are missing, and retention did not remove them.`);
+    report.warn(`Entries 1 to ${first - 1} are missing, and retention did not remove them.`);
   if (events['audit.damaged'] !== undefined)
-    report.note('Warning: The log records damaged or lost files. Query the event audit.damaged for them.');
+    report.warn('The log records damaged or lost files. Query the event audit.damaged for them.');
   return summary;
 }
 

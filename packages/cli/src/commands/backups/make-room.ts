@@ -19,7 +19,7 @@ export async function findLastGood(
       return backup;
     } catch (thrown) {
       if (!isHyperSyncError(thrown) || thrown.code !== codes.snapshotCorrupt) throw thrown;
-      context.report.note(`Warning: Backup ${nameOf(backup)} is damaged.`);
+      context.report.warn(`Backup ${nameOf(backup)} is damaged.`);
     }
   }
   return null;
@@ -61,9 +61,7 @@ export async function makeRoom(
     );
 
   for (const backup of doomed) {
-    context.report.note(
-      `Warning: ${destination.location} is short of space, so backup ${nameOf(backup)} is deleted first.`,
-    );
+    context.report.warn(`${destination.location} is short of space, so backup ${nameOf(backup)} is deleted first.`);
     await destination.remove(backup);
   }
   return doomed;

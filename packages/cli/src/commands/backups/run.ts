@@ -80,7 +80,7 @@ async function attempt(context: Context, flags: RunFlags, paths: BackupPaths, wa
     } catch (thrown) {
       if (settings.target.kind !== 'bucket' || !isHyperSyncError(thrown)) throw thrown;
       // A failure is reported until the next backup, which would be long after a short outage has ended.
-      context.report.note(plain(`Warning: The last backup could not be looked up. ${thrown.message}`));
+      context.report.warn(`The last backup could not be looked up. ${thrown.message}`);
       return true;
     }
   };

@@ -37,7 +37,7 @@ const RESTORE_ADVICE =
   'The backups that you saved from the members can have further writes. "A plugin that crashes" in the manual says which to restore before clients connect.';
 
 const REMOVED_WARNING =
-  'Warning: the audit log of this node says that it was removed from the cluster. It lacks every later write and erasure, so it would serve subjects of personal data that have been erased since. Prefer a node that was a member until the end, or a backup. Otherwise restore the newest key backup and repeat the later erasures before clients connect.';
+  'The audit log of this node says that it was removed from the cluster. It lacks every later write and erasure, so it would serve subjects of personal data that have been erased since. Prefer a node that was a member until the end, or a backup. Otherwise restore the newest key backup and repeat the later erasures before clients connect.';
 
 /**
  * Recovers from the permanent loss of a majority by making this member's local state the initial state of a later
@@ -60,7 +60,7 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
     const bootstrap = bootstrapMembersOf(await asOwnerOf(dataDir, () => withStoredPeerNames(configuration, dataDir)));
     const hasStalePeers = site().kind === 'enrolled';
     using _ = requireOwnerOf(dataDir);
-    if (await wasRemoved(dataDir)) context.report.note(REMOVED_WARNING);
+    if (await wasRemoved(dataDir)) context.report.warn(REMOVED_WARNING);
     context.report.note('Reading the state of this member. Its data directory is not changed until that succeeds.');
     const members = memberChoice(context, flags);
     const departure = flags.to === undefined ? undefined : { to: flags.to, allowWeaker: flags.allowWeaker === true };

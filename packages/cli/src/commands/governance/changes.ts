@@ -7,7 +7,6 @@ import { integerFlag, type Context } from '../../context.ts';
 import { remoteOf } from '../../remote/endpoints.ts';
 import { changeEpoch } from '../../remote/epoch-change.ts';
 import { contactOf } from '../../remote/member-apis.ts';
-import { plain } from '../../report.ts';
 import { status } from './queries.ts';
 
 export interface EnableFlags extends AuthorizerFlags {
@@ -44,10 +43,8 @@ export async function stake(context: Context, flags: AuthorizerFlags, node: stri
   const stakes = { [node]: integerFlag(amount, 'The amount', { least: 0, most: MAX_STAKE }) };
   const { members } = await contactOf(remoteOf(context, flags));
   if (stakes[node] !== 0 && !members.some(({ id }) => id === node))
-    context.report.note(
-      plain(
-        `Warning: Node "${node}" is not a member, so its stake has no effect until it is added. If the name is wrong, withdraw the stake by setting it to 0.`,
-      ),
+    context.report.warn(
+      `Node "${node}" is not a member, so its stake has no effect until it is added. If the name is wrong, withdraw the stake by setting it to 0.`,
     );
   return change(context, flags, { words: ['governance', 'stake', node, amount], flags: {} }, { stakes });
 }

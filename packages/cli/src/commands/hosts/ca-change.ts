@@ -47,7 +47,7 @@ export async function retireAuthority(context: Context, { yes }: EndFlags): Prom
   const known = status.clients.length === 0 ? [] : [`This cuts off these clients: ${namesOf(status)}.`];
   const warning = [...known, ...status.untracked].join(' ');
   if (warning !== '') {
-    context.report.note(plain(`Warning: ${warning}`));
+    context.report.warn(warning);
     if (yes !== true && context.environment.isInteractive?.() === true && !(await asks(context, 'Retire the old CA?')))
       throw new HyperSyncError(codes.confirmationRequired, 'The retirement was not confirmed. Nothing has changed.');
   }

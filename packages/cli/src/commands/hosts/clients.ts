@@ -77,8 +77,8 @@ export async function issueClient(context: Context, flags: IssueFlags, name: str
     "The cluster has not recorded the credentials yet. They work unless it has retired this issuer's CA.",
   );
   if (synced?.recorded?.includes(digestOf(publicKey)) === false)
-    report.note(
-      "Warning: The cluster's record is full, so only the issuer knows this client. Run sudo hypersync issuer backup FILE.",
+    report.warn(
+      "The cluster's record is full, so only the issuer knows this client. Run sudo hypersync issuer backup FILE.",
     );
   const expires = validToDate.toISOString();
   const clients = nodes
@@ -151,7 +151,7 @@ async function readIfUp(context: Context, reach: () => Promise<NodeFlags>): Prom
     return await readCredentialRecord(remoteOf(context, await reach()));
   } catch (thrown) {
     if (!isHyperSyncError(thrown) || !readsIssuer()) throw thrown;
-    context.report.note(plain(`Warning: The revocations are not known. ${thrown.message}`));
+    context.report.warn(`The revocations are not known. ${thrown.message}`);
     return null;
   }
 }

@@ -138,8 +138,8 @@ async function takeOverSettings(context: Context, node: HostNode, place: Place):
   const { settings = null, peerSettings = null, isReplacement = false } = place;
   const source = settings ?? peerSettings;
   if (isReplacement && settings === null)
-    context.report.note(
-      `Warning: The issuer has no settings of the old host, so this one gets ${source === null ? 'the defaults' : `those of "${source.member}"`}.`,
+    context.report.warn(
+      `The issuer has no settings of the old host, so this one gets ${source === null ? 'the defaults' : `those of "${source.member}"`}.`,
     );
   if (settings !== null)
     context.report.note(
@@ -179,7 +179,7 @@ async function renewOrWarn(
   { isForced }: { readonly isForced: boolean },
 ): Promise<void> {
   await renewCertificate(context, node, { isForced }).catch((thrown: unknown) => {
-    context.report.note(plain(`Warning: ${errorFrom(thrown).message} The host will ask for its certificate again.`));
+    context.report.warn(`${errorFrom(thrown).message} The host will ask for its certificate again.`);
   });
 }
 
@@ -320,9 +320,7 @@ async function describeCluster(context: Context, node: HostNode): Promise<Cluste
     return await apiOf(context, node).call('getCluster');
   } catch (thrown) {
     if (!isHyperSyncError(thrown) || thrown.code !== codes.apiForbidden) throw thrown;
-    context.report.note(
-      `Warning: The access policy denies commands on this host. Add "${node.name}: {}" to its principals.`,
-    );
+    context.report.warn(`The access policy denies commands on this host. Add "${node.name}: {}" to its principals.`);
     return null;
   }
 }

@@ -7,7 +7,6 @@ import { authorityHash, IssuerClient, requireUnexpired } from '@hypersync/base/e
 import { IssuerFolder, isSuperseded, requestSync, requireInCharge, type SyncAnswer } from '@hypersync/enrollment';
 import { formatAddress, isLoopback, loopbackHost, parseAddress } from '@hypersync/network';
 import type { Context } from '../../context.ts';
-import { plain } from '../../report.ts';
 import { HostNode } from './host-node.ts';
 import { idsOf, lastLogged, removeUnits, requireRoot, systemctl } from './machine.ts';
 
@@ -102,7 +101,7 @@ export async function syncIssuer({ environment, report }: Context, consequence: 
     return await requestSync(new IssuerClient(ownIssuerAddress(), certificate, environment.interrupted), key);
   } catch (thrown) {
     if (!isHyperSyncError(thrown)) throw thrown;
-    report.note(plain(`Warning: ${consequence} ${thrown.message}`));
+    report.warn(`${consequence} ${thrown.message}`);
     return null;
   }
 }

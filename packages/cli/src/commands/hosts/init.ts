@@ -107,8 +107,8 @@ async function prepare(context: Context, flags: InitFlags, expect: number, lifet
 async function checkAddress({ report }: Context, address: string): Promise<void> {
   const result = await probe(address);
   if (result.kind === 'open') return;
-  report.note(
-    `Warning: This host cannot reach itself at ${address}: ${result.why}. If the address is wrong, no other host can join. Then run sudo hypersync leave --force, and start again.`,
+  report.warn(
+    `This host cannot reach itself at ${address}: ${result.why}. If the address is wrong, no other host can join. Then run sudo hypersync leave --force, and start again.`,
   );
 }
 
@@ -122,8 +122,8 @@ async function warnOfCallers(
   const steps = `To return this host to that cluster, join with an invitation from sudo hypersync invite --replace ${name}. If the issuer was on this host, that command on a member says how to bring it back.`;
   const warning = `Other hosts are calling the peer port (${callers.slice(0, 5).join(', ')}), so an existing cluster probably counts on this host.`;
   if (environment.isInteractive?.() !== true)
-    return report.note(
-      `Warning: ${warning} This command founds a second cluster, which sudo hypersync leave --force deletes. ${steps}`,
+    return report.warn(
+      `${warning} This command founds a second cluster, which sudo hypersync leave --force deletes. ${steps}`,
     );
   if (!(await confirm(environment, `${warning} Found a second, empty cluster here?`)))
     throw new HyperSyncError(codes.confirmationRequired, 'No cluster was founded.', { hint: steps });
@@ -208,9 +208,7 @@ function requireSameFounding(context: Context, flags: InitFlags, node: HostNode,
       'To add hosts, run sudo hypersync invite. To delete the cluster and start again, first run sudo hypersync leave --force.',
     );
   if ((flags.mechanism ?? protocol.type) !== protocol.type)
-    context.report.note(
-      'Warning: --mechanism applies only to a new cluster. To change it, run hypersync migrate start.',
-    );
+    context.report.warn('--mechanism applies only to a new cluster. To change it, run hypersync migrate start.');
 }
 
 const isMemberByNow = (node: HostNode): boolean => HostNode.find() !== null && node.enrollment.stage !== 'joining';

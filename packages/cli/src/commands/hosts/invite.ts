@@ -102,8 +102,8 @@ function warnOfDependentClients({ environment, report }: Context): void {
   if (HOST_ISSUER.readPreviousAuthority() !== null) return;
   const names = dependentClients(HOST_ISSUER, environment.clock.now()).map(({ name }) => name);
   if (names.length === 0) return;
-  report.note(
-    `Warning: These clients cannot connect to the new host until they trust the new CA: ${quotedList([...new Set(names)])}. Their step follows in phase 2 of sudo hypersync issuer status.`,
+  report.warn(
+    `These clients cannot connect to the new host until they trust the new CA: ${quotedList([...new Set(names)])}. Their step follows in phase 2 of sudo hypersync issuer status.`,
   );
 }
 
@@ -112,8 +112,8 @@ async function warnIfUnreachable({ report }: Context): Promise<void> {
   const { address } = HOST_ISSUER.readSettings();
   const result = await probe(address);
   if (result.kind === 'open') return;
-  report.note(
-    `Warning: The invitation names the issuer at ${address}, which this host cannot reach: ${result.why}. If the address has changed, run sudo hypersync issuer start --address HOST, and invite again.`,
+  report.warn(
+    `The invitation names the issuer at ${address}, which this host cannot reach: ${result.why}. If the address has changed, run sudo hypersync issuer start --address HOST, and invite again.`,
   );
 }
 

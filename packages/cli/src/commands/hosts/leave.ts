@@ -6,7 +6,6 @@ import { usageError, type Context } from '../../context.ts';
 import { serviceNames } from '../../host-nodes.ts';
 import { contactOf, distantMember } from '../../remote/member-apis.ts';
 import type { Remote } from '../../remote/remote.ts';
-import { isWarning, plain } from '../../report.ts';
 import { members } from '../members.ts';
 import { runningOf } from '../status/running.ts';
 import { withdraw } from './enroll.ts';
@@ -89,7 +88,7 @@ async function depart(context: Context, node: HostNode, isForced: boolean): Prom
       throw new HyperSyncError(code, `${message} Node "${node.name}" has not left.`, {
         hint: `${hint} To delete the node although the cluster counts on it, pass --force.`,
       });
-    context.report.note(plain(`Warning: ${message}`));
+    context.report.warn(message);
     return isOnlyMember(node) ? 'last' : 'listed';
   }
   if (departure !== 'last' || isForced) return departure;
@@ -114,12 +113,10 @@ async function removeMember(context: Context, node: HostNode): Promise<Departure
     });
   if (present.length === 1) return 'last';
   await requireNoCopy(api, node);
-  // The advice of `members remove` is about steps that this command takes itself.
+  // The notes of `members remove` advise steps that this command takes itself, so only its warnings are printed.
   const local = localContext(context);
-  const note = (text: string): void => {
-    if (isWarning(text)) context.report.note(text);
-  };
-  await members({ ...local, report: { ...local.report, note } }, { config: node.configuration }, 'remove', [node.name]);
+  const report = { ...local.report, note: (): void => {} };
+  await members({ ...local, report }, { config: node.configuration }, 'remove', [node.name]);
   return 'removed';
 }
 

@@ -13,7 +13,7 @@ import {
 import { checkCredentials } from '@hypersync/network';
 import { readCertificates } from '@hypersync/network/issuing';
 import type { Context } from '../../context.ts';
-import { plain, quotedList } from '../../report.ts';
+import { quotedList } from '../../report.ts';
 import { HostNode } from './host-node.ts';
 import { requireRoot } from './machine.ts';
 import { captureSettings } from './settings/index.ts';
@@ -88,9 +88,7 @@ export async function depositSettings(context: Context, node: HostNode): Promise
     if (issuerHost !== null) writeRecord(node.path(ISSUER_HOST_FILE), issuerHost);
   } catch (thrown) {
     if (!isHyperSyncError(thrown)) throw thrown;
-    context.report.note(
-      plain(`Warning: A replacement of this host may not get its latest settings. ${thrown.message}`),
-    );
+    context.report.warn(`A replacement of this host may not get its latest settings. ${thrown.message}`);
   }
 }
 

@@ -13,9 +13,7 @@ export async function txn(context: Context, flags: TimedFlags): Promise<number> 
   const input = await allOf(context.environment.stdin(), MAX_TRANSACTION_BYTES, 'Standard input');
   const request = await parseTransaction(input, 'Standard input');
   if (deletesEveryKey(request))
-    context.report.note(
-      'Warning: The transaction has a delete with an empty prefix or bound, which selects every key.',
-    );
+    context.report.warn('The transaction has a delete with an empty prefix or bound, which selects every key.');
   const response = await withClient(context, flags, (client) => client.execute(request, options));
   const body = { ...transactionAsJson(request, response), revision: response.revision };
   context.report.result({ schemaVersion: 1, kind: 'transaction', ...body }, linesOf(response).join('\n'));

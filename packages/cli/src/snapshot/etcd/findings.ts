@@ -44,7 +44,7 @@ export function reportFindings({ report }: Context, file: EtcdSnapshotFile, surv
   const { bytes, unfitKeys } = survey;
   const unfitLeases = [...survey.unfitLeases].map(leaseText);
   report.note(['An import leaves out:', ...leftOutLines(leftOut)].join('\n  '));
-  for (const warning of warningsOf(file, survey)) report.note(`Warning: ${warning}`);
+  for (const warning of warningsOf(file, survey)) report.warn(warning);
   if (unfitKeys.length + unfitLeases.length > 0) report.note('It cannot take:');
   for (const key of unfitKeys)
     report.note(`  The key "${key.key}" of revision ${key.modRevision}: ${why(key, survey)}.`);

@@ -63,7 +63,7 @@ export async function importEtcdSnapshot(
   const { state } = await readTarget(client);
   const exact = flags.exact === true || state.bytes === 0;
   checkQuota(source, state);
-  if (state.bytes > 0) context.report.note(exact ? replacingText(state) : mergingText(source, state));
+  if (state.bytes > 0) context.report.warn(exact ? replacingText(state) : mergingText(source, state));
   if (survey.leases.size > 0) context.report.note(leasesText(exact));
 
   const uploaded = await upload(context, client, source, exact);
@@ -167,7 +167,7 @@ function leasesText(exact: boolean): string {
 }
 
 function replacingText({ bytes }: StateUsage): string {
-  return `Warning: --exact deletes the cluster's ${formatSize(bytes)} of keys and its leases. That includes any personal data, which a snapshot of etcd does not hold. The security settings and the data keys stay.`;
+  return `--exact deletes the cluster's ${formatSize(bytes)} of keys and its leases. That includes any personal data, which a snapshot of etcd does not hold. The security settings and the data keys stay.`;
 }
 
 function mergingText({ survey }: Source, { bytes, quotaBytes }: StateUsage): string {
@@ -175,7 +175,7 @@ function mergingText({ survey }: Source, { bytes, quotaBytes }: StateUsage): str
     bytes + survey.bytes > quotaBytes
       ? ` Both together exceed the quota of ${formatSize(quotaBytes)}, so it fails unless enough keys are overwritten.`
       : '';
-  return `Warning: The cluster has keys, so the import merges, and etcd's revisions and versions are lost.${quota} To keep them, as a Kubernetes cluster should, pass --exact, which deletes the cluster's keys.`;
+  return `The cluster has keys, so the import merges, and etcd's revisions and versions are lost.${quota} To keep them, as a Kubernetes cluster should, pass --exact, which deletes the cluster's keys.`;
 }
 
 /** Sends what the store does not have yet, and returns the arguments of the commit. */
