@@ -39,10 +39,12 @@ const GENERATORS: readonly (() => Promise<Files>)[] = [
     ];
   },
   async () => {
-    const { routesModule, typesModule } = await import('../packages/runtime/api/src/contract/typescript.ts');
+    const { clientStatusModule, routesModule, typesModule } =
+      await import('../packages/runtime/api/src/contract/typescript.ts');
     return [
       ['packages/runtime/api/src/generated/rest-routes.ts', routesModule()],
       ['packages/runtime/api/src/generated/rest-types.ts', typesModule()],
+      ['packages/runtime/client/src/generated/cluster-fields.ts', clientStatusModule()],
     ];
   },
   async () => {

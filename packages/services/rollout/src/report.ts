@@ -1,33 +1,30 @@
 /** @file Reads a member's judgement of its cluster, which is the same as that of `hypersync status`. */
+import type { Cluster, ClusterHealth, Fault, Identity, Member, MemberHealth, Peer, Status } from '@hypersync/api/rest';
 
-/** The answer to `GET /v1/cluster`. Nodes of earlier releases lack the optional fields. */
-export interface ClusterAnswer {
-  readonly node: string;
-  readonly epoch: number;
-  readonly mechanism: { readonly id: string };
-  readonly leader: string | null;
-  readonly migration: string;
-  readonly mayStillFail: number;
-  readonly status: { readonly ready: boolean } | null;
-  readonly fault: { readonly code: string } | null;
-  readonly members: readonly { readonly id: string; readonly peer: { readonly connected: boolean } | null }[];
-  readonly health?: {
-    readonly ready: boolean;
-    readonly members: readonly { readonly id: string; readonly state: string }[];
-  };
-  readonly featureVersion?: number;
-  readonly identity?: { readonly clusterId: string | null; readonly waiting: string | null };
+/** The parts of the answer to `GET /v1/cluster` that the rollout reads. */
+export interface ClusterAnswer extends Pick<
+  Cluster,
+  'node' | 'epoch' | 'leader' | 'migration' | 'mayStillFail' | 'featureVersion'
+> {
+  readonly mechanism: Pick<Cluster['mechanism'], 'id'>;
+  readonly status: Pick<Status, 'ready'> | null;
+  readonly fault: Pick<Fault, 'code'> | null;
+  readonly members: readonly (Pick<Member, 'id'> & { readonly peer: Pick<Peer, 'connected'> | null })[];
+  readonly health?: Pick<ClusterHealth, 'ready'> & { readonly members: readonly Pick<MemberHealth, 'id' | 'state'>[] };
+  readonly identity?: Pick<Identity, 'clusterId' | 'waiting'>;
 }
 
+/** What one member says about the health of its cluster. */
 export interface Judgement {
   readonly node: string;
   readonly isReady: boolean;
   /** The members that count toward the quorum. */
   readonly up: readonly string[];
-  /** How many of those may fail, whichever they are. */
+  /** How many of the members in `up` may fail, whichever they are. */
   readonly mayStillFail: number;
 }
 
+/** Reads a member's answer. A node of an earlier release reports no `health`, so its connections count instead. */
 export function judgementOf({ node, mayStillFail, health, members, fault, status }: ClusterAnswer): Judgement {
   const up =
     health?.members.filter(({ state }) => state === 'up') ?? members.filter(({ peer }) => peer?.connected !== false);

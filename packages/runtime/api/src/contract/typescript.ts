@@ -1,4 +1,4 @@
-/** @file Renders the contract as the TypeScript modules behind `src/rest.ts`. The set-up script writes them. */
+/** @file Renders the contract as TypeScript, for `src/rest.ts` and the client. The set-up writes the modules. */
 import type { Operation, Parameter, Schema } from './operation.ts';
 import { OPERATIONS } from './operations/index.ts';
 import { SCHEMAS } from './schemas/index.ts';
@@ -31,7 +31,7 @@ const ADDED_LATER: Readonly<Record<string, readonly string[]>> = {
   Plugin: ['additionalEvidence'],
 };
 
-const HEADER = '// Generated from src/contract by deployment/generate.ts; do not edit.\n/* oxlint-disable */\n';
+const HEADER = '// Generated from src/contract by deployment/generate.ts; do not edit.\n';
 const ALL_OPERATIONS: readonly (readonly [id: string, Operation])[] = Object.entries(OPERATIONS);
 /** The schemas that a caller builds: those of the request bodies, and the key records that a migration carries. */
 const REQUEST_SCHEMAS = new Set([...ALL_OPERATIONS.map(([, { body }]) => body?.schema), 'KeyRecord']);
@@ -52,6 +52,44 @@ export function typesModule(): string {
     `/** What a caller passes to each operation. */\nexport interface Requests ${block(requests)}\n`,
     `/** The result of each operation that responds with JSON. */\nexport interface Results ${block(results)}\n`,
   ].join('\n');
+}
+
+/**
+ * The fields of `Cluster` that the client library's `status()` returns in the same form over gRPC. Each is a published
+ * name, so a new field of the contract reaches the client only when it is listed here.
+ */
+const CLIENT_STATUS_FIELDS = [
+  'node',
+  'epoch',
+  'mechanism',
+  'leader',
+  'fault',
+  'applied',
+  'mayStillFail',
+  'health',
+  'migration',
+  'migrationTarget',
+  'featureVersion',
+  'availableFeatureVersion',
+  'formats',
+  'pendingDefaults',
+  'settingsProblem',
+  'crashingOn',
+  'transfer',
+];
+
+/** Returns a module with the type of those fields. It imports nothing, because the client is below this package. */
+export function clientStatusModule(): string {
+  const { properties = {}, ...cluster }: Keywords = withoutReferences(SCHEMAS['Cluster']!);
+  const chosen = Object.fromEntries(CLIENT_STATUS_FIELDS.map((name) => [name, properties[name]!]));
+  return `${HEADER}export type ClusterFields = ${objectType({ ...cluster, properties: chosen }, 'Cluster')};\n`;
+}
+
+/** Replaces each `$ref` with the schema that it names. */
+function withoutReferences(schema: Schema): Schema {
+  const inline = (_key: string, value: Keywords | null): unknown =>
+    value?.$ref === undefined ? value : SCHEMAS[value.$ref.split('/').at(-1)!];
+  return JSON.parse(JSON.stringify(schema, inline)) as Schema;
 }
 
 /** Returns a module with the method and the path template of each operation. */
