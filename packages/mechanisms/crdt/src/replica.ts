@@ -1,6 +1,7 @@
 import { LIMITS } from '@hypersync/base';
 import { ByteWriter, covers, encodeReceipt, invariant, positionFromReceipt, toRecord } from '@hypersync/consensus-kit';
 import { SessionTable, StableOutput, type StateWriter, type Vector, type Writers } from '@hypersync/consensus-kit';
+import { corruptRecord } from '@hypersync/consensus-kit/leaderless';
 import type { MechanismInit, Micros, NodeId, Position } from '@hypersync/interface';
 import { COUNTERS, MV_REGISTER } from './address.ts';
 import { hasFeature, type CrdtConfig } from './config.ts';
@@ -15,7 +16,7 @@ import { ReceiptTable, type Increment, type Receipt } from './receipts.ts';
 import { ReplicaState } from './replica-state.ts';
 import { DeltaLog, rangesBetween } from './replication/delta-log.ts';
 import { contentBytes } from './sequence/content.ts';
-import { damaged, type Restored } from './storage/image.ts';
+import type { Restored } from './storage/image.ts';
 import { ImageWriter } from './storage/image-writer.ts';
 import type { Stability } from './sequence/tombstone-tracker.ts';
 import { findResetShare, planAbsorption, planCancellation } from './types/corrections.ts';
@@ -67,7 +68,7 @@ export class Replica {
   }
 
   restore({ vector, entries, parts, sessions, receipts }: Restored): void {
-    if (!this.#state.restore(vector, entries, parts)) throw damaged('r/...');
+    if (!this.#state.restore(vector, entries, parts)) throw corruptRecord('crdt', 'r/...');
     this.#position = null;
     this.#output = new StableOutput(this.position);
     this.#log = new DeltaLog(vector, this.config.maxLogDots);
@@ -132,7 +133,7 @@ export class Replica {
     const isShared = session !== 0 && this.#hasReceipts;
     if (isShared) this.#receipts.add(receipt, incrementOf(edit, delta));
     else if (session !== 0)
-      this.disk.session(this.#sessions, session, sequence, encodeReceipt(delta.upTo, this.position.root));
+      this.disk.session(this.#sessions, { session, sequence }, encodeReceipt(delta.upTo, this.position.root));
 
     if (this.writers.peers.length > 0) {
       const writer = new ByteWriter();

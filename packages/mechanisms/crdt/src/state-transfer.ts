@@ -1,4 +1,5 @@
 import { type StateFormat, stateTransferHooks, encodeFinalState } from '@hypersync/consensus-kit';
+import { META } from '@hypersync/consensus-kit/leaderless';
 import { hasFeature, readConfig } from './config.ts';
 import { decodeDelta, encodeDelta, type Delta } from './delta.ts';
 import { entryBytes, isImportRecord, isReset, type Entry, type NewEntry } from './entry.ts';
@@ -54,7 +55,7 @@ const stateFormat: StateFormat<Delta> = {
     const maxElements = hasFeature(init, 'stateRequests') ? undefined : MAX_RUN_ELEMENTS;
     const names = members.map(({ id }) => id);
     const begun = new Map([
-      [image.META, image.encodeMeta(epoch, names)],
+      [META, image.encodeMeta(epoch, names)],
       [image.CLOCK, image.encodeClock(names.map((_, i) => (i === 0 ? upTo[0]! : 0)))],
     ]);
     for (const entry of entries) begun.set(image.entryKey(entry), image.encodeEntry(entry));

@@ -78,7 +78,7 @@
     Only the second half of a split run is persisted, so its elements are duplicated after a restart.
 - id: collected-runs-stay-on-disk
   file: src/storage/image-writer.ts
-  anchor: for (const dot of gone) this.#output.delete(image.runKey(dot));
+  anchor: for (const dot of gone) this.output.delete(image.runKey(dot));
   replacement: ""
   story: >-
     Collected runs are not deleted from disk and reappear after a restart, without their parents.
@@ -91,9 +91,9 @@
 - id: dots-used-again
   file: src/storage/image-writer.ts
   anchor: |-
-    for (const entry of added) this.#output.put(image.entryKey(entry), image.encodeEntry(entry));
-        this.#output.put(image.CLOCK, image.encodeClock(vector));
-  replacement: for (const entry of added) this.#output.put(image.entryKey(entry), image.encodeEntry(entry));
+    for (const entry of added) this.output.put(image.entryKey(entry), image.encodeEntry(entry));
+        this.output.put(image.CLOCK, image.encodeClock(vector));
+  replacement: for (const entry of added) this.output.put(image.entryKey(entry), image.encodeEntry(entry));
   story: >-
     The vector is not persisted with a change. After a restart, dots are reused and peers discard new mutations as
     duplicates.
@@ -150,8 +150,8 @@
   run: { check: clone }
 - id: fingerprint-omits-protocol-state
   file: src/crdt.ts
-  anchor: this.#replica.writeTo(state);
-  replacement: return state.data(this.#vector).digest();
+  anchor: this.replica.writeTo(state);
+  replacement: return state.data(this.vector).digest();
   story: >-
     The fingerprint omits the protocol state, so the explorer confuses distinct states and stops early.
   run: { check: fingerprint }

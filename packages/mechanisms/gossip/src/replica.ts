@@ -32,6 +32,7 @@ export class Replica {
   readonly sessions: SessionTable;
   /** The local rumours of this step that have yet to be signed and sent. */
   readonly outgoing: Rumour[] = [];
+  readonly #init: MechanismInit;
   readonly #archive: Archive;
   readonly #delivered: DeliveryTracker;
   #clockMoved = false;
@@ -41,6 +42,7 @@ export class Replica {
    * @throws RangeError if the durable state is corrupt.
    */
   constructor(init: MechanismInit, source: Restored | Replica) {
+    this.#init = init;
     this.writers = new Writers(init);
     this.config = readConfig(init.config);
     this.positions = new Positions(init.epoch, this.writers);
@@ -144,6 +146,10 @@ export class Replica {
     const effects = this.output.take(this.position);
     this.#delivered.markDelivered(effects.deliver.length);
     return effects;
+  }
+
+  clone(): Replica {
+    return new Replica(this.#init, this);
   }
 
   writeTo(state: StateWriter): void {

@@ -20,15 +20,15 @@
     A refutation keeps the old incarnation, in which "suspect" overrides "alive". A live member is declared dead.
 - id: restart-reuses-incarnation
   file: src/gossip.ts
-  anchor: node.#membership.startIncarnation(restored.incarnation + 1);
-  replacement: node.#membership.startIncarnation(restored.incarnation);
+  anchor: node.membership.startIncarnation(restored.incarnation + 1);
+  replacement: node.membership.startIncarnation(restored.incarnation);
   story: >-
     memberlist#345. A member restarts with its old incarnation, so "suspect" and "dead" claims about the previous run
     still apply.
 - id: refutation-not-on-disk
   file: src/gossip.ts
-  anchor: if (this.#membership.merge(now, message.claims)) this.#disk.incarnation(this.#membership.view.ownIncarnation);
-  replacement: this.#membership.merge(now, message.claims);
+  anchor: if (this.membership.merge(now, message.claims)) this.replica.disk.incarnation(this.membership.view.ownIncarnation);
+  replacement: this.membership.merge(now, message.claims);
   story: >-
     The raised incarnation is not persisted. After a crash, the member restarts below the incarnation that peers know,
     and is ignored.

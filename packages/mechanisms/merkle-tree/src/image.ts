@@ -1,14 +1,13 @@
 import {
-  ByteReader,
   ByteWriter,
-  FrontierCut,
+  type FrontierCut,
   type Vector,
   readVector,
   writeVector,
-  SessionTable,
-  decodeStorageOwner,
+  type SessionTable,
   type Writers,
 } from '@hypersync/consensus-kit';
+import { StoredRecords } from '@hypersync/consensus-kit/leaderless';
 import type { DurableImage, Epoch } from '@hypersync/interface';
 import type { KeyedSet } from './keyed-set.ts';
 import { readRow, writeRow, type Row } from './row.ts';
@@ -22,13 +21,11 @@ import { versionIn } from './versions.ts';
  * - `k/<key>`: a row
  * - `s/<session>`: the deduplication record of a client session
  */
-export const META = 'meta';
 export const CLOCK = 'clock';
-export const CUT = 'cut';
 
 export const rowKey = (key: string): string => `k/${key}`;
-export const sessionKey = (session: number): string => `s/${session}`;
 
+/** The decoded records of a member. */
 export interface Restored {
   /** The epoch that wrote the state. */
   readonly epoch: Epoch;
@@ -51,52 +48,27 @@ export function encodeRow(row: Row): Uint8Array {
   return writer.finish();
 }
 
-export function encodeCut(cut: FrontierCut): Uint8Array {
-  const writer = new ByteWriter();
-  cut.writeTo(writer);
-  return writer.finish();
-}
-
 /**
  * Decodes the durable state. Returns null if it is empty.
  * @throws RangeError if it is corrupt or was written for another epoch, membership or format.
  */
 export function readImage(image: DurableImage, epoch: Epoch, writers: Writers): Restored | null {
   if (image.size === 0) return null;
-  const owner = decodeStorageOwner(image.get(META), epoch, writers);
-  if (owner === null) {
-    throw new RangeError(
-      `merkle-tree: the durable state belongs to another epoch, other members or another format; expected epoch ${epoch} with members ${writers.ids.join(', ')}.`,
-    );
-  }
-  const { vector, clock } = readRecord(image, CLOCK, (reader) => ({
+  const records = new StoredRecords('merkle-tree', image, epoch, writers);
+  const owner = records.owner();
+  const { vector, clock } = records.read(CLOCK, (reader) => ({
     vector: writers.padded(readVector(reader, owner.width)),
     clock: reader.varint(),
   }));
-  // A freeze holds only for the epoch in which it was made.
-  const cut =
-    owner.epoch === epoch && image.has(CUT)
-      ? readRecord(image, CUT, (reader) => FrontierCut.read(reader, writers.count))
-      : new FrontierCut(writers.count);
+  const cut = records.cut(owner.epoch);
   const rows: Row[] = [];
-  const sessions = new SessionTable();
-  for (const [key, bytes] of image) {
+  const sessions = records.sessions();
+  for (const key of image.keys()) {
     if (key.startsWith('k/')) {
-      const row = readRecord(image, key, readRow);
-      if (key !== rowKey(row.key) || versionIn(row) === null) throw damaged(key);
+      const row = records.read(key, readRow);
+      if (key !== rowKey(row.key) || versionIn(row) === null) throw records.corrupt(key);
       rows.push(row);
-    } else if (key.startsWith('s/') && !sessions.restore(Number(key.slice(2)), bytes)) throw damaged(key);
+    }
   }
   return { epoch: owner.epoch, vector, clock, rows, sessions, cut };
-}
-
-function readRecord<T>(image: DurableImage, key: string, read: (reader: ByteReader) => T): T {
-  const reader = new ByteReader(image.get(key) ?? new Uint8Array(0));
-  const value = read(reader);
-  if (reader.done()) return value;
-  throw damaged(key);
-}
-
-function damaged(key: string): RangeError {
-  return new RangeError(`merkle-tree: record "${key}" of the durable state is missing or corrupt.`);
 }

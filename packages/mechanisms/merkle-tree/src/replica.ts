@@ -156,7 +156,7 @@ export class Replica {
     const receipt = encodeReceipt(set.vector, position.root);
     for (const { ticket, session, sequence, reply, wasAbsent } of writes) {
       const stored = wasAbsent && set.isCausal ? markAbsent(receipt) : receipt;
-      if (session !== 0) this.disk.session(this.sessions, session, sequence, stored);
+      if (session !== 0) this.disk.session(this.sessions, { session, sequence }, stored);
       this.output.resolve(ticket, outcomeOf(reply, position, wasAbsent));
     }
     return rows;

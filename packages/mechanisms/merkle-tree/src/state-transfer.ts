@@ -6,8 +6,9 @@ import {
   Writers,
   zeroVector,
 } from '@hypersync/consensus-kit';
+import { META } from '@hypersync/consensus-kit/leaderless';
 import { readConfig, tracksCausality } from './config.ts';
-import { CLOCK, encodeClock, encodeRow, META, rowKey } from './image.ts';
+import { CLOCK, encodeClock, encodeRow, rowKey } from './image.ts';
 import type { KeyedSet } from './keyed-set.ts';
 import { quotaBytes, readRow, RESERVED, rowBytes, writeRow, type Row } from './row.ts';
 

@@ -62,8 +62,8 @@
     A repair ends while ranges are still open, so the peer's vector is adopted without its rows.
 - id: vector-without-the-rows
   file: src/merkle-tree.ts
-  anchor: "if (sameBytes(root, rootHash(this.#set.tree))) return"
-  replacement: "if (this.#set.tombstoneCount > 1) return"
+  anchor: "if (sameBytes(root, rootHash(this.set.tree))) return"
+  replacement: "if (this.set.tombstoneCount > 1) return"
   story: >-
     A peer's vector is adopted without comparing roots, so the missing rows are never requested.
 - id: no-tie-break
@@ -96,14 +96,14 @@
     other forever.
 - id: collected-rows-stay-on-disk
   file: src/image-writer.ts
-  anchor: "for (const key of erased) this.#output.delete(image.rowKey(key));"
+  anchor: "for (const key of erased) this.output.delete(image.rowKey(key));"
   replacement: ""
   story: >-
     A collected tombstone is not deleted from disk and reappears after a restart.
 - id: sender-vector-recorded-for-all
   file: src/merkle-tree.ts
-  anchor: "for (const [k, row] of matrix.entries()) this.#acknowledge(k, row);"
-  replacement: "for (const k of matrix.keys()) this.#acknowledge(k, matrix[sender]!);"
+  anchor: "for (const [k, row] of matrix.entries()) this.acknowledge(k, row);"
+  replacement: "for (const k of matrix.keys()) this.acknowledge(k, matrix[sender]!);"
   story: >-
     The sender's vector is recorded for all members, so tombstones are collected before they are stable.
 - id: gap-in-an-authors-rows
@@ -139,7 +139,7 @@
     differ.
 - id: clock-record-not-written
   file: src/image-writer.ts
-  anchor: "    this.#output.put(image.CLOCK, image.encodeClock(set));\n  }\n\n  row("
+  anchor: "    this.output.put(image.CLOCK, image.encodeClock(set));\n  }\n\n  row("
   replacement: "  }\n\n  row("
   story: >-
     Rows are persisted without the vector, so a restarted member reuses sequence numbers.
@@ -157,9 +157,9 @@
     The pages next to a removed row are not revealed, so a valid consistency proof fails to verify.
   run: { nodes: 3, faults: none, config: { collectIntervalMs: 200 }, workload: { keys: 24 } }
 - id: clone-shares-collector
-  file: src/merkle-tree.ts
-  anchor: "copy.#collector = this.#collector.clone();"
-  replacement: "copy.#collector = this.#collector;"
+  file: src/tombstones.ts
+  anchor: "clone(): TombstoneCollector {"
+  replacement: "clone(): TombstoneCollector { return this;"
   story: >-
     A clone shares its tombstone collector with the original and changes its timers.
   run: { check: clone }

@@ -1,14 +1,13 @@
 import {
-  ByteReader,
   ByteWriter,
-  FrontierCut,
+  type FrontierCut,
   type Vector,
   readVector,
   writeVector,
-  decodeStorageOwner,
   type Writers,
-  SessionTable,
+  type SessionTable,
 } from '@hypersync/consensus-kit';
+import { StoredRecords } from '@hypersync/consensus-kit/leaderless';
 import type { DurableImage, Epoch } from '@hypersync/interface';
 import { decodeSiblings, DottedStore } from './dotted-store.ts';
 import { readEvent, type CausalEvent } from './event.ts';
@@ -22,16 +21,14 @@ import { readEvent, type CausalEvent } from './event.ts';
  * - `k/<key>`: the siblings of a key
  * - `s/<session>`: the deduplication record of a client session
  */
-export const META = 'meta';
 export const CLOCK = 'clock';
-export const CUT = 'cut';
 
 const pad = (value: number, width: number): string => String(value).padStart(width, '0');
 
 export const eventKey = (author: number, counter: number): string => `e/${pad(author, 3)}/${pad(counter, 16)}`;
 export const siblingsKey = (key: string): string => `k/${key}`;
-export const sessionKey = (session: number): string => `s/${session}`;
 
+/** The decoded records of a member. */
 export interface Restored {
   /** The epoch that wrote the state. */
   readonly epoch: Epoch;
@@ -50,66 +47,31 @@ export function encodeClock(delivered: Vector, stable: Vector, applied: Vector):
   return writer.finish();
 }
 
-export function encodeCut(cut: FrontierCut): Uint8Array {
-  const writer = new ByteWriter();
-  cut.writeTo(writer);
-  return writer.finish();
-}
-
 /**
  * Decodes the durable state. Returns null if it is empty.
  * @throws RangeError if it is corrupt or was written for another epoch, membership or format.
  */
 export function readImage(image: DurableImage, epoch: Epoch, writers: Writers): Restored | null {
   if (image.size === 0) return null;
-  const owner = decodeStorageOwner(image.get(META), epoch, writers);
-  if (owner === null) {
-    throw new RangeError(
-      `vector-clock: the durable state belongs to another epoch, other members or another format; expected epoch ${epoch} with members ${writers.ids.join(', ')}.`,
-    );
-  }
-  const clock = new ByteReader(require(image, CLOCK));
-  const delivered = writers.padded(readVector(clock, owner.width));
-  const stable = writers.padded(readVector(clock, owner.width));
-  const applied = writers.padded(readVector(clock, owner.width));
-  if (!clock.done()) throw damaged(CLOCK);
+  const records = new StoredRecords('vector-clock', image, epoch, writers);
+  const owner = records.owner();
+  const clock = records.read(CLOCK, (reader) => ({
+    delivered: writers.padded(readVector(reader, owner.width)),
+    stable: writers.padded(readVector(reader, owner.width)),
+    applied: writers.padded(readVector(reader, owner.width)),
+  }));
   const events: CausalEvent[] = [];
   const store = new DottedStore();
-  const sessions = new SessionTable();
   for (const [key, bytes] of image) {
-    if (key.startsWith('e/')) events.push(decodeEvent(key, bytes, owner.width, writers));
-    else if (key.startsWith('k/')) store.restore(key.slice(2), decodeSiblings(bytes, owner.width) ?? fail(key));
-    else if (key.startsWith('s/') && !sessions.restore(Number(key.slice(2)), bytes)) throw damaged(key);
+    if (key.startsWith('e/')) {
+      const event = records.read(key, (reader) => readEvent(reader, owner.width));
+      if (key !== eventKey(event.author, event.counter)) throw records.corrupt(key);
+      events.push({ ...event, past: writers.padded(event.past), context: writers.padded(event.context) });
+    } else if (key.startsWith('k/')) {
+      const siblings = decodeSiblings(bytes, owner.width);
+      if (siblings === null) throw records.corrupt(key);
+      store.restore(key.slice('k/'.length), siblings);
+    }
   }
-  // A freeze holds only for the epoch in which it was made.
-  const cut = owner.epoch === epoch ? readCut(image, writers.count) : new FrontierCut(writers.count);
-  return { epoch: owner.epoch, delivered, stable, applied, events, store, sessions, cut };
-}
-
-function decodeEvent(key: string, bytes: Uint8Array, width: number, writers: Writers): CausalEvent {
-  const reader = new ByteReader(bytes);
-  const event = readEvent(reader, width);
-  if (!reader.done() || key !== eventKey(event.author, event.counter)) throw damaged(key);
-  return { ...event, past: writers.padded(event.past), context: writers.padded(event.context) };
-}
-
-function readCut(image: DurableImage, members: number): FrontierCut {
-  const bytes = image.get(CUT);
-  if (bytes === undefined) return new FrontierCut(members);
-  const reader = new ByteReader(bytes);
-  const cut = FrontierCut.read(reader, members);
-  if (!reader.done()) throw damaged(CUT);
-  return cut;
-}
-
-function require(image: DurableImage, key: string): Uint8Array {
-  return image.get(key) ?? fail(key);
-}
-
-function fail(key: string): never {
-  throw damaged(key);
-}
-
-function damaged(key: string): RangeError {
-  return new RangeError(`vector-clock: record "${key}" of the durable state is missing or corrupt.`);
+  return { epoch: owner.epoch, ...clock, events, store, sessions: records.sessions(), cut: records.cut(owner.epoch) };
 }

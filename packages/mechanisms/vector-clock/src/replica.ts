@@ -132,7 +132,7 @@ export class Replica {
   enterEpoch(): void {
     if (this.#phase !== 'entering') return;
     this.#phase = 'running';
-    this.disk.meta(this.#init.epoch, this.writers);
+    this.disk.markEpoch(this.#init.epoch, this.writers);
     this.#hasClockChanged = true;
     for (const event of this.broadcast.since(this.broadcast.stable)) this.disk.event(event);
   }

@@ -11,9 +11,10 @@ import {
   writeEntries,
   zeroVector,
 } from '@hypersync/consensus-kit';
+import { META } from '@hypersync/consensus-kit/leaderless';
 import type { Epoch, KeyedValues, NodeId } from '@hypersync/interface';
 import { encodeSiblings, fits, type DottedStore } from './dotted-store.ts';
-import { CLOCK, encodeClock, META, siblingsKey } from './image.ts';
+import { CLOCK, encodeClock, siblingsKey } from './image.ts';
 
 /**
  * The state transferred between epochs: the siblings of each key. Vectors restart from zero in the next epoch.

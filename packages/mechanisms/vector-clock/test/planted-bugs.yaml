@@ -78,8 +78,8 @@
     remain as siblings.
 - id: sender-vector-recorded-for-all
   file: src/vector-clock.ts
-  anchor: "for (const [k, row] of matrix.entries()) this.#broadcast.acknowledge(k, row);"
-  replacement: "for (const k of matrix.keys()) this.#broadcast.acknowledge(k, matrix[sender]!);"
+  anchor: "for (const [k, row] of matrix.entries()) this.broadcast.acknowledge(k, row);"
+  replacement: "for (const k of matrix.keys()) this.broadcast.acknowledge(k, matrix[sender]!);"
   story: >-
     Wuu and Bernstein 1984. The sender's vector is recorded for all members, so the stable vector is too high.
   run: { faults: {} }
@@ -97,7 +97,7 @@
     Events that were durable but had not reached the application are not redelivered after a crash.
 - id: siblings-not-on-disk
   file: src/image-writer.ts
-  anchor: "else this.#output.put(image.siblingsKey(key), record);"
+  anchor: "else this.output.put(image.siblingsKey(key), record);"
   replacement: ""
   story: >-
     The clock is persisted without the siblings, so a value is missing after a restart.

@@ -31,8 +31,8 @@ export class RequestQueue {
     return this.#waiting[0]?.until ?? Infinity;
   }
 
+  /** Answers a request, whose ticket is already open, or queues it. */
   submit(now: Micros, input: ClientInput, replica: Replica, availability: Availability): void {
-    replica.output.open(input.ticket);
     if (availability === 'fetching') return replica.output.reject(input.ticket, 'no-quorum', FETCHING);
     const needs = answer(input, replica, availability);
     if (needs === null) return;

@@ -1,13 +1,14 @@
 import {
   ByteReader,
   ByteWriter,
-  FrontierCut,
+  type FrontierCut,
   type Vector,
   readVector,
   writeVector,
-  SessionTable,
+  type SessionTable,
   type Writers,
 } from '@hypersync/consensus-kit';
+import { META, StoredRecords } from '@hypersync/consensus-kit/leaderless';
 import type { DurableImage, Epoch, NodeId } from '@hypersync/interface';
 import type { Dot } from '../dots.ts';
 import { readEntry, writeEntry, type Entry } from '../entry.ts';
@@ -31,17 +32,15 @@ import { readRuns, writeRuns, type RunRecord } from '../sequence/run.ts';
  * - `fetching`: present until a member that joined a lineage has received the state
  */
 const FORMAT = 2;
-export const META = 'meta';
 export const CLOCK = 'clock';
-export const CUT = 'cut';
 export const FENCES = 'fences';
 export const FETCHING = 'fetching';
 
 export const entryKey = (dot: Dot): string => `d/${dot.author}/${dot.counter}`;
 export const receiptKey = (dot: Dot): string => `q/${dot.author}/${dot.counter}`;
 export const runKey = ({ author, counter }: Dot): string => `r/${author}/${counter}`;
-export const sessionKey = (session: number): string => `s/${session}`;
 
+/** The decoded records of a member. */
 export interface Restored {
   /** The epoch in which the records were last written. */
   readonly epoch: Epoch;
@@ -96,12 +95,6 @@ function readValidFences(reader: ByteReader, { active, count }: Writers): Fences
   return isValid ? fences : new Map();
 }
 
-export function encodeCut(cut: FrontierCut): Uint8Array {
-  const writer = new ByteWriter();
-  cut.writeTo(writer);
-  return writer.finish();
-}
-
 /**
  * Decodes the durable state. Returns null if it is empty.
  * @throws RangeError if it is corrupt or was written for another lineage or format.
@@ -109,46 +102,45 @@ export function encodeCut(cut: FrontierCut): Uint8Array {
 export function readImage(image: DurableImage, epoch: Epoch, writers: Writers): Restored | null {
   if (image.size === 0) return null;
   const { count } = writers;
-  const meta = readMeta(image, epoch, writers);
-  const vector = writers.padded(readRecord(image, CLOCK, (reader) => readVector(reader, meta.count)));
-  const hasCut = image.has(CUT) && meta.epoch === epoch;
-  const cut = hasCut ? readRecord(image, CUT, (reader) => FrontierCut.read(reader, count)) : new FrontierCut(count);
-  const fences = image.has(FENCES)
-    ? readRecord(image, FENCES, (reader) => readValidFences(reader, writers))
-    : new Map();
+  const records = new StoredRecords('crdt', image, epoch, writers);
+  const meta = readMeta(image.get(META), epoch, writers);
+  if (meta === null) throw records.wrongOwner();
+  const vector = writers.padded(records.read(CLOCK, (reader) => readVector(reader, meta.count)));
+  const cut = records.cut(meta.epoch);
+  const fences = image.has(FENCES) ? records.read(FENCES, (reader) => readValidFences(reader, writers)) : new Map();
   const receipts: StoredReceipt[] = [];
   const entries: Entry[] = [];
   const runs = new Map<string, { address: Address; runs: RunRecord[] }>();
-  const sessions = new SessionTable();
-  for (const [key, bytes] of image) {
-    if (key.startsWith('d/')) entries.push(readRecord(image, key, (reader) => readEntry(reader, count)));
+  const sessions = records.sessions();
+  for (const key of image.keys()) {
+    if (key.startsWith('d/')) entries.push(records.read(key, (reader) => readEntry(reader, count)));
     else if (key.startsWith('r/'))
       addRun(
         runs,
-        readRecord(image, key, (reader) => readOneRun(reader, count)),
+        records.read(key, (reader) => readOneRun(reader, count)),
       );
-    else if (key.startsWith('q/')) receipts.push(readRecord(image, key, (reader) => readStoredReceipt(reader, count)));
-    else if (key.startsWith('s/') && !sessions.restore(Number(key.slice(2)), bytes)) throw damaged(key);
+    else if (key.startsWith('q/')) receipts.push(records.read(key, (reader) => readStoredReceipt(reader, count)));
   }
   const isFetching = image.has(FETCHING);
   return { epoch: meta.epoch, isFetching, vector, entries, parts: [...runs.values()], sessions, receipts, fences, cut };
 }
 
-/** Returns the epoch and the number of writers for which the records were written. */
-function readMeta(image: DurableImage, current: Epoch, writers: Writers): { epoch: Epoch; count: number } {
-  const reader = new ByteReader(image.get(META) ?? new Uint8Array(0));
+/** Returns the epoch and the number of writers for which the records were written, or null for foreign storage. */
+function readMeta(
+  record: Uint8Array | undefined,
+  current: Epoch,
+  writers: Writers,
+): { epoch: Epoch; count: number } | null {
+  const reader = new ByteReader(record ?? new Uint8Array(0));
   const format = reader.u8();
   const epoch = reader.varint(current);
   const ids = reader.list(writers.count, () => reader.string(reader.remaining));
   const isInLineage = epoch >= writers.since && writers.continues(writers.since, ids);
   const isComplete = epoch < current || ids.length === writers.count;
-  if (reader.done() && format === FORMAT && isInLineage && isComplete) return { epoch, count: ids.length };
-  throw new RangeError(
-    `crdt: the durable state belongs to another epoch, other members or another format; expected epoch ${current} with members ${writers.ids.join(', ')}.`,
-  );
+  return reader.done() && format === FORMAT && isInLineage && isComplete ? { epoch, count: ids.length } : null;
 }
 
-/** @internal */
+/** @internal Decodes the record of one sequence run. */
 export function readOneRun(reader: ByteReader, members: number): SequencePart {
   const address = readAddress(reader);
   if (!isSequence(address.type)) reader.fail();
@@ -160,15 +152,4 @@ function addRun(all: Map<string, { address: Address; runs: RunRecord[] }>, { add
   const known = all.get(name);
   if (known === undefined) all.set(name, { address, runs: [...runs] });
   else known.runs.push(...runs);
-}
-
-function readRecord<T>(image: DurableImage, key: string, read: (reader: ByteReader) => T): T {
-  const reader = new ByteReader(image.get(key) ?? new Uint8Array(0));
-  const value = read(reader);
-  if (reader.done()) return value;
-  throw damaged(key);
-}
-
-export function damaged(key: string): RangeError {
-  return new RangeError(`crdt: record "${key}" of the durable state is missing or corrupt.`);
 }

@@ -15,7 +15,8 @@ export type SwimBody = Extract<Body, { type: 'ping' | 'ping-request' | 'ack' | '
 /** The SWIM state of one member: its view, its prober and the updates to piggyback. */
 export class Membership {
   readonly #self: number;
-  readonly #fanout: number;
+  readonly #members: number;
+  readonly #config: GossipConfig;
   /** Former members. They keep their index, but are neither probed nor reported. */
   readonly #retired: ReadonlySet<number>;
   #view: SwimView;
@@ -27,7 +28,8 @@ export class Membership {
   constructor(now: Micros, self: number, members: number, config: GossipConfig, retired: Iterable<number> = []) {
     this.#retired = new Set(retired);
     this.#self = self;
-    this.#fanout = config.fanout;
+    this.#members = members;
+    this.#config = config;
     const size = logOfSize(members - this.#retired.size);
     const shortest = config.suspicionMultiplier * size * config.probeIntervalMs * MICROS_PER_MS;
     this.#view = new SwimView(self, members, { shortest, longest: config.suspicionStretch * shortest });
@@ -155,7 +157,7 @@ export class Membership {
     if (!this.hasUpdates) return;
     const health = (peer: number): Health => this.#view.healthOf(peer);
     const reachable = peers.filter((peer) => health(peer) === 'alive' || health(peer) === 'suspect');
-    for (const to of prng.sample(reachable, this.#fanout)) {
+    for (const to of prng.sample(reachable, this.#config.fanout)) {
       if (!this.hasUpdates) return;
       yield { to, body: { type: 'gossip', frontier, rumours: [], also: [], more: false } };
     }
@@ -188,8 +190,8 @@ export class Membership {
     return Math.min(this.#prober.deadline, this.#view.deadline);
   }
 
-  clone(config: GossipConfig, members: number): Membership {
-    const copy = new Membership(0, this.#self, members, config, this.#retired);
+  clone(): Membership {
+    const copy = new Membership(0, this.#self, this.#members, this.#config, this.#retired);
     copy.#view = this.#view.clone();
     copy.#queue = this.#queue.clone();
     copy.#prober = this.#prober.clone();

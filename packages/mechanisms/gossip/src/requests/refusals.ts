@@ -5,11 +5,6 @@ export interface Refusal {
   readonly detail?: string;
 }
 
-export const JOINING = {
-  reason: 'no-quorum',
-  detail: 'This member is still fetching the state from another. Try again, or use another member.',
-} as const satisfies Refusal;
-
 export const BACKLOG_FULL = {
   reason: 'overloaded',
   detail:

@@ -1,36 +1,17 @@
-import {
-  encodeStorageOwner,
-  type FrontierCut,
-  type SessionTable,
-  type StableOutput,
-  type Vector,
-  type Writers,
-} from '@hypersync/consensus-kit';
-import type { Epoch } from '@hypersync/interface';
+import type { Vector } from '@hypersync/consensus-kit';
+import { RecordWriter } from '@hypersync/consensus-kit/leaderless';
 import type { Rumour } from '../rumour.ts';
 import * as image from './image.ts';
 import { isEvent, type Item } from './items.ts';
 
 /** Persists changes to the in-memory state. See `image.ts` for the records. */
-export class ImageWriter {
-  readonly #output: StableOutput<'convergent'>;
-
-  constructor(output: StableOutput<'convergent'>) {
-    this.#output = output;
-  }
-
-  /** Marks the storage as that of this epoch. */
-  enter(epoch: Epoch, writers: Writers): void {
-    this.#output.put(image.META, encodeStorageOwner(epoch, writers));
-    if (writers.isContinued) this.#output.delete(image.CUT);
-  }
-
+export class ImageWriter extends RecordWriter<'convergent'> {
   beginJoin(): void {
-    this.#output.put(image.JOINING, new Uint8Array(0));
+    this.output.put(image.JOINING, new Uint8Array(0));
   }
 
   endJoin(): void {
-    this.#output.delete(image.JOINING);
+    this.output.delete(image.JOINING);
   }
 
   /** Stores the inherited items from `offset` on. The first key may have earlier values, which share its record. */
@@ -41,39 +22,29 @@ export class ImageWriter {
     };
     for (let index = offset; index < items.length; index++) {
       const item = items[index]!;
-      if (isEvent(item)) this.#output.put(image.pastKey(index), image.encodePastRumour(item));
+      if (isEvent(item)) this.output.put(image.pastKey(index), image.encodePastRumour(item));
       else if (keyAt(index + 1) !== item.key) {
         let first = index;
         while (keyAt(first - 1) === item.key) first--;
         const values = items.slice(first, index + 1).map(({ value }) => value);
-        this.#output.put(image.entryKey(item.key), image.encodeValues(values));
+        this.output.put(image.entryKey(item.key), image.encodeValues(values));
       }
     }
   }
 
   incarnation(incarnation: number): void {
-    this.#output.put(image.INCARNATION, image.encodeIncarnation(incarnation));
+    this.output.put(image.INCARNATION, image.encodeIncarnation(incarnation));
   }
 
   clock(frontier: Vector, delivered: Vector): void {
-    this.#output.put(image.CLOCK, image.encodeClock(frontier, delivered));
+    this.output.put(image.CLOCK, image.encodeClock(frontier, delivered));
   }
 
   rumour(rumour: Rumour): void {
-    this.#output.put(image.rumourKey(rumour), image.encodeRumour(rumour));
+    this.output.put(image.rumourKey(rumour), image.encodeRumour(rumour));
   }
 
   forget(rumours: readonly Rumour[]): void {
-    for (const rumour of rumours) this.#output.delete(image.rumourKey(rumour));
-  }
-
-  session(sessions: SessionTable, { session, sequence }: Rumour, receipt: Uint8Array): void {
-    const { record, evicted } = sessions.note(session, sequence, receipt);
-    this.#output.put(image.sessionKey(session), record);
-    if (evicted !== null) this.#output.delete(image.sessionKey(evicted));
-  }
-
-  cut(cut: FrontierCut): void {
-    this.#output.put(image.CUT, image.encodeCut(cut));
+    for (const rumour of rumours) this.output.delete(image.rumourKey(rumour));
   }
 }

@@ -1,7 +1,6 @@
 import {
-  ByteReader,
+  type ByteReader,
   ByteWriter,
-  decodeStorageOwner,
   encodeStorageOwner,
   FrontierCut,
   readVector,
@@ -11,6 +10,7 @@ import {
   zeroVector,
   type Vector,
 } from '@hypersync/consensus-kit';
+import { META, StoredRecords } from '@hypersync/consensus-kit/leaderless';
 import type { DurableImage, KeyedValues, MechanismInit } from '@hypersync/interface';
 import { readRumour, VALUE_BYTES, writeRumour, type Rumour } from '../rumour.ts';
 import { NO_TRANSFERRED_STATE, ORIGIN_BYTES, type PastRumour, type TransferredState } from './transferred-state.ts';
@@ -28,16 +28,14 @@ import { NO_TRANSFERRED_STATE, ORIGIN_BYTES, type PastRumour, type TransferredSt
  * - `s/<session>`: the deduplication record of a client session
  */
 export const JOINING = 'join';
-export const META = 'meta';
 export const CLOCK = 'clock';
 export const INCARNATION = 'life';
-export const CUT = 'cut';
 
 export const rumourKey = (rumour: Rumour): string => `r/${rumour.origin}/${rumour.counter}`;
 export const pastKey = (index: number): string => `p/${String(index).padStart(8, '0')}`;
 export const entryKey = (key: string): string => `k/${key}`;
-export const sessionKey = (session: number): string => `s/${session}`;
 
+/** The decoded records of a member. */
 export interface Restored {
   /** Which epoch of the lineage has last written the storage. */
   readonly writtenIn: 'none' | 'earlier' | 'current';
@@ -76,12 +74,6 @@ export function encodeRumour(rumour: Rumour): Uint8Array {
   return writer.finish();
 }
 
-export function encodeCut(cut: FrontierCut): Uint8Array {
-  const writer = new ByteWriter();
-  cut.writeTo(writer);
-  return writer.finish();
-}
-
 /** Returns the initial durable state of an epoch that starts with the transferred state `past`. */
 export function initialImage(past: TransferredState, init: MechanismInit): DurableImage {
   const writers = new Writers(init);
@@ -108,31 +100,23 @@ export function readImage(image: DurableImage, init: MechanismInit): Restored {
   const { epoch } = init;
   const writers = new Writers(init);
   if (image.size === 0) return emptyState(writers);
-  const owner = decodeStorageOwner(image.get(META), epoch, writers);
-  if (owner === null) {
-    throw new RangeError(
-      `gossip: the durable state belongs to another epoch, other members or another format; expected epoch ${epoch} with members ${writers.ids.join(', ')}.`,
-    );
-  }
-  const [frontier, delivered] = readRecord(image, CLOCK, (reader) => [
-    writers.padded(readVector(reader, owner.width)),
-    writers.padded(readVector(reader, owner.width)),
-  ]) as [Vector, Vector];
-  const incarnation = readRecord(image, INCARNATION, (reader) => reader.varint());
+  const records = new StoredRecords('gossip', image, epoch, writers);
+  const owner = records.owner();
+  const { frontier, delivered } = records.read(CLOCK, (reader) => ({
+    frontier: writers.padded(readVector(reader, owner.width)),
+    delivered: writers.padded(readVector(reader, owner.width)),
+  }));
+  const incarnation = records.read(INCARNATION, (reader) => reader.varint());
   const writtenIn = owner.epoch === epoch ? 'current' : 'earlier';
-  const cut =
-    writtenIn === 'current' && image.has(CUT)
-      ? readRecord(image, CUT, (reader) => FrontierCut.read(reader, writers.count))
-      : new FrontierCut(writers.count);
+  const cut = records.cut(owner.epoch);
   const rumours: Rumour[] = [];
-  const sessions = new SessionTable();
+  const sessions = records.sessions();
   const past: { rumours: PastRumour[]; entries: KeyedValues[] } = { rumours: [], entries: [] };
   const readValues = (reader: ByteReader) => reader.list(reader.remaining, () => reader.bytes(VALUE_BYTES));
-  for (const [key, bytes] of image) {
-    if (key.startsWith('p/')) past.rumours.push(readRecord(image, key, readPastRumour));
-    else if (key.startsWith('k/')) past.entries.push({ key: key.slice(2), values: readRecord(image, key, readValues) });
-    else if (key.startsWith('r/')) rumours.push(readRecord(image, key, (reader) => readRumour(reader, writers.count)));
-    else if (key.startsWith('s/') && !sessions.restore(Number(key.slice(2)), bytes)) throw damaged(key);
+  for (const key of image.keys()) {
+    if (key.startsWith('p/')) past.rumours.push(records.read(key, readPastRumour));
+    else if (key.startsWith('k/')) past.entries.push({ key: key.slice(2), values: records.read(key, readValues) });
+    else if (key.startsWith('r/')) rumours.push(records.read(key, (reader) => readRumour(reader, writers.count)));
   }
   return { writtenIn, isJoining: image.has(JOINING), frontier, delivered, incarnation, rumours, sessions, cut, past };
 }
@@ -150,15 +134,4 @@ function emptyState({ count, isContinued }: Writers): Restored {
     cut: new FrontierCut(count),
     past: NO_TRANSFERRED_STATE,
   };
-}
-
-function readRecord<T>(image: DurableImage, key: string, read: (reader: ByteReader) => T): T {
-  const reader = new ByteReader(image.get(key) ?? new Uint8Array(0));
-  const value = read(reader);
-  if (reader.done()) return value;
-  throw damaged(key);
-}
-
-function damaged(key: string): RangeError {
-  return new RangeError(`gossip: record "${key}" of the durable state is missing or corrupt.`);
 }
