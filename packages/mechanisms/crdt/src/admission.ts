@@ -10,6 +10,7 @@ import type { Author } from './types/plan.ts';
 /** The most values that writes with stale contexts may leave in a multi-value register. */
 export const MAX_SIBLINGS = 64;
 
+/** Returns the reason to reject a key, or null if the key is valid. */
 export function checkKey(key: string): Refusal | null {
   const reason = validateKey(key);
   return reason === null ? null : new Refusal(reason, `A key must be valid Unicode of at most ${KEY_BYTES} bytes.`);
@@ -35,7 +36,10 @@ export function admit(state: ReplicaState, key: string, target: Target, author: 
     : new Refusal('invalid', `The index is beyond the end of the ${target.mutation.type}.`);
 }
 
-/** An edit that replaces entries with a shorter one adds nothing. It is the only way to shrink a register. */
+/**
+ * Whether an edit makes the state larger. Replacing entries with a shorter entry does not count, because it is the only
+ * way to shrink a register in a full state.
+ */
 export function addsData(state: ReplicaState, { entries, insertions, remove }: Edit): boolean {
   if (insertions.length > 0 || entries.length === 0) return insertions.length > 0;
   const sizeOf = (some: readonly NewEntry[]): number => some.reduce((sum, { payload }) => sum + payload.length, 0);

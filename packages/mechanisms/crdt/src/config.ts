@@ -74,11 +74,12 @@ export function readConfig(config: Readonly<Record<string, unknown>>): CrdtConfi
   return withDefaults(SETTINGS, config);
 }
 
+/** Whether the cluster's feature version allows a feature. */
 export function hasFeature({ featureVersion = 0 }: MechanismInit, feature: keyof typeof MECHANISM_FEATURES): boolean {
   return featureVersion >= MECHANISM_FEATURES[feature];
 }
 
-/** Allows for the write that crosses the quota, and for receipts. */
+/** Room in a transfer for the write that crosses the quota, and for receipts. */
 const TRANSFER_MARGIN_BYTES = 4_194_304;
 
 /** Returns the size of the largest repair that a member accepts. Every writer may have filled the quota on its own. */

@@ -7,7 +7,7 @@ import {
   type FinalState,
   type Vector,
 } from '@hypersync/consensus-kit';
-import { LeaderlessMember, type ClientInput } from '@hypersync/consensus-kit/leaderless';
+import { batchesOf, LeaderlessMember, type ClientInput } from '@hypersync/consensus-kit/leaderless';
 import { Salvage } from '@hypersync/consensus-kit/salvage';
 import type {
   ConsensusMechanism,
@@ -19,7 +19,7 @@ import type {
   Status,
 } from '@hypersync/interface';
 import { hasFeature, readConfig, transferLimit, type CrdtConfig } from './config.ts';
-import { authorOf, batchesOf, decodeDelta, encodeDelta, type Delta } from './delta.ts';
+import { authorOf, decodeDelta, encodeDelta, type Delta } from './delta.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { EarlyDeltas } from './replication/early-deltas.ts';
 import { readImage, type Restored } from './storage/image.ts';
@@ -135,7 +135,7 @@ export class Crdt extends LeaderlessMember<G, Replica, Message, SalvagedEdit> im
     const { fences } = this.peers;
     if (fences !== this.storedFences) this.replica.disk.fences(this.writers, fences);
     this.storedFences = fences;
-    for (const deltas of batchesOf(this.replica.flush(), this.config.maxPartBytes)) {
+    for (const deltas of batchesOf(this.replica.flush(), this.config.maxPartBytes, (delta) => delta.length)) {
       if (fences.size === 0) this.send('all', { type: 'deltas', deltas });
       else for (const peer of this.peers.present) this.send(peer, { type: 'deltas', deltas });
     }
@@ -167,8 +167,8 @@ export class Crdt extends LeaderlessMember<G, Replica, Message, SalvagedEdit> im
         return this.sendPart(sender, this.transfers.part(now, sender, message.id, message.index));
       case 'part': {
         const next = this.transfers.receive(now, sender, message.part);
-        if (typeof next === 'number') this.send(sender, { type: 'want', id: message.part.id, index: next });
-        else if (next !== null) this.onDelta(now, sender, next, 'any');
+        if (next?.kind === 'want') this.send(sender, { type: 'want', id: message.part.id, index: next.index });
+        else if (next !== null) this.onDelta(now, sender, next.delta, 'any');
       }
     }
   }

@@ -1,13 +1,12 @@
 import { ByteReader, ByteWriter, type Vector, covers } from '@hypersync/consensus-kit';
+import { readSparse, writeSparse } from '@hypersync/consensus-kit/leaderless';
 import {
   compareDots,
   includesDot,
   lastOf,
   normalised,
   readRange,
-  readSparse,
   writeRange,
-  writeSparse,
   type Dot,
   type DotRange,
 } from './dots.ts';
@@ -57,6 +56,7 @@ export function authorOf({ since, base, upTo }: Delta): number | null {
   return author;
 }
 
+/** Encodes a delta, followed by its receipts if it has any. */
 export function writeDelta(writer: ByteWriter, delta: Delta, receipts = delta.receipts ?? []): void {
   const { since, base, upTo, entries, parts, kept, removed } = delta;
   const author = authorOf(delta);
@@ -162,20 +162,4 @@ export function dotsOf({ entries, parts }: Delta): DotRange[] {
 
 export function rangeOfDot({ author, counter }: Dot): DotRange {
   return { author, counter, length: 1 };
-}
-
-/** Splits encoded deltas into batches of at most `budget` bytes. A larger delta gets a batch of its own. */
-export function* batchesOf(deltas: readonly Uint8Array[], budget: number): Generator<readonly Uint8Array[]> {
-  let batch: Uint8Array[] = [];
-  let bytes = 0;
-  for (const delta of deltas) {
-    if (batch.length > 0 && bytes + delta.length > budget) {
-      yield batch;
-      batch = [];
-      bytes = 0;
-    }
-    batch.push(delta);
-    bytes += delta.length;
-  }
-  if (batch.length > 0) yield batch;
 }

@@ -1,4 +1,4 @@
-import { type ByteReader, type ByteWriter, type Vector } from '@hypersync/consensus-kit';
+import type { ByteReader, ByteWriter, Vector } from '@hypersync/consensus-kit';
 
 /** The ID of an event: a member index and a counter. A mutation uses one dot; a sequence insertion, one per element. */
 export interface Dot {
@@ -66,7 +66,7 @@ export function writeDot(writer: ByteWriter, dot: Dot): void {
   writer.varint(dot.author).varint(dot.counter);
 }
 
-/** Counters begin at 1. */
+/** Decodes a dot. Counters begin at 1, so a counter of 0 fails the reader. */
 export function readDot(reader: ByteReader, members: number): Dot {
   const dot = { author: reader.varint(members - 1), counter: reader.varint() };
   if (dot.counter === 0) reader.fail();
@@ -83,30 +83,4 @@ export function readRange(reader: ByteReader, members: number): DotRange {
   const length = reader.varint();
   if (length === 0 || !Number.isSafeInteger(counter + length)) reader.fail();
   return { author, counter, length };
-}
-
-/** Writes only the nonzero entries of a vector, because few members of a large cluster write. */
-export function writeSparse(writer: ByteWriter, vector: Vector): void {
-  let count = 0;
-  for (const counter of vector) if (counter > 0) count++;
-  writer.varint(count);
-  let next = 0;
-  for (let i = 0; i < vector.length; i++) {
-    if (vector[i] === 0) continue;
-    writer.varint(i - next).varint(vector[i]!);
-    next = i + 1;
-  }
-}
-
-export function readSparse(reader: ByteReader, members: number): Vector {
-  const vector: number[] = [];
-  for (let count = reader.varint(members); count > 0 && reader.ok; count--) {
-    const gap = reader.varint(members);
-    const counter = reader.varint();
-    if (counter === 0 || vector.length + gap >= members) reader.fail();
-    for (let i = 0; i < gap && reader.ok; i++) vector.push(0);
-    vector.push(counter);
-  }
-  while (vector.length < members) vector.push(0);
-  return vector;
 }

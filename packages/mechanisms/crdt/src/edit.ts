@@ -7,6 +7,7 @@ import type { Content } from './sequence/content.ts';
 import type { SequencePart } from './sequence/placement.ts';
 import type { InsertionPoint } from './sequence/sequence.ts';
 
+/** New elements for a text or list, and the place where they go. */
 export interface Insertion {
   readonly address: Address;
   readonly point: InsertionPoint;
@@ -34,6 +35,7 @@ export class Refusal {
   }
 }
 
+/** Returns an edit that only removes these dots. */
 export function removalOf(remove: readonly DotRange[]): Edit {
   return { entries: [], insertions: [], remove };
 }

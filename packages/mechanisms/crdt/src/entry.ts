@@ -35,6 +35,7 @@ export function isReset({ type, field }: NewEntry): boolean {
   return field !== '' && COUNTERS.includes(type);
 }
 
+/** The `field` of an entry that records an import. */
 export const IMPORT_FIELD = 'import';
 
 /** Whether the entry records an import, as in `keyed/import-records.ts`. It belongs to no key. */

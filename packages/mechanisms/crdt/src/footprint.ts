@@ -13,11 +13,14 @@ export const COLLECTION_BYTES = 192;
 /** A text or list without its runs. */
 export const SEQUENCE_BYTES = 640;
 
+/** Returns what one entry of a counter, register or set counts toward the quota. */
 export function entryFootprint(entry: NewEntry): number {
   return ENTRY_BYTES + addressFootprint(entry) + CODE_UNIT_BYTES * entry.field.length + entry.payload.length;
 }
 
-/** A run without its content. Its record on disk repeats the address. */
+/**
+ * Returns what a run counts without its content. The address counts too, because each run's record on disk repeats it.
+ */
 export function runFootprint(address: Address): number {
   return RUN_BYTES + addressFootprint(address);
 }

@@ -2,7 +2,7 @@ import type { Delta } from './delta.ts';
 import { deltaOfEdit, type Edit } from './edit.ts';
 import type { Mutation } from './mutation.ts';
 import type { ObjectNode } from './object-tree.ts';
-import { MAP, MAX_DEPTH, tagOf, TYPES, type LeafTag, type TypeTag } from './address.ts';
+import { LWW_REGISTER, MV_REGISTER, MAP, MAX_DEPTH, tagOf, TYPES, type LeafTag, type TypeTag } from './address.ts';
 import type { ReplicaState } from './replica-state.ts';
 import { dotsIn, planSet } from './types/collections.ts';
 import { counterTotal, planCounter } from './types/counter.ts';
@@ -17,6 +17,7 @@ export interface Target {
   readonly mutation: Mutation;
 }
 
+/** Unwraps the nested `update` and `put` mutations of maps into a path and the mutation at its end. */
 export function targetOf(mutation: Mutation): Target {
   const path: string[] = [];
   let inner = mutation;
@@ -60,11 +61,11 @@ function planOf(node: ObjectNode | null, mutation: Mutation, author: Author): Pl
   switch (mutation.type) {
     case 'g-counter':
     case 'pn-counter':
-      return planCounter(node?.entries(mutation.type === 'g-counter' ? 6 : 1) ?? [], mutation.amount, author);
+      return planCounter(node?.entries(tagOf(mutation.type)) ?? [], mutation.amount, author);
     case 'lww-register':
-      return planLwwRegister(node?.entries(2) ?? [], mutation, author.wall);
+      return planLwwRegister(node?.entries(LWW_REGISTER) ?? [], mutation, author.wall);
     case 'mv-register':
-      return planMvRegister(node?.entries(3) ?? [], mutation);
+      return planMvRegister(node?.entries(MV_REGISTER) ?? [], mutation);
     case 'or-set':
       return planSet(node, mutation);
     case 'text':
@@ -107,6 +108,7 @@ export function valuesOf(node: ObjectNode | null): CrdtValue[] {
   return node === null ? [] : node.types().map((type) => valueOf(node, type));
 }
 
+/** Returns the value of one of a node's types. */
 export function valueOf(node: ObjectNode, tag: TypeTag): CrdtValue {
   const type = TYPES[tag];
   const entries = node.entries(tag);

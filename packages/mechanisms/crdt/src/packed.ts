@@ -1,7 +1,7 @@
 /** @file Compact forms of short byte strings. A `Uint8Array` with its own buffer takes about 200 bytes of heap. */
 import type { ByteWriter } from '@hypersync/consensus-kit';
 
-/** Bytes at rest. Short ones are a string with one character per byte. */
+/** Bytes in the form in which the state keeps them. A short value is a string with one character per byte. */
 export type Packed = string | Uint8Array;
 
 const SHORT_BYTES = 192;
@@ -23,7 +23,7 @@ export function finishPacked(writer: ByteWriter): Packed {
   return writer.length > SHORT_BYTES ? writer.finish() : pack(finishPooled(writer));
 }
 
-/** A write unpacks its payload several times in a row. */
+/** The last result of `unpack`. It is cached because a write unpacks its payload several times in a row. */
 let lastUnpacked = { packed: '', bytes: NO_BYTES };
 
 /** Returns the bytes, which the caller must not change. */

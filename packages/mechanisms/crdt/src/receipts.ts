@@ -4,13 +4,16 @@ import { includesDot, readRange, writeRange, type DotRange } from './dots.ts';
 /** The table keeps the last writes of the most recently used sessions. */
 const MAX_SESSIONS = 4_096;
 const SESSION_DEPTH = 16;
-/** It also keeps this many older writes that would count twice. */
+/** The number of older receipts that the table also keeps, for writes that would count twice if they were repeated. */
 const MAX_OLDER = 16_384;
 
-/** What a write did: it found nothing to change, or doing it twice is the same as once, or it is not. */
+/**
+ * What a write did. It changed nothing (`none`), a repetition would change nothing more (`idempotent`), or a repetition
+ * would count twice (`cumulative`).
+ */
 const EFFECTS = ['none', 'idempotent', 'cumulative'] as const;
 
-/** The record that a client's write has been applied with these dots. It travels with them. */
+/** The record that a client's write has been applied with these dots. A delta carries the receipts of its dots. */
 export interface Receipt extends DotRange {
   readonly session: number;
   readonly sequence: number;
@@ -24,10 +27,11 @@ export interface Increment {
   readonly amount: number;
 }
 
+/** A receipt as a member keeps it. */
 export interface StoredReceipt extends Receipt {
   /** Its place in the order of arrival. */
   readonly order: number;
-  /** Only the author has it, to take the increment back. */
+  /** The addition to a counter, if this member made one. The member needs it to cancel a duplicate. */
   readonly increment: Increment | null;
 }
 
@@ -64,7 +68,10 @@ function toStored(receipt: Receipt, order: number, increment: Increment | null):
   return { author, counter, length, session, sequence, effect, order, increment };
 }
 
-/** The receipts of recent writes at all members. Of several for one write, it keeps that of the first writer. */
+/**
+ * The receipts of all members' recent writes. If several members applied one write, the table keeps the receipt of the
+ * first writer in the list.
+ */
 export class ReceiptTable {
   /** In LRU order. Each session's receipts are sorted by sequence number. */
   #sessions = new Map<number, StoredReceipt[]>();

@@ -193,7 +193,7 @@ export class ReplicaState {
       if (isImportRecord(entry)) continue;
       if (!isReset(entry) || this.node(entry.name, entry.path)!.has(entry.type)) names.add(entry.name);
     }
-    const inserted = this.#insertRuns(placement, names, true);
+    const inserted = this.#insertRuns(placement, names, { reshape: true });
     const deleted = this.#sequences.hide(hidden, names);
     this.#vector = joinVectors(this.#vector, delta.upTo);
     this.#root = null;
@@ -202,7 +202,11 @@ export class ReplicaState {
     return { added, removed, inserted, deleted, names };
   }
 
-  #insertRuns(placement: readonly Placement[], names: Set<string>, reshape: boolean): DotRange[] {
+  #insertRuns(
+    placement: readonly Placement[],
+    names: Set<string>,
+    { reshape }: { readonly reshape: boolean },
+  ): DotRange[] {
     return placement.map(({ address, record }) => {
       this.#sequences.ensure(address).insert(record, reshape);
       if (record.content !== null) names.add(address.name);
@@ -272,7 +276,7 @@ export class ReplicaState {
     if (placement === null) return false;
     this.#root = null;
     for (const entry of entries) this.#add(entry);
-    this.#insertRuns(placement, new Set(), false); // do not merge runs: each has its own record on disk
+    this.#insertRuns(placement, new Set(), { reshape: false }); // do not merge runs: each has its own record on disk
     this.#vector = vector;
     const dead = placement.filter(({ record }) => record.content === null).map(({ record }) => dotsOfRun(record));
     this.#garbage.track(dead, vector);

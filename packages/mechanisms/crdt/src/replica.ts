@@ -26,13 +26,12 @@ import type { Author } from './types/plan.ts';
 type G = 'convergent';
 type WriteId = Pick<Origin, 'session' | 'sequence'>;
 
-/** A write that has been applied. */
+/** A write that has been applied. Its last dot has the writer `author` and the counter `last`. */
 export interface Applied {
   readonly position: Position<G>;
-  /** The last of its dots. */
   readonly author: number;
   readonly last: number;
-  /** False if it is known to have found nothing to change. */
+  /** False if the write is known to have changed nothing. */
   readonly hasEffect: boolean;
 }
 
@@ -152,8 +151,8 @@ export class Replica {
   }
 
   /**
-   * Joins a peer's delta, and takes back superseded imports and the local writes that an earlier writer has applied
-   * too. Returns false if the delta does not fit the state.
+   * Joins a peer's delta. If `canWrite` is true, it also removes the imports that have lost to a concurrent import, and
+   * cancels each local write that another member has applied too. Returns false if the delta does not fit the state.
    */
   merge(delta: Delta, proposer: NodeId, canWrite: boolean): boolean {
     const receipts = delta.receipts?.filter((receipt) => !includesDot(this.#state.vector, receipt)) ?? [];
@@ -165,7 +164,7 @@ export class Replica {
     if (canWrite && duplicates.length > 0) this.commit(planCancellation(this.#state, self, duplicates));
     const imports = delta.entries.filter(isImportRecord);
     if (canWrite && imports.length > 0) {
-      // The sender has compared them with the imports that it knew.
+      // The sender has already compared the arriving imports with the imports that it knew.
       const concurrent = this.#state.importRecords().filter((record) => !includesDot(delta.upTo, record));
       if (concurrent.length > 0)
         this.#resolveImports([...imports.filter((each) => this.#state.has(each)), ...concurrent]);
@@ -178,7 +177,9 @@ export class Replica {
     if (superseded.length > 0) this.commit(removalOf(superseded));
   }
 
-  /** `StableOutput` holds back all later effects until the change is durable. */
+  /**
+   * Joins, logs, stores and delivers a delta. `StableOutput` holds back all later effects until the change is durable.
+   */
   #join(delta: Delta, origin: Origin): boolean {
     const from = this.#state.vector;
     const change = this.#state.join(delta);
@@ -192,12 +193,16 @@ export class Replica {
     return true;
   }
 
+  /** Folds the resets that other members left for this member's counter shares into those shares. */
   absorbResets(): void {
     const resets = this.#state.resetsFor(this.writers.self);
     if (resets.length > 0) this.commit(planAbsorption(this.#state, resets));
   }
 
-  /** Removes the resets for retired writers that apply to no share. No further share of theirs must be on its way. */
+  /**
+   * Removes the resets of retired writers that apply to no share. Call it only when no share of those writers can still
+   * arrive.
+   */
   dropRetiredResets(): void {
     const resets = this.writers.retired.flatMap((writer) => this.#state.resetsFor(writer));
     const unused = resets.filter((reset) => findResetShare(this.#state, reset) === undefined);

@@ -18,7 +18,7 @@ export type CrdtValue =
 
 const MAX_ITEMS = 0xffff_ffff;
 
-/*
+/**
  * Encodes a value as its type tag (u8), followed by:
  *
  *   1 pn-counter    negative (u8 0 or 1), absolute total (varint)

@@ -140,20 +140,20 @@ describe('a chunked transfer', () => {
   it('completes chunk by chunk, even if a chunk is lost', () => {
     const [from, to] = [transfers(100), transfers(100)];
     const first = from.begin(0, 1, whole)!;
-    expect(to.receive(0, 0, first)).toBe(1);
+    expect(to.receive(0, 0, first)).toEqual({ kind: 'want', index: 1 });
     from.part(0, 1, first.id, 1); // lost on the way
     expect(to.pollRetry(50)).toBeNull();
     expect(to.pollRetry(100)).toEqual({ from: 0, id: first.id, index: 1 });
-    expect(to.receive(100, 0, from.part(100, 1, first.id, 1)!)).toBe(2);
+    expect(to.receive(100, 0, from.part(100, 1, first.id, 1)!)).toEqual({ kind: 'want', index: 2 });
     from.part(100, 1, first.id, 2); // the last one lost
-    expect(to.receive(300, 0, from.part(300, 1, first.id, 2)!)).toEqual(whole);
+    expect(to.receive(300, 0, from.part(300, 1, first.id, 2)!)).toEqual({ kind: 'complete', delta: whole });
     expect(to.isReceiving(300)).toBe(false);
   });
 
   it('is bounded, and frees its memory when idle', () => {
     const [from, to] = [transfers(100), transfers(15)];
     const first = from.begin(0, 1, whole)!;
-    expect(to.receive(0, 0, first)).toBe(1);
+    expect(to.receive(0, 0, first)).toEqual({ kind: 'want', index: 1 });
     expect(to.receive(0, 0, from.part(0, 1, first.id, 1)!)).toBeNull(); // 20 bytes are too many
     expect(from.begin(1, 2, whole)).toBeNull(); // another member is being served
     expect(from.begin(6_000_000, 2, whole)?.id).toBe(first.id + 1);
@@ -188,7 +188,8 @@ describe('a chunked transfer', () => {
     to.receive(0, 0, from.begin(0, 1, whole)!);
     const refused = other.begin(0, 1, whole)!;
     expect(other.begin(1, 2, whole)).toBeNull();
-    expect(other.part(1, 1, refused.id, to.receive(1, 2, refused) as number)).toBeNull();
+    expect(to.receive(1, 2, refused)).toEqual({ kind: 'want', index: refused.count });
+    expect(other.part(1, 1, refused.id, refused.count)).toBeNull();
     expect(other.begin(1, 2, whole)).not.toBeNull();
   });
 });

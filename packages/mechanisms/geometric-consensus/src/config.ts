@@ -58,6 +58,7 @@ export function faultsOf(validity: Validity, dimension: number, nodes: number): 
   return Math.floor((nodes - 1) / (validity === 'hull' ? dimension + 2 : 3));
 }
 
+/** Returns the problems with a configuration for a cluster of this size. */
 export function checkConfig(config: Raw, nodes: number): ConfigProblem[] {
   const problems = settingProblems({ integers: SETTINGS, numbers: NUMBERS, choices: CHOICES }, config);
   return problems.length > 0 ? problems : relationProblems(config, nodes);
@@ -102,8 +103,9 @@ export function mergeConfig(config: Raw, nodes: number): Config {
   const epsilon = (config['epsilon'] as number | undefined) ?? NUMBERS.epsilon.default;
   const diameterBound = (config['diameterBound'] as number | undefined) ?? NUMBERS.diameterBound.default;
   const wanted = (config['validity'] as Validity | 'auto' | undefined) ?? 'auto';
-  const asGood = faultsOf('hull', dimension, nodes) === faultsOf('box', dimension, nodes);
-  const validity = wanted !== 'auto' ? wanted : asGood ? 'hull' : 'box';
+  const isHullAsTolerant = faultsOf('hull', dimension, nodes) === faultsOf('box', dimension, nodes);
+  const automatic = isHullAsTolerant ? 'hull' : 'box';
+  const validity = wanted === 'auto' ? automatic : wanted;
   return {
     grid: new Grid(dimension, epsilon, diameterBound),
     epsilon,

@@ -30,7 +30,7 @@ export function minimise(
     );
     if (violated < 0) return vertex;
     const leaving = leavingIndex(rows, basis, constraints[violated]!.normal, wanted);
-    if (leaving < 0) return null;
+    if (leaving === null) return null;
     basis = basis.map((index, place) => (place === leaving ? violated : index));
   }
 }
@@ -43,24 +43,24 @@ function sides(dimension: number, axis: number, low: bigint, high: bigint): Half
   ];
 }
 
-/** The ratio test. Returns the basis index that must leave to keep all multipliers nonnegative, or -1 if none can. */
+/** The ratio test. Returns the basis index that must leave to keep all multipliers nonnegative, or null if none can. */
 function leavingIndex(
   rows: readonly HalfSpace[],
   basis: readonly number[],
   entering: IntegerRow,
   wanted: IntegerRow,
-): number {
+): number | null {
   const columns = wanted.map((_, axis) => rows.map(({ normal }) => normal[axis]!));
   const shares = solve(columns, entering)!.numerators;
   const multipliers = solve(columns, wanted)!.numerators;
-  let best = -1;
+  let best: number | null = null;
   for (const [place, share] of shares.entries()) {
     if (share <= 0n) continue;
-    if (best < 0) {
+    if (best === null) {
       best = place;
       continue;
     }
-    const difference = multipliers[place]! * shares[best]! - multipliers[best]! * share;
+    const difference: bigint = multipliers[place]! * shares[best]! - multipliers[best]! * share;
     if (difference < 0n || (difference === 0n && basis[place]! < basis[best]!)) best = place;
   }
   return best;

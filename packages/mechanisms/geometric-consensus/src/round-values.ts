@@ -7,6 +7,7 @@ interface MemberValues {
   readonly delivered: Map<number, RoundValue>;
   /** The values from round 0 up to the first gap or final value. */
   readonly chain: GridPoint[];
+  /** Whether the last value of `chain` is final. */
   over: boolean;
 }
 
@@ -56,6 +57,7 @@ export class RoundValues {
     return (over && round >= chain.length ? chain.at(-1) : chain[round]) ?? null;
   }
 
+  /** Returns the bit mask of the members whose value for a round has arrived. */
   membersWith(round: number): number {
     let bits = 0;
     for (const [member, values] of this.#members.entries())

@@ -17,6 +17,7 @@ export interface RoundValue {
   readonly final: boolean;
 }
 
+/** A message of the protocol. A member persists each statement before it sends it. */
 export type Statement =
   /** A step of the reliable broadcast of a round's value. */
   | { readonly kind: 'broadcast'; readonly statement: BroadcastStatement }
@@ -55,6 +56,7 @@ function maxPayload(grid: Grid): number {
   return 1 + 8 * grid.dimension;
 }
 
+/** Returns the maximum size of an encoded statement. */
 export function maxStatement(grid: Grid): number {
   return maxPayload(grid) + 16;
 }

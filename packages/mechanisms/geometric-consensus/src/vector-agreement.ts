@@ -10,7 +10,14 @@ import type { Config } from './config.ts';
 import { nextExtent, nextPoint, sweepLength, sweepsFor } from './contraction.ts';
 import type { GridPoint } from './grid.ts';
 import { RoundValues } from './round-values.ts';
-import { decodeStatement, decodeValue, encodeStatement, encodeValue, type Statement } from './statements.ts';
+import {
+  decodeStatement,
+  decodeValue,
+  encodeStatement,
+  encodeValue,
+  type Statement,
+  type RoundValue,
+} from './statements.ts';
 
 /**
  * Asynchronous Byzantine vector agreement (Mendes, Herlihy, Vaidya, Garg, "Multidimensional agreement in Byzantine
@@ -33,6 +40,7 @@ export class VectorAgreement implements AgreementProtocol {
   readonly #reported = new Set<number>();
   /** This member's values by round. The last index is the current round. */
   readonly #own: GridPoint[] = [];
+  /** Whether this member has sent its final value, or has decided without a reading. */
   #over = false;
   #output: GridPoint | null = null;
   /** Per round, a bit mask of the members whose values were used. */
@@ -93,11 +101,14 @@ export class VectorAgreement implements AgreementProtocol {
 
   join(_now: Micros, reading: Uint8Array): void {
     invariant(!this.joined, 'a member gives one reading to an agreement');
-    this.#send(decodeValue(this.#config.grid, reading)!.point, false);
+    this.#send(decodeValue(this.#config.grid, reading)!.point, { final: false });
     this.#advance();
   }
 
-  /** The safe area of n - f final values lies among the correct outputs, so it is as valid and as close as they are. */
+  /**
+   * Decides without a reading of this member. The safe area of n - f final values lies among the correct outputs, so a
+   * point in it is as valid and as close as those outputs.
+   */
   observe(): void {
     const { finals } = this.#values;
     if (finals.length < this.#quorum) return;
@@ -110,7 +121,7 @@ export class VectorAgreement implements AgreementProtocol {
     this.#emit({ kind: 'done', point });
   }
 
-  #send(point: GridPoint, final: boolean): void {
+  #send(point: GridPoint, { final }: Pick<RoundValue, 'final'>): void {
     invariant(!this.#over, 'no value follows the final one', { round: this.#own.length });
     const slot = this.#own.length * this.#committee.n + this.#committee.self;
     this.#own.push(point);
@@ -198,7 +209,7 @@ export class VectorAgreement implements AgreementProtocol {
     this.#used.set(round, this.#values.membersWith(round));
     const sweeps = sweepsFor(nextExtent(points, n, f), grid.closeness);
     this.#bound = Math.min(this.#bound, round + 1 + sweeps * sweepLength(validity, grid.dimension));
-    this.#send(nextPoint(points, f, validity, round), round + 1 >= this.#bound);
+    this.#send(nextPoint(points, f, validity, round), { final: round + 1 >= this.#bound });
     return true;
   }
 

@@ -281,7 +281,7 @@ export class Gossip extends LeaderlessMember<G, Replica, Message, Rumour> implem
     }
     // Request the next batch only after progress, so that a duplicated message cannot start a second exchange.
     const isProgress = more && (this.store.count > before.count || this.store.frontier !== before.frontier);
-    if (isProgress) this.sendAll([this.pushPull.digest(sender, this.store, this.end.cut, true)]);
+    if (isProgress) this.sendAll([this.pushPull.digest(sender, this.store, this.end.cut, { answered: true })]);
     this.pushPull.heard(now, sender, this.store.hasGaps);
   }
 
@@ -318,7 +318,9 @@ export class Gossip extends LeaderlessMember<G, Replica, Message, Rumour> implem
   }
 
   protected announceFreeze(): void {
-    this.sendAll(this.writers.peers.map((peer) => this.pushPull.digest(peer, this.store, this.end.cut, false)));
+    this.sendAll(
+      this.writers.peers.map((peer) => this.pushPull.digest(peer, this.store, this.end.cut, { answered: false })),
+    );
   }
 
   protected finalState(): FinalState<G> {

@@ -29,6 +29,7 @@ export class Join {
     return this.#deadline;
   }
 
+  /** Whether this member has the inherited state, and every rumour that one of its peers had. */
   isComplete(frontier: Vector): boolean {
     return [...this.#targets.values()].some((target) => covers(frontier, target));
   }

@@ -36,7 +36,7 @@ export class PushPull {
   }
 
   /** Builds a digest. If `answered` is true, the receiver sends no digest in return. */
-  digest(to: number, store: RumourStore, cut: FrontierCut, answered: boolean): Outgoing {
+  digest(to: number, store: RumourStore, cut: FrontierCut, { answered }: Pick<Digest, 'answered'>): Outgoing {
     const { matrix, beyond, evicted } = store;
     return { to, body: { type: 'digest', matrix, beyond, cut, answered, ...(evicted !== null && { evicted }) } };
   }
@@ -58,7 +58,8 @@ export class PushPull {
     if (gaps.length > 0) outgoing.push({ to, lane: 'bulk', body: { ...body, gaps, more: true } });
     else if (rumours.length > 0) outgoing.push({ to, lane: 'bulk', body });
     const isPeerStale = !equalVectors(matrix[this.#self]!, frontier) || own.isAheadOf(cut);
-    if (!answered && (isPeerStale || !covers(frontier, theirs))) outgoing.push(this.digest(to, store, own, true));
+    if (!answered && (isPeerStale || !covers(frontier, theirs)))
+      outgoing.push(this.digest(to, store, own, { answered: true }));
     return outgoing;
   }
 
@@ -74,14 +75,14 @@ export class PushPull {
     const outgoing: Outgoing[] = [];
     if (now >= this.#timer.deadline) {
       const asked = this.#timer.gapDue(now, prng.pick(peers), prng);
-      if (asked !== null) outgoing.push(this.digest(asked, store, end.cut, true));
+      if (asked !== null) outgoing.push(this.digest(asked, store, end.cut, { answered: true }));
     }
     const isEnding = end.frozen && !end.sealed;
     const mayLack = (k: number): boolean => isEnding || !store.isUpToDate(k);
     if (!this.#timer.digestDue(now, peers.some(mayLack), prng)) return outgoing;
     const lagging = peers.filter(mayLack);
     const partner = membership.partner(lagging.length > 0 ? lagging : peers, prng);
-    return [...outgoing, this.digest(partner, store, end.cut, false)];
+    return [...outgoing, this.digest(partner, store, end.cut, { answered: false })];
   }
 
   get deadline(): Micros {

@@ -3,7 +3,7 @@ import type { Misbehaviour, NodeId } from '@hypersync/interface';
 import { statementOf, writeRumour, type Rumour } from './rumour.ts';
 import type { RumourStore } from './store/rumour-store.ts';
 
-/*
+/**
  * @file With `authentication: signatures`, each rumour carries its origin's signature, which every member verifies
  * before accepting it. A relay can withhold rumours but cannot forge or alter them.
  */

@@ -1,4 +1,5 @@
 import { ByteReader, ByteWriter, FrontierCut, type Vector, equalVectors, zeroVector } from '@hypersync/consensus-kit';
+import { readSparse, writeSparse } from '@hypersync/consensus-kit/leaderless';
 import { LIMITS } from '@hypersync/base';
 import type { Epoch, Lane } from '@hypersync/interface';
 import { readClaim, writeClaim, type Claim } from './membership/swim-view.ts';
@@ -192,33 +193,6 @@ function readDigest(reader: ByteReader, members: number): Body {
 export function isAllowed(body: Body, { evicts, pins }: Readonly<Record<'evicts' | 'pins', boolean>>): boolean {
   if (body.type === 'gossip' && !pins && body.rumours.some(({ isPinned }) => isPinned)) return false;
   return evicts || !('gaps' in body || 'evicted' in body || body.type === 'fetch' || body.type === 'chunk');
-}
-
-/** Writes only the nonzero entries, with delta-encoded indices, because few members of a large cluster publish. */
-function writeSparse(writer: ByteWriter, vector: Vector): void {
-  let entries = 0;
-  for (const counter of vector) if (counter > 0) entries++;
-  writer.varint(entries);
-  let next = 0;
-  for (let i = 0; i < vector.length; i++) {
-    if (vector[i] === 0) continue;
-    writer.varint(i - next).varint(vector[i]!);
-    next = i + 1;
-  }
-}
-
-function readSparse(reader: ByteReader, members: number): Vector {
-  const entries = reader.varint(members);
-  const vector = zeroVector(members) as number[];
-  let next = 0;
-  for (let i = 0; i < entries && reader.ok; i++) {
-    const at = next + reader.varint(members);
-    const counter = reader.varint();
-    if (at >= members || counter === 0) reader.fail();
-    else vector[at] = counter;
-    next = at + 1;
-  }
-  return vector;
 }
 
 /** Writes each distinct row once, because most members share one of a few frontiers. Omits all-zero rows. */

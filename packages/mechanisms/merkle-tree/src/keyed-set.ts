@@ -22,7 +22,10 @@ import { isSameWrite, latestFirst, shadowOf, storedForm, versionIn } from './ver
 export interface Change {
   readonly written: readonly Row[];
   readonly erased: readonly string[];
-  /** A stand-in tombstone for each value that went without leaving one. */
+  /**
+   * A tombstone for the application's watch events, for each value that was removed without leaving a tombstone in the
+   * tree.
+   */
   readonly deleted?: readonly Row[];
 }
 
@@ -333,6 +336,7 @@ function isCollectable({ counter }: Row): boolean {
   return counter <= MAX_CLOCK;
 }
 
+/** Encodes the value of a collect row, which is the vector up to which tombstones are removed. */
 export function encodeHorizon(horizon: Vector): Uint8Array {
   const writer = new ByteWriter();
   writeVector(writer, horizon);

@@ -8,7 +8,12 @@ import {
   type FinalState,
   type Vector,
 } from '@hypersync/consensus-kit';
-import { MergingMember, type ClientInput } from '@hypersync/consensus-kit/leaderless';
+import {
+  batchesOf,
+  withoutThirdPartyClaims,
+  MergingMember,
+  type ClientInput,
+} from '@hypersync/consensus-kit/leaderless';
 import type {
   ConsensusMechanism,
   DurableImage,
@@ -25,12 +30,11 @@ import { EarlyRows } from './early-rows.ts';
 import { encodeHorizon, type KeyedSet } from './keyed-set.ts';
 import { Replica } from './replica.ts';
 import { serve } from './requests/serve.ts';
-import { MAX_COUNTER, RESERVED, type Row } from './row.ts';
+import { MAX_COUNTER, messageCost, RESERVED, type Row } from './row.ts';
 import { discardBeaten, openSalvage, repeatRow } from './salvage.ts';
 import { encodeSealedState } from './state-transfer.ts';
 import { rootHash, type Tree } from './search-tree.ts';
-import { rowsIn, equivocationsIn, withoutThirdPartyClaims, signaturesToVerify, type Delivery } from './signed-rows.ts';
-import { batches } from './step-batch.ts';
+import { rowsIn, equivocationsIn, signaturesToVerify, type Delivery } from './signed-rows.ts';
 import { TombstoneCollector } from './tombstones.ts';
 import { TreeRepair } from './repair/tree-repair.ts';
 import { decodeMessage, encodeMessage, type Message, type MessageOf } from './wire.ts';
@@ -99,7 +103,7 @@ export class MerkleTree extends MergingMember<G, Replica, Message, Row> implemen
     if (this.config.signs) for (const row of written) this.repair.sign(row);
     // A row of this node's previous writer that was signed just now reaches the peers through repair.
     const own = written.filter(({ author }) => author === this.writers.ids[this.writers.self]);
-    for (const rows of batches(own, this.config.maxPartBytes)) this.send('all', { type: 'write', rows });
+    for (const rows of batchesOf(own, this.config.maxPartBytes, messageCost)) this.send('all', { type: 'write', rows });
     // Digests are sent after the writes that they count, because an earlier digest would start a needless repair.
     this.runAntiEntropy(now);
     return replica.output.take(replica.position);
@@ -146,7 +150,7 @@ export class MerkleTree extends MergingMember<G, Replica, Message, Row> implemen
         return;
       }
       case 'digest': {
-        const trusted = this.config.signs ? withoutThirdPartyClaims(message, sender, self) : message;
+        const trusted = this.config.signs ? withoutThirdPartyClaims(message, { sender, self }) : message;
         return this.onDigest(now, sender, trusted);
       }
       case 'ask':

@@ -41,6 +41,7 @@ const HAS_REPLACES = 0x80;
 export const KINDS = ['value', 'tombstone', 'collect', 'shadow', 'erase'] as const;
 export type RowKind = (typeof KINDS)[number];
 
+/** The part of a row that decides which of two concurrent writes wins. */
 export interface Version {
   readonly counter: number;
   readonly author: NodeId;
@@ -65,6 +66,7 @@ function writeReplaces(writer: ByteWriter, { replaces }: Row): void {
   if (replaces !== undefined) writer.list(replaces, (inner, sequence) => inner.varint(sequence));
 }
 
+/** Returns the reserved key under which a version is kept after it has lost to a concurrent version. */
 export function shadowKey({ author, sequence }: Row): string {
   return `${RESERVED}${author}/${sequence}`;
 }
@@ -159,7 +161,7 @@ export function readHeader(reader: ByteReader): Header {
   return { key, counter, author, sequence, kind: kind ?? 'value', size, content };
 }
 
-/*
+/**
  * Returns SHA-256(0x00 || header). Pages use the prefix 0x01 and the empty tree 0x03. This domain separation (RFC 9162,
  * section 2.1) keeps a row from being passed off as a page, or the reverse.
  */
@@ -167,6 +169,7 @@ export function leafHash(row: Row): Uint8Array {
   return headerHash(headerOf(row));
 }
 
+/** Returns the leaf hash of the row with this header. */
 export function headerHash(header: Header): Uint8Array {
   const writer = new ByteWriter().u8(0x00);
   writeHeader(writer, header);

@@ -1,4 +1,6 @@
-/** @file Repeats the writes after the damage in a former log. See `Salvage`. */
+/**
+ * @file Repeats the writes that a readmitted member finds after the damage in its former log. See the kit's `Salvage`.
+ */
 import { ByteReader, type Writers } from '@hypersync/consensus-kit';
 import { Salvage, type LaterChanges } from '@hypersync/consensus-kit/salvage';
 import type { DurableImage } from '@hypersync/interface';
@@ -7,6 +9,7 @@ import type { Replica } from './replica.ts';
 import { compareVersions, readRow, type Row } from './row.ts';
 import { versionIn } from './versions.ts';
 
+/** Splits the storage into this mechanism's own records and the salvaged rows. */
 export function openSalvage(durable: DurableImage, writers: Writers): { image: DurableImage; salvage: Salvage<Row> } {
   const idOf = (writer: number): string => writers.ids[writer]!;
   const decode = (changes: LaterChanges, former: readonly number[]) => readSalvagedRows(changes, former.map(idOf));
@@ -24,14 +27,17 @@ function readSalvagedRows(changes: LaterChanges, authors: readonly string[]): Ro
 }
 
 /**
- * Discards the waiting writes that have lost to a change of this step. No peer knows of them, so a tombstone that beats
- * one can be erased before it is due.
+ * Discards the salvaged writes that have lost to a change of this step. No peer knows of a salvaged write, so the
+ * tombstone that beats it could be erased before the write is repeated.
  */
 export function discardBeaten(salvage: Salvage<Row>, { batch, output }: Replica): void {
   for (const { row } of batch.changes) salvage.discard(output, row.key, (own) => compareVersions(row, own) > 0);
 }
 
-/** The write keeps its timestamp, so it wins and loses against the same writes as the original. */
+/**
+ * Writes a salvaged row again, unless the set has it or a later version. The row keeps its timestamp, so it wins and
+ * loses against the same writes as the original.
+ */
 export function repeatRow(replica: Replica, row: Row): void {
   const { set, writers } = replica;
   const current = set.find(row.key);

@@ -1,11 +1,11 @@
-import { ByteWriter, sameBytes, type Signed, type Writers, zeroVector } from '@hypersync/consensus-kit';
+import { ByteWriter, sameBytes, type Signed, type Writers } from '@hypersync/consensus-kit';
 import type { Misbehaviour } from '@hypersync/interface';
 import type { KeyedSet } from './keyed-set.ts';
 import { compareVersions, leafHash, statementOf, writeRow, type Row } from './row.ts';
 import { versionIn } from './versions.ts';
 import type { MessageOf } from './wire.ts';
 
-/*
+/**
  * A message that carries rows. With `authentication: signatures`, each row carries its author's signature, which every
  * member verifies before accepting it. A relay can withhold rows but cannot forge or alter them.
  */
@@ -55,19 +55,4 @@ export function equivocationsIn(message: Delivery, set: KeyedSet, { ids, nodes }
     const proof = new ByteWriter().list([versionIn(known)!, versionIn(row)!], writeRow).finish();
     return [{ culprit: nodes[ids.indexOf(row.author)] ?? row.author, kind: 'equivocation', provable: true, proof }];
   });
-}
-
-/** Strips a digest of its unverifiable claims about third members. Keeps the sender's and the receiver's vectors. */
-export function withoutThirdPartyClaims(
-  digest: MessageOf<'digest'>,
-  sender: number,
-  self: number,
-): MessageOf<'digest'> {
-  const { matrix, cut } = digest;
-  const nothing = zeroVector(matrix.length);
-  return {
-    ...digest,
-    matrix: matrix.map((row, k) => (k === sender || k === self ? row : nothing)),
-    cut: cut.only(sender),
-  };
 }

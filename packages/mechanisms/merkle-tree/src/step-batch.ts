@@ -2,7 +2,7 @@ import type { Writers } from '@hypersync/consensus-kit';
 import type { Decision, Position, Ticket } from '@hypersync/interface';
 import { certificateOf } from './verification/proof.ts';
 import type { Reply } from './requests/outcomes.ts';
-import { messageCost, type Row } from './row.ts';
+import type { Row } from './row.ts';
 import type { Tree } from './search-tree.ts';
 
 /** The client session and sequence number of an operation. Session 0 means none. */
@@ -37,6 +37,7 @@ export function decisionsOf(
   });
 }
 
+/** A client's write in this step, which is answered when the step's root is known. */
 export interface OwnWrite extends Origin {
   readonly ticket: Ticket;
   readonly reply: Reply;
@@ -93,20 +94,4 @@ export class StepBatch {
     this.#highest.clear();
     return taken;
   }
-}
-
-/** Splits rows into batches of at most `budget` bytes. A larger row gets a batch of its own. */
-export function* batches(rows: readonly Row[], budget: number): Generator<readonly Row[]> {
-  let batch: Row[] = [];
-  let bytes = 0;
-  for (const row of rows) {
-    if (batch.length > 0 && bytes + messageCost(row) > budget) {
-      yield batch;
-      batch = [];
-      bytes = 0;
-    }
-    batch.push(row);
-    bytes += messageCost(row);
-  }
-  if (batch.length > 0) yield batch;
 }

@@ -7,14 +7,17 @@ import { ByteReader, ByteWriter, KEY_BYTES } from '@hypersync/consensus-kit';
 import { compareVersions, RESERVED, shadowKey, VALUE_BYTES, type Row } from './row.ts';
 import { find, type Tree } from './search-tree.ts';
 
+/** Whether two rows stand for the same write, even if one of them is a shadow row. */
 export function isSameWrite(a: Row | null | undefined, b: Row): boolean {
   return a?.author === b.author && a.sequence === b.sequence;
 }
 
+/** Orders the versions of a key so that the winner comes first. */
 export function latestFirst(a: Row, b: Row): number {
   return compareVersions(b, a) || b.sequence - a.sequence;
 }
 
+/** Wraps a version that has lost in a shadow row. */
 export function shadowOf(version: Row): Row {
   const writer = new ByteWriter().string(version.key).bool(version.kind === 'tombstone');
   return { ...version, key: shadowKey(version), kind: 'shadow', value: writer.bytes(version.value).finish() };

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { FrontierCut } from '@hypersync/consensus-kit';
+import { batchesOf } from '@hypersync/consensus-kit/leaderless';
 import type { ConvergentOp, Outcome } from '@hypersync/interface';
 import plugin, { decodeProof, verifyInclusion } from '../src/index.ts';
-import type { Row } from '../src/row.ts';
+import { messageCost, type Row } from '../src/row.ts';
 import { rootHash } from '../src/search-tree.ts';
-import { batches } from '../src/step-batch.ts';
 import { encodeMessage } from '../src/wire.ts';
 import { Cluster } from '@hypersync/testkit/replica-cluster';
 
@@ -277,7 +277,11 @@ describe('a member', () => {
       kind: 'value' as const,
       value: new Uint8Array(i === 2 ? 500 : 50),
     }));
-    expect([...batches(rows, 250)].map((batch) => batch.map((row) => row.sequence))).toEqual([[1, 2], [3], [4, 5]]);
+    expect([...batchesOf(rows, 250, messageCost)].map((batch) => batch.map((row) => row.sequence))).toEqual([
+      [1, 2],
+      [3],
+      [4, 5],
+    ]);
   });
 });
 

@@ -63,7 +63,7 @@ export function onSync(node: PaxosNode, from: NodeId, m: SyncMessage): void {
   const { length } = node.log;
   const inStep = sameBallot(node.accepted, m.ballot);
   if (inStep && length >= m.to) {
-    replyAccepted(node, from, false);
+    replyAccepted(node, from);
     return;
   }
   if (node.pull !== null && sameBallot(node.pull.ballot, m.ballot)) return;
@@ -85,7 +85,7 @@ export function onAccept(node: PaxosNode, from: NodeId, m: AcceptMessage): void 
     node.log.append(m.entries.slice(length - m.from));
     learnDecided(node, m.decided);
   }
-  replyAccepted(node, from, m.from > length);
+  replyAccepted(node, from, { gap: m.from > length });
 }
 
 export function onDecide(node: PaxosNode, m: DecideMessage): void {

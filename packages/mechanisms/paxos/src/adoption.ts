@@ -39,15 +39,16 @@ export function startSync(node: PaxosNode, peer: NodeId, progress: AcceptorProgr
   else if (sameBallot(promise.accepted, adopted.from)) from = Math.min(promise.length, adopted.length);
   progress.mode = 'sync';
   progress.sync = { from, to: node.log.length };
-  sendSync(node, peer, progress, true);
+  sendSync(node, peer, progress, 'first');
 }
 
 /**
  * Sends AcceptSync. The first one carries as many entries as fit, usually all of them. The acceptor fetches the rest.
  */
-export function sendSync(node: PaxosNode, peer: NodeId, { sync }: AcceptorProgress, first: boolean): void {
+export function sendSync(node: PaxosNode, peer: NodeId, { sync }: AcceptorProgress, attempt: 'first' | 'repeat'): void {
   const { from, to } = sync!;
   const { ballot } = node.leading!;
-  const entries = first && from >= node.log.base ? node.log.slice(from, to, node.settings.maxAcceptBytes) : [];
+  const entries =
+    attempt === 'first' && from >= node.log.base ? node.log.slice(from, to, node.settings.maxAcceptBytes) : [];
   send(node, peer, { type: 'sync', ballot, from, to, entries }, 'acceptor', 'bulk');
 }

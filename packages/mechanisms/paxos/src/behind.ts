@@ -6,8 +6,9 @@ import { send, type PaxosNode } from './node.ts';
 type LogSummary = Pick<PromiseMessage, 'accepted' | 'length'>;
 
 /**
- * Has a leader that is still fetching the log ask a peer with a more recent one to take over, because nothing is
- * decided meanwhile. It goes on fetching, in case no peer can. Each successor has a more recent log, so this ends.
+ * Lets a leader that is still fetching the log ask a peer with a more recent log to take over, because nothing is
+ * decided during the fetch. The leader goes on fetching, in case no peer can take over. Each successor has a more
+ * recent log than its predecessor, so the chain of takeovers ends.
  */
 export function yieldIfBehind(node: PaxosNode): void {
   const { leading, election, pull } = node;
@@ -19,9 +20,11 @@ export function yieldIfBehind(node: PaxosNode): void {
   if (successor !== undefined) send(node, successor, { type: 'take-over', ballot: leading.ballot }, 'none');
 }
 
-/** A few entries that were in flight are usually fetched sooner than another ballot begins. */
+/**
+ * Whether the fetch is worth a takeover. A few entries that were in flight arrive sooner than a new ballot can begin.
+ */
 function isFarBehind({ now, settings }: PaxosNode, { isSuccessor, promises }: LeaderState, pull: Pull): boolean {
-  // The leader that asked is always ahead, but may be about to stop.
+  // The previous leader, which asked this node to take over, is always ahead but may be about to stop.
   if (isSuccessor) return now - pull.startedAt >= settings.electionTimeout;
   const lacksDecided = promises.values().some(({ decided }) => decided > pull.from);
   return lacksDecided || now - pull.startedAt >= settings.heartbeatInterval;

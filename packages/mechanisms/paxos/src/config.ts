@@ -1,3 +1,4 @@
+import { integerProblems, withDefaults } from '@hypersync/consensus-kit';
 import type { ConfigProblem } from '@hypersync/interface';
 
 /** The validated configuration. Durations are in microseconds, and quorum sizes are member counts. */
@@ -18,108 +19,95 @@ export interface Settings {
   readonly retainedBytes: number;
 }
 
-interface Range {
-  readonly byDefault: number;
-  readonly low: number;
-  readonly high: number;
-  readonly reason: string;
-}
-
+const MICROS_PER_MS = 1_000;
 const KIB = 1024;
 const MIB = 1024 * KIB;
-/** Marks an unset quorum size, which is derived from the cluster size so that the two quorums intersect. */
-const UNSET = 0;
 
-const RANGES: Readonly<Record<string, Range>> = {
+/** These settings have no fixed default, because the two quorums must intersect at every cluster size. */
+const QUORUM_SIZES = {
   readQuorum: {
-    byDefault: UNSET,
-    low: 1,
-    high: 1024,
+    min: 1,
+    max: 1024,
     reason:
       'this many members must promise a ballot; the default is a majority, or the smallest size that intersects writeQuorum',
   },
   writeQuorum: {
-    byDefault: UNSET,
-    low: 1,
-    high: 1024,
+    min: 1,
+    max: 1024,
     reason:
       'this many members must accept an entry; the default is a majority, or the smallest size that intersects readQuorum',
   },
+};
+
+const SETTINGS = {
   electionTimeoutMs: {
-    byDefault: 500,
-    low: 10,
-    high: 60_000,
+    min: 10,
+    max: 60_000,
+    default: 500,
     reason: 'this is the length of an election round; a failed leader is replaced within four rounds',
   },
   heartbeatIntervalMs: {
-    byDefault: 100,
-    low: 1,
-    high: 10_000,
+    min: 1,
+    max: 10_000,
+    default: 100,
     reason: 'unanswered messages are resent at this interval, which should exceed a round trip plus an fsync',
   },
   proposalTimeoutMs: {
-    byDefault: 10_000,
-    low: 10,
-    high: 600_000,
+    min: 10,
+    max: 600_000,
+    default: 10_000,
     reason: 'after this time, a pending proposal ends as "unknown" and a pending read as "no-quorum"',
   },
   maxAcceptBytes: {
-    byDefault: 256 * KIB,
-    low: KIB,
-    high: 2 * MIB,
+    min: KIB,
+    max: 2 * MIB,
+    default: 256 * KIB,
     reason: 'a batch of entries plus one large entry must fit in a 4 MiB message',
   },
   maxInflightBytes: {
-    byDefault: 8 * MIB,
-    low: KIB,
-    high: 256 * MIB,
+    min: KIB,
+    max: 256 * MIB,
+    default: 8 * MIB,
     reason: 'this limits the unacknowledged bytes per follower',
   },
   maxUndecidedBytes: {
-    byDefault: 32 * MIB,
-    low: KIB,
-    high: 1024 * MIB,
+    min: KIB,
+    max: 1024 * MIB,
+    default: 32 * MIB,
     reason: 'above this size, the leader rejects proposals as "overloaded", which bounds its log when it has no quorum',
   },
   maxPending: {
-    byDefault: 4096,
-    low: 1,
-    high: 65_536,
+    min: 1,
+    max: 65_536,
+    default: 4096,
     reason:
       'this limits pending proposals, and separately pending reads, per node; further ones are rejected as "overloaded"',
   },
   snapshotChunkBytes: {
-    byDefault: 256 * KIB,
-    low: 16,
-    high: 2 * MIB,
+    min: 16,
+    max: 2 * MIB,
+    default: 256 * KIB,
     reason: 'a snapshot chunk must fit in a 4 MiB message',
   },
   maxSnapshotBytes: {
-    byDefault: 256 * MIB,
-    low: KIB,
-    high: 1024 * MIB,
+    min: KIB,
+    max: 1024 * MIB,
+    default: 256 * MIB,
     reason: 'a member buffers a whole snapshot in memory; if the state is larger than this, the log is not compacted',
   },
   retainedBytes: {
-    byDefault: 4 * MIB,
-    low: 0,
-    high: 256 * MIB,
+    min: 0,
+    max: 256 * MIB,
+    default: 4 * MIB,
     reason: 'this much log is kept after compaction, so that a slightly lagging member needs no snapshot',
   },
 };
 
-const RATIO = 3;
+const MIN_HEARTBEATS_PER_ROUND = 3;
 
 /** Returns a problem for each unknown, mistyped or out-of-range key, and for conflicts such as disjoint quorums. */
 export function validateConfig(config: Readonly<Record<string, unknown>>, nodes: number): readonly ConfigProblem[] {
-  const problems: ConfigProblem[] = [];
-  for (const key of Object.keys(config)) {
-    const range = Object.hasOwn(RANGES, key) ? RANGES[key] : undefined;
-    if (range === undefined)
-      problems.push({ key, allowed: Object.keys(RANGES).join(', '), reason: 'Paxos has no such setting' });
-    else if (!isWithin(config[key], range))
-      problems.push({ key, allowed: `an integer from ${range.low} to ${range.high}`, reason: range.reason });
-  }
+  const problems = integerProblems({ ...QUORUM_SIZES, ...SETTINGS }, config);
   if (!Number.isInteger(nodes) || nodes < 1)
     problems.push({ key: 'nodes', allowed: 'at least 1', reason: 'a cluster needs at least one acceptor' });
   return problems.length > 0 ? problems : validateCombination(readSettings(config, nodes), nodes);
@@ -128,19 +116,19 @@ export function validateConfig(config: Readonly<Record<string, unknown>>, nodes:
 function validateCombination(settings: Settings, nodes: number): readonly ConfigProblem[] {
   const problems: ConfigProblem[] = [];
   const { readQuorum, writeQuorum } = settings;
-  for (const [key, size] of Object.entries({ readQuorum, writeQuorum }))
-    if (size < 1 || size > nodes)
-      problems.push({ key, allowed: `1 to ${nodes}, the number of members`, reason: RANGES[key]!.reason });
+  for (const key of ['readQuorum', 'writeQuorum'] as const)
+    if (settings[key] < 1 || settings[key] > nodes)
+      problems.push({ key, allowed: `1 to ${nodes}, the number of members`, reason: QUORUM_SIZES[key].reason });
   if (readQuorum + writeQuorum <= nodes)
     problems.push({
       key: 'readQuorum',
       allowed: `readQuorum + writeQuorum above ${nodes}`,
       reason: 'every read quorum must intersect every write quorum, or a new leader could lose decided entries',
     });
-  if (settings.electionTimeout < RATIO * settings.heartbeatInterval)
+  if (settings.electionTimeout < MIN_HEARTBEATS_PER_ROUND * settings.heartbeatInterval)
     problems.push({
       key: 'electionTimeoutMs',
-      allowed: `at least ${RATIO} times heartbeatIntervalMs`,
+      allowed: `at least ${MIN_HEARTBEATS_PER_ROUND} times heartbeatIntervalMs`,
       reason: 'a lost heartbeat must be resent within the same election round',
     });
   return problems;
@@ -148,27 +136,16 @@ function validateCombination(settings: Settings, nodes: number): readonly Config
 
 /** Applies defaults and converts milliseconds to microseconds. `config` must have passed `validateConfig`. */
 export function readSettings(config: Readonly<Record<string, unknown>>, nodes: number): Settings {
-  const value = (key: string): number => (config[key] as number | undefined) ?? RANGES[key]!.byDefault;
-  const quorum = (key: string, other: string): number => {
-    if (value(key) !== UNSET) return value(key);
-    return value(other) === UNSET ? Math.floor(nodes / 2) + 1 : Math.max(1, nodes + 1 - value(other));
-  };
+  const { electionTimeoutMs, heartbeatIntervalMs, proposalTimeoutMs, ...sizes } = withDefaults(SETTINGS, config);
+  const { readQuorum: read, writeQuorum: write } = config;
+  const intersecting = (other: unknown): number =>
+    typeof other === 'number' ? Math.max(1, nodes + 1 - other) : Math.floor(nodes / 2) + 1;
   return {
-    readQuorum: quorum('readQuorum', 'writeQuorum'),
-    writeQuorum: quorum('writeQuorum', 'readQuorum'),
-    electionTimeout: value('electionTimeoutMs') * 1000,
-    heartbeatInterval: value('heartbeatIntervalMs') * 1000,
-    proposalTimeout: value('proposalTimeoutMs') * 1000,
-    maxAcceptBytes: value('maxAcceptBytes'),
-    maxInflightBytes: value('maxInflightBytes'),
-    maxUndecidedBytes: value('maxUndecidedBytes'),
-    maxPending: value('maxPending'),
-    snapshotChunkBytes: value('snapshotChunkBytes'),
-    maxSnapshotBytes: value('maxSnapshotBytes'),
-    retainedBytes: value('retainedBytes'),
+    readQuorum: typeof read === 'number' ? read : intersecting(write),
+    writeQuorum: typeof write === 'number' ? write : intersecting(read),
+    electionTimeout: electionTimeoutMs * MICROS_PER_MS,
+    heartbeatInterval: heartbeatIntervalMs * MICROS_PER_MS,
+    proposalTimeout: proposalTimeoutMs * MICROS_PER_MS,
+    ...sizes,
   };
-}
-
-function isWithin(value: unknown, range: Range): boolean {
-  return typeof value === 'number' && Number.isInteger(value) && value >= range.low && value <= range.high;
 }

@@ -1,3 +1,4 @@
+/** @file Ballot Leader Election. `Election` in node-types.ts describes the algorithm and its state. */
 import { SUSPECT_PHI, type NodeId } from '@hypersync/interface';
 import { compareBallots, NO_BALLOT, sameBallot, type Ballot } from './ballot.ts';
 import { progressOf } from './leader-log.ts';
@@ -9,6 +10,7 @@ import { send, stepDown, type PaxosNode } from './node.ts';
 /** A node with up to this many peers polls all of them in every round. */
 const FEW_PEERS = 6;
 
+/** Ends the round, or polls all peers if the leader has not answered a poll of the leader alone. */
 export function onElectionTimer(node: PaxosNode): void {
   if (node.election.polls === 'leader') continueRound(node, 'all');
   else endRound(node);
@@ -28,8 +30,8 @@ function endRound(node: PaxosNode): void {
 }
 
 /**
- * Returns whether this node follows a quorum-connected leader, knows no higher ballot and could take over. It then has
- * no use for the ballots of the other peers, because one that elects a higher ballot sends a Prepare.
+ * Whether this node follows a quorum-connected leader, knows no higher ballot and could take over. Such a node need not
+ * poll its other peers, because a peer that leads a higher ballot announces itself with a Prepare.
  */
 function isSettled(node: PaxosNode): boolean {
   const { election, promise } = node;
@@ -60,7 +62,10 @@ function expectedReplies({ election, peers, settings }: PaxosNode): number {
   return Math.max(present, settings.readQuorum - 1, settings.writeQuorum - 1);
 }
 
-/** Clients are waiting for a later epoch's first leader, and a peer may be down or still be fetching the state. */
+/**
+ * Records whether the host suspects a peer before the first election of a later epoch. Clients are waiting then, so the
+ * round does not wait for a peer that is down or is still fetching the state.
+ */
 function setAbsent(node: PaxosNode, peer: NodeId, isAbsent: boolean): void {
   const { election } = node;
   election.absent = node.peers.filter((id) => (id === peer ? isAbsent : election.absent?.includes(id)));
@@ -78,7 +83,7 @@ function evaluate(node: PaxosNode): void {
   if (heard !== null && heard.pid !== node.self && !election.replies.has(heard.pid)) node.following = null;
 }
 
-/** Whether this node stands for election. One that is behind does so only if no peer with a more recent log can. */
+/** Whether this node stands for election. A node that is behind stands only if no peer with a more recent log can. */
 export function isCandidate({ connected, fit, ahead, candidates }: Election): boolean {
   return connected && fit && !ahead.some((peer) => candidates.includes(peer));
 }
@@ -136,8 +141,8 @@ function leadAbove(node: PaxosNode, ballot: Ballot): void {
 }
 
 /**
- * Succeeds the leader of `ballot` at its request. A node that misses that leader before it hears of this one raises its
- * ballot by one, so this skips a number to stay ahead of it.
+ * Succeeds the leader of `ballot` at that leader's request. A node that misses the old leader before it hears of the
+ * new leader raises its ballot by one, so the new ballot skips a number to stay ahead.
  */
 export function takeOver(node: PaxosNode, ballot: Ballot): void {
   leadAbove(node, { ...ballot, n: ballot.n + 1 });

@@ -1,3 +1,4 @@
+/** @file Leadership transfer. See `Handover`. */
 import type { Input, NodeId, Ticket } from '@hypersync/interface';
 import { sameBallot, type Ballot } from './ballot.ts';
 import { decisionsOf } from './delivery.ts';
@@ -30,7 +31,10 @@ export function askSuccessor(node: PaxosNode): void {
   send(node, successor, { type: 'take-over', ballot: leading.ballot }, 'none');
 }
 
-/** Handles the leader's request to take over. It counts only while its ballot is the promised one, so only once. */
+/**
+ * Handles the leader's request to take over. The request counts only while its ballot is the promised ballot, so a
+ * duplicate has no effect.
+ */
 export function onTakeOver(node: PaxosNode, from: NodeId, ballot: Ballot): void {
   if (ballot.pid === from && sameBallot(ballot, node.promise) && isCandidate(node.election)) takeOver(node, ballot);
 }

@@ -5,6 +5,7 @@ import { operationKey, sizeOfEntry, type Entry, type OperationId } from './entry
 import type { AcceptorProgress, LeaderState } from './node-types.ts';
 import type { PaxosNode } from './node.ts';
 
+/** Returns the replication state of acceptor `from`, or null unless this node leads `ballot`. */
 export function progressOf(node: PaxosNode, from: NodeId, ballot: Ballot): AcceptorProgress | null {
   const { leading } = node;
   return leading !== null && sameBallot(leading.ballot, ballot) ? (leading.acceptors.get(from) ?? null) : null;
@@ -18,6 +19,7 @@ export function appendOwn(node: PaxosNode, entry: Entry): void {
   trackEntry(leading, entry);
 }
 
+/** Records that the leader's log holds this stop sign or client operation. */
 export function trackEntry(leading: LeaderState, entry: Entry): void {
   if (entry.kind === 'stop') leading.stopInLog = true;
   if (entry.session !== 0) leading.undelivered.add(operationKey(entry));

@@ -120,7 +120,7 @@ export function replicate(node: PaxosNode): void {
 function resync(node: PaxosNode, peer: NodeId, progress: AcceptorProgress): void {
   progress.mode = 'sync';
   progress.sync = { from: progress.acked, to: node.log.length };
-  sendSync(node, peer, progress, true);
+  sendSync(node, peer, progress, 'first');
 }
 
 function sendMissingEntries(node: PaxosNode, peer: NodeId, progress: AcceptorProgress): void {
@@ -156,7 +156,7 @@ export function leaderTick(node: PaxosNode): void {
   if (leading === null) return;
   for (const [peer, progress] of leading.acceptors) {
     if (progress.mode === 'promise') send(node, peer, { type: 'prepare', ballot: leading.ballot }, 'acceptor');
-    else if (progress.mode === 'sync') sendSync(node, peer, progress, false);
+    else if (progress.mode === 'sync') sendSync(node, peer, progress, 'repeat');
     else {
       if (progress.sent > progress.acked && progress.acked === progress.ackedAtTick)
         sendAccept(node, peer, progress, []);

@@ -105,6 +105,7 @@ export interface AcceptorProgress {
   ackedAtTick: number;
   /** Position and time of the last resend after a reported gap, so that one loss causes only one resend. */
   rewound: { readonly length: number; readonly at: Micros } | null;
+  /** The decided index that the acceptor was last sent. */
   told: number;
   /** Latest read confirmation round that the acceptor acknowledged in this ballot. */
   round: number;
@@ -135,7 +136,7 @@ export interface LeaderState {
   /** Whether a write quorum has accepted the initial log. After that, lower ballots can decide nothing outside it. */
   opened: boolean;
   round: number;
-  /** Reads awaiting confirmation, keyed by origin, incarnation and read ID. */
+  /** Reads awaiting confirmation, keyed by origin, run number and read ID. */
   readonly reads: Map<string, LeaderRead>;
   readonly seen: Map<NodeId, SeenForwards>;
   undecidedBytes: number;

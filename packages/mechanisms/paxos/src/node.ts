@@ -18,7 +18,7 @@ import type { Election, Handover, LeaderState, PendingRead, Proposal, Pull, Serv
 import { putAcceptor, putNumber, putSnapshot, restore, type Snapshot } from './storage.ts';
 
 /**
- * What must be durable before a message is sent: nothing, the incarnation number (`boot`), also the promised and
+ * What must be durable before a message is sent: nothing, the run number (`boot`), also the promised and
  * accepted ballots (`acceptor`), or all writes so far.
  */
 export type Gate = 'none' | 'boot' | 'acceptor' | 'all';
@@ -29,7 +29,9 @@ export interface PaxosNode {
   readonly peers: readonly NodeId[];
   readonly epoch: Epoch;
   readonly settings: Settings;
+  /** The run number: a durable count of this node's starts, from 1. */
   readonly boot: number;
+  /** The last decision that the application had applied when this run started. */
   readonly applied: number;
   readonly fx: EffectsBuilder<'total-order'>;
 
@@ -87,6 +89,7 @@ export interface PaxosNode {
   outbox: { readonly to: Send['to']; readonly bytes: Uint8Array; readonly lane: Lane; readonly gate: Gate }[];
 }
 
+/** Creates a node from its durable state, and starts a new run. */
 export function createNode(init: MechanismInit, image: DurableImage): PaxosNode {
   const restored = restore(image);
   const { promise, accepted, decided, log, snapshot, sessions } = restored;
@@ -110,7 +113,7 @@ export function createNode(init: MechanismInit, image: DurableImage): PaxosNode 
     delivered: snapshot.index,
     sealedAt: 0,
     installWanted: snapshot.index > init.applied,
-    // A former leader then raises its ballot after the first round, unless another node has succeeded it.
+    // With -1, a former leader raises its ballot after the first round, unless another node has succeeded it.
     promisedInRound: promise.pid === init.self ? -1 : 0,
     opened: null,
     election: initialElection(init.self, promise, init.now),
@@ -137,10 +140,12 @@ export function createNode(init: MechanismInit, image: DurableImage): PaxosNode 
   };
 }
 
+/** Queues a message, which leaves once the writes that `gate` names are durable. */
 export function send(node: PaxosNode, to: Send['to'], message: Message, gate: Gate, lane: Lane = 'control'): void {
   node.outbox.push({ to, bytes: encodeMessage(node.epoch, message), lane, gate });
 }
 
+/** Promises a ballot, and marks the promise to be persisted in this step. */
 export function promiseTo(node: PaxosNode, ballot: Ballot): void {
   if (sameBallot(node.promise, ballot)) return;
   invariant(compareBallots(ballot, node.promise) > 0, 'a promise never falls', { from: node.promise.n, to: ballot.n });
@@ -149,6 +154,7 @@ export function promiseTo(node: PaxosNode, ballot: Ballot): void {
   node.acceptorDirty = true;
 }
 
+/** Raises the decided index. */
 export function decide(node: PaxosNode, decided: number): void {
   if (decided <= node.decided) return;
   node.decided = decided;
@@ -213,8 +219,9 @@ export function isAcceptorDurable(node: PaxosNode): boolean {
   return !node.acceptorDirty && node.acceptorToken <= node.fx.durable;
 }
 
+/** Returns the state of Ballot Leader Election at the start of a run. */
 export function initialElection(self: NodeId, promise: Ballot, now: Micros): Election {
-  // This ballot counts as elected already, so the node never leads it again. The previous incarnation may have sent
+  // This ballot counts as elected already, so the node never leads it again. The previous run may have sent
   // entries that it did not persist.
   const n = promise.pid === self ? promise.n : 0;
   return {
@@ -251,6 +258,7 @@ export function declineLeadership(node: PaxosNode): void {
   stepDown(node);
 }
 
-export function replyAccepted(node: PaxosNode, to: NodeId, gap: boolean): void {
+/** Acknowledges the local log once it is durable. `gap` reports a batch that arrived out of order. */
+export function replyAccepted(node: PaxosNode, to: NodeId, { gap } = { gap: false }): void {
   send(node, to, { type: 'accepted', ballot: node.accepted, length: node.log.length, gap }, 'all');
 }

@@ -1,3 +1,4 @@
+/** @file Client proposals, from their arrival at any node until they are decided, are rejected or time out. */
 import type { Input, Lane, NodeId, RejectReason } from '@hypersync/interface';
 import { compareBallots, sameBallot, type Ballot } from './ballot.ts';
 import { encodeStopSign, MAX_VALUE, operationKey, type Entry, type OperationId } from './entry.ts';
@@ -7,6 +8,8 @@ import type { LeaderState, Proposal, SeenForwards } from './node-types.ts';
 import { send, type PaxosNode } from './node.ts';
 
 const MAX_STOP_METADATA = 65_536;
+/** A larger value is forwarded on the bulk lane. */
+const MAX_CONTROL_VALUE = 1024;
 
 export function onPropose(node: PaxosNode, input: Extract<Input<'total-order'>, { t: 'propose' }>): void {
   const { ticket, op, session, sequence } = input;
@@ -68,7 +71,7 @@ function submit(node: PaxosNode, proposal: Proposal): void {
   }
 }
 
-/** Forwards a proposal to the leader once the incarnation number is durable. Otherwise a restart could reuse it. */
+/** Forwards a proposal to the leader once the run number is durable. Otherwise a restart could reuse it. */
 function forward(node: PaxosNode, proposal: Proposal): void {
   const { boot } = node;
   const { kind, serial, session, sequence, value, ballot } = proposal;
@@ -82,6 +85,7 @@ export function submitQueued(node: PaxosNode): void {
   for (const proposal of node.proposals.values()) if (proposal.ballot === null) submit(node, proposal);
 }
 
+/** Forwards the proposals again that the leader has not acknowledged. */
 export function resendForwards(node: PaxosNode): void {
   const { following, leading } = node;
   if (following === null || leading !== null) return;
@@ -98,7 +102,7 @@ function mayBeInTransit({ now, settings }: PaxosNode, { value, sentAt }: Proposa
 }
 
 function laneOf(value: Uint8Array): Lane {
-  return value.length > 1024 ? 'bulk' : 'control';
+  return value.length > MAX_CONTROL_VALUE ? 'bulk' : 'control';
 }
 
 function rejectionReason(

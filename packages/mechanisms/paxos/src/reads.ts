@@ -1,3 +1,4 @@
+/** @file Linearizable reads, which the leader confirms with a write quorum instead of logging them. */
 import type { Input, NodeId, Ticket } from '@hypersync/interface';
 import { decisionsOf } from './delivery.ts';
 import { progressOf } from './leader-log.ts';

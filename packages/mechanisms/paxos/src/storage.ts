@@ -26,8 +26,9 @@ export interface Acceptor {
   readonly decided: number;
 }
 
+/** The decoded records of a node. */
 export interface Restored extends Acceptor {
-  /** Number of previous incarnations. */
+  /** Number of previous runs. */
   readonly boot: number;
   readonly snapshot: Snapshot;
   readonly sessions: Sessions;
@@ -53,6 +54,7 @@ export function putSnapshot(snapshot: Snapshot): StoreOp {
   return { op: 'put', key: 'snapshot', value: writer.finish() };
 }
 
+/** Encodes a snapshot: the client sessions up to `index`, and the application's state. */
 export function encodePayload(sessions: Sessions, index: number, state: Uint8Array): Uint8Array {
   const head = new ByteWriter(256);
   sessions.write(head, index);

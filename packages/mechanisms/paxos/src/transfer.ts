@@ -1,3 +1,7 @@
+/**
+ * @file Downloads of a ballot's initial log or of a snapshot (see `Pull`), compaction, and the choice of the log to
+ * adopt.
+ */
 import { ByteWriter, invariant } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { adopt } from './adoption.ts';
@@ -166,7 +170,7 @@ function complete(node: PaxosNode, pull: Pull): void {
   else replace(node, pull);
   const { leading } = node;
   if (leading !== null) adopt(node, leading);
-  else replyAccepted(node, pull.peer, false);
+  else replyAccepted(node, pull.peer);
 }
 
 /** Installs the initial log of a new ballot, replacing the local entries after `from`. */

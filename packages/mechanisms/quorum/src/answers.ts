@@ -7,11 +7,12 @@ import { UNWRITTEN, type Register } from './register.ts';
 
 type Asked = Pick<Operation, 'ticket' | 'key' | 'answer'>;
 
+/** Returns the position of a register. Without a key, it is the position of a request that spans several keys. */
 export function positionOf(node: QuorumNode, key = '', { tag }: Register = UNWRITTEN): Position<'register'> {
   return { class: 'register', epoch: node.epoch, key, ts: tag.ts, writer: tag.writer };
 }
 
-/** A delete that finds no value ends as a read. */
+/** Answers a read. A delete that finds no value is answered here too, because it ends as a read. */
 export function answerRead(node: QuorumNode, { ticket, key, answer }: Asked, register: Register): void {
   const found = valueOf(node, key, register);
   const values = found === undefined ? [] : [found];
@@ -24,23 +25,27 @@ export function answerRead(node: QuorumNode, { ticket, key, answer }: Asked, reg
   node.fx.resolve(ticket, { kind: 'result', position, result });
 }
 
+/** Answers a write that a write quorum has stored. */
 export function answerWrite(node: QuorumNode, { ticket, answer }: Asked, position: Position<'register'>): void {
-  if (answer === 'import') countImported(node, ticket, false);
+  if (answer === 'import') countImported(node, ticket, 'stored');
   else if (answer === 'plain') node.fx.resolve(ticket, { kind: 'committed', position });
   else node.fx.resolve(ticket, { kind: 'result', position, result: { type: 'delete', deleted: true } });
 }
 
-/** A write in its store phase may still take effect, so its outcome is `unknown`. */
+/** Answers a failed operation. A write in its store phase may still take effect, so its outcome is `unknown`. */
 export function answerFailure(node: QuorumNode, operation: Operation, reason: Rejection): void {
-  if (operation.answer === 'import') return countImported(node, operation.ticket, true);
+  if (operation.answer === 'import') return countImported(node, operation.ticket, 'failed');
   if (operation.kind === 'write' && operation.phase === 'store') node.fx.resolve(operation.ticket, { kind: 'unknown' });
   else node.fx.reject(operation.ticket, reason);
 }
 
-/** If one write of an import fails, the others may have taken effect. */
-function countImported(node: QuorumNode, ticket: Ticket, fails: boolean): void {
+/**
+ * Counts one finished write of an import, and answers the import after its last write. If any write has failed, the
+ * outcome is `unknown`, because the other writes may have taken effect.
+ */
+function countImported(node: QuorumNode, ticket: Ticket, result: 'stored' | 'failed'): void {
   const before = node.imports.get(ticket)!;
-  const hasFailed = before.hasFailed || fails;
+  const hasFailed = before.hasFailed || result === 'failed';
   if (before.left > 1) return void node.imports.set(ticket, { left: before.left - 1, hasFailed });
 
   node.imports.delete(ticket);

@@ -1,5 +1,5 @@
 import type { ConfigProblem, NodeId } from '@hypersync/interface';
-import type { WeightTable } from '@hypersync/consensus-kit';
+import { integerProblems, withDefaults, type WeightTable } from '@hypersync/consensus-kit';
 
 /**
  * The validated configuration. Times are in microseconds. Quorums are percentages of the weight; null is a majority.
@@ -19,100 +19,85 @@ export interface Settings {
   readonly faultyStores: number;
 }
 
-interface Range {
-  readonly byDefault: number | null;
-  readonly low: number;
-  readonly high: number;
-  readonly reason: string;
-}
-
+const MICROS_PER_MS = 1_000;
 export const DEFAULT_MAX_KEYS = 1_048_576;
 export const DEFAULT_MAX_BYTES = 268_435_456;
 
-const RANGES: Readonly<Record<string, Range>> = {
+/** These settings have no fixed default. If neither is set, both quorums are majorities. */
+const QUORUM_SHARES = {
   readPercent: {
-    byDefault: null,
-    low: 1,
-    high: 100,
+    min: 1,
+    max: 100,
     reason: 'a read quorum is this share of the total weight; the default is a majority, or 101 minus writePercent',
   },
   writePercent: {
-    byDefault: null,
-    low: 1,
-    high: 100,
+    min: 1,
+    max: 100,
     reason: 'a write quorum is this share of the total weight; the default is a majority, or 101 minus readPercent',
   },
+};
+
+const SETTINGS = {
   operationTimeoutMs: {
-    byDefault: 10_000,
-    low: 10,
-    high: 600_000,
+    min: 10,
+    max: 600_000,
+    default: 10_000,
     reason: 'an operation that reaches no quorum fails after this time',
   },
   retransmitMs: {
-    byDefault: 100,
-    low: 1,
-    high: 10_000,
+    min: 1,
+    max: 10_000,
+    default: 100,
     reason: 'unanswered requests are resent at this interval, which should exceed a round trip plus an fsync',
   },
   sealGraceMs: {
-    byDefault: 2000,
-    low: 0,
-    high: 60_000,
+    min: 0,
+    max: 60_000,
+    default: 2000,
     reason:
       'the end of an epoch waits this long for slow but reachable members after enough members have sent their registers',
   },
   maxPending: {
-    byDefault: 4096,
-    low: 1,
-    high: 65_536,
+    min: 1,
+    max: 65_536,
+    default: 4096,
     reason: 'a node keeps this many operations open and rejects further ones as "overloaded"',
   },
   repairIntervalMs: {
-    byDefault: 1000,
-    low: 10,
-    high: 600_000,
+    min: 10,
+    max: 600_000,
+    default: 1000,
     reason: 'members that missed a write are repaired at this interval',
   },
   maxHints: {
-    byDefault: 4096,
-    low: 0,
-    high: 1_048_576,
+    min: 0,
+    max: 1_048_576,
+    default: 4096,
     reason: 'this many keys are tracked for hinted repair; further keys are repaired only by reads',
   },
   maxKeys: {
-    byDefault: DEFAULT_MAX_KEYS,
-    low: 1,
-    high: 16_777_216,
+    min: 1,
+    max: 16_777_216,
+    default: DEFAULT_MAX_KEYS,
     reason: 'a replica holds this many registers; writes of further keys are rejected as "overloaded"',
   },
   maxBytes: {
-    byDefault: DEFAULT_MAX_BYTES,
-    low: 1024,
-    high: 68_719_476_736,
+    min: 1024,
+    max: 68_719_476_736,
+    default: DEFAULT_MAX_BYTES,
     reason: 'a replica holds this many bytes in memory; writes that need more are rejected as "overloaded"',
   },
   faultyStores: {
-    byDefault: 0,
-    low: 0,
-    high: 341,
+    min: 0,
+    max: 341,
+    default: 0,
     reason: 'this many Byzantine replicas are tolerated by signing values and enlarging quorums',
   },
 };
 
 /** Returns a problem for each unknown, mistyped or out-of-range key, and for quorums that might not intersect. */
 export function validateConfig(config: Readonly<Record<string, unknown>>, nodes: number): readonly ConfigProblem[] {
-  const problems: ConfigProblem[] = [];
-  for (const key of Object.keys(config)) {
-    const range = Object.hasOwn(RANGES, key) ? RANGES[key] : undefined;
-    if (range === undefined)
-      problems.push({
-        key,
-        allowed: Object.keys(RANGES).join(', '),
-        reason: 'the quorum mechanism has no such setting',
-      });
-    else if (!isWithin(config[key], range))
-      problems.push({ key, allowed: `an integer from ${range.low} to ${range.high}`, reason: range.reason });
-  }
+  const problems = integerProblems({ ...QUORUM_SHARES, ...SETTINGS }, config);
   if (!Number.isInteger(nodes) || nodes < 1)
     problems.push({ key: 'nodes', allowed: 'at least 1', reason: 'a cluster needs at least one replica' });
   if (problems.length > 0) return problems;
@@ -141,28 +126,18 @@ export function validateConfig(config: Readonly<Record<string, unknown>>, nodes:
 
 /** Applies defaults. If only one quorum share is set, the other is the smallest that guarantees intersection. */
 export function readSettings(config: Readonly<Record<string, unknown>>): Settings {
-  const value = (key: string): number => (config[key] as number | undefined) ?? RANGES[key]!.byDefault!;
-  const share = (key: string, other: string): number | null => {
-    if (config[key] !== undefined) return config[key] as number;
-    return config[other] === undefined ? null : 101 - (config[other] as number);
-  };
+  const { operationTimeoutMs, retransmitMs, sealGraceMs, repairIntervalMs, ...limits } = withDefaults(SETTINGS, config);
+  const { readPercent: read, writePercent: write } = config;
+  const intersecting = (other: unknown): number | null => (typeof other === 'number' ? 101 - other : null);
   return {
-    readPercent: share('readPercent', 'writePercent'),
-    writePercent: share('writePercent', 'readPercent'),
-    operationTimeout: value('operationTimeoutMs') * 1000,
-    retransmit: value('retransmitMs') * 1000,
-    sealGrace: value('sealGraceMs') * 1000,
-    maxPending: value('maxPending'),
-    repairInterval: value('repairIntervalMs') * 1000,
-    maxHints: value('maxHints'),
-    maxKeys: value('maxKeys'),
-    maxBytes: value('maxBytes'),
-    faultyStores: value('faultyStores'),
+    readPercent: typeof read === 'number' ? read : intersecting(write),
+    writePercent: typeof write === 'number' ? write : intersecting(read),
+    operationTimeout: operationTimeoutMs * MICROS_PER_MS,
+    retransmit: retransmitMs * MICROS_PER_MS,
+    sealGrace: sealGraceMs * MICROS_PER_MS,
+    repairInterval: repairIntervalMs * MICROS_PER_MS,
+    ...limits,
   };
-}
-
-function isWithin(value: unknown, range: Range): boolean {
-  return typeof value === 'number' && Number.isInteger(value) && value >= range.low && value <= range.high;
 }
 
 /** Quorum predicates for weighted voting (Gifford 1979), in exact integer arithmetic. */
@@ -180,6 +155,7 @@ export function canServe(quorums: Quorums, ids: readonly NodeId[]): boolean {
 
 type QuorumSettings = Pick<Settings, 'readPercent' | 'writePercent' | 'faultyStores'>;
 
+/** Returns the quorum predicates for these members and settings. */
 export function quorumsOf(table: WeightTable, settings: QuorumSettings): Quorums {
   if (settings.faultyStores > 0) return disseminationQuorums(table, settings.faultyStores);
   const enough = (percent: number | null, weight: number): boolean =>

@@ -13,8 +13,8 @@ import {
 } from './register.ts';
 
 /**
- * A message between members. `boot` and `id` identify the requester's incarnation and operation, so that replies to
- * other operations or earlier incarnations are ignored.
+ * A message between members. `boot` and `id` identify the requester's run and operation, so that replies to
+ * other operations or earlier runs are ignored.
  */
 export type Message =
   /** `size` is the size in bytes of the value to write, or 0 for a read. */

@@ -37,6 +37,7 @@ import { signedValues, type SignedValues } from './signed-values.ts';
 /** The write that must be durable before a message is sent: none, the boot record, this step's batch or a token. */
 export type Gate = 'none' | 'boot' | 'step' | Token;
 
+/** The complete state of a member. The other modules of this package are functions that update it. */
 export interface QuorumNode {
   readonly self: NodeId;
   readonly peers: readonly NodeId[];
@@ -47,6 +48,7 @@ export interface QuorumNode {
   readonly hasDeletes: boolean;
   /** Whether requests for the final registers describe this replica's own. */
   readonly sendsRanges: boolean;
+  /** The run number: a durable count of this node's starts, from 1. */
   readonly boot: number;
   readonly signed: SignedValues;
   readonly fx: EffectsBuilder<'register'>;
@@ -65,7 +67,7 @@ export interface QuorumNode {
   volatile: Map<string, Token>;
   /** The last durable value of each register with a pending write. */
   settled: Map<string, Register>;
-  /** Persisted upper bound of every `ts` that this node has issued, in any incarnation. */
+  /** Persisted upper bound of every `ts` that this node has issued, in any run. */
   ceiling: number;
   /** The ceiling at startup, or the `ts` of a collected tombstone. This node issues only larger timestamps. */
   floor: number;
@@ -135,6 +137,7 @@ export interface QuorumNode {
   outbox: { readonly to: Send['to']; readonly bytes: Uint8Array; readonly lane: Lane; readonly gate: Gate }[];
 }
 
+/** Creates a member from its durable state, and starts a new run. */
 export function createNode(init: MechanismInit, image: DurableImage): QuorumNode {
   const restored = restore(image);
   const settings = readSettings(init.config);
@@ -230,6 +233,7 @@ export function registerOf(node: QuorumNode, key: string): Register {
 /** Approximate bytes per register for its tag and map entries. */
 const KEY_OVERHEAD = 128;
 
+/** Returns what these registers count toward `maxBytes`. */
 export function bytesOf(registers: Iterable<readonly [string, Pick<Register, 'value'>]>): number {
   let bytes = 0;
   for (const [key, { value }] of registers) bytes += KEY_OVERHEAD + key.length + value.length;
@@ -296,6 +300,7 @@ export function gateOfAll(node: QuorumNode): Gate {
   return isWriting ? 'step' : node.lastToken;
 }
 
+/** Queues a message, which leaves once the write that `gate` names is durable. */
 export function send(node: QuorumNode, to: Send['to'], message: Message, gate: Gate, lane: Lane = 'control'): void {
   node.outbox.push({ to, bytes: encodeMessage(node.epoch, message), lane, gate });
 }
@@ -322,8 +327,9 @@ export function flush(node: QuorumNode): void {
     node.bootDirty = node.ceilingDirty = node.claimDirty = node.frozenDirty = node.fencesDirty = false;
     node.dirty.clear();
   }
+  const tokens = { none: 0, boot: node.bootToken, step: token };
   for (const { to, bytes, lane, gate } of node.outbox) {
-    const needed = gate === 'none' ? 0 : gate === 'boot' ? node.bootToken : gate === 'step' ? token : gate;
+    const needed = typeof gate === 'string' ? tokens[gate] : gate;
     node.fx.send(to, bytes, { lane, after: needed });
   }
   node.outbox = [];

@@ -1,3 +1,4 @@
+/** @file Reads and writes of single registers: the coordinator's two phases, and the replica's answers to them. */
 import { invariant, validateKey, type Authored, type Rejection } from '@hypersync/consensus-kit';
 import type { Input, NodeId, RejectReason, Token } from '@hypersync/interface';
 import { answerFailure, answerRead, answerWrite, positionOf } from './answers.ts';
@@ -29,7 +30,10 @@ import {
 import { leaveHint, onRepaired } from './repair.ts';
 import { statementOf, type OwnWrite } from './signed-values.ts';
 
-const RESERVED = 4096;
+/** The number of timestamps that one disk write reserves. */
+const RESERVED_TIMESTAMPS = 4096;
+/** A larger value travels on the bulk lane. */
+const MAX_CONTROL_VALUE = 1024;
 
 export function onPropose(node: QuorumNode, input: Extract<Input<'register'>, { t: 'propose' }>): void {
   const { ticket, op, session, sequence } = input;
@@ -89,7 +93,7 @@ function transmit(node: QuorumNode, operation: Operation): void {
       ? { type: 'query', boot: node.boot, id, key, size: operation.value.length }
       : { type: 'store', boot: node.boot, id, key, register: chosen };
   const gate = chosen === null || operation.kind === 'read' ? 'boot' : writeGate(node);
-  const lane = chosen !== null && chosen.value.length > 1024 ? 'bulk' : 'control';
+  const lane = chosen !== null && chosen.value.length > MAX_CONTROL_VALUE ? 'bulk' : 'control';
   const answered = chosen === null ? operation.replies : operation.stored;
   if (answered.size === 0) send(node, 'all', message, gate, lane);
   else for (const peer of node.peers) if (!answered.has(peer)) send(node, peer, message, gate, lane);
@@ -210,12 +214,12 @@ function largest(registers: Iterable<Register>): Register {
 
 /**
  * Issues a timestamp greater than `above`. A node must never use one tag for two writes, even across a crash, so it
- * reserves timestamps on disk in blocks, and each incarnation starts above all earlier blocks.
+ * reserves timestamps on disk in blocks, and each run starts above all earlier blocks.
  */
 function issue(node: QuorumNode, above: number): number {
   const ts = Math.max(above, node.floor) + 1;
   if (ts > node.ceiling) {
-    node.ceiling = ts + RESERVED;
+    node.ceiling = ts + RESERVED_TIMESTAMPS;
     node.ceilingDirty = true;
   }
   return ts;
@@ -245,35 +249,40 @@ function complete(node: QuorumNode, operation: Operation): void {
   node.fx.deliver(chosen!.isDeleted === true ? { ...decision, change: 'delete' } : decision);
 }
 
-/** Only a write that is still open can have been overtaken. */
+/** Forgets the delivered tags of the keys without an open operation, because only an open write can be overtaken. */
 function pruneShown(node: QuorumNode): void {
   const open = new Set(node.operations.values().map(({ key }) => key));
   for (const key of node.shown.keys()) if (!open.has(key)) node.shown.delete(key);
 }
 
+/** Ends an operation without a result. */
 export function abort(node: QuorumNode, operation: Operation, reason: Rejection): void {
   node.operations.delete(operation.id);
   answerFailure(node, operation, reason);
 }
 
+/** Fails the operations that have reached no quorum in time. They are stored in deadline order. */
 export function expire(node: QuorumNode): void {
   for (const operation of node.operations.values()) {
     if (operation.deadline > node.now) return;
     const { replies, stored } = operation;
-    for (const peer of node.peers) if (!replies.has(peer) && !stored.has(peer)) notePresence(node, peer, false);
+    for (const peer of node.peers)
+      if (!replies.has(peer) && !stored.has(peer)) notePresence(node, peer, { isReachable: false });
     abort(node, operation, 'no-quorum');
   }
 }
 
+/** Answers a coordinator's query with the local register, once that register is durable. */
 export function onQuery(node: QuorumNode, from: NodeId, m: Extract<Message, { type: 'query' }>): void {
   const { boot, id, key } = m;
   const held = registerOf(node, key);
   const register = held.tag.ts === 0 ? UNWRITTEN : held; // all members have the transferred values
-  const lane = register.value.length > 1024 ? 'bulk' : 'control';
+  const lane = register.value.length > MAX_CONTROL_VALUE ? 'bulk' : 'control';
   const room = hasCapacity(node, key, m.size);
   send(node, from, { type: 'query-reply', boot, id, register, room }, gateOf(node, key), lane);
 }
 
+/** Stores a coordinator's register if it is newer than the local one, and acknowledges it once it is durable. */
 export function onStore(node: QuorumNode, from: NodeId, m: Extract<Message, { type: 'store' }>): void {
   const { boot, id, key, register } = m;
   if (isEarlier(m, node.fences.get(from))) return;

@@ -6,7 +6,7 @@ import { send, type QuorumNode } from './node.ts';
  * Records whether a peer is reachable. Safety does not depend on this. It determines `ready` in the status, so that
  * clients can be routed to members that reach a quorum, and whether the end of an epoch waits for the peer.
  */
-export function notePresence(node: QuorumNode, peer: NodeId, isReachable: boolean): void {
+export function notePresence(node: QuorumNode, peer: NodeId, { isReachable }: { readonly isReachable: boolean }): void {
   if (node.present.has(peer) === isReachable || !node.peers.includes(peer)) return;
   if (isReachable) node.present.add(peer);
   else node.present.delete(peer);
@@ -15,13 +15,15 @@ export function notePresence(node: QuorumNode, peer: NodeId, isReachable: boolea
   if (hadQuorums && !node.hasQuorums) node.helloAt = node.now + node.settings.retransmit;
 }
 
+/** Probes the unreachable peers at intervals, while this member has no quorum. */
 export function probePeers(node: QuorumNode): void {
   if (node.now < helloDeadline(node)) return;
   node.helloAt = node.now + node.settings.retransmit;
-  for (const peer of node.peers) if (!node.present.has(peer)) sendHello(node, peer, true);
+  for (const peer of node.peers) if (!node.present.has(peer)) sendHello(node, peer, { asks: true });
 }
 
-export function sendHello(node: QuorumNode, peer: NodeId, asks: boolean): void {
+/** Sends a liveness probe. With `asks`, the peer replies with a probe of its own. */
+export function sendHello(node: QuorumNode, peer: NodeId, { asks }: { readonly asks: boolean }): void {
   send(node, peer, { type: 'hello', boot: node.boot, asks }, 'none');
 }
 

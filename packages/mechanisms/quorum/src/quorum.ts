@@ -147,7 +147,7 @@ function handle(node: QuorumNode, input: Input<'register'>): void {
       return;
     }
     case 'suspicion':
-      notePresence(node, input.node, input.phi < SUSPECT_PHI);
+      notePresence(node, input.node, { isReachable: input.phi < SUSPECT_PHI });
       return;
     case 'time':
     case 'transfer': // this input and those below are not used
@@ -162,7 +162,7 @@ function onMessage(node: QuorumNode, from: NodeId, bytes: Uint8Array): void {
   const message = node.peers.includes(from) ? decodeMessage(node.epoch, bytes) : null;
   if (message !== null && node.hints.size > 0) node.heard.add(from);
   if (message !== null && isWaiting(node)) node.awake.add(from);
-  if (message !== null) notePresence(node, from, true);
+  if (message !== null) notePresence(node, from, { isReachable: true });
   if (message === null || isTooNew(node, message)) node.dropped++;
   else if (node.signed.admit(node.fx, from, message, bytes.length, (m) => statementsIn(node, m)))
     onVerified(node, from, message);
@@ -207,7 +207,7 @@ function serve(node: QuorumNode, from: NodeId, m: Exclude<Message, { type: 'fron
       onCollectReply(node, from, m);
       return;
     case 'hello':
-      if (m.asks) sendHello(node, from, false);
+      if (m.asks) sendHello(node, from, { asks: false });
       return;
   }
 }

@@ -8,6 +8,7 @@ export interface Tag {
   readonly writer: NodeId;
 }
 
+/** The value of one key, with the tag of the write that stored it. */
 export interface Register {
   readonly tag: Tag;
   readonly value: Uint8Array;
@@ -17,12 +18,13 @@ export interface Register {
   readonly isDeleted?: true;
 }
 
-/** Identifies an operation of one member. The IDs restart with each incarnation. */
+/** Identifies an operation of one member. The IDs restart with each run. */
 export interface OperationId {
   readonly boot: number;
   readonly id: number;
 }
 
+/** Whether operation `a` began before operation `b` of the same member. It is false if there is no `b`. */
 export function isEarlier(a: OperationId, b: OperationId | undefined): boolean {
   return b !== undefined && (a.boot === b.boot ? a.id < b.id : a.boot < b.boot);
 }
@@ -115,9 +117,10 @@ export function putSign(key: 'claim' | 'frozen', { nextEpoch, metadata }: StopSi
   return { op: 'put', key, value: writer.finish() };
 }
 
+/** The decoded records of a member. */
 export interface Restored {
   readonly boot: number;
-  /** Upper bound of every `ts` that earlier incarnations issued. */
+  /** Upper bound of every `ts` that earlier runs issued. */
   readonly ceiling: number;
   /** This member's vote to end the epoch. */
   readonly claim: StopSign | null;

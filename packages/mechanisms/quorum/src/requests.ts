@@ -9,6 +9,7 @@ import { beginScan, scanLocally } from './scans.ts';
 
 const RAISE = 'needs feature version 4. Upgrade every member, and then run hypersync feature-version raise.';
 
+/** Starts or answers a request of the key API. */
 export function onRequest(node: QuorumNode, input: RequestInput): void {
   const { ticket, request, session, sequence } = input;
   const caller = { ticket, session, sequence, value: EMPTY };

@@ -29,6 +29,7 @@ export function scanLocally(node: QuorumNode, ticket: Ticket, request: ScanReque
   node.fx.resolve(ticket, { kind: 'result', position: positionOf(node), result });
 }
 
+/** Starts a scan that reads from a quorum. */
 export function beginScan(node: QuorumNode, ticket: Ticket, request: ScanRequest): void {
   if (node.frozen !== null) return node.fx.reject(ticket, 'sealed');
   if (node.scans.size >= node.settings.maxPending) return node.fx.reject(ticket, 'overloaded');

@@ -1,3 +1,6 @@
+/**
+ * @file Ends an epoch. Each replica freezes, and then merges the registers of enough frozen replicas. See `Sealing`.
+ */
 import type { Input, Micros, NodeId, Position, StopSign } from '@hypersync/interface';
 import {
   MAX_METADATA,
@@ -20,6 +23,7 @@ import { SIGNED_PAGE } from './signed-values.ts';
 import { encodeSealedState } from './state-transfer.ts';
 import { compareSigns, IDLE_BACKOFF, recordStopVote } from './stop-votes.ts';
 
+/** Handles the host's request to end the epoch, which counts as this member's vote. */
 export function onStop(node: QuorumNode, input: Extract<Input<'register'>, { t: 'stop' }>): void {
   const { ticket, sign } = input;
   node.fx.open(ticket);
@@ -65,13 +69,14 @@ export function beginSealing(node: QuorumNode): void {
   };
 }
 
+/** Counts a peer's vote to end the epoch. A frozen replica answers with the next page of its registers. */
 export function onFrontier(node: QuorumNode, from: NodeId, m: Frontier): void {
   if (m.sign.nextEpoch <= node.epoch) {
     node.dropped++;
     return;
   }
   onStopVote(node, from, m.sign);
-  if (node.frozen === null) return sendHello(node, from, false);
+  if (node.frozen === null) return sendHello(node, from, { asks: false });
   send(node, from, pageFor(node, m), frontierGate(node), 'bulk');
 }
 
@@ -124,6 +129,7 @@ function firstAfter(keys: readonly string[], after: string | null): number {
   return low;
 }
 
+/** Merges a page of a frozen peer's registers, and asks for the next page. */
 export function onFrontierPage(node: QuorumNode, from: NodeId, m: FrontierPage): void {
   const { sealing } = node;
   const cursor = sealing?.cursors.get(from);

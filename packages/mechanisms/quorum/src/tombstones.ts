@@ -22,6 +22,7 @@ export function collectionDeadline(node: QuorumNode): Micros {
   return hasWork && node.frozen === null && node.settings.faultyStores === 0 ? node.collectAt : Infinity;
 }
 
+/** Starts a collection or resends its request when that is due, and moves on after each completed step. */
 export function driveCollection(node: QuorumNode): void {
   if (node.frozen !== null) return;
   if (node.now >= collectionDeadline(node)) {
@@ -51,7 +52,7 @@ function transmit(node: QuorumNode): void {
   node.collectAt = node.now + node.settings.repairInterval;
   for (const peer of node.peers.filter((id) => !replies.has(id))) {
     if (node.present.has(peer)) send(node, peer, request, gateOfAll(node), 'bulk');
-    else sendHello(node, peer, true);
+    else sendHello(node, peer, { asks: true });
   }
 }
 
@@ -67,6 +68,7 @@ function finishStep(node: QuorumNode): boolean {
   return true;
 }
 
+/** Carries out this member's part in one step of a collection. */
 export function onCollect(node: QuorumNode, from: NodeId, request: Collect): void {
   if (node.settings.faultyStores > 0) return void node.dropped++;
   switch (request.step) {

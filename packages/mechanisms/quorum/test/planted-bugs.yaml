@@ -80,7 +80,7 @@
   anchor: "return node.ceilingDirty ? 'step' : Math.max(node.ceilingToken, node.bootToken);"
   replacement: return 'none';
   story: >-
-    A write is sent before its timestamp reservation is durable, so the next incarnation reuses the timestamp.
+    A write is sent before its timestamp reservation is durable, so the next run reuses the timestamp.
   run: { nodes: 3, config: { faultyStores: 0 }, workload: { clients: 8, keys: 1, think: [100, 2000], readPercent: 50 }, diskLatency: [10000, 30000], latency: [200, 2000], faults: { power-cut: 24 } }
 - id: answers-to-an-earlier-incarnation
   file: src/operations.ts
@@ -91,7 +91,7 @@
     const operation = node.operations.get(m.id);
       if (operation === undefined || operation.phase !== 'query') return;
   story: >-
-    Operation IDs restart after a crash, and a reply to the previous incarnation is accepted for an unrelated operation.
+    Operation IDs restart after a crash, and a reply to the previous run is accepted for an unrelated operation.
   run: { nodes: 3, config: { faultyStores: 0 }, workload: { clients: 8, keys: 1, think: [100, 2000] }, faults: { crash: 30, slow-link: 10, delay: 0.5, reorder: 0.1 } }
 - id: older-overwrites-newer
   file: src/node.ts

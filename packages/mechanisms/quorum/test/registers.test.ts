@@ -236,7 +236,7 @@ describe('atomicity', () => {
     expect(text(cluster.outcome('a', read))).toBe('v');
   });
 
-  test('ignores a reply to an earlier incarnation', () => {
+  test('ignores a reply to an earlier run', () => {
     const cluster = start();
     const replies: ClusterMessage[] = [];
     cluster.passes = (letter) => {

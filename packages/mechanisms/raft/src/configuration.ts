@@ -15,6 +15,7 @@ export const MAX_ID = 64;
 const MAX_MEMBERS = 1024;
 const MAX_WEIGHT = 2 ** 40;
 
+/** Returns a configuration that is not joint. */
 export function stable(voters: readonly Member[], learners: readonly NodeId[] = []): Configuration {
   return { voters, outgoing: [], learners };
 }
@@ -45,6 +46,7 @@ export function allVoters(c: Configuration): readonly NodeId[] {
     : c.voters.map(({ id }) => id);
 }
 
+/** Whether the voters that satisfy `has` are a majority, in both halves of a joint configuration. */
 export function isQuorum(c: Configuration, has: (id: NodeId) => boolean): boolean {
   return isMajority(c.voters, has) && (!isJoint(c) || isMajority(c.outgoing, has));
 }

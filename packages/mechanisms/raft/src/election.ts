@@ -1,3 +1,4 @@
+/** @file Leader election, with pre-vote, leader stickiness and CheckQuorum. */
 import { invariant } from '@hypersync/consensus-kit';
 import { SUSPECT_PHI, type NodeId } from '@hypersync/interface';
 import { allMembers, isQuorum } from './configuration.ts';
@@ -82,30 +83,30 @@ export function startPreVote(node: RaftNode): void {
   node.leader = null;
   node.votes = new Set([node.self]);
   resetElectionTimer(node);
-  sendToVoters(node, voteRequest(node, true, false), 'none');
-  if (hasWon(node)) startElection(node, false, 0);
+  sendToVoters(node, voteRequest(node, { pre: true, transfer: false }), 'none');
+  if (hasWon(node)) startElection(node);
 }
 
 /**
  * Increments the term and requests votes.
- * @param transfer Whether the current leader requested this election.
- * @param released Log index up to which that leader has released its lease.
+ * @param transfer Present if the current leader requested this election. `released` is the log index up to which that
+ * leader has released its lease.
  */
-export function startElection(node: RaftNode, transfer: boolean, released: number): void {
+export function startElection(node: RaftNode, transfer?: { readonly released: number }): void {
   node.leader = null;
-  node.released = released;
+  node.released = transfer?.released ?? 0;
   setTerm(node, node.term + 1, node.self);
   node.role = 'candidate';
   node.votes = new Set();
   resetElectionTimer(node);
-  sendToVoters(node, voteRequest(node, false, transfer), 'hard');
+  sendToVoters(node, voteRequest(node, { pre: false, transfer: transfer !== undefined }), 'hard');
 }
 
 function hasWon(node: RaftNode): boolean {
   return isQuorum(node.log.configuration, (id) => node.votes.has(id));
 }
 
-function voteRequest(node: RaftNode, pre: boolean, transfer: boolean): Vote {
+function voteRequest(node: RaftNode, { pre, transfer }: Pick<Vote, 'pre' | 'transfer'>): Vote {
   const term = pre ? node.term + 1 : node.term;
   return { type: 'vote', pre, transfer, term, lastIndex: node.log.lastIndex, lastTerm: node.log.lastTerm };
 }
@@ -121,6 +122,7 @@ function countVotes(node: RaftNode): void {
   if (hasWon(node)) becomeLeader(node);
 }
 
+/** Handles RequestVote, or a pre-vote, which changes neither the term nor the vote. */
 export function onVote(node: RaftNode, from: NodeId, m: Vote): void {
   // Leader stickiness: ignore the request while a leader is active, so that a partitioned or removed node cannot depose
   // it on reconnecting (section 6, thesis 4.2.3). Leadership transfers are exempt.
@@ -146,8 +148,9 @@ export function onVote(node: RaftNode, from: NodeId, m: Vote): void {
 
 /**
  * Shortens the election timer when a node with an older log has timed out first. Under load, only the followers of the
- * last quorum may have the newest entries, and waiting for one of them would lengthen a failover. The fewer they are,
- * the less they risk a split vote. With three voters there is only one, which campaigns at once.
+ * last quorum may have the newest entries, and waiting for their full timeout would lengthen a failover. The fewer such
+ * followers there are, the lower the risk of a split vote, and the more the timer is shortened. With three voters there
+ * is only one such follower, which campaigns at once.
  */
 function hastenElection(node: RaftNode): void {
   const rivals = Math.max(1, node.log.configuration.voters.length >>> 1);
@@ -174,7 +177,7 @@ export function onVoteReply(node: RaftNode, from: NodeId, m: VoteReply): void {
   if (m.pre) {
     if (node.role !== 'pre-candidate' || m.term !== node.term + 1) return;
     node.votes.add(from);
-    if (hasWon(node)) startElection(node, false, 0);
+    if (hasWon(node)) startElection(node);
   } else if (node.role === 'candidate' && m.term === node.term) {
     node.votes.add(from);
     countVotes(node);

@@ -20,7 +20,7 @@ export interface Entry {
   readonly term: number;
   readonly kind: EntryKind;
   readonly proposer: NodeId;
-  /** The proposer's incarnation number: a durable count of its starts, from 1. */
+  /** The proposer's run number: a durable count of its starts, from 1. */
   readonly boot: number;
   readonly serial: number;
   readonly session: number;

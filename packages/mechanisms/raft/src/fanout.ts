@@ -6,11 +6,13 @@ import type { Progress } from './progress.ts';
 const INTERVAL_PER_FOLLOWER: Micros = 5_000;
 
 /**
- * Decides which followers get a log entry or a read round at once. Only a quorum has to, so the leader uses the
- * followers that completed the last one. What they were sent is released to the others at most once per interval.
+ * Decides which followers get a log entry or a read round at once. A commit needs only a quorum, so the leader sends at
+ * once only to the followers that completed the last quorum. The other followers get the same entries in a *release*,
+ * at most once per interval.
  *
- * A release is also a race between all followers. It replaces one that has failed or become slow, which therefore
- * delays a request by one interval at most. After a pause in the load, the first request goes to all.
+ * A release is also a race between all followers, which replaces a follower that has failed or become slow. Such a
+ * follower therefore delays a request by one interval at most. After a pause in the load, the first request goes to all
+ * followers.
  */
 export interface Fanout {
   readonly fastest: readonly NodeId[];

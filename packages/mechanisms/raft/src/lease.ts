@@ -2,11 +2,13 @@ import type { Micros } from '@hypersync/interface';
 import type { Entry } from './entry.ts';
 import type { RaftNode } from './node.ts';
 
+/** Returns the creation time for a new entry. Both bounds are 0 if leases are off or this step has no clock reading. */
 export function stamp(node: RaftNode): Pick<Entry, 'earliest' | 'latest'> {
   const clock = node.settings.lease > 0 ? freshClock(node) : null;
   return clock === null ? { earliest: 0, latest: 0 } : { earliest: clock.earliest, latest: clock.latest };
 }
 
+/** Returns the wall-clock bounds if the driver reported them in this step, and otherwise null. */
 export function freshClock(node: RaftNode): RaftNode['clock'] {
   return node.clock !== null && node.clock.at === node.now ? node.clock : null;
 }
@@ -58,6 +60,7 @@ export function leaseHolds(node: RaftNode): boolean {
   return clock.latest < newest.earliest + lease;
 }
 
+/** The fields of a no-op entry, which starts a term or renews a lease. */
 export const NOOP = {
   kind: 'noop',
   proposer: '',

@@ -21,6 +21,7 @@ import { enqueue, resolveCommitted } from './proposals.ts';
 import { appendOwn } from './replication.ts';
 import { beginTransfer, successor } from './transfer.ts';
 
+/** Submits a membership change like a proposal. */
 export function onReconfigure(node: RaftNode, input: Extract<Input<'total-order'>, { t: 'reconfigure' }>): void {
   const { ticket } = input;
   node.fx.open(ticket);

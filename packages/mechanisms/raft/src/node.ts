@@ -32,7 +32,7 @@ import { putBase, putBoot, putHard, putSnapshot, restore, type Snapshot } from '
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
 /**
- * What must be durable before a message is sent: nothing, the incarnation number (`boot`), also the term and vote
+ * What must be durable before a message is sent: nothing, the run number (`boot`), also the term and vote
  * (`hard`), or all writes so far.
  */
 export type Gate = 'none' | 'boot' | 'hard' | 'all';
@@ -49,7 +49,9 @@ export interface RaftNode {
   readonly self: NodeId;
   readonly epoch: Epoch;
   readonly settings: Settings;
+  /** The run number: a durable count of this node's starts, from 1. */
   readonly boot: number;
+  /** The last decision that the application had applied when this run started. */
   readonly applied: number;
   readonly fx: EffectsBuilder<'total-order'>;
   readonly rng: Prng;
@@ -101,7 +103,7 @@ export interface RaftNode {
   roundFanout: Fanout;
   /** Number of the latest ReadIndex heartbeat round. */
   round: number;
-  /** Leader only: reads awaiting confirmation, keyed by origin, incarnation and read ID. */
+  /** Leader only: reads awaiting confirmation, keyed by origin, run number and read ID. */
   leaderReads: Map<string, LeaderRead>;
   seen: Map<NodeId, SeenForwards>;
   change: Change | null;
@@ -141,6 +143,7 @@ export interface RaftNode {
   outbox: readonly OutgoingMessage[];
 }
 
+/** Creates a node from its durable state, and starts a new run. */
 export function createNode(init: MechanismInit, image: DurableImage): RaftNode {
   const initial = stable(init.members);
   const restored = restore(image, initial);
@@ -243,6 +246,7 @@ export function isFirstOfNewGroup({ term, log, self, absent }: RaftNode): boolea
   return term === 0 && log.configuration.voters.find(({ id }) => !absent.includes(id))?.id === self;
 }
 
+/** Changes the term or the vote, and marks them to be persisted in this step. */
 export function setTerm(node: RaftNode, term: number, votedFor: NodeId | null): void {
   invariant(term >= node.term, 'the term never falls', { from: node.term, to: term });
   invariant(term > node.term || node.votedFor === null, 'a member votes once in a term', { term });
@@ -263,6 +267,7 @@ export function enqueueMessage(node: RaftNode, message: OutgoingMessage): void {
   node.outbox = withOneMore(node.outbox, message);
 }
 
+/** Queues a message, which leaves once the writes that `gate` names are durable. */
 export function send(node: RaftNode, to: Send['to'], message: Message, gate: Gate, lane: Lane = 'control'): void {
   enqueueMessage(node, { to, bytes: encodeMessage(node.epoch, message), lane, gate });
 }

@@ -1,3 +1,4 @@
+/** @file Client proposals, from their arrival at any node until they commit, are rejected or time out. */
 import type { Input, Lane, NodeId, RejectReason } from '@hypersync/interface';
 import { decodeConfiguration, isJoint } from './configuration.ts';
 import { decodeStopSign, encodeStopSign, MAX_VALUE, type Entry, type EntryFields } from './entry.ts';
@@ -7,6 +8,8 @@ import { send, type RaftNode } from './node.ts';
 import { appendOwn } from './replication.ts';
 
 const MAX_STOP_METADATA = 65_536;
+/** A larger value is forwarded on the bulk lane. */
+const MAX_CONTROL_VALUE = 1024;
 
 export function onPropose(node: RaftNode, input: Extract<Input<'total-order'>, { t: 'propose' }>): void {
   const { ticket, op, session, sequence } = input;
@@ -32,6 +35,7 @@ function isCount(value: number): boolean {
 
 type ClientRequest = Pick<Proposal, 'ticket' | 'kind' | 'session' | 'sequence' | 'value'>;
 
+/** Registers a valid request as a pending proposal, and submits it if a leader is known. */
 export function enqueue(node: RaftNode, request: ClientRequest): void {
   if (node.sealedAt > 0) return node.fx.reject(request.ticket, 'sealed');
   if (node.proposals.size >= node.settings.maxPending) return node.fx.reject(request.ticket, 'overloaded', node.leader);
@@ -68,7 +72,7 @@ function accept(node: RaftNode, proposer: NodeId, boot: number, request: Proposa
   else appendOwn(node, { kind, proposer, boot, serial, session, sequence, value });
 }
 
-/** Forwards a proposal to the leader once the incarnation number is durable. Otherwise a restart could reuse it. */
+/** Forwards a proposal to the leader once the run number is durable. Otherwise a restart could reuse it. */
 function forward(node: RaftNode, proposal: Proposal): void {
   const { term, boot } = node;
   const { kind, serial, session, sequence, value } = proposal;
@@ -82,6 +86,7 @@ export function submitQueued(node: RaftNode): void {
   for (const proposal of node.proposals.values()) if (proposal.term === 0) submit(node, proposal);
 }
 
+/** Forwards the proposals again that the leader has not acknowledged. */
 export function resendForwards(node: RaftNode): void {
   if (node.role === 'leader' || node.leader === null) return;
   for (const serial of node.unacked) {
@@ -96,7 +101,7 @@ function mayBeInTransit({ now, settings }: RaftNode, { value, sentAt }: Proposal
 }
 
 function laneOf(value: Uint8Array): Lane {
-  return value.length > 1024 ? 'bulk' : 'control';
+  return value.length > MAX_CONTROL_VALUE ? 'bulk' : 'control';
 }
 
 function rejectionReason(node: RaftNode, request: Pick<Proposal, 'kind' | 'value'>): RejectReason | null {
@@ -127,7 +132,8 @@ export function onForward(node: RaftNode, from: NodeId, m: ForwardMessage): void
     reason = rejectionReason(node, m);
     remember(node, seen, m.serial, reason);
     if (reason === null) accept(node, from, m.boot, m);
-    // The commit answers a small value. If that takes long, the follower repeats the value and gets a reply.
+    // A small value gets no reply, because its commit answers it. If the commit takes long, the follower resends the
+    // value and then gets a reply.
     if (reason === null && m.kind === 'append' && laneOf(m.value) === 'control') return;
   }
   const { boot, serial } = m;
@@ -223,6 +229,7 @@ export function mayChange(node: RaftNode): boolean {
   return node.change === null && !isJoint(log.configuration) && log.configurationIndex <= node.commit;
 }
 
+/** Starts a membership change at the leader. `advanceChange` carries it out. */
 export function beginChange(node: RaftNode, value: Uint8Array, fields: Omit<EntryFields, 'value'>): void {
   const target = decodeConfiguration(value)!;
   const deadline = node.now + node.settings.proposalTimeout;

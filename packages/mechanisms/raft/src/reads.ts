@@ -1,3 +1,4 @@
+/** @file Linearizable reads through ReadIndex (thesis 6.4), and lease reads. */
 import type { Input, Micros, NodeId, Ticket } from '@hypersync/interface';
 import { quorumValue } from './configuration.ts';
 import { release, releaseDeadline, withFastest } from './fanout.ts';
@@ -145,9 +146,9 @@ function confirmReads(node: RaftNode): void {
 }
 
 /**
- * Returns the newest round that a quorum has acknowledged for a read of `origin`, which counts for every round. It sent
- * its term after the read began, and a later one would have deposed this leader. So it had not voted for a successor,
- * which is all that its answer to a heartbeat would show.
+ * Returns the newest round that a quorum has acknowledged for a read from `origin`. The origin itself counts for every
+ * round. It sent its term after the read began, and a later term would have deposed this leader. So the origin had not
+ * voted for a successor, which is all that its answer to a heartbeat would show.
  */
 function confirmedRound(node: RaftNode, origin: NodeId): number {
   const roundOf = (id: NodeId): number =>

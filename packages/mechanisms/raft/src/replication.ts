@@ -1,3 +1,4 @@
+/** @file The leader's side of log replication: appends, heartbeats and the commit index. */
 import { withOneMore } from '@hypersync/consensus-kit';
 import type { Micros, NodeId } from '@hypersync/interface';
 import { idleHeartbeatInterval } from './config.ts';
@@ -16,6 +17,7 @@ import { onSnapshotInstalled, resendChunk, startTransfer } from './snapshots.ts'
  */
 const NOTICE_DELAY: Micros = 5_000;
 
+/** Appends an entry of the current term to the leader's log. */
 export function appendOwn(node: RaftNode, fields: EntryFields): void {
   const { earliest, latest } = stamp(node);
   const entry = newEntry(node.term, fields, earliest, latest);
@@ -92,6 +94,7 @@ export function markCommitWaiters(node: RaftNode, { kind, proposer }: Entry, ind
   else if (proposer !== node.self) awaitCommit(node, proposer, index);
 }
 
+/** Records that a follower waits for `index` to commit, so that it gets a commit notice without delay. */
 export function awaitCommit(node: RaftNode, peer: NodeId, index: number): void {
   const p = node.progress.get(peer);
   if (p !== undefined) p.awaits = Math.max(p.awaits, index);

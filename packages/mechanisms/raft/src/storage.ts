@@ -26,9 +26,10 @@ export interface SnapshotContent {
   readonly state: Uint8Array;
 }
 
+/** The decoded records of a node. */
 export interface Restored {
   readonly hard: HardState;
-  /** Number of previous incarnations. */
+  /** Number of previous runs. */
   readonly boot: number;
   readonly snapshot: Snapshot;
   readonly content: SnapshotContent;
@@ -59,6 +60,7 @@ export function putSnapshot(snapshot: Snapshot): StoreOp {
   return { op: 'put', key: 'snapshot', value: writer.varint(snapshot.decision).bytes(snapshot.payload).finish() };
 }
 
+/** Encodes a snapshot: the membership, the client sessions up to `decision`, and the application's state. */
 export function encodePayload(configuration: Configuration, sessions: Sessions, decision: number, state: Uint8Array) {
   const head = new ByteWriter(256);
   writeConfiguration(head, configuration);

@@ -1,3 +1,4 @@
+/** @file Leadership transfer (thesis 3.10). */
 import type { Input, NodeId, Ticket } from '@hypersync/interface';
 import { hasId, isVoter } from './configuration.ts';
 import { becomeFollower, startElection } from './election.ts';
@@ -17,6 +18,7 @@ export function onTransfer(node: RaftNode, input: Extract<Input<'total-order'>, 
   beginTransfer(node, to, ticket);
 }
 
+/** Starts a transfer to `to`. `ticket` is null if the leader hands over because it has left the configuration. */
 export function beginTransfer(node: RaftNode, to: NodeId, ticket: Ticket | null): void {
   node.transfer = { ticket, to, deadline: node.now + node.settings.electionTimeout, told: false };
   releaseEntries(node);
@@ -54,9 +56,10 @@ export function advanceTransfer(node: RaftNode): void {
 /** Starts an election immediately. It skips the pre-vote and leader stickiness, because the leader requested it. */
 export function onTimeoutNow(node: RaftNode, m: Extract<Message, { type: 'timeout-now' }>): void {
   if (node.role === 'leader' || !hasId(node.log.configuration.voters, node.self)) return;
-  startElection(node, true, m.released);
+  startElection(node, { released: m.released });
 }
 
+/** Resolves the transfer request of a former leader, once a new leader is known or the deadline has passed. */
 export function completeHandOver(node: RaftNode): void {
   const { handOver } = node;
   if (handOver === null) return;

@@ -116,7 +116,7 @@ describe('linearizable reads (ReadIndex)', () => {
     expect(values(cluster, other)).toEqual(['x']);
   });
 
-  test('ignores a read reply to an earlier incarnation', () => {
+  test('ignores a read reply to an earlier run', () => {
     const { cluster, leader, rest } = elected();
     const [reader] = rest;
     cluster.passes = (letter) => !isType('read-reply')(letter);

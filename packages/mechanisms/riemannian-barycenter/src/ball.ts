@@ -39,12 +39,7 @@ export class Ball {
    */
   admit(reading: readonly number[]): Point | null {
     const { manifold } = this;
-    const projected =
-      reading.length === manifold.coordinates
-        ? manifold.project(reading)
-        : reading.length === manifold.dimension
-          ? manifold.fromTangent(reading)
-          : (manifold.fromQuaternion?.(reading) ?? null);
+    const projected = pointOf(manifold, reading);
     return projected !== null && manifold.distance(manifold.base, projected) <= this.#reach ? projected : null;
   }
 
@@ -68,4 +63,11 @@ export class Ball {
   quantise(point: Point): Uint8Array {
     return this.encode(point.map((value) => Math.round(value * this.#scale) / this.#scale + 0));
   }
+}
+
+/** Interprets a reading by its length: as a point, as a tangent vector at the base, or as a quaternion. */
+function pointOf(manifold: Manifold, reading: readonly number[]): Point | null {
+  if (reading.length === manifold.coordinates) return manifold.project(reading);
+  if (reading.length === manifold.dimension) return manifold.fromTangent(reading);
+  return manifold.fromQuaternion?.(reading) ?? null;
 }

@@ -70,9 +70,9 @@ export class BinaryConsensus {
   }
 
   takeStatements(): BinaryStatement[] {
-    const says = this.#outbox;
+    const statements = this.#outbox;
     this.#outbox = [];
-    return says;
+    return statements;
   }
 
   /** Proposes a bit. Only the first proposal counts. */
@@ -230,7 +230,7 @@ export class BinaryConsensus {
         writer.data([coordinated, sentCoordinate, sentAux, timeoutAt]);
       },
     );
-    state.list(this.#outbox, (writer, says) => void writer.data({ ...says }));
+    state.list(this.#outbox, (writer, statement) => void writer.data({ ...statement }));
   }
 }
 

@@ -13,6 +13,7 @@ import {
 /** The cost to minimize: squared distances (`mean`), distances (`median`, with breakdown point 1/2) or Huber loss. */
 export type CentreKind = 'mean' | 'median' | 'huber';
 
+/** The estimator to compute, and when its search ends. */
 export interface CentreOptions {
   readonly kind: CentreKind;
   /** Distance up to which the Huber loss is quadratic. Beyond it, the loss is linear. */
@@ -20,7 +21,10 @@ export interface CentreOptions {
   /** Steps shorter than this end the search. */
   readonly tolerance: number;
   readonly maxSteps: number;
-  /** The points may lie outside a ball of uniqueness, so a search from an outlier could end in a local minimum. */
+  /**
+   * Whether the points may lie outside a ball of uniqueness, so that a search from an outlier could end in a local
+   * minimum.
+   */
   readonly mayBeScattered?: boolean;
 }
 

@@ -61,6 +61,7 @@ const CHOICES = {
   },
 } as const;
 
+/** The validated configuration for a cluster of a given size. */
 export interface Config {
   readonly manifoldId: ManifoldId;
   readonly ball: Ball;
@@ -78,6 +79,7 @@ export interface Config {
 
 type Raw = Readonly<Record<string, unknown>>;
 
+/** Returns the problems with a configuration for a cluster of this size. */
 export function checkConfig(config: Raw, nodes: number): ConfigProblem[] {
   const problems = settingProblems({ integers: SETTINGS, numbers: NUMBERS, choices: CHOICES }, config);
   return problems.length > 0 ? problems : relationProblems(config, nodes);

@@ -157,6 +157,7 @@ export class Iteration implements AgreementProtocol {
   }
 }
 
+/** Returns the largest distance between two of the points. */
 export function diameterOf(points: readonly Point[], manifold: Manifold): number {
   let diameter = 0;
   for (const [i, a] of points.entries())

@@ -17,6 +17,7 @@ const STEP = FIRST_FREE_TAG + 4;
 /** Sets of bits, by their encoding. */
 const BIT_SETS: readonly (readonly Bit[])[] = [[0], [1], [0, 1]];
 
+/** A message of the protocol. A member persists each statement before it sends it. */
 export type Statement =
   /** A step of the reliable broadcast of a member's reading. */
   | { readonly kind: 'broadcast'; readonly statement: BroadcastStatement }
@@ -42,7 +43,7 @@ export function encodeStatement(statement: Statement): Uint8Array {
 
 function encodeBinary(member: number, statement: BinaryStatement): Uint8Array {
   const writer = new ByteWriter(8);
-  writer.u8(statement.kind === 'estimate' ? ESTIMATE : statement.kind === 'coordinate' ? COORDINATE : AUX);
+  writer.u8({ estimate: ESTIMATE, coordinate: COORDINATE, aux: AUX }[statement.kind]);
   writer.varint(member).varint(statement.round);
   const bits = statement.kind === 'aux' ? statement.bits : [statement.bit];
   return writer.u8(bits.length === 2 ? 2 : bits[0]!).finish();

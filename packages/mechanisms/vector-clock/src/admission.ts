@@ -26,6 +26,7 @@ import { VALUE_BYTES } from './event.ts';
 
 export type ClientInput = Extract<Input<'causal'>, { t: 'propose' | 'read' | 'request' }>;
 
+/** A put or a delete of one key. */
 export interface WriteCommand {
   readonly type: 'write';
   readonly key: string;
@@ -54,6 +55,7 @@ export interface Refusal {
   readonly detail?: string;
 }
 
+/** Validates a client's input. Returns its command and the events that it depends on, or the reason to reject it. */
 export function admit(input: ClientInput, writers: Writers): Admitted | Refusal {
   const command = commandOf(input, writers);
   if ('reason' in command) return command;

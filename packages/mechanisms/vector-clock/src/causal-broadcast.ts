@@ -92,7 +92,7 @@ export class CausalBroadcast {
 
   /** Returns the retained events above `vector`, in causal order. */
   since(vector: Vector): readonly CausalEvent[] {
-    return this.#after(vector, Number.POSITIVE_INFINITY, false).events;
+    return this.#after(vector, Number.POSITIVE_INFINITY, { onlySigned: false }).events;
   }
 
   /** Local events that have no signature yet. They may be those of this node's previous writer. */
@@ -255,7 +255,10 @@ export class CausalBroadcast {
     return this.#discard(joinVectors(this.#stable, after));
   }
 
-  /** Returns the events to drop so that each author stays within its share. A quarter more goes, to do that rarely. */
+  /**
+   * Returns the events to drop so that each author stays within its share of the backlog. An author that exceeds its
+   * share is cut to three quarters of it, so that this happens rarely.
+   */
   #overflow({ maxUnstableEvents, maxUnstableBytes }: BacklogLimits): Vector {
     const authors = this.#unstable.filter((log) => log.length > 0).length;
     const load = (events: number, bytes: number): number =>
@@ -292,15 +295,19 @@ export class CausalBroadcast {
 
   /** Returns the events above `vector` that fit in `maxBytes`, in causal order. `complete` is false if more remain. */
   missing(vector: Vector, maxBytes: number): { readonly events: readonly CausalEvent[]; readonly complete: boolean } {
-    return this.#after(vector, maxBytes, this.#limits.signs);
+    return this.#after(vector, maxBytes, { onlySigned: this.#limits.signs });
   }
 
-  #after(vector: Vector, maxBytes: number, signed: boolean): ReturnType<CausalBroadcast['missing']> {
+  #after(
+    vector: Vector,
+    maxBytes: number,
+    { onlySigned }: { readonly onlySigned: boolean },
+  ): ReturnType<CausalBroadcast['missing']> {
     const events: CausalEvent[] = [];
     let reached = joinVectors(vector, this.#stable);
     let bytes = 0;
     for (;;) {
-      const next = this.#nextAfter(reached, signed);
+      const next = this.#nextAfter(reached, onlySigned);
       if (next === null) return { events, complete: true };
       bytes += batchCost(next);
       if (bytes > maxBytes && events.length > 0) return { events, complete: false };
@@ -310,10 +317,10 @@ export class CausalBroadcast {
   }
 
   /** Returns an event above `reached` whose causes are all within `reached`, or null if there is none to send. */
-  #nextAfter(reached: Vector, signed: boolean): CausalEvent | null {
+  #nextAfter(reached: Vector, onlySigned: boolean): CausalEvent | null {
     for (const [author, log] of this.#unstable.entries()) {
       const event = log[reached[author]! - this.#stable[author]!];
-      if (event === undefined || (signed && event.signature.length === 0)) continue;
+      if (event === undefined || (onlySigned && event.signature.length === 0)) continue;
       if (covers(reached, event.past)) return event;
     }
     return null;

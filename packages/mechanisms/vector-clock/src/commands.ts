@@ -14,6 +14,7 @@ const NO_SESSION = { session: 0, sequence: 0 };
 /** Limit on the values that `siblings.get` converts to JSON in one step. */
 const MAX_JSON_BYTES = 16 * 1024 * 1024;
 const RAISE = 'Run `hypersync feature-version raise`';
+/** The refusal of a write at a feature version that cannot drop the events which an absent member lacks. */
 export const BACKLOG_FULL = {
   reason: 'overloaded',
   detail: `Too many writes have not reached every member. ${RAISE} so that an absent member does not stop writes.`,
@@ -28,6 +29,7 @@ export function recall(replica: Replica, request: Admitted): Outcome<'causal'> |
   return earlier === 'forgotten' ? { kind: 'unknown' } : written(request, replica.positions.fromReceipt(earlier));
 }
 
+/** Runs a request whose dependencies have been delivered, and resolves or rejects it. */
 export function execute(replica: Replica, request: Admitted): void {
   const reply = recall(replica, request) ?? run(replica, request);
   if ('kind' in reply) replica.output.resolve(request.input.ticket, reply);
@@ -80,7 +82,7 @@ function write(replica: Replica, request: Admitted, { key, value, seen }: WriteC
   }
 
   const kept = store.survivors(key, scope);
-  if (value === null && kept.length === siblings.length) return written(request, replica.position, false);
+  if (value === null && kept.length === siblings.length) return written(request, replica.position, { deleted: false });
   if (value !== null) {
     if (store.outgrows(sizeOf(key, [...kept, { value }]) - sizeOf(key, siblings))) return { reason: 'full' };
     if (kept.length >= config.maxSiblings) {
@@ -119,7 +121,11 @@ function importEntries(replica: Replica, input: ClientInput, { entries }: Import
 }
 
 /** Returns the outcome of a write in the form that its input asks for. */
-function written({ input }: Admitted, position: Position<'causal'>, deleted = true): Outcome<'causal'> {
+function written(
+  { input }: Admitted,
+  position: Position<'causal'>,
+  { deleted } = { deleted: true },
+): Outcome<'causal'> {
   if (input.t !== 'request') return { kind: 'committed', position };
   const { request } = input;
   if (request.type === 'import') return resultAt(position, { type: 'import' });

@@ -18,6 +18,7 @@ import { KEEPS_INHERITED, type CausalEvent } from './event.ts';
 
 const HASH_BYTES = 12;
 
+/** The values that a client has read, as its decoded context names them. */
 export interface ReadContext {
   /** Covers the dots of the values that were read. */
   readonly vector: Vector;
@@ -33,6 +34,7 @@ function checksumOf({ since }: Writers, key: string, body: Uint8Array): Uint8Arr
   return new ByteWriter().varint(since).string(key).raw(body).hash().slice(0, HASH_BYTES);
 }
 
+/** Returns the context of a read that found these siblings. */
 export function encodeContext(writers: Writers, key: string, siblings: readonly Sibling[]): string {
   const writer = new ByteWriter();
   writer.list(siblings, (inner, sibling) => inner.varint(sibling.author).varint(sibling.counter).raw(hashOf(sibling)));

@@ -119,19 +119,3 @@ export function batchCost(event: CausalEvent): number {
 export function eventVector(event: CausalEvent): Vector {
   return event.past.map((counter, i) => (i === event.author ? event.counter : counter));
 }
-
-/** Splits events into batches of at most `budget` bytes. A larger event gets a batch of its own. */
-export function* batchesOf(events: readonly CausalEvent[], budget: number): Generator<readonly CausalEvent[]> {
-  let batch: CausalEvent[] = [];
-  let bytes = 0;
-  for (const event of events) {
-    if (batch.length > 0 && bytes + batchCost(event) > budget) {
-      yield batch;
-      batch = [];
-      bytes = 0;
-    }
-    batch.push(event);
-    bytes += batchCost(event);
-  }
-  if (batch.length > 0) yield batch;
-}

@@ -1,4 +1,6 @@
-/** @file Repeats the writes after the damage in a former log. See `Salvage`. */
+/**
+ * @file Repeats the writes that a readmitted member finds after the damage in its former log. See the kit's `Salvage`.
+ */
 import { ByteReader, joinVectors, meetVectors, zeroVector, type Vector, type Writers } from '@hypersync/consensus-kit';
 import type { LaterChanges } from '@hypersync/consensus-kit/salvage';
 import { decodeSiblings } from './dotted-store.ts';
@@ -24,7 +26,8 @@ export function readSalvagedWrites(
   for (const event of eventsIn(changes, writers.count).filter(({ author }) => former.includes(author)))
     events.set(`${event.author}/${event.counter}`, { ...event, context: writers.padded(event.context) });
 
-  // The event of a value may have left the backlog. What that replaced is then unknown, and stays as a sibling.
+  // The event that wrote a value may have left the backlog. The values that it replaced are then unknown, so they stay
+  // as siblings.
   const keepsAll = { context: zeroVector(writers.count), flags: KEEPS_INHERITED };
   const puts: SalvagedWrite[] = [];
   for (const [name, record] of changes) {
@@ -49,6 +52,7 @@ export function readSalvagedWrites(
   return kept.sort((a, b) => Number(hasFlag(a, DELETES)) - Number(hasFlag(b, DELETES)));
 }
 
+/** Makes a salvaged write again under this member's new writer ID, unless the write has been delivered. */
 export function repeatWrite(replica: Replica, write: SalvagedWrite): void {
   const { store, broadcast } = replica;
   const { author, counter, key, value, flags = 0 } = write;
@@ -62,7 +66,10 @@ function asRemoval(write: SalvagedWrite): SalvagedWrite {
   return { ...write, value: NOTHING, flags: (write.flags ?? 0) | DELETES };
 }
 
-/** The vectors of the stored events are as wide as those of the clock. If that is lost, the best fit decides. */
+/**
+ * Decodes the stored events. Their vectors are as long as the vectors in the clock record. If that record is lost,
+ * every length is tried, and the length that decodes the most events is used.
+ */
 function eventsIn(changes: LaterChanges, writers: number): CausalEvent[] {
   const clock = new ByteReader(changes.get(CLOCK) ?? NOTHING);
   let counters = 0;

@@ -1,11 +1,11 @@
-import { ByteWriter, sameBytes, type Signed, zeroVector } from '@hypersync/consensus-kit';
+import { ByteWriter, sameBytes, type Signed } from '@hypersync/consensus-kit';
 import type { Misbehaviour, NodeId } from '@hypersync/interface';
 import type { KeyedSibling } from './dotted-store.ts';
 import { decodeAttestation, encodeEvent, statementOf, type CausalEvent } from './event.ts';
 import type { Replica } from './replica.ts';
 import type { MessageOf } from './wire.ts';
 
-/*
+/**
  * @file With `authentication: signatures`, each event carries its author's signature, which every member verifies
  * before accepting it. A relay can withhold events but cannot forge or alter them.
  */
@@ -58,13 +58,4 @@ export function equivocation(
   if (known === null || event.signature.length === 0 || isSame(known, event)) return null;
   const proof = new ByteWriter().bytes(encodeEvent(known)).bytes(encodeEvent(event)).finish();
   return { culprit: members[event.author]!, kind: 'equivocation', provable: true, proof };
-}
-
-type Digest = MessageOf<'digest'>;
-
-/** Strips a digest of its unverifiable claims about third members. Keeps the sender's and the receiver's rows. */
-export function withoutThirdPartyClaims({ matrix, cut, ...rest }: Digest, sender: number, self: number): Digest {
-  const nothing = zeroVector(matrix.length);
-  const believed = matrix.map((row, k) => (k === sender || k === self ? row : nothing));
-  return { ...rest, matrix: believed, cut: cut.only(sender) };
 }

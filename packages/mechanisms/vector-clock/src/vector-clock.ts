@@ -1,5 +1,5 @@
 import { covers, StateWriter, type FinalState, type Vector } from '@hypersync/consensus-kit';
-import { MergingMember } from '@hypersync/consensus-kit/leaderless';
+import { batchesOf, withoutThirdPartyClaims, MergingMember } from '@hypersync/consensus-kit/leaderless';
 import { Salvage } from '@hypersync/consensus-kit/salvage';
 import type {
   ConsensusMechanism,
@@ -16,10 +16,10 @@ import type { CausalBroadcast } from './causal-broadcast.ts';
 import { BACKLOG_FULL, execute, recall } from './commands.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { MAX_STATE_BYTES } from './dotted-store.ts';
-import { batchesOf, VALUE_BYTES } from './event.ts';
+import { batchCost, VALUE_BYTES } from './event.ts';
 import { Replica } from './replica.ts';
 import { readSalvagedWrites, repeatWrite, type SalvagedWrite } from './salvage.ts';
-import { equivocation, withoutThirdPartyClaims, signaturesToVerify } from './signed-events.ts';
+import { equivocation, signaturesToVerify } from './signed-events.ts';
 import { Download } from './snapshots/download.ts';
 import { SnapshotServer } from './snapshots/server.ts';
 import { finalState } from './state-transfer.ts';
@@ -64,7 +64,7 @@ export class VectorClock extends MergingMember<G, Replica, Message, SalvagedWrit
 
   protected finishStep(): Effects<G> {
     const { replica } = this;
-    for (const events of batchesOf(replica.outgoing.splice(0), replica.config.maxBatchBytes)) {
+    for (const events of batchesOf(replica.outgoing.splice(0), replica.config.maxBatchBytes, batchCost)) {
       this.send('all', { type: 'events', events, more: false });
     }
     return replica.takeEffects();
@@ -119,7 +119,7 @@ export class VectorClock extends MergingMember<G, Replica, Message, SalvagedWrit
     if (isJoining && message.type !== 'offer' && message.type !== 'chunk') return;
     switch (message.type) {
       case 'digest':
-        return this.onDigest(sender, config.signs ? withoutThirdPartyClaims(message, sender, self) : message);
+        return this.onDigest(sender, config.signs ? withoutThirdPartyClaims(message, { sender, self }) : message);
       case 'join':
         return this.offerSnapshot(sender);
       case 'offer':

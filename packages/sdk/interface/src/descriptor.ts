@@ -7,6 +7,7 @@ import type { SizeLimits } from './size-limits.ts';
  */
 export type ReadLevel = 'linearizable' | 'lease' | 'sequential' | 'causal' | 'eventual';
 
+/** The assumption about message delays under which a mechanism makes progress. */
 export type Timing = 'asynchronous' | 'partially-synchronous' | 'synchronous-slots';
 
 /**
@@ -154,6 +155,7 @@ export interface FormatRange {
   readonly max: number;
 }
 
+/** Returns the formats that a build supports. */
 export function formatsOf({ formats }: Pick<Descriptor, 'formats'>): FormatRange {
   return formats ?? { min: 1, max: 1 };
 }

@@ -78,6 +78,7 @@ export interface Decision<G extends Guarantee = Guarantee> {
   readonly change?: 'delete' | 'update';
 }
 
+/** Why a request was rejected without taking effect. */
 export type RejectReason =
   | 'not-leader'
   | 'no-quorum'
@@ -115,6 +116,7 @@ export type Outcome<G extends Guarantee = Guarantee> =
     }
   | { readonly kind: 'unknown' };
 
+/** The outcome of the request with this ticket. */
 export interface Resolution<G extends Guarantee = Guarantee> {
   readonly ticket: Ticket;
   readonly outcome: Outcome<G>;

@@ -1,4 +1,7 @@
-/** @file What the host and our mechanisms without total order agree on about lost writes. It is not published. */
+/**
+ * @file Constants about lost writes that the host shares with the built-in mechanisms without a total order. This entry
+ * point is not published.
+ */
 
 /** The keys with which a readmitted member's storage lists the changes after the damage in its former log. */
 export const SALVAGE_KEYS = {

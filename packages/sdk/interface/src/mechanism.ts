@@ -8,6 +8,7 @@ import type { Epoch, Member, Micros, NodeId } from './primitives.ts';
 /** A mechanism's durable storage at startup, as its persist effects left it. Keys are in UTF-16 code unit order. */
 export type DurableImage = ReadonlyMap<string, Uint8Array>;
 
+/** What a mechanism knows about its node, its cluster and its epoch when it is created. */
 export interface MechanismInit {
   readonly self: NodeId;
   /**

@@ -1,7 +1,7 @@
 import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
 import { MAX_VALUE_BYTES } from './messages.ts';
 
-/** What the mechanism promises. The compliance suite chooses its tests from this. */
+/** What the mechanism promises. The conformance suite chooses its tests from this. */
 export const descriptor: Descriptor<'register'> = {
   id: 'my-mechanism',
   // `hyper-publish build` replaces this with the version in package.json.

@@ -24,7 +24,7 @@ import {
   type Version,
 } from './messages.ts';
 
-const INCARNATION_RECORD = 'incarnation';
+const RUN_RECORD = 'run';
 const VERSION_PREFIX = 'version/';
 const MAX_REQUESTS = 1024;
 
@@ -36,6 +36,7 @@ type Request = {
   readonly phase: 'query' | 'store';
   /** The newest version seen in the query phase, and then the version to store. */
   readonly version: Version;
+  /** The members that have answered in the current phase. */
   readonly answered: readonly NodeId[];
 };
 
@@ -53,8 +54,8 @@ export class Replica implements ConsensusMechanism<'register'> {
   #output: StableOutput<'register'>;
   #versions = new Map<string, Version>();
   #requests = new Map<Ticket, Request>();
-  /** Counts this node's starts. */
-  #incarnation = 1;
+  /** The run number, which counts this node's starts. It is stored, so that no two runs have the same number. */
+  #run = 1;
   #isStarted = false;
   #resendAt: Micros | null = null;
   #dropped = 0;
@@ -66,14 +67,15 @@ export class Replica implements ConsensusMechanism<'register'> {
     this.#output = new StableOutput(this.#positionOf('', UNWRITTEN));
     for (const [record, bytes] of image) {
       const reader = new ByteReader(bytes);
-      if (record === INCARNATION_RECORD) this.#incarnation = reader.varint() + 1;
+      if (record === RUN_RECORD) this.#run = reader.varint() + 1;
       else this.#versions.set(record.slice(VERSION_PREFIX.length), readVersion(reader));
       if (!reader.done()) throw new RangeError(`The stored record ${record} is corrupt.`);
     }
   }
 
+  /** Handles a batch of inputs, and returns the disk writes, messages and outcomes that the host must carry out. */
   step(now: Micros, inputs: readonly Input<'register'>[]): Effects<'register'> {
-    if (!this.#isStarted) this.#output.put(INCARNATION_RECORD, new ByteWriter().varint(this.#incarnation).finish());
+    if (!this.#isStarted) this.#output.put(RUN_RECORD, new ByteWriter().varint(this.#run).finish());
     this.#isStarted = true;
     for (const input of inputs) {
       if (input.t === 'propose') this.#begin(input.ticket, input.op.key, input.op.value);
@@ -85,6 +87,7 @@ export class Replica implements ConsensusMechanism<'register'> {
     return this.#output.take(this.#output.position);
   }
 
+  /** Starts a client's write of `value`, or a read if `value` is null. */
   #begin(ticket: Ticket, key: string, value: Uint8Array | null): void {
     this.#output.open(ticket);
     const problem = value !== null && value.length > MAX_VALUE_BYTES ? 'too-large' : validateKey(key);
@@ -99,7 +102,7 @@ export class Replica implements ConsensusMechanism<'register'> {
   }
 
   #broadcast(ticket: Ticket, { phase, key, version }: Request): void {
-    const message = { kind: phase, incarnation: this.#incarnation, ticket, key };
+    const message = { kind: phase, run: this.#run, ticket, key };
     this.#output.send('all', encodeMessage({ ...message, version: phase === 'store' ? version : UNWRITTEN }));
   }
 
@@ -117,13 +120,14 @@ export class Replica implements ConsensusMechanism<'register'> {
     }
   }
 
-  #receiveAnswer(from: NodeId, { kind, incarnation, ticket, version }: Message): void {
+  #receiveAnswer(from: NodeId, { kind, run, ticket, version }: Message): void {
     const request = this.#requests.get(ticket);
-    if (request === undefined || incarnation !== this.#incarnation || request.answered.includes(from)) return;
+    if (request === undefined || run !== this.#run || request.answered.includes(from)) return;
     if (kind !== (request.phase === 'query' ? 'current' : 'stored')) return;
     this.#countAnswer(ticket, isNewer(version, request.version) ? { ...request, version } : request, from);
   }
 
+  /** Counts one member's answer. With a majority, the request moves to its next phase. */
   #countAnswer(ticket: Ticket, request: Request, from: NodeId): void {
     const answered = [...request.answered, from];
     if (!this.#members.hasMajority(answered)) this.#requests.set(ticket, { ...request, answered });
@@ -133,7 +137,8 @@ export class Replica implements ConsensusMechanism<'register'> {
 
   #startStoring(ticket: Ticket, request: Request): void {
     const { key, value } = request;
-    // The local version is this node's answer. It also keeps two writes of this node from getting the same `ts`.
+    // The local version counts as this node's answer to the query. Including it also keeps two writes of this node from
+    // getting the same `ts`.
     const local = this.#versionOf(key);
     const newest = isNewer(local, request.version) ? local : request.version;
     const version = value === null ? newest : { ts: newest.ts + 1, writer: this.#init.self, value };
@@ -178,6 +183,7 @@ export class Replica implements ConsensusMechanism<'register'> {
     return { class: 'register', epoch: this.#init.epoch, key, ts, writer };
   }
 
+  /** Returns when the host must call `step` even if no input has arrived. */
   nextDeadline(): Micros | null {
     return this.#resendAt;
   }
@@ -187,20 +193,21 @@ export class Replica implements ConsensusMechanism<'register'> {
     return { role: 'replica', leader: null, term: 0, position: null, ready: true, detail };
   }
 
-  /** Covers all state that affects later steps. Add every new field here and in `clone`. */
+  /** Hashes all state that affects later steps. Add every new field here and in `clone`. */
   fingerprint(): Uint8Array {
     const state = new StateWriter();
-    state.data([this.#versions, this.#requests, this.#incarnation, this.#isStarted, this.#resendAt]);
+    state.data([this.#versions, this.#requests, this.#run, this.#isStarted, this.#resendAt]);
     this.#output.writeTo(state);
     return state.digest();
   }
 
+  /** Returns an independent copy, with which the conformance suite explores other orders of events. */
   clone(): Replica {
     const copy = new Replica(this.#init, this.#resendAfter, new Map());
     copy.#output = this.#output.clone();
     copy.#versions = new Map(this.#versions);
     copy.#requests = new Map(this.#requests);
-    copy.#incarnation = this.#incarnation;
+    copy.#run = this.#run;
     copy.#isStarted = this.#isStarted;
     copy.#resendAt = this.#resendAt;
     copy.#dropped = this.#dropped;

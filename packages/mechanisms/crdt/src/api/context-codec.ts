@@ -11,15 +11,17 @@ import {
   toBase64,
   type Writers,
 } from '@hypersync/consensus-kit';
+import { readSparse, writeSparse } from '@hypersync/consensus-kit/leaderless';
 import { CONTEXT_IS_AHEAD } from '@hypersync/interface/lost-writes';
 import { FIELD_BYTES, LIST, MAX_DEPTH, TEXT } from '../address.ts';
-import { includesDot, lastOf, normalised, readRange, readSparse, writeRange, writeSparse } from '../dots.ts';
+import { includesDot, lastOf, normalised, readRange, writeRange } from '../dots.ts';
 import { Refusal } from '../edit.ts';
 import { lengthOf, MAX_RANGES, type Context, type View } from './context.ts';
 
 const FORMAT = 1;
 const CHECKSUM_BYTES = 6;
 
+/** Encodes a context for the client. */
 export function encodeContext({ vector, needs, own, views, scope }: Context, key: string, writers: Writers): string {
   const writer = new ByteWriter().varint(writers.since).varint(needs.findLastIndex((counter) => counter > 0) + 1);
   writeSparse(writer, vector);
@@ -34,6 +36,7 @@ export function encodeContext({ vector, needs, own, views, scope }: Context, key
   return text.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
 }
 
+/** Decodes a client's context. It is refused if it is damaged, or belongs to another key or lineage. */
 export function decodeContext(text: string, key: string, writers: Writers): Context | Refusal {
   const damaged = new Refusal(
     'invalid',

@@ -18,6 +18,7 @@ export interface View {
   readonly ranges: readonly DotRange[] | null;
 }
 
+/** What a client has seen of one key: the state that it read, and its own edits since then. */
 export interface Context {
   /** The state that was read. */
   readonly vector: Vector;
@@ -94,7 +95,7 @@ export function seenOf({ vector, own }: Context, ranges: readonly DotRange[]): D
   });
 }
 
-/** Adds the dots of the client's edit. Earlier ones that are no longer live are left out. */
+/** Adds the dots of the client's edit to its context, and drops the dots of earlier edits that are no longer live. */
 export function withOwnDots(context: Context, state: ReplicaState, dots: DotRange): Context {
   const { author, counter: last } = lastOf(dots);
   const needs = raised(context.needs, author, last);
@@ -121,6 +122,7 @@ export function withSplice(
   return { ...context, views: [...context.views.filter((other) => other !== view), { ...view, length, ranges }] };
 }
 
+/** Returns the number of dots in the ranges. */
 export function lengthOf(ranges: readonly DotRange[]): number {
   return ranges.reduce((sum, { length }) => sum + length, 0);
 }

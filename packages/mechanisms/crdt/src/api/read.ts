@@ -15,7 +15,7 @@ export function describeObject(node: ObjectNode | null, withValue: boolean): Jso
   if (tag === undefined) return { type: null, value: null };
   if (!withValue) return { type: TYPES[tag], value: null };
 
-  const values = typedValuesOf(node, false);
+  const values = typedValuesOf(node);
   if (values.reduce((sum, { value }) => sum + value.length, 0) > MAX_READ_BYTES) {
     return new Refusal(
       'too-large',

@@ -63,6 +63,7 @@ export function insertion(
   };
 }
 
+/** Deletes `length` elements from `index` on. Both numbers refer to the view in the client's context. */
 export function deletion(
   subject: Subject,
   typeName: 'text' | 'list',
@@ -109,7 +110,10 @@ function requireView(context: Context, path: readonly string[], type: LeafTag, e
   );
 }
 
-/** Returns the dots of a view. If it does not list them, they are known only while all of them are visible. */
+/**
+ * Returns the dots of a view's elements. A view that was too large to list its dots can be resolved only while none of
+ * its elements has been deleted.
+ */
 function rangesOf(context: Context, view: View, sequence: Sequence): readonly DotRange[] | Refusal {
   const ranges = view.ranges ?? seenOf(context, sequence.dotsAt(0, sequence.length));
   if (lengthOf(ranges) === view.length) return ranges;

@@ -8,7 +8,7 @@ import { encodeObject } from './binary.ts';
 import { encodeJson } from './json.ts';
 
 /** Returns the values of a key for `get` and `scan`. The saved form of an object is its read encoding. */
-export function typedValuesOf(node: ObjectNode | null, withSaved: boolean): TypedValue[] {
+export function typedValuesOf(node: ObjectNode | null, { withSaved } = { withSaved: false }): TypedValue[] {
   const byType = node?.types().map((tag) => valuesOfType(node, tag, withSaved)) ?? [];
   return byType.length === 1 ? byType[0]! : byType.flat();
 }

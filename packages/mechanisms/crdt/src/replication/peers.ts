@@ -1,12 +1,12 @@
 import { covers, equalVectors, joinVectors, meetVectors, zeroVector } from '@hypersync/consensus-kit';
 import type { ByteReader, ByteWriter, StateWriter, Vector, Writers } from '@hypersync/consensus-kit';
+import { readSparse, writeSparse } from '@hypersync/consensus-kit/leaderless';
 import type { Micros } from '@hypersync/interface';
-import { readSparse, writeSparse } from '../dots.ts';
 import type { Stability } from '../sequence/tombstone-tracker.ts';
 
 /**
- * For each peer that a member considers absent, a vector that covers everything that the member has ever sent to it.
- * The member sends it no more deltas until it has heard from it and durably removed the fence.
+ * For each peer that a member considers absent, a vector that covers everything that the member has ever sent to the
+ * peer. The member sends the peer no more deltas until it has heard from the peer and has durably removed the fence.
  */
 export type Fences = ReadonlyMap<number, Vector>;
 
@@ -23,14 +23,14 @@ export function readFences(reader: ByteReader, writers: number): Fences {
 
 /** What a member has learned about its peers since it started: how far they are, and which are absent. */
 export class Peers {
-  /** It is replaced on every change. */
+  /** The fences of the absent peers. The map is replaced on every change, and never modified. */
   fences: Fences = new Map();
   readonly #writers: Writers;
   readonly #absentAfter: Micros;
   /** The latest known durable vector of each peer. */
   #rows: Vector[];
   #reports = new Map<number, Report>();
-  /** The time of the oldest digest to each peer after which there was no sign of it. */
+  /** For each peer, the time of the oldest digest that the peer has not reacted to. */
   #probedAt = new Map<number, Micros>();
 
   constructor(writers: Writers, absentAfter: Micros) {
@@ -56,7 +56,7 @@ export class Peers {
   acknowledge(peer: number, vector: Vector): void {
     if (covers(this.#rows[peer]!, vector)) return;
     this.#rows[peer] = joinVectors(this.#rows[peer]!, vector);
-    // The fence stays, because after a restart old news about a peer looks like progress.
+    // The fence stays, because after a restart even outdated information about a peer looks like progress.
     this.#probedAt.delete(peer);
   }
 
@@ -83,7 +83,10 @@ export class Peers {
     }
   }
 
-  /** Leaves out the absent members if all present ones have fenced them. */
+  /**
+   * Returns how far the members have come, for garbage collection. The absent members are left out if every present
+   * member has fenced them.
+   */
   stability(own: Vector): Stability {
     const withoutAbsent = this.#stabilityOfPresent(own);
     const rows = [own, ...this.#writers.peers.map((peer) => this.#rows[peer]!)];

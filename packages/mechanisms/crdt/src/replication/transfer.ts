@@ -6,7 +6,10 @@ import { concatBytes, NO_BYTES } from '../packed.ts';
 const MAX_SILENCE = 20;
 /** Cap of the exponential backoff, in retry intervals. The backoff accommodates slow links. */
 const LONGEST_WAIT = 8;
-/** A low estimate of the speed of encoding. The time of a step does not advance while it encodes. */
+/**
+ * A low estimate of the speed of encoding. A transfer's expiry allows for that time, because `now` does not advance
+ * during a step.
+ */
 const BYTES_PER_MICRO = 4;
 
 /**
@@ -19,6 +22,11 @@ export interface Part {
   readonly count: number;
   readonly bytes: Uint8Array;
 }
+
+/** What follows from a received part: a request for the part at `index`, or the whole encoded delta. */
+type Received =
+  | { readonly kind: 'want'; readonly index: number }
+  | { readonly kind: 'complete'; readonly delta: Uint8Array };
 
 export interface TransferOptions {
   readonly partBytes: number;
@@ -87,7 +95,7 @@ export class Transfers {
     return this.part(now, to, outgoing.id, 0);
   }
 
-  /** Frees the transfer to a member once its vector shows that it has all of it. */
+  /** Frees the outgoing transfer once the receiver's vector covers all of its dots. */
   release(to: number, theirs: Vector): void {
     const interval = this.#outgoing?.to === to ? this.#outgoing.interval : null;
     if (interval !== null && covers(theirs, interval.upTo)) this.#outgoing = null;
@@ -106,16 +114,16 @@ export class Transfers {
   }
 
   /**
-   * Accepts a part. Returns the complete delta after the last part, otherwise the index to request next, or null if the
-   * part is ignored. A competing transfer from another member is cancelled by requesting an index past its end.
+   * Accepts a part, and says what to do next. Returns null if the part is ignored. A competing transfer from another
+   * member is cancelled by requesting an index past its end.
    */
-  receive(now: Micros, from: number, { id, index, count, bytes }: Part): Uint8Array | number | null {
+  receive(now: Micros, from: number, { id, index, count, bytes }: Part): Received | null {
     if (count === 0) {
       if (this.#incoming?.from === from && this.#incoming.id === id) this.#incoming = null;
       return null;
     }
     if (index === 0) {
-      if (this.isReceiving(now) && this.#incoming!.from !== from) return count;
+      if (this.isReceiving(now) && this.#incoming!.from !== from) return { kind: 'want', index: count };
       this.#incoming = { from, id, count, parts: [], size: 0, askAt: now, wait: 0, expires: now };
     }
     const incoming = this.#incoming;
@@ -127,7 +135,7 @@ export class Transfers {
     const { retryInterval: wait } = this.#options;
     const expires = now + MAX_SILENCE * wait;
     this.#incoming = done ? null : { ...incoming, parts, size, askAt: now + wait, wait, expires };
-    return done ? concatBytes(parts) : parts.length;
+    return done ? { kind: 'complete', delta: concatBytes(parts) } : { kind: 'want', index: parts.length };
   }
 
   /** Whether a transfer is being received. A new request for missing deltas would restart it. */

@@ -3,7 +3,7 @@ import type { Micros } from '@hypersync/interface';
 import { CONTEXT_IS_AHEAD } from '@hypersync/interface/lost-writes';
 import { Refusal } from '../edit.ts';
 import type { Replica } from '../replica.ts';
-import { serve, type ClientInput } from './serve.ts';
+import { serve, type Circumstances, type ClientInput } from './serve.ts';
 
 /** A member that is `fetching` the state serves nothing, and a `frozen` one only reads. */
 export type Availability = 'fetching' | 'open' | 'frozen';
@@ -34,7 +34,7 @@ export class RequestQueue {
   /** Answers a request, whose ticket is already open, or queues it. */
   submit(now: Micros, input: ClientInput, replica: Replica, availability: Availability): void {
     if (availability === 'fetching') return replica.output.reject(input.ticket, 'no-quorum', FETCHING);
-    const needs = answer(input, replica, availability);
+    const needs = answer(input, replica, { isFrozen: availability === 'frozen', hasWaited: false });
     if (needs === null) return;
 
     const chars = JSON.stringify(input).length;
@@ -50,7 +50,7 @@ export class RequestQueue {
     const rest: Waiting[] = [];
     for (const waiting of this.#waiting) {
       if (availability === 'frozen' || covers(replica.state.vector, waiting.needs))
-        answer(waiting.input, replica, availability, true);
+        answer(waiting.input, replica, { isFrozen: availability === 'frozen', hasWaited: true });
       else if (now >= waiting.until) replica.output.reject(waiting.input.ticket, 'no-quorum', CONTEXT_IS_AHEAD);
       else rest.push(waiting);
     }
@@ -69,8 +69,8 @@ export class RequestQueue {
 }
 
 /** Resolves a request and returns null, or returns the vector for which it must wait. */
-function answer(input: ClientInput, replica: Replica, availability: Availability, hasWaited = false): Vector | null {
-  const reply = serve(replica, input, availability === 'frozen', hasWaited);
+function answer(input: ClientInput, replica: Replica, circumstances: Circumstances): Vector | null {
+  const reply = serve(replica, input, circumstances);
   if (reply instanceof Refusal) replica.output.reject(input.ticket, reply.reason, reply.detail);
   else if (reply.kind === 'behind') return reply.needs;
   else replica.output.resolve(input.ticket, reply);

@@ -20,11 +20,16 @@ type Reply = Outcome<G> | Refusal | { readonly kind: 'behind'; readonly needs: V
 /** An import may exceed the quota by this fraction, as the last write to the saved state may have done. */
 const IMPORT_MARGIN = 1 / 16;
 
-/**
- * Executes a client's request.
- * @param hasWaited Whether it was new when it arrived. Later writes of its session may have overtaken it since.
- */
-export function serve(replica: Replica, input: ClientInput, isFrozen: boolean, hasWaited: boolean): Reply {
+/** The circumstances in which a request is served. */
+export interface Circumstances {
+  /** Whether this member has stopped writing in this epoch. */
+  readonly isFrozen: boolean;
+  /** Whether the request was new when it arrived, and then waited. Later writes of its session may have overtaken it. */
+  readonly hasWaited: boolean;
+}
+
+/** Executes a client's request. */
+export function serve(replica: Replica, input: ClientInput, { isFrozen, hasWaited }: Circumstances): Reply {
   if (input.t === 'read') {
     const { position, state } = replica;
     return checkLevel(input.level) ?? { kind: 'values', position, values: readObject(state, input.key) };
@@ -65,11 +70,11 @@ function prepare(replica: Replica, request: StateRequest): StateResult | Write |
   const { state } = replica;
   switch (request.type) {
     case 'get':
-      return checkLevel(request.level) ?? { type: 'get', values: typedValuesOf(state.node(request.key), false) };
+      return checkLevel(request.level) ?? { type: 'get', values: typedValuesOf(state.node(request.key)) };
     case 'scan':
       return (
         checkLevel(request.level) ??
-        scanKeys(state.keys, request, (key) => typedValuesOf(state.node(key), request.form === 'saved'))
+        scanKeys(state.keys, request, (key) => typedValuesOf(state.node(key), { withSaved: request.form === 'saved' }))
       );
     case 'digest':
       return { type: 'digest', digest: state.root() };

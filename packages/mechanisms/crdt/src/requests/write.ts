@@ -4,7 +4,7 @@ import { addsData } from '../admission.ts';
 import { Refusal, type Edit } from '../edit.ts';
 import type { Applied, Replica } from '../replica.ts';
 
-/** A request that changes the state. A retry is not planned again, but gets a result too. */
+/** A request that changes the state. A retry skips `plan`, but still calls `result`. */
 export interface Write {
   /** What the state must cover first. */
   readonly needs?: Vector | undefined;

@@ -121,7 +121,7 @@ export class RunList {
     let node: Leaf | Branch = run.leaf!;
     for (let up = node.parent; up !== null; node = up, up = node.parent) {
       for (let i = up.children.indexOf(node) - 1; i >= 0; i--) {
-        if (up.children[i]!.visible > 0) return outermost(up.children[i]!, true);
+        if (up.children[i]!.visible > 0) return outermost(up.children[i]!, 'last');
       }
     }
     return null;
@@ -134,7 +134,7 @@ export class RunList {
     let node: Leaf | Branch = run.leaf!;
     for (let up = node.parent; up !== null; node = up, up = node.parent) {
       for (let i = up.children.indexOf(node) + 1; i < up.children.length; i++) {
-        if (up.children[i]!.visible > 0) return outermost(up.children[i]!, false);
+        if (up.children[i]!.visible > 0) return outermost(up.children[i]!, 'first');
       }
     }
     return null;
@@ -166,7 +166,8 @@ function count(leaf: Leaf, difference: number): void {
 }
 
 /** Returns the last or first visible run under a node, which must have one. */
-function outermost(from: Leaf | Branch, last: boolean): Run {
+function outermost(from: Leaf | Branch, end: 'first' | 'last'): Run {
+  const last = end === 'last';
   let node = from;
   while (!isLeaf(node)) {
     const children: readonly (Leaf | Branch)[] = node.children;

@@ -3,12 +3,14 @@ import type { Address } from '../address.ts';
 import { readDot, writeDot, type Dot, type DotRange } from '../dots.ts';
 import { readContent, writeContent, type Content } from './content.ts';
 
+/** A leaf of the B+ tree in `RunList`. `visible` counts the visible elements of its runs. */
 export interface Leaf {
   parent: Branch | null;
   readonly runs: Run[];
   visible: number;
 }
 
+/** An inner node of the B+ tree in `RunList`. `visible` counts the visible elements below it. */
 export interface Branch {
   parent: Branch | null;
   readonly children: (Leaf | Branch)[];

@@ -1,4 +1,6 @@
-/** @file Repeats the edits after the damage in a former log. See `Salvage`. */
+/**
+ * @file Repeats the edits that a readmitted member finds after the damage in its former log. See the kit's `Salvage`.
+ */
 import { ByteReader } from '@hypersync/consensus-kit';
 import type { LaterChanges } from '@hypersync/consensus-kit/salvage';
 import type { Address } from '../address.ts';
@@ -15,7 +17,9 @@ import { repeatCollection, repeatRuns } from './salvaged-runs.ts';
 /** Makes an edit again, unless the replica has it. */
 export type SalvagedEdit = (replica: Replica) => void;
 
-/** Returns the additions of the former writers, followed by the removals. No key is therefore empty in between. */
+/**
+ * Returns the edits of this node's former writers. Additions come before removals, so that no key is empty in between.
+ */
 export function readSalvagedEdits(changes: LaterChanges, former: readonly number[], writers: number): SalvagedEdit[] {
   const isOwn = ({ author }: Pick<Dot, 'author'>): boolean => former.includes(author);
   const entries = recordsOf(changes, 'd/', (reader) => readEntry(reader, writers)).sort(compareDots);
@@ -49,7 +53,10 @@ export function readSalvagedEdits(changes: LaterChanges, former: readonly number
   return edits;
 }
 
-/** The payload keeps its timestamp, so it wins and loses against the same writes as the original. */
+/**
+ * Writes an entry again unless the state has seen it. The payload keeps its timestamp, so the repetition wins and loses
+ * against the same writes as the original.
+ */
 function repeatEntry(replica: Replica, entry: Entry): void {
   if (!includesDot(replica.state.vector, entry)) replica.commit({ entries: [entry], insertions: [], remove: [] });
 }
@@ -73,8 +80,8 @@ function repeatIncrements(replica: Replica, share: Entry, receipts: readonly Sto
 }
 
 /**
- * The records do not say who removed an entry, but it was removed. It stays only if that made room for an entry which
- * is neither in the state nor repeated.
+ * Removes an entry again. The records do not say which member removed it. The entry stays only if it was replaced by an
+ * entry that is neither in the state nor going to be repeated, because the value would otherwise be lost.
  */
 function repeatRemoval(replica: Replica, dot: Dot, unrepeated: ReadonlyMap<string, readonly Entry[]>): void {
   const { state } = replica;

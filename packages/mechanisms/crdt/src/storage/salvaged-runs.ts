@@ -9,7 +9,10 @@ import type { RunRecord } from '../sequence/run.ts';
 /** A place just before or after an element. A null parent is the start of the sequence. */
 type Anchor = Pick<RunRecord, 'parent' | 'left'>;
 
-/** A run that nobody has, with the first dot of its repetition. A tombstone has none, and stands for its own anchor. */
+/**
+ * A run that no member has, with the first dot of its repetition. A tombstone is not repeated, so its children use its
+ * anchor.
+ */
 interface Repeated {
   readonly run: RunRecord;
   readonly anchor: Anchor;

@@ -18,6 +18,7 @@ import type { Author, Plan } from './plan.ts';
 /** The origin of an imported share. No dot has this counter. */
 const IMPORTED = 0;
 
+/** One writer's part of a counter. `plus` and `minus` are the totals of its increments and decrements. */
 export interface Share {
   readonly plus: number;
   readonly minus: number;
@@ -61,6 +62,7 @@ export function firstShare(total: number): Packed {
   return encodeNumbers([Math.max(total, 0), Math.max(-total, 0)]);
 }
 
+/** Returns the payload of a share that holds an imported total. */
 export function importedShare(total: number): Packed {
   const plus = Math.max(total, 0);
   const minus = Math.max(-total, 0);

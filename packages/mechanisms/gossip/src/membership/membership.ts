@@ -110,10 +110,9 @@ export class Membership {
 
   /** Returns the claims to piggyback for `peer`. Includes any claim against the peer, so that it can refute it. */
   claimsFor(peer: number, budget: number): readonly Claim[] {
-    const advertisedSpans = this.#queue.take(budget);
-    if (this.#view.healthOf(peer) === 'alive' || advertisedSpans.some((claim) => claim.member === peer))
-      return advertisedSpans;
-    return [this.#view.claimOf(peer), ...advertisedSpans];
+    const claims = this.#queue.take(budget);
+    if (this.#view.healthOf(peer) === 'alive' || claims.some((claim) => claim.member === peer)) return claims;
+    return [this.#view.claimOf(peer), ...claims];
   }
 
   readonly isAlive = (member: number): boolean => !this.#retired.has(member) && this.#view.healthOf(member) === 'alive';

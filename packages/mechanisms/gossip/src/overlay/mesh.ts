@@ -1,6 +1,7 @@
 import type { Prng, StateWriter } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
 
+/** The target, minimum and maximum number of links, and the backoff after a prune. */
 export interface MeshLimits {
   readonly degree: number;
   readonly low: number;
@@ -15,6 +16,7 @@ export interface PeerInfo {
   readonly score: (member: number) => number;
 }
 
+/** The links that one heartbeat has added and removed. */
 export interface Change {
   readonly grafted: readonly number[];
   readonly pruned: readonly number[];

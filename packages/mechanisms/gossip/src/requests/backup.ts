@@ -50,7 +50,7 @@ export function scan(replica: Replica, request: ScanRequest): StateResult<'scan'
   );
 }
 
-/** Adds what this member lacks of the entries, or nothing if it returns a refusal. */
+/** Imports the events and keys that this member lacks. If it returns a refusal, it has imported nothing. */
 export function importEntries(replica: Replica, entries: readonly StateEntry[]): Refusal | null {
   for (const { key, values } of entries) {
     if (values.length === 0) return { reason: 'invalid', detail: 'An imported key needs at least one value.' };
@@ -131,6 +131,7 @@ function originOf({ type, saved }: TypedValue): string {
   return type === EVENT && saved !== undefined && saved.length <= ORIGIN_BYTES ? (decodeUtf8(saved) ?? '') : '';
 }
 
+/** Publishes restored items as pinned rumours, which are never evicted. */
 function pin(replica: Replica, items: readonly Item[]): Refusal | null {
   if (replica.archive.bytes + Archive.sizeOf(items) > MAX_ARCHIVE_MIB * 1024 * 1024) {
     const detail = `Inherited and restored data may take ${MAX_ARCHIVE_MIB} MiB together. Restore into a new cluster.`;
@@ -148,6 +149,7 @@ function pin(replica: Replica, items: readonly Item[]): Refusal | null {
   return null;
 }
 
+/** Publishes restored events as ordinary rumours, at a feature version that has no pinned rumours. */
 function publishAgain(replica: Replica, items: readonly Item[]): Refusal | null {
   const bytes = items.reduce((sum, { value }) => sum + value.length, 0);
   if (!items.every(isEvent) || replica.isBacklogFull(bytes, items.length)) {

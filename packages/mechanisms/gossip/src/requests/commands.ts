@@ -34,6 +34,7 @@ const MICROS_PER_MS = 1_000;
 const UNSUPPORTED: Refusal = { reason: 'unsupported' };
 const SEALED: Refusal = { reason: 'sealed' };
 
+/** Resolves or rejects a client's request, unless the request has to wait. */
 export function execute(context: Context, input: ClientInput): void {
   const { output } = context.replica;
   const reply = replyTo(context, input);
@@ -116,7 +117,7 @@ function subscribe(context: Context, ticket: Ticket, input: CallRequest['input']
   if (cursor === null) {
     return { reason: 'invalid', detail: 'The cursor is damaged. Pass one that events.read has returned, or none.' };
   }
-  // The subscriber has already been to a member in the next epoch.
+  // The cursor comes from a member that is already in the next epoch.
   if (isClosed && cursor.since > replica.writers.since) return SEALED;
 
   const wait = typeof waitMs === 'number' ? Math.min(Math.floor(waitMs), MAX_WAIT_MS) : 0;

@@ -8,10 +8,11 @@ const TAGGED_BYTES = 64;
 /** The last rumour of an origin that a subscriber has read. */
 export interface Mark {
   readonly counter: number;
-  /** Tells the rumour from one with the same counter in a rebuilt cluster. It is 0 if unknown. */
+  /** A checksum that tells the rumour from another with the same counter in a rebuilt cluster. It is 0 if unknown. */
   readonly tag: number;
 }
 
+/** A subscriber's place in the events of all origins. */
 export interface Cursor {
   /** The first epoch of the lineage. */
   readonly since: Epoch;

@@ -14,8 +14,8 @@ interface Surroundings {
 }
 
 /**
- * Delays a publish that would evict an event on its way to a live member. A member that has already missed an event is
- * not awaited, so one that goes away causes at most one delay.
+ * Delays a publish that would evict an event which a live member still needs. The pacer does not wait for a member that
+ * has already missed an event, so a member that goes away causes at most one delay.
  */
 export class Pacer<Request extends { readonly ticket: Ticket }> {
   #held: { readonly request: Request; readonly bytes: number; readonly until: Micros }[] = [];

@@ -24,10 +24,12 @@ interface Page {
   readonly bytes: number;
 }
 
+/** Returns the cursor of a subscriber that has read nothing. */
 export function cursorAtStart({ writers }: Replica): Cursor {
   return { since: writers.since, inherited: 0, marks: [] };
 }
 
+/** Returns the cursor of a subscriber that wants only future events. */
 export function cursorAtEnd({ writers, archive, store }: Replica): Cursor {
   const marks = store.frontier.map((counter, origin) => {
     const last = store.find(origin, counter);
@@ -36,6 +38,7 @@ export function cursorAtEnd({ writers, archive, store }: Replica): Cursor {
   return { since: writers.since, inherited: archive.inheritedEvents.length, marks };
 }
 
+/** Returns the next events after a cursor, the gaps among them, and the cursor that follows them. */
 export function readPage(replica: Replica, given: Cursor): Page {
   const { writers, archive, store } = replica;
   const cursor = adopt(replica, given);

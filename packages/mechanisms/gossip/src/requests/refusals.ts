@@ -1,10 +1,12 @@
 import type { Rejection } from '@hypersync/consensus-kit';
 
+/** Why a request is rejected. */
 export interface Refusal {
   readonly reason: Rejection;
   readonly detail?: string;
 }
 
+/** The refusal of a publish at a feature version that cannot evict the rumours which an absent member lacks. */
 export const BACKLOG_FULL = {
   reason: 'overloaded',
   detail:

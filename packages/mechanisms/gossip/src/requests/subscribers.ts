@@ -32,7 +32,10 @@ export class Subscribers {
     return true;
   }
 
-  /** Answers the requests that have news or have expired. After a seal, the others must ask the next epoch. */
+  /**
+   * Answers the requests that have new events or have expired. After a seal, it rejects the others, so that they are
+   * repeated in the next epoch.
+   */
   serve(now: Micros, replica: Replica, isSealed: boolean): void {
     if (this.#waiting.size === 0) return;
     const { output, store, position } = replica;

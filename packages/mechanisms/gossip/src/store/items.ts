@@ -26,6 +26,7 @@ export function isEvent(item: Item): item is GossipEvent {
   return 'id' in item;
 }
 
+/** Lists an inherited state as items: first the events, and then the values of the keys. */
 export function itemsOf({ rumours, entries }: TransferredState): readonly Item[] {
   const events = rumours.map((rumour, index) => ({ ...rumour, id: `inherited:${index}` }));
   return [...events, ...entries.flatMap(({ key, values }) => values.map((value) => ({ key, value })))];

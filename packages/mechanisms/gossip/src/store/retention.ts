@@ -9,6 +9,7 @@ const TOTAL_BYTES = 32 * 1024 * 1024;
 /** The memory that an event needs in addition to its encoded size. */
 const OVERHEAD_BYTES = 256;
 
+/** The settings that limit the retained events of each origin. */
 export type BacklogLimits = Pick<GossipConfig, 'maxUnstableRumours' | 'maxUnstableBytes'>;
 
 /** The events of one origin above the counter `start`, up to the frontier. Pinned rumours do not count. */

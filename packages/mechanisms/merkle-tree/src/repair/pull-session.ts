@@ -14,6 +14,7 @@ const MAX_SILENCE = 20;
 /** Cap of the exponential backoff, in retry intervals. The backoff accommodates slow links. */
 const LONGEST_WAIT = 8;
 
+/** A repair request for some key ranges and some single rows. */
 export interface Ask {
   /** Sequence number of the request. The answer echoes it, so that duplicates are ignored. */
   readonly number: number;

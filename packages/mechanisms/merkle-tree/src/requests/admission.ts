@@ -8,6 +8,7 @@ export type Writes = ReadonlyMap<string, Uint8Array | null>;
 /** The write that reaches the size limit is accepted, so a full state and its backup exceed it by up to one row. */
 const OVERSHOOT = VALUE_BYTES + 1024;
 
+/** Returns the reason to reject a client's key, or null if the key is valid. */
 export function keyRejection(key: string): Rejection | null {
   return key.startsWith(RESERVED) ? 'invalid' : validateKey(key);
 }

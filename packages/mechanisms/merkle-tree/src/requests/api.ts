@@ -45,6 +45,7 @@ export const API: Readonly<Record<string, OperationSpec>> = {
   },
 };
 
+/** Runs one of the operations in `API`. Returns its output, or the reason to reject it. */
 export function call(set: KeyedSet, { name, input }: CallRequest): Fields | Rejection {
   if (!Object.hasOwn(API, name)) return 'unsupported';
   if (name === 'tree.root') return { root: set.root() };

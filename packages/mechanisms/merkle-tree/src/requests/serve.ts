@@ -12,7 +12,10 @@ type InputOf<T> = Extract<Input<'convergent'>, { t: T }>;
 
 const NOTHING = new Uint8Array(0);
 
-/** @param isClosed Whether this member has stopped writing in this epoch. */
+/**
+ * Resolves or rejects a client's request.
+ * @param isClosed Whether this member has stopped writing in this epoch.
+ */
 export function serve(replica: Replica, input: InputOf<'propose' | 'read' | 'request'>, isClosed: boolean): void {
   const { output, set } = replica;
   const { ticket } = input;

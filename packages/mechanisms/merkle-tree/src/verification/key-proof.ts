@@ -22,6 +22,7 @@ export type ProofPage = {
   readonly after?: ProofRow;
 };
 
+/** A proof of a key's value or absence. The README describes how to verify it. */
 export type KeyProof = {
   readonly format: 1;
   readonly key: string;

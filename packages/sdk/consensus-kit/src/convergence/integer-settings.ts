@@ -10,7 +10,7 @@ export interface IntegerSetting {
 
 /** Validates a configuration of integer settings. Returns one problem for each unknown key or invalid value. */
 export function integerProblems(
-  settings: Readonly<Record<string, IntegerSetting>>,
+  settings: Readonly<Record<string, IntegerSetting | Omit<IntegerSetting, 'default'>>>,
   config: Readonly<Record<string, unknown>>,
 ): ConfigProblem[] {
   const problems: ConfigProblem[] = [];

@@ -8,6 +8,7 @@
  *   peer's state over several steps extends the subclass `MergingMember`.
  * - `RecordWriter` stores the records that all of these mechanisms have. `StoredRecords` reads them after a restart.
  */
-export { LeaderlessMember, type ClientInput, type Digest } from './member.ts';
+export { LeaderlessMember, type ClientInput } from './member.ts';
 export { MergingMember } from './merging-member.ts';
+export { batchesOf, readSparse, withoutThirdPartyClaims, writeSparse } from './messages.ts';
 export { corruptRecord, META, RecordWriter, StoredRecords } from './records.ts';

@@ -7,6 +7,7 @@ import { equalVectors, type Vector } from '../convergence/version-vector.ts';
 import type { Writers } from '../convergence/writers.ts';
 import { Prng } from '../prng.ts';
 import { cloneFields } from '../replica/clone-fields.ts';
+import type { Digest } from './messages.ts';
 import type { RecordWriter } from './records.ts';
 
 /** The guarantees of the mechanisms in which every member accepts writes on its own. */
@@ -14,14 +15,6 @@ export type Leaderless = 'causal' | 'convergent';
 
 /** A client's write, read or state request. */
 export type ClientInput<G extends Leaderless> = Extract<Input<G>, { t: 'propose' | 'read' | 'request' }>;
-
-/** The fields that the anti-entropy digests of all these protocols have. */
-export interface Digest {
-  /** The sender's matrix clock. Row k is the latest version vector of writer k that the sender knows. */
-  readonly matrix: readonly Vector[];
-  /** What the sender knows about the end of the epoch. */
-  readonly cut: FrontierCut;
-}
 
 /** A member's copy of the data, as far as the outline uses it. */
 export interface LocalReplica<G extends Leaderless> {

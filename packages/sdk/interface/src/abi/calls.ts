@@ -225,7 +225,10 @@ export function decodeInit(bytes: Uint8Array): { readonly init: MechanismInit; r
   return { init: { self, members, epoch, seed, now, applied, config, ...versions, ...lineage }, image };
 }
 
-/** Stands in place of a feature version, and announces a format. Released sandboxes thus still decode format 1. */
+/**
+ * A value in the place of the feature version, which says that a format follows. Format 1 is encoded without the mark,
+ * so that released sandboxes can still decode it.
+ */
 const FORMAT_MARK = 0;
 
 function readVersions(reader: AbiReader): Pick<MechanismInit, 'featureVersion' | 'format'> {

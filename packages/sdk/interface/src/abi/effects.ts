@@ -1,3 +1,4 @@
+/** @file The sandbox ABI's encoding of what a step returns: its effects, its next deadline and its status. */
 import type {
   CryptoRequest,
   Decision,
@@ -39,7 +40,10 @@ const STORE_OPS = ['put', 'delete', 'delete-range'] as const satisfies readonly 
 const CRYPTO = ['sign', 'verify'] as const satisfies readonly CryptoRequest['op'][];
 /** A rejection with a detail has its own tag, so that recorded rejections keep their bytes. */
 const OUTCOMES = ['committed', 'values', 'rejected', 'unknown', 'result', 'explained'] as const;
-/** A decision's change is a byte in front of it, from this one on. No position starts with such a byte. */
+/**
+ * The lowest tag of a decision's `change`, which is an optional byte before its position. No position starts with such
+ * a byte.
+ */
 const FIRST_CHANGE_TAG = 0x80;
 const CHANGES = ['delete', 'update'] as const satisfies readonly Decision['change'][];
 const REASONS = [
@@ -101,7 +105,7 @@ function estimatedBytes({ persist, send, deliver, sealed }: Effects): number {
   return Math.ceil(bytes * FRAMING_FACTOR);
 }
 
-/** A value of another type is reported when it is written. */
+/** Returns the length of a byte string, or 0 for any other value, which the encoder then rejects. */
 const lengthOf = (value: unknown): number => (value instanceof Uint8Array ? value.length : 0);
 
 /** Decodes a step's result. Byte strings are views of `bytes`, because the driver owns the whole buffer. */

@@ -1,3 +1,4 @@
+/** @file The sandbox ABI's encoding of state requests and their results. */
 import type { ReadLevel } from '../descriptor.ts';
 import type { ScanRequest, StateEntry, StateRequest, StateResult, TypedValue } from '../requests.ts';
 import type { AbiReader, AbiWriter } from './bytes.ts';

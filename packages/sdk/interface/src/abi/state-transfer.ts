@@ -1,3 +1,4 @@
+/** @file The sandbox ABI's encoding of the calls that export and import state between epochs (`Heritage`). */
 import { AbiReader, AbiWriter } from './bytes.ts';
 import { decodeInit, encodeInit, writeImage } from './calls.ts';
 import type { DurableImage, Inheritance, KeyedValues, MechanismInit } from '../mechanism.ts';

@@ -1,3 +1,4 @@
+/** @file The sandbox ABI's encoding of the values that inputs and effects share, such as operations and positions. */
 import type { Op, Position, VersionVector } from '../guarantee.ts';
 import type { Lineage } from '../lineage.ts';
 import type { Status } from '../mechanism.ts';
@@ -249,12 +250,14 @@ export function readStatus(reader: AbiReader): Status {
   return { role, leader, term, position, ready, detail };
 }
 
+/** Returns the byte that encodes `name`, which is its index in `names`. */
 export function tagOf<T extends string>(names: readonly T[], name: T): number {
   const tag = names.indexOf(name);
   if (tag < 0) throw new TypeError(`not one of ${names.join(', ')}`);
   return tag;
 }
 
+/** Reads a byte that `tagOf` produced, and returns its name. */
 export function oneOf<T extends string>(names: readonly T[], reader: AbiReader): T {
   return nameOf(names, reader.byte());
 }

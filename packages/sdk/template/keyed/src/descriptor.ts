@@ -2,7 +2,7 @@ import { BYTES_SCHEMA } from '@hypersync/consensus-kit';
 import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
 import { MAX_STATE_BYTES } from './state.ts';
 
-/** What the mechanism promises. The compliance suite chooses its tests from this. */
+/** What the mechanism promises. The conformance suite chooses its tests from this. */
 export const descriptor: Descriptor<'convergent'> = {
   id: 'my-mechanism',
   // `hyper-publish build` replaces this with the version in package.json.

@@ -1,3 +1,4 @@
+/** @file The binary formats of peer messages, of the stored record and of the state that passes to the next epoch. */
 import {
   ByteReader,
   ByteWriter,
@@ -12,7 +13,7 @@ import {
 import type { KeyedValues } from '@hypersync/interface';
 import { MAX_STATE_BYTES, sizeOf, type State, type Write } from './state.ts';
 
-/** The only stored record. */
+/** The key of the only stored record. */
 export const RECORD = 'snapshot';
 
 /** What a member stores and sends: its state, and what it knows about the end of the epoch. */
@@ -34,7 +35,7 @@ function encodeWrite(out: ByteWriter, { writer, counter, values }: Write): void 
   out.list(values, (_, value) => out.bytes(value));
 }
 
-/** Returns null for malformed bytes. What a peer sends must never cause an exception. */
+/** Decodes a snapshot, or returns null if it is malformed. A peer's bytes must never cause an exception. */
 export function decodeSnapshot(bytes: Uint8Array): Snapshot | null {
   const reader = new ByteReader(bytes);
   const list = <T>(item: () => T): readonly T[] => reader.list(reader.remaining, item);
@@ -52,12 +53,16 @@ export function decodeSnapshot(bytes: Uint8Array): Snapshot | null {
   return isValid ? { state: { seen, keys: new Map(keys) }, cut } : null;
 }
 
+/** Describes a message in one line, for the simulator's traces. */
 export function describeMessage(bytes: Uint8Array): string {
   const state = decodeSnapshot(bytes)?.state;
   return state === undefined ? 'malformed' : `${state.keys.size} keys at [${state.seen.join()}]`;
 }
 
-/** How the state passes a seal, to this mechanism or from and to another. */
+/**
+ * The form in which the state passes from a sealed epoch to the next. `entries` exports the state to another mechanism,
+ * `adopt` imports another mechanism's state, and `image` builds the storage with which a member starts.
+ */
 export const STATE_FORMAT: StateFormat<readonly KeyedValues[]> = {
   label: 'my-mechanism/1',
   write: writeEntries,

@@ -38,10 +38,12 @@ export class Replica implements ConsensusMechanism<G> {
   readonly #writers: Writers;
   /** Holds back messages and outcomes until the writes before them are on disk. */
   #output: StableOutput<G>;
+  /** Ends the epoch without consensus: each member stops writing, and seals once it has every member's last write. */
   #end: EpochEnd<G>;
   #state: State;
   /** False for a member that was added to a running cluster, until a peer has sent it the state. */
   #hasState: boolean;
+  /** Whether the stored record is up to date. */
   #isStored = false;
   #gossipAt: Micros;
 
@@ -72,6 +74,7 @@ export class Replica implements ConsensusMechanism<G> {
     return encodeSnapshot({ state: this.#state, cut: this.#end.cut });
   }
 
+  /** Handles a batch of inputs, and returns the disk writes, messages and outcomes that the host must carry out. */
   step(now: Micros, inputs: readonly Input<G>[]): Effects<G> {
     for (const input of inputs) {
       if (input.t === 'message') this.#receive(input.from, input.bytes);
@@ -133,7 +136,9 @@ export class Replica implements ConsensusMechanism<G> {
       this.#replaceState(merge(this.#state, state), from);
   }
 
-  /** Reports every key that changes, which is what watches are built on. */
+  /**
+   * Adopts the next state, and delivers a decision for each changed key. The host builds watches on those decisions.
+   */
   #replaceState(next: State, proposer: NodeId): void {
     const changed = changedKeys(this.#state, next);
     this.#state = next;
@@ -148,6 +153,9 @@ export class Replica implements ConsensusMechanism<G> {
     }
   }
 
+  /**
+   * Seals the epoch if it is complete, stores the state if it has changed, and broadcasts the state when that is due.
+   */
   #storeAndSend(now: Micros): void {
     const hasSealed = this.#end.settle(this.#output, this.#state.seen, () => ({
       position: this.#position,
@@ -170,7 +178,7 @@ export class Replica implements ConsensusMechanism<G> {
     return { role: 'replica', leader: null, term: 0, position: this.#output.position, ready, detail };
   }
 
-  /** Covers all state that affects later steps. Add every new field here and in `clone`. */
+  /** Hashes all state that affects later steps. Add every new field here and in `clone`. */
   fingerprint(): Uint8Array {
     const state = new StateWriter();
     state.data([this.#snapshot, this.#hasState, this.#isStored, this.#gossipAt]);

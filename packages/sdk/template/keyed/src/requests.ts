@@ -34,7 +34,7 @@ export function planRequest(state: State, request: StateRequest): Plan | null {
   }
 }
 
-/** The host has checked the input against the schema, and the caller's right to write `key`. */
+/** Plans `values.add`. The host has checked the input against the schema, and the caller's right to write `key`. */
 function planAdd(state: State, input: CallRequest['input']): Plan | null {
   const key = input['key'] as string;
   const value = bytesFromJson(input['value']);

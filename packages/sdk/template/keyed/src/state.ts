@@ -2,12 +2,14 @@
 import { compareKeys, encodeUtf8, joinVectors, raised, type Vector } from '@hypersync/consensus-kit';
 import type { KeyedValues } from '@hypersync/interface';
 
+/** The size limit of the state. It is small because a member stores and sends the whole state each time. */
 export const MAX_STATE_BYTES = 64 * 1024;
 const VALUE_OVERHEAD = 16;
 
-/** One write of a key. Those from before the first epoch have counter 0, which every vector includes. */
+/** One write of a key. A write that was inherited from a sealed epoch has counter 0, which every vector includes. */
 export type Write = { readonly writer: number; readonly counter: number; readonly values: readonly Uint8Array[] };
 
+/** A member's copy of the map. It is immutable, so every change returns a new state. */
 export type State = {
   /** How many changes of each writer the state includes. */
   readonly seen: Vector;
@@ -28,6 +30,7 @@ export function* keysFrom({ keys }: State, first: string): Generator<string> {
   yield* [...keys.keys()].filter((key) => compareKeys(key, first) >= 0).sort(compareKeys);
 }
 
+/** Returns the bytes that these entries count toward `MAX_STATE_BYTES`. */
 export function sizeOf(entries: readonly KeyedValues[]): number {
   let bytes = 0;
   for (const { key, values } of entries)
@@ -46,7 +49,7 @@ export function withEntries(state: State, writer: number, entries: readonly Keye
   return { seen: raised(state.seen, writer, counter), keys };
 }
 
-/** Keeps each write unless the other state has seen it and no longer has it. */
+/** Merges two states. A write survives unless the other state has seen it and no longer has it. */
 export function merge(a: State, b: State): State {
   const keys = new Map<string, readonly Write[]>();
   for (const key of keysOfBoth(a, b)) {
@@ -58,6 +61,7 @@ export function merge(a: State, b: State): State {
   return { seen: joinVectors(a.seen, b.seen), keys };
 }
 
+/** Returns the keys whose writes differ between two states. */
 export function changedKeys(a: State, b: State): readonly string[] {
   const hasMore = (one: State, other: State, key: string): boolean =>
     one.keys.get(key)?.some((write) => !holds(other, key, write)) === true;
