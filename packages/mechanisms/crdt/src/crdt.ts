@@ -40,7 +40,10 @@ const MICROS_PER_MS = 1_000;
 /** Anti-entropy intervals for which a lagging peer may ignore digests before it counts as absent. */
 const ABSENT_AFTER = 20;
 
-/** One replica: algorithm 2 of Almeida, Shoker, Baquero 2018, with version vectors in place of sequence numbers. */
+/**
+ * One member. It runs algorithm 2 of Almeida, Shoker, Baquero 2018, with version vectors in place of sequence numbers.
+ * `LeaderlessMember.step` shows the order in which its methods are called.
+ */
 export class Crdt extends LeaderlessMember<G, Replica, Message, SalvagedEdit> implements ConsensusMechanism<G> {
   readonly descriptor = DESCRIPTOR;
   private readonly config: CrdtConfig;

@@ -47,8 +47,9 @@ const MICROS_PER_MS = 1_000;
 const NO_HOLDERS: readonly number[] = [];
 
 /**
- * One member of a gossip cluster. Disseminates rumours through a relay mesh (GossipSub v1.1) and push-pull anti-entropy
- * (Demers et al. 1987), and tracks membership with SWIM and Lifeguard.
+ * One member of a gossip cluster. It disseminates rumours through a relay mesh (GossipSub v1.1) and push-pull
+ * anti-entropy (Demers et al. 1987), and tracks membership with SWIM and Lifeguard. `LeaderlessMember.step` shows the
+ * order in which its methods are called.
  */
 export class Gossip extends LeaderlessMember<G, Replica, Message, Rumour> implements ConsensusMechanism<G> {
   readonly descriptor = DESCRIPTOR;
@@ -123,28 +124,25 @@ export class Gossip extends LeaderlessMember<G, Replica, Message, Rumour> implem
   }
 
   protected override take(now: Micros, input: Input<G>): void {
-    switch (input.t) {
-      case 'signed':
-        return this.spread(now, this.authorship.signed(input.token, input.signature));
-      case 'verified': {
-        const examined = this.authorship.verified(input.token, input.valid);
-        if (examined === null) return;
-        const sender = this.writers.indexOf(examined.from);
-        return examined.isGenuine ? this.onRumours(now, sender, examined.message) : this.onForgery(sender);
-      }
-      case 'suspicion': {
-        const peer = this.writers.indexOf(input.node);
-        return this.membership.advise(peer < 0 ? undefined : peer, input.phi);
-      }
-      case 'transfer':
-        this.replica.output.open(input.ticket);
-        return this.leave(now, input);
-      case 'reconfigure':
-        this.replica.output.open(input.ticket);
-        return this.replica.output.reject(input.ticket, 'unsupported');
-      default:
-        return super.take(now, input);
-    }
+    const { output } = this.replica;
+    if (input.t === 'signed') this.spread(now, this.authorship.signed(input.token, input.signature));
+    else if (input.t === 'verified') this.onVerified(now, input);
+    else if (input.t === 'suspicion') {
+      const peer = this.writers.indexOf(input.node);
+      this.membership.advise(peer < 0 ? undefined : peer, input.phi);
+    } else if (input.t === 'transfer' || input.t === 'reconfigure') {
+      output.open(input.ticket);
+      if (input.t === 'transfer') this.leave(now, input);
+      else output.reject(input.ticket, 'unsupported');
+    } else super.take(now, input);
+  }
+
+  private onVerified(now: Micros, { token, valid }: InputOf<'verified'>): void {
+    const checked = this.authorship.verified(token, valid);
+    if (checked === null) return;
+    const sender = this.writers.indexOf(checked.from);
+    if (checked.isGenuine) this.onRumours(now, sender, checked.message);
+    else this.onForgery(sender);
   }
 
   protected finishStep(): Effects<G> {
@@ -273,7 +271,7 @@ export class Gossip extends LeaderlessMember<G, Replica, Message, Rumour> implem
       const evidence = equivocation(this.store.find(rumour.origin, rumour.counter), rumour, this.writers.nodes);
       if (evidence !== null) this.replica.output.evidence(evidence);
       if (this.store.has(rumour.origin, rumour.counter)) this.overlay.seenAt(rumour, sender);
-      else if (rumour.origin === this.writers.self) this.onForgery(sender); // only this member creates rumours with its origin
+      else if (rumour.origin === this.writers.self) this.onForgery(sender); // this member never published it
       else if (this.store.accepts(rumour)) {
         this.replica.take(rumour);
         this.overlay.spread(rumour, [sender, ...also], this.membership.isAlive, this.prng);

@@ -44,7 +44,10 @@ type G = 'convergent';
 const MICROS_PER_MS = 1_000;
 const NOTHING = new Uint8Array(0);
 
-/** One member. Broadcasts writes immediately and repairs losses by comparing Merkle search trees. */
+/**
+ * One member. It broadcasts writes immediately, and repairs losses by comparing Merkle search trees.
+ * `MergingMember.step` shows the order in which its methods are called.
+ */
 export class MerkleTree extends MergingMember<G, Replica, Message, Row> implements ConsensusMechanism<G> {
   readonly descriptor = DESCRIPTOR;
   private readonly config: MerkleTreeConfig;

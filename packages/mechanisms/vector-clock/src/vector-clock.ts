@@ -31,7 +31,10 @@ type G = 'causal';
 const MICROS_PER_MS = 1_000;
 const MAX_DOWNLOAD_ID = 0x7fff_ffff;
 
-/** One member of the causal store. Connects its replica to clients, peers and timers. */
+/**
+ * One member of the causal store. It connects its replica to clients, peers and timers. `MergingMember.step` shows the
+ * order in which its methods are called.
+ */
 export class VectorClock extends MergingMember<G, Replica, Message, SalvagedWrite> implements ConsensusMechanism<G> {
   readonly descriptor = DESCRIPTOR;
   private readonly waiting = new WaitingRequests();

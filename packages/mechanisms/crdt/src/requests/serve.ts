@@ -24,7 +24,7 @@ const IMPORT_MARGIN = 1 / 16;
 export interface Circumstances {
   /** Whether this member has stopped writing in this epoch. */
   readonly isFrozen: boolean;
-  /** Whether the request was new when it arrived, and then waited. Later writes of its session may have overtaken it. */
+  /** Whether the request was new and then had to wait. Later writes of its session may have overtaken it. */
   readonly hasWaited: boolean;
 }
 

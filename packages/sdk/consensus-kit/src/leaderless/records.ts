@@ -55,7 +55,7 @@ export class RecordWriter<G extends Guarantee> {
   }
 }
 
-/** Reads a member's storage at the start of a run. Each method throws a `RangeError` for a missing or corrupt record. */
+/** Reads a member's storage at the start of a run. A missing or corrupt record causes a `RangeError`. */
 export class StoredRecords {
   readonly #mechanism: string;
   readonly #image: DurableImage;
