@@ -1,6 +1,7 @@
 import { closeSync, openSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { cannotWrite, codes, ERRORS, LIMITS, readUserFile } from '@hypersync/base';
 import { asOwnerOf } from '@hypersync/base/foreign-folder';
+import { isSystemCallError } from '@hypersync/base/system-error';
 import {
   packRecord,
   recordInFolder,
@@ -70,12 +71,13 @@ async function recordAt(source: string, { epoch }: ReplayFlags): Promise<EpochRe
   return unpackRecord(source, bytes);
 }
 
-/** Returns false on any error, because the caller then reads the path as a file, which reports the error. */
+/** Returns false on an I/O error, because the caller then reads the path as a file, which reports the error. */
 function isFolder(path: string): boolean {
   try {
     return statSync(path).isDirectory();
-  } catch {
-    return false;
+  } catch (thrown) {
+    if (isSystemCallError(thrown)) return false;
+    throw thrown;
   }
 }
 

@@ -1,4 +1,5 @@
 import { open, stat } from 'node:fs/promises';
+import { fallbackIf, isSystemCallError } from '@hypersync/base/system-error';
 import { isKeyBackup } from '@hypersync/compliance/personal-data';
 
 /** Every release begins a snapshot with this. */
@@ -12,15 +13,15 @@ const BOLT_MAGIC = { at: 16, value: 0xed0cdaed };
  */
 export type FileKind = 'snapshot' | 'etcd' | 'key-backup' | 'other' | 'special' | 'unknown';
 
-/** Returns what a path holds. Every error gives `unknown`, because the read or write that follows reports the error. */
+/** Returns what a path holds. An I/O error gives `unknown`, because the read or write that follows reports it. */
 export async function detectFileKind(path: string): Promise<FileKind> {
-  const found = await stat(path).catch(() => null);
+  const found = await stat(path).catch(fallbackIf(isSystemCallError, null));
   if (found === null) return 'unknown';
   // Reading a pipe would block, or take its bytes away.
   if (!found.isFile()) return 'special';
   if (await isKeyBackup(path)) return 'key-backup';
-  await using handle = await open(path, 'r').catch(() => null);
-  const read = await handle?.read({ length: SNAPSHOT_START.length }).catch(() => undefined);
+  await using handle = await open(path, 'r').catch(fallbackIf(isSystemCallError, null));
+  const read = await handle?.read({ length: SNAPSHOT_START.length }).catch(fallbackIf(isSystemCallError, undefined));
   return read === undefined ? 'unknown' : kindOfStart(read.buffer.subarray(0, read.bytesRead));
 }
 

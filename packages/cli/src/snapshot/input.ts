@@ -5,6 +5,7 @@ import { access, open, stat, unlink, type FileHandle } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { addAbortSignal } from 'node:stream';
 import { cannotWrite, codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { fallbackIf, isSystemCallError } from '@hypersync/base/system-error';
 import { requireRoom } from '../commands/backups/local-files.ts';
 import { usageError, type Context } from '../context.ts';
 import { detectFileKind, kindOfStart, START_BYTES, type FileKind } from './file-kind.ts';
@@ -109,15 +110,11 @@ async function readStart(pipe: AsyncIterator<Uint8Array>): Promise<Buffer> {
   return start;
 }
 
-/** Prefers /var/tmp, because /tmp is often kept in memory. Falls back to /tmp whatever makes /var/tmp unusable. */
+/** Returns a folder for large temporary files. It prefers /var/tmp, because /tmp is often kept in memory. */
 async function temporaryFolder({ environment }: Context): Promise<string> {
-  return (
-    environment.env['TMPDIR'] ||
-    access('/var/tmp', constants.W_OK).then(
-      () => '/var/tmp',
-      () => '/tmp',
-    )
-  );
+  const chosen = environment.env['TMPDIR'];
+  if (chosen !== undefined && chosen !== '') return chosen;
+  return access('/var/tmp', constants.W_OK).then(() => '/var/tmp', fallbackIf(isSystemCallError, '/tmp'));
 }
 
 /** The file loses its name while it is empty, so that not even a killed process leaves data behind. */

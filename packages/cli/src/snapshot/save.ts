@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { open, rename, rm, stat, type FileHandle } from 'node:fs/promises';
 import { cannotWrite, codes, errorFrom, HyperSyncError, systemClock, type ErrorCode } from '@hypersync/base';
+import { fallbackIf, isSystemCallError } from '@hypersync/base/system-error';
 import { SnapshotReader } from '@hypersync/host';
 import { usageError, type Context } from '../context.ts';
 import type { Remote } from '../remote/remote.ts';
@@ -94,7 +95,7 @@ async function start(context: Context, remote: Remote, partial: string, flags: S
       flags.local !== true && reader.head?.revision !== undefined && !UNRESUMABLE.has(errorFrom(thrown).code);
     if (isResumable) context.report.note(`${partial} is kept. Run the same command within an hour to continue it.`);
     // A failure to remove the file is ignored, because the download's error is the one to report.
-    else await rm(partial, { force: true }).catch(() => {});
+    else await rm(partial, { force: true }).catch(fallbackIf(isSystemCallError, undefined));
     // The status line has been sent by then, so a node can report its own error only by breaking off.
     if (reader.head !== null && errorFrom(thrown).code === codes.connectionLost)
       context.report.note('A node also breaks a backup off when it finds damaged data; hypersync status shows that.');

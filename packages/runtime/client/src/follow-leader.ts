@@ -196,13 +196,11 @@ export class FollowLeader implements StoreConnection {
   }
 }
 
-/**
- * Returns the node's status, or an empty object after a timeout or any error. Following the leader only saves a hop, so
- * a failure here just leaves the client with its current node.
- */
+/** Returns the node's status, or an empty object if the node does not give it in time. */
 async function statusOf(
   connection: StoreConnection,
 ): Promise<{ readonly node?: unknown; readonly forwardsTo?: unknown }> {
+  // Following the leader only saves a hop, so after any error the client just stays with its current node.
   const report = await withDeadline(connection.status(), STATUS_TIMEOUT_MS, () => null).catch(() => null);
   return (report ?? {}) as object;
 }

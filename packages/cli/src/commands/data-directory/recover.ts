@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { asOwnerOf } from '@hypersync/base/foreign-folder';
 import { LOST_ISSUER, site, steps } from '@hypersync/base/steps';
+import { fallbackIf, isSystemCallError } from '@hypersync/base/system-error';
 import { nodeAuditPaths, recoverNode } from '@hypersync/host';
 import { bootstrapMembersOf, hasEpochs, withStoredPeerNames } from '@hypersync/server/configuration';
 import { offerOf, type ConfigurationFlags } from '../../configuration.ts';
@@ -149,14 +150,16 @@ function memberChoice({ environment: { env } }: Context, { members }: RecoverFla
 }
 
 /**
- * Returns whether the audit log records the node's removal, and no later epoch. Any error in reading the log is
+ * Returns whether the audit log records the node's removal, and no later epoch. An I/O error in reading the log is
  * ignored, because the answer only decides a warning, and a damaged log must not prevent a recovery.
  */
 async function wasRemoved(dataDir: string): Promise<boolean> {
   const { directory } = nodeAuditPaths(dataDir);
-  const names = (await readdir(directory).catch(() => [])).filter((name) => name.endsWith('.ndjson'));
+  const names = (await readdir(directory).catch(fallbackIf(isSystemCallError, []))).filter((name) =>
+    name.endsWith('.ndjson'),
+  );
   for (const name of names.sort().reverse()) {
-    const lines = (await readFile(join(directory, name), 'utf8').catch(() => '')).split('\n');
+    const lines = (await readFile(join(directory, name), 'utf8').catch(fallbackIf(isSystemCallError, ''))).split('\n');
     for (const line of lines.reverse()) {
       if (line.includes('"event":"node.failed"') && line.includes(`"code":"${codes.nodeNotInCluster}"`)) return true;
       if (/"event":"(epoch\.began|cluster\.recovered)"/.test(line)) return false;

@@ -6,6 +6,7 @@ import { basename, dirname, join } from 'node:path';
 import type { DataKeyPage, KeyBackup, RestoredKeys } from '@hypersync/api/rest';
 import { cannotWrite, codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { flush } from '@hypersync/base/durable-write';
+import { fallbackIf, isSystemCallError } from '@hypersync/base/system-error';
 import {
   BackupReader,
   decodeEntries,
@@ -198,8 +199,8 @@ async function sendKeys(
 /** The record tells files apart by their paths, so a file must have the same path before and after it is created. */
 async function resolveLinks(path: string): Promise<string> {
   // A path that cannot be resolved is used as it is. Opening the file then reports what is wrong with it.
-  const directory = await realpath(dirname(path)).catch(() => dirname(path));
-  return realpath(path).catch(() => join(directory, basename(path)));
+  const directory = await realpath(dirname(path)).catch(fallbackIf(isSystemCallError, dirname(path)));
+  return realpath(path).catch(fallbackIf(isSystemCallError, join(directory, basename(path))));
 }
 
 const locationOf = (file: string): string => `${hostname()}:${file}`.slice(0, 1024);
