@@ -23,6 +23,7 @@ export const ACTIONS = {
   'data-keys:restore': 'admin',
 } as const satisfies Record<string, Role>;
 
+/** The name of an action, such as `keys:read`. */
 export type Action = keyof typeof ACTIONS;
 
 /** Whether an action is allowed or denied per key. */

@@ -26,6 +26,7 @@ export interface PersonalScope {
   readonly purpose?: string | undefined;
 }
 
+/** Why a request is denied. */
 export interface Denial {
   /** A sentence for the client. It names no key, because the keys of a lease may be hidden from the client. */
   readonly message: string;
@@ -33,7 +34,7 @@ export interface Denial {
   readonly needed?: Role;
 }
 
-/** Is told what allowed requests have done. It must not throw. */
+/** Records what allowed requests have done, for the audit log. It must not throw. */
 export interface AccessRecorder {
   record(requester: Requester, accesses: readonly KeyAccess[], outcome: AccessOutcome): void;
 }
@@ -88,7 +89,8 @@ export const DEFAULT_POLICY: DecisionPoint = {
   decide(requester, permissions) {
     for (const permission of permissions) {
       if (hasRoleFor(requester, permission)) continue;
-      const [{ name, role }, needed] = [requester, ACTIONS[permission.action]];
+      const { name, role } = requester;
+      const needed = ACTIONS[permission.action];
       return { message: `Client "${name}" has the role ${role}, but this request requires ${needed}.`, needed };
     }
     return null;

@@ -16,8 +16,8 @@ type LeaseQuery = Extract<StoreRequest, { readonly type: 'lease' }>;
 
 /** How a guard reaches the store. */
 export interface GuardedStore<Response> {
-  /** Carries out the client's request, with both arguments as its options. */
-  run(actor: LeaseActor | undefined, readmit: () => void): Promise<Response>;
+  /** Carries out the client's request. `reauthorize` throws if the request is no longer allowed. */
+  run(actor: LeaseActor | undefined, reauthorize: () => void): Promise<Response>;
   /** Answers a query of the guard itself. It must be linearizable, so it takes none of the client's options. */
   query(request: LeaseQuery, actor: LeaseActor | undefined): Promise<StoreResponse>;
 }
@@ -57,7 +57,10 @@ export class AccessGuard {
     this.#reporting = reporting;
   }
 
-  /** @throws The listener's error unless every permission is granted. No policy grants a change to reserved keys. */
+  /**
+   * Checks permissions. No policy can grant a change to reserved keys.
+   * @throws The listener's error unless every permission is granted.
+   */
   require(permissions: readonly Permission[]): void {
     for (const { action, keys } of permissions)
       if (keys !== undefined && isReserved(keys) && isKeyAction(action)) this.#requireReserved(action);
@@ -127,11 +130,11 @@ export class AccessGuard {
    * Carries out a proposal or a read of one key if it is allowed, and records it. The request is started, or the denial
    * thrown, before this returns.
    *
-   * @param run Gets a function that throws unless the request is still allowed, for the option `readmit`.
+   * @param run Starts the request. Its argument is a function that throws if the request is no longer allowed.
    */
   perform<Answer extends KeyAnswer>(
     permissions: readonly Permission[],
-    run: (readmit: () => void) => Promise<Answer>,
+    run: (reauthorize: () => void) => Promise<Answer>,
   ): Promise<Answer> {
     this.require(permissions);
     return this.#recorded(
@@ -151,22 +154,28 @@ export class AccessGuard {
     const { permissions, leases } = accessFor(request);
     this.require(permissions);
     const actor = this.#actorFor(request, leases);
-    const readmit = (): void => this.require(permissions);
+    const reauthorize = (): void => this.require(permissions);
     const recorded = (result: Promise<Response>): Promise<Response> =>
       this.#recorded(result, (response) => accessesOf(request, response));
-    if (request.type === 'lease' && request.keys === true)
-      return recorded(
-        store.run(actor, readmit).then((response) => (this.#requireListed('keys:read', response), response)),
-      );
+    if (request.type === 'lease' && request.keys === true) {
+      const requireReadable = (response: Response): Response => {
+        this.#requireListed('keys:read', response);
+        return response;
+      };
+      return recorded(store.run(actor, reauthorize).then(requireReadable));
+    }
     const unsettled = leases.filter(({ action }) => !this.#allowsAllKeys(action));
-    if (unsettled.length === 0) return recorded(store.run(actor, readmit));
+    if (unsettled.length === 0) return recorded(store.run(actor, reauthorize));
     return this.#requireLeases(unsettled, store, actor)
-      .then(readmit)
-      .then(() => recorded(store.run(actor, readmit)))
+      .then(reauthorize)
+      .then(() => recorded(store.run(actor, reauthorize)))
       .catch((thrown: unknown) => this.#rethrow(thrown));
   }
 
-  /** Tells the recorder how a request ends. It is looked up then, because the settings may have changed meanwhile. */
+  /**
+   * Tells the recorder how a request ends. The recorder is looked up at the end, because the settings may have changed
+   * in the meantime.
+   */
   #recorded<Answer extends { readonly revision?: number }>(
     result: Promise<Answer>,
     accessesIn: (answer?: Answer) => readonly KeyAccess[],
@@ -190,7 +199,10 @@ export class AccessGuard {
     return type === 'revoke' ? { owner, deletable: this.allowedKeys('keys:delete') } : { owner };
   }
 
-  /** A tenant that has all keys by mistake must not get the leases of the others as well. */
+  /**
+   * Whether the client may act on every lease. A tenant's client also needs `cluster:admin`, so that granting it all
+   * keys by mistake does not expose the leases of other tenants.
+   */
   #isOperator(action: Action): boolean {
     if (!this.#allowsAllKeys(action)) return false;
     const hasTenant = this.#policy.tenantOf?.(this.#requester) !== undefined;

@@ -1,11 +1,15 @@
-/** @file Derives the permissions that a request needs. The one that takes the highest role comes first. */
+/** @file Derives the permissions that a request needs. The permission that needs the highest role comes first. */
 import { mayRemove, type KeyRange, type KeyRequest, type StoreRequest, type TxnRequest } from '@hypersync/kv-model';
 import { isKeyAction, isPersonalAction, type Action } from './actions.ts';
 import type { Permission } from './decision-point.ts';
 
+/** The range of all keys. */
 export const ALL_KEYS: KeyRange = { key: new Uint8Array(), end: new Uint8Array() };
 
-/** The actions on data that an action amounts to, so that it cannot get around a rule about that data. */
+/**
+ * The actions on data that each action implies. A client needs both, so that it cannot get around a rule about the
+ * data.
+ */
 const IMPLIED: Partial<Record<Action, readonly Action[]>> = {
   'keys:watch': ['keys:read'],
   'backup:read': ['keys:read'],
@@ -26,7 +30,9 @@ export function permissionsFor(action: Action, keys: KeyRange | string = ALL_KEY
 /** A value without a key can encode a write to any key, or be a command whose result reveals any state. */
 const UNKEYED = (['keys:write', 'keys:delete', 'keys:read'] as const).flatMap((action) => permissionsFor(action));
 
-/** Returns the permissions for a value without a key. If it encodes a write, `written` is the key of that. */
+/**
+ * Returns the permissions for a value without a key. If the value encodes a write, `written` is the key that it writes.
+ */
 export function permissionsForValue(written: string | undefined): readonly Permission[] {
   return written === undefined ? UNKEYED : [...UNKEYED, { action: 'keys:write', keys: written }];
 }
@@ -54,6 +60,7 @@ export interface LeaseAccess {
   readonly lease: number;
 }
 
+/** What a store request needs: permissions on keys, and actions on the keys of leases. */
 export interface StoreAccess {
   readonly permissions: readonly Permission[];
   readonly leases: readonly LeaseAccess[];
@@ -109,7 +116,8 @@ function accessToKeys(root: KeyRequest): StoreAccess {
     if (lease === 0) continue;
     // The end of the lease will delete the key.
     permissions.push({ action: 'keys:delete', keys });
-    // A foreign key on a lease would keep its holder from renewing it, and so delete the lease's other keys.
+    // Attaching a key needs the right to the lease's other keys. The holder might not be allowed to renew a lease with
+    // this key, and would then lose all of them.
     if (!leases.some((one) => one.lease === lease)) leases.push({ action: 'keys:delete', lease });
   }
   const onlyReads = permissions.length > 0 && permissions.every(({ action }) => action === 'keys:read');

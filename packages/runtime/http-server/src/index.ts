@@ -3,6 +3,7 @@ import type { ServerOptions } from 'node:https';
 import fastify, { type FastifyInstance, type FastifyServerOptions } from 'fastify';
 import { closeStalledBodies } from './stalled-bodies.ts';
 
+/** Fastify's options, with one option for TLS. */
 export interface HttpServerOptions extends Omit<FastifyServerOptions, 'logger'> {
   /** The certificate, key and other TLS options. Without them, the server uses plain HTTP. */
   readonly tls?: ServerOptions | undefined;

@@ -1,6 +1,6 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 
-/** What must arrive in each period, so that a trickle cannot hold a connection. */
+/** The bytes that must arrive in each period, so that a client cannot hold a connection by sending very slowly. */
 const MIN_PROGRESS_BYTES = 16 * 1024;
 
 const TIMED_OUT = 'HTTP/1.1 408 Request Timeout\r\nConnection: close\r\nContent-Length: 0\r\n\r\n';
@@ -16,7 +16,7 @@ export function closeStalledBodies(server: Server, periodMs: number): void {
       if (request.complete || socket.destroyed) return clearInterval(timer);
       const arrived = socket.bytesRead - counted;
       counted += arrived;
-      // While the server holds a body back, and just after that, the client is not to blame.
+      // The client is not to blame for a period in which the server paused the request.
       const wasHeldBack = isHeldBack;
       isHeldBack = request.isPaused();
       if (arrived >= MIN_PROGRESS_BYTES || isHeldBack || wasHeldBack) return;

@@ -19,7 +19,9 @@ import { isInt64Text, narrowLeaseId } from './wide-lease.ts';
 import { HIGHEST_JUMP } from './rebuilt-revision.ts';
 
 /**
- * @param limits The default refuses only what no cluster accepts.
+ * Checks that a store request is well formed and within the limits.
+ *
+ * @param limits The cluster's limits. The default refuses only what no cluster accepts.
  * @throws HS-2019 if the request needs a higher feature version.
  * @throws HS-1008 if the request exceeds a limit.
  * @throws HS-2400 if it is invalid in another way.
@@ -63,7 +65,7 @@ export function checkStoreRequest(request: StoreRequest, limits: RequestLimits =
   }
 }
 
-/** Throws the errors of {@link checkStoreRequest}. */
+/** Checks a request for a watch. Throws the errors of {@link checkStoreRequest}. */
 export function checkKeyWatch(request: KeyWatchRequest): void {
   checkRange(request);
   checkInteger('The revision', request.revision ?? 0, 0);
@@ -149,12 +151,15 @@ function checkTxn({ compare, success, failure }: TxnRequest, limits: RequestLimi
   return { puts, deletes };
 }
 
-/** Takes the writes of each operation of a branch. The puts are sorted, because a branch can have many thousands. */
+/**
+ * Checks that no operation of a branch puts a key that a different operation puts or deletes. The puts are sorted
+ * first, because a branch can have many thousands of them.
+ */
 function checkDisjoint(all: readonly Writes[]): void {
   if (all.length < 2) return;
   const puts = all.flatMap((writer) => writer.puts.map((key) => ({ key, writer })));
   puts.sort((a, b) => Buffer.compare(a.key, b.key));
-  // For each put, the next one of another operation.
+  // For each put, the key of the next put that belongs to a different operation.
   const nextOfOther: (Uint8Array | undefined)[] = Array.from({ length: puts.length });
   for (let i = puts.length - 2; i >= 0; i--) {
     const next = puts[i + 1]!;

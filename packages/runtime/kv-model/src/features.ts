@@ -83,6 +83,7 @@ export const FEATURES = {
   ...MECHANISM_FEATURES,
 } as const;
 
+/** The name of a feature that depends on the cluster feature version. */
 export type Feature = keyof typeof FEATURES;
 
 /** Whether a feature version has a feature. A record or a report that names no version is at version 1. */

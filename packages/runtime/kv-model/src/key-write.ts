@@ -61,6 +61,7 @@ export function decodeWrite(bytes: Uint8Array): KeyWrite | null {
     reader.end();
     return { key, value: null, ...held };
   } catch {
+    // The reader works on memory alone, so any error means that the bytes are not a write.
     return null;
   }
 }

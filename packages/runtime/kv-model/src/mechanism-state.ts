@@ -9,11 +9,13 @@ export interface OperationList {
   readonly operations: readonly (OperationSpec & { readonly name: string })[];
 }
 
+/** A call of one of the mechanism's own operations. */
 export interface OperationCall {
   readonly name: string;
   readonly input: JsonObject;
 }
 
+/** The result of an operation, with the node that answered. */
 export interface OperationAnswer {
   readonly output: JsonObject;
   readonly position: Position;
@@ -22,7 +24,7 @@ export interface OperationAnswer {
 
 /** A part of a snapshot file, which may be cut anywhere. All parts must go to the same node. */
 export interface SnapshotPart {
-  /** Tells the upload from others. */
+  /** Identifies the upload. */
   readonly id: string;
   /** The number of bytes sent so far. With 0, the upload replaces any other. */
   readonly offset: number;
@@ -37,16 +39,17 @@ export interface SnapshotPart {
 export interface RestoreSummary {
   readonly restored: number;
   readonly deleted: number;
-  /** Those whose typed values became text or JSON, because another mechanism saved them. */
+  /** The keys whose typed values became text or JSON, because a different mechanism saved them. */
   readonly untyped: number;
-  /** Those of which only the last value was restored, because this mechanism cannot keep their siblings. */
+  /** The keys of which only the last value was restored, because this mechanism cannot keep siblings. */
   readonly flattened: number;
-  /** Those that keep their current typed value, because the file does not record types. */
+  /** The keys that keep their current typed value, because the file does not record types. */
   readonly kept: number;
   /** The reserved keys, which only the built-in store takes. */
   readonly skipped: number;
 }
 
+/** The answer to a part of a snapshot file. */
 export interface SnapshotReceipt {
   /** The offset of the next part. */
   readonly offset: number;
@@ -57,7 +60,7 @@ export interface SnapshotReceipt {
 const ADD = 0x01;
 const UPDATE_FIELD = 0x04;
 
-/** Whether an encoded mutation may remove something, and with the last element its key. See `ConvergentOp`. */
+/** Whether an encoded mutation may remove an element. Removing the last element deletes the key. See `ConvergentOp`. */
 export function mayRemove(mutation: Uint8Array): boolean {
   const reader = new AbiReader(mutation, false);
   try {
@@ -73,7 +76,10 @@ export function mayRemove(mutation: Uint8Array): boolean {
   }
 }
 
-/** @throws HS-2306 if JSON cannot express the input exactly. Undefined fields are left out. */
+/**
+ * Encodes the input of an operation as JSON. Undefined fields are left out.
+ * @throws HS-2306 if JSON cannot express the input exactly.
+ */
 export function encodeOperationInput(input: object): string {
   try {
     return JSON.stringify(input, (name, value: unknown) => {
@@ -87,7 +93,10 @@ export function encodeOperationInput(input: object): string {
   }
 }
 
-/** @throws HS-1008 if the input is too large, HS-2306 if it is no object, and the other errors of `parseJson`. */
+/**
+ * Parses the input of an operation.
+ * @throws HS-1008 if the input is too large, HS-2306 if it is not an object, and the other errors of `parseJson`.
+ */
 export function parseOperationInput(json: string): JsonObject {
   const limits = { maxBytes: LIMITS.operationInputBytes, maxDepth: LIMITS.operationInputDepth, source: 'The input' };
   const input = parseJson(toUtf8(json), limits);

@@ -34,7 +34,7 @@ export interface KeyEntry {
   /** The number of writes since the key was created, starting at 1. */
   readonly version: number;
   readonly lease: number;
-  /** Present if etcd's clients know the lease by another ID. `etcdLeaseId` returns theirs in either case. */
+  /** The lease's ID in the etcd API, if that differs from `lease`. `etcdLeaseId` returns the etcd ID in either case. */
   readonly wideLease?: WideLeaseId | undefined;
   /** The data type of `value`, as in {@link Sibling}. */
   readonly type?: string;
@@ -42,6 +42,7 @@ export interface KeyEntry {
   readonly siblings?: readonly Sibling[];
 }
 
+/** Reads one key or a range of keys. */
 export interface RangeRequest extends KeyRange {
   readonly type: 'range';
   /** Reads the keys as they were at this revision. Absent or 0 means the current one. */
@@ -54,17 +55,19 @@ export interface RangeRequest extends KeyRange {
   readonly count?: boolean | undefined;
 }
 
+/** Writes one key. */
 export interface PutRequest {
   readonly type: 'put';
   readonly key: Uint8Array;
   /** Absent keeps the value of the key, which must exist. */
   readonly value?: Uint8Array | undefined;
-  /** The lease to attach the key to. `keep` keeps that of the key, which must exist. Absent or 0 detaches it. */
+  /** The lease to attach the key to. `keep` keeps the lease of an existing key. Absent or 0 detaches the key. */
   readonly lease?: number | 'keep' | undefined;
   /** Returns the entry that was replaced. */
   readonly previous?: boolean | undefined;
 }
 
+/** Deletes one key or a range of keys. */
 export interface DeleteRequest extends KeyRange {
   readonly type: 'delete';
   /** Deletes at most this many keys, in order. Without it, more than `LIMITS.requestKeys` keys are refused. */
@@ -104,6 +107,7 @@ export interface TxnRequest {
 /** A request that may be part of a transaction. */
 export type KeyRequest = RangeRequest | PutRequest | DeleteRequest | TxnRequest;
 
+/** Creates a lease. */
 export interface GrantRequest {
   readonly type: 'grant';
   /** The caller chooses the ID, normally at random. */
@@ -136,9 +140,10 @@ export type ClaimResult =
    * must be created again, because a holder may have had a greater token since.
    */
   | { readonly state: 'held' | 'lost' | 'restored' }
-  /** The holder of this lease has the claim, for about this long unless it renews it. */
+  /** The holder of another lease has the claim, for about `remainingMs` more unless it renews the claim. */
   | { readonly state: 'blocked'; readonly lease: number; readonly remainingMs: number };
 
+/** Renews a lease for its full TTL. */
 export interface KeepAliveRequest {
   readonly type: 'keep-alive';
   readonly lease: number;
@@ -146,6 +151,7 @@ export interface KeepAliveRequest {
   readonly claim?: ClaimRequest | undefined;
 }
 
+/** Ends a lease, and deletes its keys. */
 export interface RevokeRequest {
   readonly type: 'revoke';
   readonly lease: number;
@@ -219,6 +225,7 @@ export type StoreQuery =
 
 export type StoreRequest = StoreCommand | StoreQuery;
 
+/** Whether a request only reads, and so does not go through the log. */
 export function isStoreQuery(request: StoreRequest): request is StoreQuery {
   return request.type === 'range' || request.type === 'lease' || request.type === 'leases';
 }
@@ -339,6 +346,7 @@ export function keyAfter(key: Uint8Array): Uint8Array {
   return next;
 }
 
+/** Whether a key is in a range. */
 export function rangeContains({ key: start, end }: KeyRange, key: Uint8Array): boolean {
   if (end === undefined) return Buffer.compare(start, key) === 0;
   return Buffer.compare(start, key) <= 0 && (end.length === 0 || Buffer.compare(key, end) < 0);

@@ -2,10 +2,11 @@
 
 export type PersonalOperation = 'put' | 'get' | 'delete' | 'list' | 'export' | 'retention' | 'erase';
 
+/** A request about the personal data of one subject. */
 export interface PersonalDataRequest {
   readonly operation: PersonalOperation;
   readonly subject: string;
-  /** Whose subject it is. The default is the tenant of the client. */
+  /** The tenant that the subject belongs to. The default is the client's tenant. */
   readonly tenant?: string | undefined;
   /** Required for `put`, `get` and `delete`. Otherwise the default is all purposes. */
   readonly purpose?: string | undefined;
@@ -13,18 +14,23 @@ export interface PersonalDataRequest {
   readonly name?: string | undefined;
   /** For `put`. */
   readonly value?: Uint8Array | undefined;
-  /** For `put`, it starts or extends the retention period. For `retention`, it sets it, and none keeps the data. */
+  /**
+   * The retention period. `put` starts or extends the period. `retention` sets it, or without this field keeps the data
+   * indefinitely.
+   */
   readonly retainSeconds?: number | undefined;
   /** For `list` and `export`: the `next` of the previous page. */
   readonly after?: string | undefined;
 }
 
+/** How long a subject's data is kept for one purpose. */
 export interface PersonalRetention {
   readonly purpose: string;
   /** When the data of the subject and purpose is erased; null if it is kept. */
   readonly expiresAt: number | null;
 }
 
+/** One personal value. */
 export interface PersonalEntry extends PersonalRetention {
   readonly name: string;
   /** Empty in the result of `list`. */
@@ -34,7 +40,7 @@ export interface PersonalEntry extends PersonalRetention {
   readonly writtenAt: number;
 }
 
-/** The fields that do not concern an operation are empty. */
+/** The result of any operation on personal data. The fields that do not concern the operation are empty. */
 export interface PersonalDataResult {
   /** For `get`, `list` and `export`. */
   readonly values: readonly PersonalEntry[];
@@ -46,7 +52,7 @@ export interface PersonalDataResult {
   readonly deleted: boolean;
   /** For `erase`: the keys that it destroyed. */
   readonly keyIds: readonly string[];
-  /** For `erase`: the members that may still hold one of them. */
+  /** For `erase`: the members that may still hold a destroyed key. */
   readonly unconfirmed: readonly string[];
   /** For `erase`: the IDs of the key backups that may still hold a destroyed key. Empty for the client of a tenant. */
   readonly outdatedBackups: readonly string[];

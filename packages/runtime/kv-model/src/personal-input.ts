@@ -7,11 +7,13 @@ import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 const PURPOSE_PATTERN = /^[a-z0-9][a-z0-9._-]{0,39}$/;
 const TENANT_PATTERN = /^[a-z0-9][a-z0-9_-]{0,63}$/;
 
+/** Whether a text is a valid name for a purpose. */
 export const isPurpose = (text: string): boolean => typeof text === 'string' && PURPOSE_PATTERN.test(text);
 
-/** Stands for a tenant where the data is meant that belongs to none. No tenant can have this name. */
+/** The owner of the personal data that belongs to no tenant. No tenant can have this name. */
 export const SHARED_DATA = '_shared';
 
+/** Whether a text is a valid tenant name, or {@link SHARED_DATA}. */
 export const isDataOwner = (text: string): boolean =>
   text === SHARED_DATA || (typeof text === 'string' && TENANT_PATTERN.test(text));
 
@@ -24,7 +26,10 @@ interface Input {
   readonly retainSeconds?: number | null | undefined;
 }
 
-/** @throws HS-2661 if a field is outside its limits. */
+/**
+ * Checks the fields of a request for personal data.
+ * @throws HS-2661 if a field is outside its limits.
+ */
 export function checkPersonalInput({ tenant, subject, purpose, name, value, retainSeconds }: Input): void {
   checkText('subject', subject);
   if (tenant !== undefined && !isDataOwner(tenant))

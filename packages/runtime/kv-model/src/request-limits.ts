@@ -5,11 +5,11 @@ import type { KeyRequest, TxnRequest } from './model.ts';
 /** The limits on one request, which depend on the cluster. */
 export interface RequestLimits {
   readonly featureVersion: number;
-  /** The size of all its keys and values. */
+  /** The total size of the request's keys and values. */
   readonly requestBytes: number;
   /**
-   * The operations in a branch of a transaction and the branches around it, and likewise the comparisons. Below feature
-   * version 3, all branches count together.
+   * The most operations in one branch of a transaction, counted together with the branches that enclose it. The same
+   * limit applies to comparisons. Below feature version 3, all branches count together.
    */
   readonly txnOperations: number;
   readonly leaseSeconds: number;
@@ -40,6 +40,7 @@ export function highestLimitsAt(featureVersion: number): RequestLimits {
   return hasFeature(featureVersion, 'etcdLimits') ? HIGHEST_LIMITS : VERSION_2_LIMITS;
 }
 
+/** The hint for an error that a higher feature version would avoid. */
 export const RAISE_FEATURE_VERSION = 'Upgrade every member, and then run hypersync feature-version raise.';
 
 /** A request, with what the transactions around it have used. */
@@ -51,7 +52,8 @@ interface Nested {
 }
 
 /**
- * Counts without recursion, so that it also bounds the depth of the checks that follow.
+ * Checks the size of a request and the number of its operations. It uses no recursion, so it also protects the
+ * recursive checks that follow from a deeply nested request.
  * @throws HS-1008 if the request exceeds a limit.
  */
 export function checkSize(request: KeyRequest, limits: RequestLimits): void {
@@ -79,7 +81,7 @@ function checkedTxnBytes(request: TxnRequest, limits: RequestLimits): number {
 }
 
 function checkBytes(bytes: number, limits: RequestLimits): void {
-  // Below feature version 3, a request is one proposal, and has the limit of those.
+  // Below feature version 3, a request is one proposal, and the limit on proposals applies instead.
   if (!hasFeature(limits.featureVersion, 'etcdLimits') || bytes <= limits.requestBytes) return;
   throw new HyperSyncError(
     codes.limitExceeded,

@@ -10,6 +10,7 @@ export const RESERVED_PREFIX = 'hypersync/personal/';
 const START = new TextEncoder().encode(RESERVED_PREFIX);
 const END = prefixRange(START).end!;
 
+/** The range of the keys below {@link RESERVED_PREFIX}. */
 export const RESERVED_KEYS = { key: START, end: END } as const satisfies KeyRange;
 
 /** The reserved keys that hold personal values. They continue with a key ID in hex. */

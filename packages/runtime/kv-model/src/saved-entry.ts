@@ -7,8 +7,8 @@ export interface SavedEntry extends KeyEntry {
   /** The TTL of the entry's lease. */
   readonly ttlSeconds: number;
   /**
-   * If present, the entry is no key. It declares its lease with this owner, or without one if the text is empty, and
-   * comes before the keys of that lease. Only such an entry transmits `wideLease`. It needs feature version 3.
+   * If present, the entry declares a lease instead of a key, and comes before the keys of that lease. The text is the
+   * lease's owner, or empty if it has none. Only such an entry transmits `wideLease`. It needs feature version 3.
    */
   readonly owner?: string | undefined;
 }

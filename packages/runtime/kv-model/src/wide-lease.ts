@@ -51,9 +51,10 @@ export function storeLeaseIndex(id: bigint, lease: number): number {
 }
 
 /**
- * @internal Returns the store ID of the lease that has an etcd ID, or else the one that a grant would give it. It
- * returns undefined if other leases have all of them.
+ * Returns the store ID of the lease with this etcd ID. If there is no such lease, returns the store ID that a grant
+ * would give it, or undefined if other leases have taken all candidates.
  * @param etcdIdAt Returns the etcd ID of the lease that has a store ID, if there is one.
+ * @internal
  */
 export function placeLease(id: bigint, etcdIdAt: (lease: number) => bigint | undefined): number | undefined {
   let free: number | undefined;

@@ -43,11 +43,11 @@ export class FakeNode implements ClientHandler {
   /** Watches that are open, and what all were told. */
   watching = 0;
   told = 0;
-  #news: (() => void)[] = [];
+  #waiters: (() => void)[] = [];
 
   async propose(request: ProposeRequest) {
     const index = this.log.push(request);
-    for (const tell of this.#news.splice(0)) tell();
+    for (const wake of this.#waiters.splice(0)) wake();
     await this.gate(request);
     return { position: positionAt(index), result: request.value, certificate: Uint8Array.of(9), node: 'n1' };
   }
@@ -62,7 +62,7 @@ export class FakeNode implements ClientHandler {
     let ended = false;
     this.watching++;
     const next = async (): Promise<IteratorResult<ClientWatchEvent>> => {
-      if (this.log.length < at) await new Promise<void>((resolve) => this.#news.push(resolve));
+      if (this.log.length < at) await new Promise<void>((resolve) => this.#waiters.push(resolve));
       const request = this.log[at - 1];
       if (ended || request === undefined) return { done: true, value: undefined };
       this.told++;
@@ -76,7 +76,7 @@ export class FakeNode implements ClientHandler {
     const end = (): Promise<IteratorResult<ClientWatchEvent>> => {
       if (!ended) this.watching--;
       ended = true;
-      for (const tell of this.#news.splice(0)) tell();
+      for (const wake of this.#waiters.splice(0)) wake();
       return Promise.resolve({ done: true, value: undefined });
     };
     return { [Symbol.asyncIterator]: () => ({ next, return: end }) };

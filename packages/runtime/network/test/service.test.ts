@@ -75,10 +75,10 @@ describe('a client', () => {
     const connection = client(await serve(node));
     for (const text of ['a', 'b', 'c']) await connection.propose({ value: bytes(text) });
     const seen: string[] = [];
-    for await (const news of connection.watch({ epoch: 1, index: 2 })) {
-      if (news.type !== 'decision') continue;
+    for await (const event of connection.watch({ epoch: 1, index: 2 })) {
+      if (event.type !== 'decision') continue;
       seen.push(
-        `${news.position.class === 'total-order' ? news.position.index : 0} ${Buffer.from(news.value ?? []).toString()}`,
+        `${event.position.class === 'total-order' ? event.position.index : 0} ${Buffer.from(event.value ?? []).toString()}`,
       );
       if (seen.length === 2) void connection.propose({ value: bytes('d') });
       if (seen.length === 3) break;
@@ -88,16 +88,16 @@ describe('a client', () => {
   });
 
   it('receives events other than decisions', async () => {
-    const news = [
+    const events = [
       { type: 'bearing', next: { epoch: 3, index: 2 ** 40 }, missed: true },
       { type: 'event', event: { type: 'leader', node: 'n1' } },
     ] as const;
     const node = new FakeNode();
     node.watch = async function* watch() {
-      yield* news;
+      yield* events;
     };
     const watch = client(await serve(node)).watch();
-    for (const value of news) expect(await watch.next()).toEqual({ done: false, value });
+    for (const value of events) expect(await watch.next()).toEqual({ done: false, value });
     await expect(watch.next()).rejects.toEqual(withCode('HS-2213')); // the node ended it
   });
 

@@ -38,7 +38,10 @@ export const OPERATIONS = {
 
 export type Operation = keyof typeof OPERATIONS;
 
-/** @internal */
+/**
+ * The request of the operations that check a build.
+ * @internal
+ */
 export interface CheckRequest {
   readonly config: MechanismInit['config'];
   readonly previousConfig: MechanismInit['config'];
@@ -81,6 +84,7 @@ export const MAX_BUFFERS_PER_CALL = 512 * 1024 * 1024;
  * carries over to later calls, because a state arrives in small chunks that one later call assembles.
  */
 export const BUFFERS_PER_BYTE = 8;
+/** The most allocation credit that can carry over, in bytes. */
 export const MAX_SAVED_BUFFERS = 2048 * 1024 * 1024;
 
 /**

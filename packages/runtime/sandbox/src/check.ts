@@ -11,6 +11,7 @@ export interface PluginBuild {
   readonly config: MechanismInit['config'];
 }
 
+/** A build to check on its own. */
 export interface PluginCheck extends PluginBuild {
   /** How errors name the plugin. */
   readonly name: string;
@@ -20,6 +21,7 @@ export interface PluginCheck extends PluginBuild {
   readonly format?: number;
 }
 
+/** A build to check in a cluster with the build that it replaces. */
 export interface UpgradeCheck extends Omit<PluginCheck, 'config' | 'format'> {
   /** The build that this one replaces. The new build gets the same settings, translated by `currentSettings`. */
   readonly previous: PluginBuild;

@@ -18,7 +18,7 @@ export interface SandboxCode {
   readonly prelude: string;
 }
 
-/** The operations that take many steps or a whole state, and so have the time limit of loading. */
+/** The operations that take many steps or handle a whole state. They get the longer time limit of loading. */
 const LONG_OPERATIONS: ReadonlySet<Operation> = new Set(['create', 'rehearse', 'checkBuild', 'checkUpgrade']);
 
 interface Waiting {
@@ -136,6 +136,7 @@ export class PluginWorker {
   #close(slot: number): void {
     const id = this.#allocateId();
     this.#post({ t: 'close', id, slot });
+    // The reply fails only if the worker has ended, which closes the realm too.
     this.#awaitReply(id, 'Closing a sandbox', this.#limits.stepTimeoutMs).catch(() => {});
   }
 

@@ -3,6 +3,7 @@ import { freeBuffer } from '@hypersync/base/buffer-memory';
 import { SharedMemoryChannel, type ChannelCall } from './shared-memory-channel.ts';
 import type { WorkerReply, WorkerRequest } from './worker-protocol.ts';
 
+/** How a worker answers each kind of request. */
 export interface WorkerHandlers {
   /**
    * Runs a call without retaining the request. Returns a view that is valid until the next call, or null if not even an

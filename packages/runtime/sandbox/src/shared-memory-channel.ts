@@ -27,6 +27,7 @@ const CALLER_WAITS_MS = 2;
 /** The longest that the worker stays out of its event loop, which must run to detect unhandled rejections. */
 const WORKER_WAITS_MS = 50;
 
+/** A call into one realm of a worker. */
 export interface ChannelCall {
   /** The call ID, a 31-bit integer. */
   readonly id: number;
@@ -35,6 +36,7 @@ export interface ChannelCall {
   readonly bytes: Uint8Array;
 }
 
+/** The shared memory between the main thread and one worker. Each side has its own instance. */
 export class SharedMemoryChannel {
   readonly memory: SharedArrayBuffer;
   readonly #head: Int32Array;

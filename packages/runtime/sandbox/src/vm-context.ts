@@ -10,6 +10,7 @@ import vm from 'node:vm';
 import { PLUGIN_FILE, REPLY, type PreludeExports } from './abi.ts';
 import { placeOf } from './exception-place.ts';
 
+/** Why a plugin could not be loaded. */
 export type LoadProblem =
   | 'prelude-failed'
   | 'not-a-module'
@@ -19,6 +20,7 @@ export type LoadProblem =
   | 'threw-while-loading'
   | 'no-default-export';
 
+/** The result of loading a plugin. */
 export type Opened =
   | { readonly problem: null; readonly sandbox: Sandbox }
   | { readonly problem: LoadProblem; readonly output: string; readonly place?: string };
@@ -87,6 +89,7 @@ export class Sandbox {
       if (reply === null || reply[0] === REPLY.ok) return reply;
       return Uint8Array.from([...reply, ...new TextEncoder().encode(this.#place())]);
     } catch {
+      // The error may come from the plugin, so it must not be inspected. The host reports that there was no reply.
       return null;
     }
   }
@@ -110,6 +113,7 @@ export class Sandbox {
       // Skip the status byte and the text's length, which takes one byte below 128 and two otherwise.
       return new TextDecoder().decode(reply.subarray((reply[1] ?? 0) < 128 ? 2 : 3));
     } catch {
+      // The error may come from the plugin, so it must not be inspected. The problem is reported without its message.
       return '';
     }
   }
@@ -130,6 +134,7 @@ function compile(source: string, context: vm.Context, identifier: string): vm.So
       },
     });
   } catch {
+    // Compiling runs no code, so any error means that the source is not a module.
     return null;
   }
 }
@@ -153,8 +158,10 @@ export function evaluate(
   try {
     module.linkRequests([]);
     module.instantiate();
+    // A failed evaluation is read from `module.status` below.
     module.evaluate().catch(() => {});
   } catch {
+    // The error may come from the plugin, so it must not be inspected.
     return { problem: 'not-a-module', thrown: null };
   }
   if (module.status === 'errored') return { problem: 'threw-while-loading', thrown: { value: module.error } };

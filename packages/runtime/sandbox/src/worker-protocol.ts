@@ -31,6 +31,7 @@ export type WorkerRequest =
   | ({ readonly t: 'call' } & ChannelCall)
   | { readonly t: 'close'; readonly id: number; readonly slot: number };
 
+/** A message from the worker to the main thread. `id` is that of the request. */
 export type WorkerReply =
   /** After an `open`, `heapLimit` is what V8 really gives the worker, in bytes. */
   | { readonly t: 'done'; readonly id: number; readonly heapLimit?: number }

@@ -70,6 +70,7 @@ function open(plugin: Uint8Array, previous?: Uint8Array): ReturnType<typeof Sand
   try {
     texts = [utf8.decode(plugin), previous === undefined ? undefined : utf8.decode(previous)];
   } catch {
+    // The decoder throws only for bytes that are not UTF-8.
     return { problem: 'not-a-module', output: '' };
   }
   return Sandbox.open(setup.prelude, ...texts);

@@ -60,7 +60,7 @@ it('every member names a client that one has seen, until it connects anywhere wi
   expect([await one.told(), await two.told()]).toEqual([[], []]);
 });
 
-it('names a client that is refused as expired until it is revoked, but no stranger', async () => {
+it('names a client that is refused as expired until it is revoked, but no client of another CA', async () => {
   const { check, told } = start(0);
   const late = certificateOf('late', -5);
   for (const one of [late, certificateOf('stranger', -5, issueCertificates({ nodes: [] }).authority)])

@@ -6,6 +6,7 @@ import type { SettingPath } from './sources.ts';
 
 export { nearestOf } from '@hypersync/document-parser';
 
+/** The times at which a rule applies, as written in the policy file. */
 export interface TimeWindowEntry {
   readonly days?: readonly string[];
   readonly from?: string;
@@ -15,6 +16,7 @@ export interface TimeWindowEntry {
   readonly not_after?: string;
 }
 
+/** One rule, as written in the policy file. */
 export interface RuleEntry {
   readonly name: string;
   readonly effect: 'allow' | 'deny';
@@ -38,6 +40,7 @@ export interface AccessPolicyDocument {
   readonly rules: readonly RuleEntry[];
 }
 
+/** A parsed policy, which can locate its values in the file. */
 export interface AccessPolicyFile {
   readonly document: AccessPolicyDocument;
   /** Whether the file has a key, as opposed to leaving it to its default. */

@@ -18,7 +18,8 @@ export function configurationProblems(
 ): readonly { readonly key: string; readonly message: string }[] {
   const problems: { key: string; message: string }[] = [];
   for (const rule of rules.configuration) {
-    const [value, other] = [config[rule.key], config[rule.times]];
+    const value = config[rule.key];
+    const other = config[rule.times];
     if (rule.mechanism !== mechanism || typeof value !== 'number' || typeof other !== 'number') continue;
     if (value < rule.atLeast * other) {
       const bound = rule.atLeast === 1 ? rule.times : `${rule.atLeast} times ${rule.times}`;

@@ -1,12 +1,13 @@
 /**
- * @file Finds settings that were meant for an agent but that it would not read. Other programs share the file and the
- * environment, so the rules are narrow, and wider only if the agent would otherwise lead alone.
+ * @file Finds settings that were meant for a federation agent, but that the agent would not read. Other programs share
+ * the file and the environment, so the rules are narrow. They are wider if the agent would otherwise lead alone.
  */
 import { codes, HyperSyncError } from '@hypersync/base';
 import { editDistance, type YamlKey } from '@hypersync/document-parser';
 import { AGENT_SETTINGS, FORGE_SETTINGS, type FederationSetting } from './federation-setting-names.ts';
 import type { SettingSources } from './sources.ts';
 
+/** The settings of a federation agent, as far as the check needs them. */
 export interface AgentConfiguration {
   readonly sources: SettingSources;
   /** The keys of the file that were not read. */
@@ -16,9 +17,10 @@ export interface AgentConfiguration {
   readonly isGiven: (key: string) => boolean;
 }
 
+/** The top-level key of the federation's settings in `bridge.runtime.yaml`. */
 export const SECTION = 'consensus';
 
-/** The keys that tell an agent that there are others. */
+/** The keys that connect an agent to other agents. */
 const COORDINATION_KEYS = /^(forge\.url|cluster\.(clients|node_config)|election_method)$/;
 /** The keys whose names another program is unlikely to use. */
 const DISTINCTIVE_KEYS =
@@ -35,7 +37,10 @@ const AGENT_VARIABLES = [
 ];
 const KNOWN_VARIABLES = new Set([...AGENT_VARIABLES, ...FORGE_SETTINGS.map(({ variable }) => variable)]);
 
-/** @throws HS-1007 for a misplaced key, a misspelled section or a misspelled variable. */
+/**
+ * Refuses settings that the agent would silently ignore.
+ * @throws HS-1007 for a misplaced key, a misspelled section or a misspelled variable.
+ */
 export function refuseIgnoredSettings(configuration: AgentConfiguration): void {
   refuseMisplacedKeys(configuration);
   refuseMisspelledVariables(configuration);

@@ -38,6 +38,7 @@ export const QUERY_SETTINGS = settings(
   ['key', 'BRH_CLUSTER_KEY', 'cluster.key', 'file', 'private key of the client certificate (PEM)'],
 );
 
+/** The settings of a federation agent. */
 // oxfmt-ignore
 export const AGENT_SETTINGS = [
   ...settings(['node-id', 'BRH_NODE_ID', 'node_id', 'text', 'name of this agent, unique in its environment']),
@@ -77,6 +78,7 @@ export const AGENT_SETTINGS = [
   ),
 ];
 
+/** The settings of the forge. */
 export const FORGE_SETTINGS = settings(
   ['listen', 'FORGE_LISTEN', 'forge.listen', 'text', 'host:port to serve on'],
   ['data-dir', 'FORGE_DATA_DIR', 'forge.data_dir', 'file', 'directory for the history, the terms and the lease key'],

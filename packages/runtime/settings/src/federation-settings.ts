@@ -87,8 +87,9 @@ export class FederationSettings {
   }
 
   /**
+   * Refuses keys and variables that seem to be meant for a federation agent, but that it does not read.
    * @param isAlone Whether the agent would lead alone, which makes the check stricter.
-   * @throws HS-1007 for a key or a variable that seems to be meant for an agent, but that it does not read.
+   * @throws HS-1007 for the first such setting.
    */
   refuseIgnored(isAlone: boolean): void {
     const { skipped } = this.#layers;

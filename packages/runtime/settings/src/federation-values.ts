@@ -4,7 +4,9 @@ import { parseDuration } from '@hypersync/base/duration';
 import type { FederationSetting } from './federation-setting-names.ts';
 import { READERS } from './layered-settings.ts';
 
-/** Returns text that it cannot convert unchanged, so that validation reports it. */
+/**
+ * Converts the text of a setting. Text that cannot be converted is returned unchanged, so that validation reports it.
+ */
 type Reader = (text: string) => JsonValue;
 
 /** Reads a number of seconds, or a duration such as `500ms`, `3m` or `1h30m`, in any case. */
@@ -48,6 +50,7 @@ const BY_KEY: Readonly<Record<string, Reader>> = {
   'handover.max_memory': readBytes,
 };
 
+/** Returns the function that converts the text of a setting. */
 export function readerOf({ key, kind }: FederationSetting): Reader {
   return BY_KEY[key] ?? BY_KIND[kind];
 }

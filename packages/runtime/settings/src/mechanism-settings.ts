@@ -23,4 +23,5 @@ export function canonicalSettings<T>(config: Readonly<Record<string, T>>): Reado
   return Object.fromEntries(entries);
 }
 
+/** The settings of a mechanism, by name. */
 export type Config = Readonly<Record<string, unknown>>;

@@ -32,7 +32,7 @@ export interface NodeConfiguration {
   readonly tracesEndpoint: string | null;
   readonly records: boolean;
   readonly joins: boolean;
-  /** What the node does when it has no data, as far as that is set or follows from the file's location. */
+  /** The cluster file, and whether a node without data may rejoin its cluster or found it again. */
   readonly identity?: { readonly clusterFile?: string; readonly rejoins?: boolean; readonly refounds?: boolean };
   /** The feature version and the settings of the built-in store with which to bootstrap, as far as they are set. */
   readonly features?: FeatureConfiguration;
@@ -76,8 +76,9 @@ export interface NodeConfiguration {
 export interface AuditConfiguration {
   readonly retentionDays: number | null;
   readonly whenFull: AuditFullAction;
-  /** The prefixes under which reads (`writes`: writes) are recorded with their client. */
+  /** The key prefixes whose reads are recorded with their client. */
   readonly reads?: readonly string[];
+  /** The key prefixes whose writes are recorded with their client. */
   readonly writes?: readonly string[];
   readonly checkpoints: { readonly keyFile: string; readonly directory: string; readonly intervalMs: number } | null;
 }
@@ -102,7 +103,10 @@ export interface PeerConfiguration {
   readonly isUnnamed?: true;
 }
 
-/** A node cannot work with a zero here, but released runtimes start with one. So it gets the schema's default. */
+/**
+ * The schema's defaults, which replace a configured zero. A node cannot work with a zero, but released runtimes accept
+ * one, so it cannot be refused.
+ */
 const INSTEAD_OF_ZERO = { timeoutMs: 5000, heartbeatIntervalMs: 1000 };
 
 /** The mechanisms that `protocol` can select, and the rules for their configuration. */

@@ -6,7 +6,7 @@
  */
 const DEFAULT_MECHANISMS = ['raft', 'paxos', 'quorum', 'vector-clock'];
 
-/** The distance of each service's default port from the peer port. `hypersync certs` uses the same. */
+/** The distance of each service's default port from the peer port. `hypersync certs` uses the same offsets. */
 export const PORT_OFFSETS = { client_address: 100, api_address: 1000 } as const;
 
 const HIGHEST_PORT = 65_535;

@@ -2,6 +2,7 @@ import { formatSize, LIMITS, parseSize } from '@hypersync/base';
 import { hasFeature, type Feature } from '@hypersync/kv-model';
 import type { NodeSettings } from './node-settings.ts';
 
+/** The feature version, store settings and governance with which a new cluster starts. */
 export interface FeatureConfiguration {
   readonly featureVersion?: number;
   readonly store?: {

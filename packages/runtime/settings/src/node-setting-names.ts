@@ -10,7 +10,10 @@ export interface NodeSetting {
   readonly name: string;
   /** The key's path from the root of the configuration file. */
   readonly path: readonly string[];
-  /** How to parse the value. A list has commas. Those of `members` separate `host:port`, `id=host:port` or `id`. */
+  /**
+   * How to parse the value. A `list` is separated by commas. So is `members`, whose items are `host:port`,
+   * `id=host:port` or `id`.
+   */
   readonly kind: 'text' | 'number' | 'switch' | 'list' | 'members';
 }
 
@@ -20,6 +23,7 @@ const setting = (name: string, path: string, kind: NodeSetting['kind'] = 'text')
   kind,
 });
 
+/** Every node setting that has a flag and an environment variable. */
 export const NODE_SETTINGS: readonly NodeSetting[] = [
   setting('node-id', 'node_id'),
   setting('cluster-name', 'cluster_name'),

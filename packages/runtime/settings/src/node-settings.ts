@@ -5,7 +5,7 @@ import { LayeredSettings, READERS, type Override } from './layered-settings.ts';
 import { NODE_SETTINGS } from './node-setting-names.ts';
 import type { SettingSources } from './sources.ts';
 
-/** It does not repeat the value, because a URL may contain a password. */
+/** The message does not repeat the value, because a URL may contain a password. */
 const INVALID_TRACES_ENDPOINT = {
   message: 'is not an http or https URL.',
   fix: 'Set traces_endpoint to a URL such as http://127.0.0.1:4318/v1/traces.',

@@ -11,4 +11,5 @@ export interface SettingSources {
   readonly cwd: string;
 }
 
+/** The keys and indexes that lead from the root of a document to a value. */
 export type SettingPath = readonly (string | number)[];

@@ -14,7 +14,7 @@ const KEYS = 1500;
 const keyAt = (index: number): string => `k${String(index % KEYS).padStart(4, '0')}`;
 
 /** A store that keeps one revision, and deletes a blob as soon as neither its checkpoint nor a reader needs it. */
-class Forgetful extends Replica {
+class CompactingReplica extends Replica {
   readonly values = new Map<string, string>();
 
   constructor() {
@@ -50,7 +50,7 @@ class Forgetful extends Replica {
 
 describe('a reader', () => {
   it('returns one revision although that is compacted, overwritten and reclaimed while it reads', async () => {
-    const replica = new Forgetful();
+    const replica = new CompactingReplica();
     await replica.churn(0, KEYS);
     const expected = [...replica.values].sort(([a], [b]) => (a < b ? -1 : 1));
     const reader = new StoreReader(replica.store, new Pacer());
@@ -70,7 +70,7 @@ describe('a reader', () => {
   });
 
   it('counts the keys of a revision that has been compacted since it was opened', async () => {
-    const replica = new Forgetful();
+    const replica = new CompactingReplica();
     await replica.churn(0, 300);
     const { size } = replica.values;
     const reader = new StoreReader(replica.store, new Pacer());
@@ -103,7 +103,7 @@ describe('a reader', () => {
   });
 
   it('loses the segments that it holds after five idle minutes, and then fails as compacted', async () => {
-    const replica = new Forgetful();
+    const replica = new CompactingReplica();
     const reader = new StoreReader(replica.store, new Pacer());
     for (let at = 0; replica.store.heldBlobs().size === 0; at++) await replica.set('k', `${at}`);
     const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 301_000);

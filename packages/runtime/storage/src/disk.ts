@@ -11,7 +11,7 @@ export interface Disk {
   readonly newest: Token;
   /** The token up to which all batches are durable. */
   readonly durable: Token;
-  /** The number of flushes that this disk has made durable, across all runs, if it counts them. */
+  /** The number of flushes that this disk has made durable since it was created, if it counts them. */
   readonly records?: number | undefined;
   /**
    * Buffers a batch. Data is copied before it is stored.
@@ -24,7 +24,7 @@ export interface Disk {
    * those with `sync`. It rejects on an I/O error. Nothing can be acknowledged after that, so the node must stop.
    */
   flush(): Promise<readonly Token[]>;
-  /** Returns the durable contents, which the next run would find, with keys in UTF-16 order. */
+  /** Returns the durable contents, which a restart would find, with keys in UTF-16 order. */
   image(): DurableImage;
   /** Checks the disk's files, if it has any, and replaces damaged ones from memory. */
   readonly scrub?: Scrub;

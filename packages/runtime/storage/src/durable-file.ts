@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { hasSystemCode } from '@hypersync/base/system-error';
 import type { LogFile, LogFiles } from './log-files.ts';
 import { nodeLogFiles } from './node-log-files.ts';
 import { frame, readRecord, SECTOR } from './record.ts';
@@ -71,7 +72,7 @@ export async function readDurable(
   try {
     bytes = await files.read(path, maxBytes + Math.ceil(maxBytes / SECTOR) + SECTOR);
   } catch (thrown) {
-    if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return null;
+    if (hasSystemCode(thrown, 'ENOENT')) return null;
     throw storageError(thrown, `Cannot read ${path}`);
   }
   const whole = bytes.length > 0 && bytes.length % SECTOR === 0;

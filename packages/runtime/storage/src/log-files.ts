@@ -19,6 +19,7 @@ export interface LogFiles {
   syncFolder(path: string): Promise<void>;
 }
 
+/** A file that is open for writing. */
 export interface LogFile {
   /**
    * Writes at an offset, and resolves when the bytes and the file's new length are durable. A power loss before that

@@ -50,7 +50,7 @@ export class MemoryDisk implements Disk {
     return tokens;
   }
 
-  /** Ends a run as a crash would. Unflushed batches are discarded, and tokens start again. */
+  /** Closes the disk as a crash would. Unflushed batches are discarded, and tokens start again. */
   async close(): Promise<void> {
     this.#pending = [];
     this.#newest = 0;

@@ -1,6 +1,7 @@
 import fs from 'node:fs';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
+import { fallbackIf, hasSystemCode } from '@hypersync/base/system-error';
 import { reportSync } from '@hypersync/base/sync-observers';
 import { HAS_DURABLE_DSYNC } from '@hypersync/base/platform';
 import type { LogFile, LogFiles } from './log-files.ts';
@@ -55,9 +56,7 @@ export const nodeLogFiles: LogFiles = {
   },
 
   async isUnchanged(path, file, size) {
-    const named = await fs.promises.stat(path).catch((thrown: NodeJS.ErrnoException) => {
-      if (thrown.code !== 'ENOENT') throw thrown;
-    });
+    const named = await fs.promises.stat(path).catch(fallbackIf((thrown) => hasSystemCode(thrown, 'ENOENT'), null));
     // A caller may have wrapped the file, and then only its size can be compared.
     return named?.size === size && (!(file instanceof NodeLogFile) || named.ino === file.inode);
   },

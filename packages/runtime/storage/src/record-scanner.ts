@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib';
 import { HEADER, readHeader, SECTOR, type RecordHeader } from './record.ts';
 import { storageError } from './storage-error.ts';
 
-/** The most that one step reads. */
+/** The most bytes that one step of a scan reads. */
 const STEP_BYTES = 256 * 1024;
 
 /** Thrown by a scan. Its message is a clause that says what is wrong with the file. */
@@ -82,7 +82,7 @@ export class RecordScanner implements AsyncDisposable {
   }
 }
 
-/** Errors that say nothing about the file. */
+/** The errors of a process that is short of resources. They are no sign that the file is damaged. */
 const RESOURCE_ERRORS: readonly unknown[] = ['EMFILE', 'ENFILE', 'ENOMEM'];
 
 function unreadable(path: string, thrown: unknown): Error {

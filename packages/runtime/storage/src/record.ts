@@ -21,6 +21,7 @@ import { crc32 } from 'node:zlib';
 export const SECTOR = 512;
 const MARK = 0xa5;
 const CRC_POLYNOMIAL = 0xedb8_8320;
+/** The size of a record's header, in bytes. */
 export const HEADER = 20;
 /** Usable bytes per sector, without the marker. */
 const SECTOR_PAYLOAD = SECTOR - 1;
@@ -34,6 +35,7 @@ export interface RecordIdentity {
   readonly salt: number;
 }
 
+/** What `readRecord` finds at a sector boundary. */
 export type Found =
   | { readonly what: 'record'; readonly sequence: number; readonly content: Uint8Array; readonly end: number }
   /** Nothing has been written here. */
@@ -51,7 +53,8 @@ export function frame(content: Uint8Array, { sequence, salt }: RecordIdentity, i
   record.writeDoubleLE(sequence, 12);
   record.set(content, HEADER);
   record.fill(0, HEADER + content.length);
-  // Moving each sector's share up within the record costs far less than copying it from a view of its own.
+  // Move the content up to make room for the markers. That costs far less than copying each sector from a view of its
+  // own.
   for (let sector = length / SECTOR - 1; sector >= 0; sector--) {
     record.copyWithin(sector * SECTOR, sector * SECTOR_PAYLOAD, (sector + 1) * SECTOR_PAYLOAD);
     record[sector * SECTOR + SECTOR_PAYLOAD] = MARK;
@@ -95,6 +98,7 @@ export function saltOf(bytes: Buffer, at: number): number {
   return ~crc >>> 0;
 }
 
+/** The decoded header of a record. */
 export interface RecordHeader {
   readonly sequence: number;
   /** The size of the whole record. */

@@ -74,7 +74,7 @@ describe('a disk that crashes at any point', () => {
     });
   });
 
-  it('removes leftover files', async () => {
+  it('removes unfinished and obsolete files', async () => {
     await eachFault('kill', async (files, _life, where) => {
       const next = files.afterExit();
       await open(next);

@@ -5,8 +5,8 @@ import { MAX_OFFERED_CHUNKS, MAX_PATIENCE_MS, type Offer } from './offer.ts';
 import { RecentMessages } from './recent-messages.ts';
 
 /**
- * The receiver may wait for another lane for this many times as long as sending the chunks would take. The control lane
- * never waits behind bulk data.
+ * How long the receiver may wait for chunks from another lane, as a multiple of the time that sending them would take.
+ * The control lane never waits behind bulk data.
  */
 const PATIENCE_FACTOR: Readonly<Record<Lane, number>> = { control: 0, bulk: 4 };
 
@@ -20,9 +20,9 @@ export interface LaneChunks {
 }
 
 /**
- * Keeps bytes that a member already holds off a slow link, as LBFS does. Mechanisms send a large value several times:
- * as a request, in a block, and in repairs from several peers. So the sender first offers the digests of a message's
- * chunks, and leaves out those that the receiver finds in any recent message.
+ * Avoids sending over a slow link the bytes that a member already holds, as LBFS does. Mechanisms send a large value
+ * several times: as a request, in a block, and in repairs from several peers. The sender therefore first offers the
+ * digests of a message's chunks, and leaves out the chunks that the receiver finds in any recent message.
  */
 export class ChunkExchange {
   readonly #now: () => number;

@@ -10,6 +10,7 @@ export interface Range {
   readonly end: number;
 }
 
+/** A range of a message, with the digest of its content. */
 export interface Chunk extends Range {
   /** SHA-256, in hex. */
   readonly digest: string;
@@ -22,11 +23,12 @@ const BOUNDARY_MASK = 0xfff0_0000;
 /** The number of bytes on which the hash depends. */
 const HASH_WINDOW = 32;
 
-/** Members with different tables would find no chunks in common. */
+/** The table of the gear hash. It is derived from SHA-256, because all members need the same table. */
 const GEAR = Int32Array.from({ length: 256 }, (_, byte) =>
   createHash('sha256').update(Uint8Array.of(byte)).digest().readInt32BE(),
 );
 
+/** Splits a message into chunks of 2 to 32 KiB. */
 export function splitIntoChunks(bytes: Uint8Array): Chunk[] {
   const chunks: Chunk[] = [];
   for (let start = 0; start < bytes.length;) {
@@ -37,6 +39,7 @@ export function splitIntoChunks(bytes: Uint8Array): Chunk[] {
   return chunks;
 }
 
+/** Returns the digest of a chunk: its SHA-256, in hex. */
 export function digestOf(bytes: Uint8Array): string {
   return hash('sha256', bytes);
 }

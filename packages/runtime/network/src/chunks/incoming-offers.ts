@@ -2,7 +2,7 @@ import { digestOf, type Chunk } from './chunking.ts';
 import type { Offer } from './offer.ts';
 import { RETENTION_MICROS, type RecentMessages } from './recent-messages.ts';
 
-/** A message of which nothing has arrived for this long is not waited for. TCP may back off for seconds. */
+/** An offer stops waiting for a message of which nothing has arrived for this long. TCP may back off for seconds. */
 const IDLE_MICROS = 3_000_000;
 
 /** A message that is being reassembled. */
@@ -12,6 +12,7 @@ export interface PartialMessage {
   readonly filled: number;
 }
 
+/** An offer that a peer has made for the message that it is sending. */
 export interface IncomingOffer extends Offer {
   readonly message: PartialMessage;
   /** Receives the content of each chunk, or null if the peer has to send it. */
@@ -33,8 +34,9 @@ interface Transfer {
 }
 
 /**
- * Answers the offers of all peers with the chunks that this node holds. An offer of chunks that are on their way from
- * another lane waits for them. Its sender limits that wait, so a faulty peer that trickles them gains little.
+ * Answers the offers of all peers with the chunks that this node holds. If offered chunks are already arriving on
+ * another lane, the answer waits for them. The offer's sender limits that wait, so a faulty peer gains little by
+ * sending the chunks slowly.
  */
 export class IncomingOffers {
   readonly #recent: RecentMessages;
@@ -108,7 +110,10 @@ function isComplete({ bytes, filled }: PartialMessage): boolean {
   return filled >= bytes.length;
 }
 
-/** The digests of an unfinished message are only its sender's word, and a handler may have changed a finished one. */
+/**
+ * Returns the content if it matches the chunk, and otherwise null. The digests of an unfinished message come unverified
+ * from its sender, and a handler may have modified a finished message.
+ */
 function verifyContent({ start, end, digest }: Chunk, content: Uint8Array | undefined): Uint8Array | null {
   return content?.length === end - start && digestOf(content) === digest ? content : null;
 }

@@ -10,11 +10,13 @@ export interface Offer {
 
 /** Keeps an offer within a frame. A message of the largest size has about 700 chunks. */
 export const MAX_OFFERED_CHUNKS = 1024;
+/** The longest that a receiver may delay its answer to an offer. */
 export const MAX_PATIENCE_MS = 60_000;
 
 const HEADER_BYTES = 6;
 const ENTRY_BYTES = 34;
 
+/** Encodes the field `offer`. */
 export function encodeOffer({ patienceMs, chunks }: Offer): Uint8Array {
   const bytes = Buffer.alloc(HEADER_BYTES + chunks.length * ENTRY_BYTES);
   bytes.writeUInt16BE(patienceMs, 0);
@@ -27,7 +29,7 @@ export function encodeOffer({ patienceMs, chunks }: Offer): Uint8Array {
   return bytes;
 }
 
-/** Returns null if the offer is malformed or empty. */
+/** Decodes the field `offer`. Returns null if it is malformed or empty. */
 export function decodeOffer(encoded: Uint8Array): Offer | null {
   const count = (encoded.length - HEADER_BYTES) / ENTRY_BYTES;
   if (!Number.isInteger(count) || count < 1 || count > MAX_OFFERED_CHUNKS) return null;
@@ -42,6 +44,7 @@ export function decodeOffer(encoded: Uint8Array): Offer | null {
   return { patienceMs: Math.min(MAX_PATIENCE_MS, bytes.readUInt16BE(0)), chunks };
 }
 
+/** Encodes the field `held`, which has one bit for each offered chunk. */
 export function encodeHeld(isHeld: readonly boolean[]): Uint8Array {
   const bits = new Uint8Array(Math.ceil(isHeld.length / 8));
   for (const [i, held] of isHeld.entries()) if (held) bits[i >> 3]! |= 1 << (i & 7);

@@ -1,13 +1,14 @@
 import { splitIntoChunks, type Chunk } from './chunking.ts';
 
-/** A smaller message has hardly a chunk that another message would share. */
+/** The size below which a message is not kept, because it is unlikely to share a chunk with another message. */
 const MIN_BYTES = 16 * 1024;
 /**
- * A smaller message is kept only while a link is slow. Batches of small writes have such sizes, and keeping each of
- * them would double the full garbage collections of a busy leader.
+ * The size below which a message is kept only while a link is slow. Batches of small writes have such sizes, and
+ * keeping each of them would double the full garbage collections of a busy leader.
  */
 const LARGE_BYTES = 128 * 1024;
 const FAST_BYTES_PER_SECOND = 8 * 1024 * 1024;
+/** How long a message is kept. */
 export const RETENTION_MICROS = 120_000_000;
 
 interface Entry {
@@ -71,7 +72,10 @@ export class RecentMessages {
     return found;
   }
 
-  /** At such a rate, a message would be evicted before a slow link could ask for it, but too late to die young. */
+  /**
+   * Counts a message, and returns whether traffic is too fast for keeping messages. At such a rate a message is evicted
+   * before a slow link could ask for it, but lives long enough to burden the garbage collector.
+   */
   #isTrafficFast(bytes: number, now: number): boolean {
     const second = Math.floor(now / 1_000_000);
     const last = this.#traffic;

@@ -20,6 +20,7 @@ export type DiscoverySource =
    */
   | { readonly kind: 'kubernetes'; readonly service: string; readonly port: string; readonly api: KubernetesApi };
 
+/** Receives the results of discovery. */
 export interface DiscoveryHandlers {
   /** Receives the full list, sorted by address: once at the start and after each change. */
   readonly found: (peers: readonly DiscoveredPeer[]) => void;
@@ -27,6 +28,7 @@ export interface DiscoveryHandlers {
   readonly failed: (error: HyperSyncError) => void;
 }
 
+/** A running discovery. */
 export interface Discovery {
   /** Signals that a member needs to be reached, which triggers a new lookup on sources without change notifications. */
   miss(): void;
@@ -82,7 +84,9 @@ async function follow(
       const peers = sortedByAddress(await source.list(signal));
       if (signal.aborted) return;
       if (known !== JSON.stringify(peers)) found(peers);
-      [known, lastError, failures] = [JSON.stringify(peers), null, 0];
+      known = JSON.stringify(peers);
+      lastError = null;
+      failures = 0;
       await source.change(signal);
     } catch (error) {
       if (signal.aborted) return;

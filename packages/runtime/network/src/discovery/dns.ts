@@ -12,6 +12,7 @@ export interface Resolver {
 /** Minimum interval between lookups, however many members are unreachable. */
 const MIN_INTERVAL_MS = 1000;
 
+/** Discovers peers from A and AAAA records, or from SRV records. */
 export function dnsSource(
   source:
     | { readonly kind: 'dns'; readonly name: string; readonly port: number }

@@ -14,8 +14,8 @@ const MIN_UNAUTHENTICATED = 8;
 const SWEEP_MS = 1000;
 
 /**
- * Whether the other end has reset a connection. If a write of HTTP/2 over TLS meets that first, Node.js stops reading
- * and emits no event. Its public properties are cached, so this asks the handle.
+ * Whether the other end has reset a connection. If a write of HTTP/2 over TLS is the first to meet the reset, Node.js
+ * stops reading and emits no event. The socket's public properties are cached, so this function asks its handle.
  */
 function isReset(socket: Socket): boolean {
   const handle = Reflect.get(socket, '_handle') as { getpeername?: (address: object) => number } | null;
@@ -27,7 +27,7 @@ function isReset(socket: Socket): boolean {
  * connection, so idle unauthenticated connections cannot lock others out.
  */
 export class ConnectionLimiter {
-  /** With the client for which each is counted. */
+  /** All open connections, with the client whose memory each counts against. */
   readonly #all = new Map<Socket, string>();
   /** Keyed by `peerOf`, because TLS wraps the same socket in another object. */
   readonly #unauthenticated = new Map<string, Socket>();
@@ -74,7 +74,11 @@ export class ConnectionLimiter {
     return this.#lastArrival;
   }
 
-  /** @internal Returns when the unanswered connection that another would evict was opened; null if there is none. */
+  /**
+   * Returns when the connection that a new one would evict was opened. Returns null if there is room, or if the
+   * connection has already been answered.
+   * @internal
+   */
   nextVictimSince(): number | null {
     const hasMemory =
       this.#unauthenticated.size < MIN_UNAUTHENTICATED ||
@@ -114,7 +118,10 @@ export class ConnectionLimiter {
     for (const socket of this.#all.keys()) socket.destroy();
   }
 
-  /** Frees the memory of a client that has crashed, which would otherwise count against it once it is back. */
+  /**
+   * Closes reset connections periodically. The connections of a crashed client would otherwise count against its memory
+   * after it has restarted.
+   */
   #sweepWhileListening(server: Server): void {
     const sweep = (): void => {
       for (const socket of this.#all.keys()) if (isReset(socket)) socket.destroy();

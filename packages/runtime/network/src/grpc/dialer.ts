@@ -11,6 +11,7 @@ export interface Traffic {
   readonly bytesUnsent: number;
 }
 
+/** An outgoing connection with its one stream. */
 export interface Dialled {
   /** The dialed `host:port`. */
   readonly address: string;
@@ -156,7 +157,7 @@ function connectUntil(client: Client, signal: AbortSignal): void {
   };
 }
 
-/** Extracts the underlying reason from a grpc-js status text. */
+/** Extracts the underlying reason from a grpc-js status text, which is the only place where grpc-js reports it. */
 export function plainReason(details: string): string {
   return /Last error: (?:\w*Error: )?(.*?)\s*\.? Resolution note:/s.exec(details)?.[1] ?? details;
 }

@@ -8,12 +8,13 @@ import { ServedConnection, watchSessions, type RawStream } from './served-connec
 import { openSocketServer, type SocketServerOptions } from './socket-server.ts';
 import { ClientMemory } from '../memory/client-memory.ts';
 
+/** The server side of a gRPC call whose messages are not decoded. */
 export type Call = ServerDuplexStream<Buffer, Buffer>;
 
 /** A ping can wait behind a whole flow-control window of replies, which takes 17 s at 2 Mbit/s. */
 const KEEPALIVE = { 'grpc.keepalive_time_ms': 10_000, 'grpc.keepalive_timeout_ms': 60_000 };
 
-/** A gRPC method. Each is served as a bidirectional stream, which the other kinds of method equal on the wire. */
+/** A gRPC method. Every method is served as a bidirectional stream, because all kinds are the same on the wire. */
 export interface Method {
   readonly path: string;
   /**
@@ -29,6 +30,7 @@ export interface TransportMethod extends Pick<Method, 'path'> {
   readonly accept: (call: Call, socket: Socket, transport: CallTransport) => boolean | 'anonymous';
 }
 
+/** The HTTP/2 stream and the connection below a call. */
 export interface CallTransport extends RawStream {
   /** Counts the connection as that of a client. Returns false if the client has no memory for it. */
   readonly admit: (client: string) => boolean;
@@ -39,6 +41,7 @@ export function failCall(call: Call, code: status, details: string): void {
   call.emit('error', { code, details });
 }
 
+/** A gRPC server that is listening. */
 export interface GrpcListener {
   /** The bound `host:port`, useful after listening on port 0. */
   readonly address: string;

@@ -26,8 +26,9 @@ export interface InputErrors {
   tooLarge(length: number, maxBytes: number): Error;
 }
 
+/** What a `MessageReader` reads from, and how it counts memory. */
 export interface ReaderDeps {
-  /** Its owner passes its events on to `add` and `end`. */
+  /** The stream to pause and resume. Its owner passes the stream's events on to `add` and `end`. */
   readonly stream: Pick<Readable, 'pause' | 'resume'>;
   /** The call's `grpc-encoding`, or an empty string. */
   readonly encoding: string;

@@ -4,8 +4,8 @@ import type { Server, Socket } from 'node:net';
 const CONNECTIONS_PER_TURN = 4;
 
 /**
- * Hands a server's TLS connections to its present listeners a few at a time. Many handshakes can end in one turn of the
- * event loop, and serving them all in it would hold up the node's heartbeats.
+ * Hands a server's TLS connections to its current listeners a few at a time. Many handshakes can end in one turn of the
+ * event loop, and serving all of them in that turn would hold up the node's heartbeats.
  */
 export function paceConnections(server: Server): void {
   const listeners = server.listeners('secureConnection');

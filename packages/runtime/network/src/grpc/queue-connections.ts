@@ -3,19 +3,22 @@ import type { ConnectionLimiter } from './connection-limiter.ts';
 
 /**
  * How long a connection may wait for room, and how long it then has for its first request before it can be evicted. The
- * time counts from the last first request of any connection, because a slow client's burst is no flood while it moves.
+ * time restarts whenever any connection sends its first request, so that a slow client's burst is not taken for a
+ * flood.
  */
 const PATIENCE_MS = 3000;
-/** A flood that lets a request through now and then must not hold the others for longer than this. */
+/** The longest wait, so that a flood cannot delay others indefinitely by sending a request now and then. */
 const MAX_WAIT_MS = 10_000;
 const POLL_MS = 5;
 
 /**
- * @internal Lets new connections wait, unread, while the limiter could take them only by evicting another new one. Each
- * connection of a burst is therefore read and answered in its turn. Nothing is buffered for a connection that waits.
- * When it has waited too long, or `limit` others wait, it evicts the oldest after all, so a flood locks nobody out.
+ * Makes new connections wait, unread, while the limiter could accept them only by evicting another new connection. Each
+ * connection of a burst is therefore read and answered in its turn. Nothing is buffered for a waiting connection. Once
+ * a connection has waited too long, or `limit` others are waiting, the oldest connection is evicted after all, so that
+ * a flood cannot lock anybody out.
  *
  * Call it after all other `connection` listeners have been added.
+ * @internal
  */
 export function queueConnections(server: Server, limiter: ConnectionLimiter, limit: number): void {
   const listeners = server.listeners('connection');

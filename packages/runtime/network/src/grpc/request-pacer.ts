@@ -5,8 +5,8 @@ import { setImmediate } from 'node:timers';
 const SLICE_MS = 25;
 
 /**
- * Spreads a burst of requests over turns of the event loop, in the order of their arrival. Thousands of small ones fit
- * into memory, and starting them all in one turn would hold up the node's heartbeats.
+ * Spreads a burst of requests over turns of the event loop, in the order of their arrival. Thousands of small requests
+ * fit into memory, and starting them all in one turn would hold up the node's heartbeats.
  */
 export class RequestPacer {
   readonly #waiting = new Set<() => void>();

@@ -9,6 +9,7 @@ import { paceConnections } from './pace-connections.ts';
 /** Node's default length of the queue of connections that wait to be accepted. The kernel caps it at `somaxconn`. */
 const MIN_BACKLOG = 511;
 
+/** Options for {@link openSocketServer}. */
 export interface SocketServerOptions {
   readonly address: string;
   /** Null for plaintext, which is allowed on loopback only. */
@@ -31,6 +32,7 @@ export interface SocketServerOptions {
   readonly open: (socket: Socket) => void;
 }
 
+/** A TCP or TLS server that is listening. */
 export interface SocketServer {
   /** The bound `host:port`, useful after listening on port 0. */
   readonly address: string;

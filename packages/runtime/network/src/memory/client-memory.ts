@@ -10,11 +10,11 @@ const SMALL_BYTES = 64 * 1024;
 const SMALL_PART = 1 / 6;
 /** HTTP/2's default window, and also what a paused stream of Node.js reads ahead. */
 const STREAM_BUFFER_BYTES = 64 * 1024;
-/** The window is chosen so that the share of the connections holds this many. */
+/** The HTTP/2 window is sized so that this many windows fit into the memory for connections. */
 const WINDOWS = 256;
 const MAX_WINDOW_BYTES = 4 * 1024 * 1024;
 
-/** A share in two pools, so that a small message never waits behind a large one. */
+/** A share of memory that is split into two pools, so that a small message never waits behind a large message. */
 export class Lanes {
   readonly small: MemoryPool;
   readonly large: MemoryPool;
@@ -29,12 +29,15 @@ export class Lanes {
   }
 }
 
-/** A request that does not fit runs alone. */
+/** Creates a pool for requests. A request that is larger than the pool runs alone. */
 function requestPool(limit: number): MemoryPool {
   return new MemoryPool({ limit, clientLimit: 0.8 * limit, slack: 0 });
 }
 
-/** A client that does not read holds half, which still lets a response of any size go to another. */
+/**
+ * Creates a pool for responses. A client that does not read can hold half of it, which still lets another client get a
+ * response of any size.
+ */
 export function responsePool(limit: number): MemoryPool {
   return new MemoryPool({ limit, clientLimit: limit / 2, slack: limit / 2 });
 }
@@ -72,7 +75,10 @@ export class ClientMemory {
     this.maxOverhead = plan.requestOverheadBytes;
   }
 
-  /** @internal It is static, because a released type that programs pass in cannot gain a member. */
+  /**
+   * Returns the memory plan. It is static, because a released type that programs pass in cannot gain a member.
+   * @internal
+   */
   static planOf(memory: ClientMemory): MemoryPlan {
     return memory.#plan;
   }

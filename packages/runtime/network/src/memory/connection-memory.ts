@@ -14,16 +14,19 @@ export const COSTS = {
 export const ANONYMOUS = { connections: '\0connections', calls: '\0calls' } as const;
 
 /**
- * How many times the memory that remains free a client may hold. With all the connections and watches that it can get,
- * it can still make calls, and with all the calls, it can still renew its leases.
+ * How much memory a client may hold, as a multiple of the memory that is still free. The factors rise with the
+ * importance of a use. A client that has all the connections and watches it can get (`lasting`) can therefore still
+ * make calls (`passing`), and a client that has all the calls can still renew its leases (`urgent`).
  */
 const FACTORS = { anonymous: 0.75, lasting: 2, passing: 6, urgent: 10 } as const;
 
+/** The kind of use for which a client asks for memory. */
 export type Tenure = keyof typeof FACTORS;
 
 /**
- * The memory of connections, open calls, watches and input that has not been admitted. Nothing can wait for it, because
- * it is what waiting costs. A client's limit is a multiple of what is free, so some is always left for the next client.
+ * The memory of connections, open calls, watches and input that has not been admitted. A shortage is refused and not
+ * waited out, because waiting itself uses this memory. A client's limit is a multiple of the free memory, so some is
+ * always left for the next client.
  */
 export class ConnectionMemory {
   readonly limit: number;

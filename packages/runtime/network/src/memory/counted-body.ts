@@ -1,6 +1,6 @@
 import type { Intake } from './intake.ts';
 
-/** Counts an HTTP body, or one request in it, as it arrives. A long one is admitted with the most that it can have. */
+/** Counts an HTTP body, or one request in it, as it arrives. A long body is admitted with its largest possible size. */
 export class CountedBody {
   readonly #intake: Intake;
   readonly #maxBytes: number;

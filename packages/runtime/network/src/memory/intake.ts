@@ -1,7 +1,7 @@
 import { noMemoryFor, tooManyItems, type ClientMemory } from './client-memory.ts';
 import type { Claim } from './pool.ts';
 
-/** The cost of a call covers a request up to this size. */
+/** The size up to which a request is not counted, because the fixed cost of its call covers it. */
 export const FREE_REQUEST_BYTES = 1024;
 
 /** A request that was admitted by its length waits again if it turns out to need more than this multiple. */
@@ -12,10 +12,11 @@ const UPLOAD_MS = 1000;
 const PROGRESS_BYTES = 4096;
 
 /**
- * Counts the input of one call, one request after the other. A long request is admitted before it is read. One that
- * flow control cannot hold back, or that arrives slowly, counts among its client's connections until it is complete.
+ * Counts the memory of one call's input, one request after the other. A long request is admitted before it is read. A
+ * request that flow control cannot hold back, or that arrives slowly, counts toward its client's connection memory
+ * until it is complete.
  *
- * Methods that may have to wait return null if they need not. Closing the intake ends a wait.
+ * Methods that may have to wait return a promise, or null if no wait is needed. Closing the intake ends a wait.
  */
 export class Intake {
   readonly #memory: ClientMemory;
@@ -86,7 +87,7 @@ export class Intake {
         claim.settle(bytes + extra);
         return null;
       }
-      // Requests that kept their memory while they waited for more could wait for each other.
+      // Release first, because requests that kept their memory while waiting for more could deadlock.
       this.take()?.release();
     }
     if (bytes + extra <= FREE_REQUEST_BYTES || this.#isClosed) return null;

@@ -14,12 +14,15 @@ const NAME_BYTES = 72;
 
 const [QUOTE, BACKSLASH, COMMA, COLON, OPEN_OBJECT, OPEN_ARRAY] = [0x22, 0x5c, 0x2c, 0x3a, 0x7b, 0x5b];
 
-/** @param maxMessages Where counting stops, because the decoder refuses more. */
+/**
+ * Returns the memory that a protobuf request needs beyond its size.
+ * @param maxMessages Where counting stops, because the decoder refuses more.
+ */
 export function overheadOf(schema: DescMessage, request: Uint8Array, maxMessages = Infinity): number {
   return MESSAGE_BYTES * countMessages(schema, request, maxMessages);
 }
 
-/** Counts the punctuation, and leaves it to the parser to refuse malformed text. */
+/** Returns the memory that a JSON request needs beyond its size. It only counts punctuation, and validates nothing. */
 export function overheadOfJson(json: Uint8Array): number {
   let overhead = 0;
   for (let at = 0; at < json.length; at++) {

@@ -1,13 +1,14 @@
 /** While memory is short, a call that holds some is closed once its client has read nothing for this long. */
 const STALL_MS = 10_000;
 
-/** A call whose client decides, by reading, when its memory is free again. */
+/** A call that holds memory until its client has read the response. */
 export interface Holder {
   /** How long its client has left output unread without reading any. */
   readonly stalledMs: number;
   closeStalled(): void;
 }
 
+/** The limits of a {@link MemoryPool}. */
 export interface PoolOptions {
   readonly limit: number;
   /** What one client may hold. */
@@ -38,7 +39,7 @@ export class Claim {
     this.isSettled = isSettled;
   }
 
-  /** Sets the size without waiting, because the memory is in use already or no longer. */
+  /** Sets the claim's final size without waiting, because the memory is already in use or no longer needed. */
   settle(bytes: number, holder?: Holder): void {
     this.pool.settle(this, bytes, holder);
   }
@@ -50,8 +51,8 @@ export class Claim {
 }
 
 /**
- * Memory for which claims wait, while their clients take turns. Growing claims could fill it and wait for each other,
- * so one of them at a time may exceed the limit.
+ * A bounded amount of memory. Claims that do not fit wait, and their clients take turns. Growing claims could fill the
+ * pool and deadlock, so one of them at a time may exceed the limit.
  */
 export class MemoryPool {
   readonly limit: number;
@@ -73,7 +74,7 @@ export class MemoryPool {
     this.#options = options;
   }
 
-  /** Returns an empty claim. Only a growing one may reserve while it holds memory, until it is settled. */
+  /** Returns an empty claim. Only a growing claim may reserve more while it holds memory, until it is settled. */
   open(client: string, kind: 'fixed' | 'growing' = 'fixed'): Claim {
     let usage = this.#clients.get(client);
     if (usage === undefined) {
@@ -95,7 +96,10 @@ export class MemoryPool {
     return true;
   }
 
-  /** Enlarges a claim. Returns null if that is done, or else a promise for when it is done or the claim is released. */
+  /**
+   * Enlarges a claim. Returns null if that succeeds at once. Otherwise it returns a promise that resolves when the
+   * memory is granted or the claim is released.
+   */
   reserve(claim: Claim, bytes: number): Promise<void> | null {
     if (this.tryReserve(claim, bytes)) return null;
     const { promise, resolve } = Promise.withResolvers<void>();

@@ -2,9 +2,9 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { Lanes } from './client-memory.ts';
 import type { Claim, Holder } from './pool.ts';
 
-/** What is counted for a request covers a response up to this size. */
+/** The size up to which a response is not counted, because the memory of its request covers it. */
 export const FREE_RESPONSE_BYTES = 2048;
-/** A response is held as entries and encoded, and then encoded and in the transport. */
+/** A response exists twice at a time: first as entries and encoded, and then encoded and in the transport. */
 const COPIES = 2;
 
 /** How a listener bounds the memory of a response. */
@@ -69,7 +69,7 @@ export class Room implements ResponseRoom {
     if (waiting === null) return null;
     return waiting.then(async () => {
       this.#requireOpen();
-      // Writes go on during the wait.
+      // Writes continue during the wait, so the response may have grown.
       if (measure() > COPIES * bytes) await this.#reserveMeasured(measure);
     });
   }

@@ -4,7 +4,7 @@ import { tcpTable } from '@hypersync/base/platform';
 import type { Claim, MemoryPool } from './pool.ts';
 import { SocketHolder } from './socket-holder.ts';
 
-/** The cost of a connection covers a queue up to this size. */
+/** The size up to which a queue is not counted, because the fixed cost of its connection covers it. */
 const FREE_QUEUE_BYTES = 32 * 1024;
 /** How often queues that are counted are read again: while responses wait, and otherwise. */
 const SAMPLE_MS = { contended: 100, calm: 500 };
@@ -39,8 +39,8 @@ interface Connection {
 }
 
 /**
- * Counts among the responses what the kernel has taken and clients have not read. That can be megabytes for each
- * connection, a control group of version 2 charges it to the node, and Node.js can neither limit nor see it.
+ * Counts the kernel's send queues toward the memory for responses. A queue can hold megabytes that the client has not
+ * read. Cgroup v2 charges that memory to the node, and Node.js can neither limit nor see it.
  */
 export class SendQueues {
   readonly #pool: MemoryPool;
@@ -71,7 +71,7 @@ export class SendQueues {
     socket.destroy();
   }
 
-  /** Reading the kernel's table takes milliseconds, so that is done only after output that could fill half the pool. */
+  /** Counts output. The kernel's table takes milliseconds to read, so it is read only after half a pool of output. */
   noteOutput(bytes: number): void {
     this.#sinceSample += bytes;
     if (this.#sinceSample >= this.#pool.limit / 2 && !this.#isSampling) void this.#sample();

@@ -4,7 +4,7 @@
  */
 import type { Writable } from 'node:stream';
 
-/** The cost of a connection covers a buffer of this size. */
+/** The smallest slice. The fixed cost of a connection covers a buffer of this size. */
 export const MIN_SLICE_BYTES = 32 * 1024;
 
 type Done = (error?: Error | null) => void;

@@ -3,7 +3,7 @@ import type { Holder } from './pool.ts';
 /** Fewer bytes than this may be only pings. */
 const PROGRESS_BYTES = 16 * 1024;
 
-/** Tells by the output of a connection whether its client reads. */
+/** Detects a client that has stopped reading, from the number of bytes written to its connection. */
 export class SocketHolder implements Holder {
   readonly closeStalled: () => void;
   readonly #socket: { readonly bytesWritten: number };
@@ -15,7 +15,7 @@ export class SocketHolder implements Holder {
     this.closeStalled = closeStalled;
   }
 
-  /** Measured from the first time that it is asked for, so that it costs nothing while memory is plentiful. */
+  /** How long the client has not read. It is measured from the first query, so it is free while memory is plentiful. */
   get stalledMs(): number {
     const { bytesWritten } = this.#socket;
     if (bytesWritten - this.#counted >= PROGRESS_BYTES) {

@@ -9,6 +9,8 @@ import type { PeerAddress } from './transport.ts';
  */
 const LIKELY_ONLY_ATTEMPTS = 8;
 
+/** Once the likely addresses have failed, one attempt in this many draws from all addresses. */
+const ANY_ADDRESS_INTERVAL = 8;
 /**
  * Maps members to addresses, from discovery results and the certificates seen at each address. Discovery supplies
  * addresses but never membership, and certificates prove identity, so a faulty or malicious source costs only
@@ -28,7 +30,10 @@ export class AddressBook {
     this.#random = random;
   }
 
-  /** @param namesAreGuesses Whether the source derives IDs from host names, which may have nothing to do with them. */
+  /**
+   * Replaces the discovered addresses.
+   * @param namesAreGuesses Whether the source derives IDs from host names, which may be unrelated to the node IDs.
+   */
   update(peers: readonly DiscoveredPeer[], namesAreGuesses = false): void {
     this.#named.clear();
     this.#attempts.clear();
@@ -62,10 +67,11 @@ export class AddressBook {
     if (named !== undefined) return named;
     const all = address === '' ? this.#anonymous : [address, ...this.#anonymous];
     const [roll = 0, choice = 0] = this.#random.bytes(2);
-    // The likely addresses may be permanently wrong, so one attempt in eight draws from all of them.
     const attempts = this.#attempts.get(id) ?? 0;
     this.#attempts.set(id, attempts + 1);
-    const candidates = attempts >= LIKELY_ONLY_ATTEMPTS && roll < 32 ? all : this.#likely(id, address);
+    // The likely addresses may be permanently wrong.
+    const triesAny = attempts >= LIKELY_ONLY_ATTEMPTS && roll < 256 / ANY_ADDRESS_INTERVAL;
+    const candidates = triesAny ? all : this.#likely(id, address);
     const chosen = candidates[choice % candidates.length] ?? all[0];
     if (chosen !== undefined) return chosen;
     throw new HyperSyncError(codes.discoveryFailed, `No address is known yet for node "${id}".`);

@@ -8,6 +8,7 @@ const MIN_AGE_MICROS = 30_000;
 const MAX_ANSWER_MICROS = 20_000_000;
 const SAMPLE_BYTES = 128;
 
+/** The memory limit of a {@link DuplicateFilter}. */
 export interface DuplicateLimits {
   /** What the filter of one lane may keep. It changes with the number of peers. */
   readonly duplicateFilterBytes: number;
@@ -23,8 +24,8 @@ interface Original {
 }
 
 /**
- * Recognizes the retransmission of a message that is still on its way, or has only just arrived. A connection loses
- * nothing, so the copy would only delay what follows it.
+ * Recognizes the retransmission of a message that is still on its way, or has only just arrived. TCP does not lose the
+ * original, so the copy would only delay later messages.
  */
 export class DuplicateFilter {
   /** In the order of sending. */

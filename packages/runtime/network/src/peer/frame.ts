@@ -24,6 +24,7 @@ export interface Signals {
   held?: Uint8Array | null;
 }
 
+/** Receives the fields of a frame as they are decoded. */
 export interface FrameReader extends Record<'ping' | 'pong' | 'mark' | 'ack' | 'flags', (value: number) => void> {
   /** `payload` is a view into the frame. */
   part(channel: number, remaining: number, payload: Uint8Array): void;
@@ -47,6 +48,7 @@ export const PART_OVERHEAD = 24;
  */
 const MAX_FIELDS = 3000;
 
+// The protobuf tags of the fields of `Frame`, and then of `Part`.
 const [PARTS, PING, PONG] = [0x0a, 0x10, 0x18];
 const [MARK, ACK, LINK_FLAGS, PROBE] = [0x20, 0x28, 0x30, 0x3a];
 const [OFFER, HELD] = [0x42, 0x4a];
@@ -129,7 +131,8 @@ function readPart(frame: Cursor, reader: FrameReader): void {
   const end = frame.span();
   if (frame.failed) return;
   const cursor = new Cursor(frame.bytes, frame.at, end);
-  let [channel, remaining] = [0, 0];
+  let channel = 0;
+  let remaining = 0;
   let payload = NOTHING;
   while (cursor.more()) {
     const tag = cursor.varint();

@@ -21,6 +21,7 @@ export interface LaneContext {
   readonly limits: DuplicateLimits & { readonly queueBytes: number; readonly messageBytes: number };
 }
 
+/** The link to a peer, as one of its lanes sees it. */
 export interface LaneOwner extends LaneListener {
   /** Called with null when the lane opens, and with a human-readable reason when it is lost or cannot be opened. */
   changed(problem: string | null): void;
@@ -34,6 +35,7 @@ export interface LaneOwner extends LaneListener {
 /** The header of a call, and of its answer, that names the sender's process. Releases before 0.5.0 omit it. */
 export const PROCESS_HEADER = 'hypersync-process';
 
+/** The `problem` of a connection that has been silent for too long. */
 export const TIMED_OUT = 'the connection timed out';
 
 /** Heartbeat intervals without an incoming frame after which a connection is replaced. */
@@ -99,7 +101,7 @@ export class LaneLink {
     return this.#connection?.ready ?? false;
   }
 
-  /** Whether the lane is open to another process than this one, as far as both have named themselves. */
+  /** Whether the lane is open to a process other than the given one. It is false if either process is unnamed. */
   leadsElsewhere(process: string | null): boolean {
     return process !== null && (this.peerProcess ?? process) !== process;
   }
@@ -239,6 +241,7 @@ export class LaneLink {
   }
 }
 
+/** Returns the sender's process ID from the headers of a call or its answer, or null if the sender omits it. */
 export function processIn(headers: Metadata): string | null {
   return headers.get(PROCESS_HEADER)[0]?.toString() ?? null;
 }

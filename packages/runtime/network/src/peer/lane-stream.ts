@@ -11,6 +11,7 @@ import type { LaneProgress } from './stall-detector.ts';
 import { WriteTimer } from './write-timer.ts';
 import type { TransportTime } from '../primitives/time.ts';
 
+/** Receives what arrives on a lane. */
 export interface LaneListener {
   /** Receives a complete message, which may be a view into its frame. */
   message(channel: number, bytes: Uint8Array): void;
@@ -28,7 +29,10 @@ export interface LaneListener {
 
 /** Fewer bytes than this fit into a packet on any path, so their mark can wait for a heartbeat. */
 const SMALL_PACKET = 400;
-/** An offer costs a round trip, so the rest of the message must have this many bytes and take this many of them. */
+/**
+ * An offer costs a round trip, so it is made only if the rest of the message has this size and takes this many round
+ * trips.
+ */
 const WORTH_AN_OFFER = { bytes: 32 * 1024, roundTrips: 8 };
 
 /** One in this many heartbeats of a healthy lane is answered, which measures the round trip and shows a stall. */
@@ -213,7 +217,7 @@ export class LaneStream implements FrameReader {
     this.#receivedFlags = flags;
   }
 
-  /** Sends a large frame, which the peer answers with another. The interval keeps an answer from being answered. */
+  /** Sends a large frame, which the peer answers with a large frame. The minimum interval stops an endless exchange. */
   probe(): void {
     if (this.#now() - this.#probedAt < PROBE_INTERVAL_MICROS) return;
     this.#probedAt = this.#now();

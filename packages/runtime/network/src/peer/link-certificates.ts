@@ -20,12 +20,13 @@ interface LaneCertificate {
   revokedAt?: number;
 }
 
-/** How long the open link of a member that is being removed may serve to tell it the end of its last epoch. */
+/** How long the link of a member that is being removed stays open, so that it can learn how its last epoch ended. */
 const DEPARTURE_MS = 5000;
 
 /**
  * Ends the links whose certificates are no longer accepted. Links outlive certificates, and reconnecting could cost an
- * election, so a link with an outdated certificate stays if its peer shows a current one in a separate handshake.
+ * election. A link with an outdated certificate therefore stays if its peer shows a current certificate in a separate
+ * handshake.
  */
 export class LinkCertificates {
   readonly #check: CertificateCheck;

@@ -14,10 +14,11 @@ import {
 import { planForProcess, type MemoryPlan } from '@hypersync/base/memory-plan';
 import { SUSPECT_PHI, type Lane, type NodeId } from '@hypersync/interface';
 import { ChunkExchange } from '../chunks/chunk-exchange.ts';
-import { CertificateCheck } from '../tls/certificate-check.ts';
+import { CertificateCheck, type Objection } from '../tls/certificate-check.ts';
 import { parsePresented, presentedOn, type Presented } from '../tls/presented.ts';
 import { LinkCertificates } from './link-certificates.ts';
-import { memberTlsOptions, type Credentials } from '../tls/credentials.ts';
+import { memberTlsOptions, plaintextNotEnabled, type Credentials } from '../tls/credentials.ts';
+import type { Identification } from '../tls/member-identity.ts';
 import { discover, type Discovery, type DiscoverySource } from '../discovery/discovery.ts';
 import type { DiscoveredPeer } from '../discovery/source.ts';
 import type { Resolver } from '../discovery/dns.ts';
@@ -38,6 +39,7 @@ import { ProgressMonitor } from './progress-monitor.ts';
 import { PeerIdentities } from './peer-identities.ts';
 import { SendQuota } from './send-quota.ts';
 
+/** Options for {@link openTransport}. */
 export interface TransportOptions {
   readonly self: NodeId;
   /** `host:port` to listen on. Port 0 picks a free port. */
@@ -81,6 +83,7 @@ export interface TransportDiscovery {
   readonly failed: (error: HyperSyncError) => void;
 }
 
+/** The limits of a transport. The defaults are in `LIMITS`. */
 export interface TransportLimits {
   /** Maximum queued bytes per peer and lane. The memory limit also bounds the queues of all peers together. */
   readonly queueBytes: number;
@@ -113,6 +116,20 @@ const FRAME_BYTES = FRAME_PAYLOAD + 1024;
 const CHECKS_PER_BEAT = 4;
 const LANES_PER_PEER = 2;
 
+/** A call that names its sender, with the certificate that came with it. */
+interface IncomingCall {
+  /** Returns the value of the header `hypersync-<key>`, or an empty string. */
+  readonly header: (key: string) => string;
+  /** The node that the certificate identifies. In plaintext, it is the node that the caller claims to be. */
+  readonly named: Identification;
+  readonly objection: Objection | null;
+}
+
+/** Why a call is refused. */
+interface CallRefusal {
+  readonly code: ErrorCode;
+  readonly message: string;
+}
 /**
  * Opens a transport that uses gRPC over mutual TLS 1.3. Of each pair of members, the one with the smaller ID dials,
  * once per lane, and the other sends dial-back requests. Peers are identified by their certificates (see
@@ -122,12 +139,7 @@ const LANES_PER_PEER = 2;
  * @throws HS-2203 for plaintext without `insecure` or on a non-loopback address.
  */
 export async function openTransport(options: TransportOptions): Promise<GrpcTransport> {
-  if (options.credentials === undefined && options.insecure !== true) {
-    throw new HyperSyncError(
-      codes.plaintextRejected,
-      'No TLS credentials were given, and plaintext was not enabled with `insecure`.',
-    );
-  }
+  if (options.credentials === undefined && options.insecure !== true) throw plaintextNotEnabled();
   const transport = new MemberTransport(options, options.plan ?? planForProcess());
   if (options.credentials !== undefined) transport.reload(options.credentials);
   await transport.listen(options.listen);
@@ -368,12 +380,11 @@ class MemberTransport implements GrpcTransport {
     return current;
   }
 
-  /**
-   * Authenticates an incoming call. The certificate identifies the caller, and the call's metadata must agree with it.
-   */
+  /** Hands an incoming call to its peer's link, or refuses it. Returns whether the call has become a lane. */
   #accept(call: Call, socket: Socket): boolean {
     const header = (key: string): string => String(call.metadata.get(`hypersync-${key}`)[0] ?? '');
-    const [from, lane] = [header('from'), header('lane')];
+    const from = header('from');
+    const lane = header('lane');
     const presented = socket instanceof TLSSocket ? presentedOn(socket) : null;
     const certificate = socket instanceof TLSSocket ? (presented?.names ?? {}) : null;
     const objection = presented && this.#check.objectionTo(presented);
@@ -381,30 +392,17 @@ class MemberTransport implements GrpcTransport {
       certificate === null ? { id: from, description: describeNode(from) } : this.#identities.identify(certificate);
     const refuse = (code: ErrorCode, message: string): false => {
       this.#refusals.add(code, message, socket.remoteAddress);
-      // The link may belong to a new holder of the name.
+      // A refused certificate says nothing about the link, which may belong to a new holder of the name.
       if (objection === null) this.#links.get(named.id ?? '')?.refuse(`${code}: ${message}`);
       call.emit('error', { code: status.PERMISSION_DENIED, details: `${code}: ${message}` });
       return false;
     };
-    // DNS names identify only members, and a removed member must still learn that it was removed.
-    const isOutsider = named.id === null && from !== this.self && !this.#links.has(from);
-    if (named.id !== from && !isOutsider)
-      return refuse(codes.peerIdentityMismatch, `the certificate names ${named.description}, not node "${from}"`);
-    if (header('to') !== this.self)
-      return refuse(
-        codes.peerIdentityMismatch,
-        `the call is addressed to node "${header('to')}" but reached node "${this.self}"`,
-      );
-    if (header('cluster') !== this.#cluster)
-      return refuse(codes.clusterMismatch, `nodes "${this.self}" and "${from}" belong to different clusters`);
-    if (objection?.kind === 'outdated')
-      return refuse(codes.peerIdentityMismatch, `the certificate of node "${from}" ${objection.reason}`);
-    if (objection !== null) {
-      const nonMember = describeNonMember(this.self, from, this.#epoch, this.#clusterId);
-      return refuse(codes.peerNotAMember, `${nonMember}: its certificate ${objection.reason}`);
-    }
+
+    const refusal = this.#authenticate({ header, named, objection });
+    if (refusal !== null) return refuse(refusal.code, refusal.message);
+
     const address = listenerOf(header('address'), socket.remoteAddress);
-    const isDuplicate = this.#links.get(from)?.isHeldAgainst(processIn(call.metadata)) === true;
+    const isDuplicate = this.#links.get(from)?.isHeldByOtherProcess(processIn(call.metadata)) === true;
     const isConnected = isDuplicate || (lane === 'knock' && this.#links.get(from)?.state.connected === true);
     if (named.id === from && (isConnected || !this.#links.has(from)))
       this.#context.handlers.unexpected?.({
@@ -414,9 +412,10 @@ class MemberTransport implements GrpcTransport {
         clusterId: header('cluster-id') || null,
         isConnected,
       });
+
+    // The handler may have made the caller a peer, so the link is looked up only now.
     const link = this.#links.get(named.id ?? '');
-    if (link === undefined)
-      return refuse(codes.peerNotAMember, describeNonMember(this.self, from, this.#epoch, this.#clusterId));
+    if (link === undefined) return refuse(codes.peerNotAMember, this.#describeNonMember(from));
     if (isDuplicate)
       return refuse(codes.duplicateProcess, `another process of node "${from}" is connected to node "${this.self}"`);
     if (lane === 'knock' && from > this.self) {
@@ -431,13 +430,44 @@ class MemberTransport implements GrpcTransport {
         `node "${from}" must not dial node "${this.self}": the node with the smaller ID dials`,
       );
     if (lane !== 'control' && lane !== 'bulk') return refuse(codes.protocolViolation, `lane "${lane}" does not exist`);
+
     if (certificate !== null) this.#identities.record(from, lane, certificate);
     if (presented !== null) this.#certificates.record(from, lane, presented);
     link.accept(lane, call, () => socket.destroy());
     return true;
   }
 
-  /** If the timer fires late, this process was paused for that long, so the time does not count against any peer. */
+  /** Checks a call's headers against its certificate and against this node. Returns null if they agree. */
+  #authenticate({ header, named, objection }: IncomingCall): CallRefusal | null {
+    const from = header('from');
+    const mismatch = (message: string): CallRefusal => ({ code: codes.peerIdentityMismatch, message });
+    // DNS names identify only members, and a removed member must still learn that it was removed.
+    const isNonMember = named.id === null && from !== this.self && !this.#links.has(from);
+    if (named.id !== from && !isNonMember)
+      return mismatch(`the certificate names ${named.description}, not node "${from}"`);
+    if (header('to') !== this.self)
+      return mismatch(`the call is addressed to node "${header('to')}" but reached node "${this.self}"`);
+    if (header('cluster') !== this.#cluster)
+      return {
+        code: codes.clusterMismatch,
+        message: `nodes "${this.self}" and "${from}" belong to different clusters`,
+      };
+    if (objection === null) return null;
+    if (objection.kind === 'outdated') return mismatch(`the certificate of node "${from}" ${objection.reason}`);
+    return {
+      code: codes.peerNotAMember,
+      message: `${this.#describeNonMember(from)}: its certificate ${objection.reason}`,
+    };
+  }
+
+  #describeNonMember(id: NodeId): string {
+    return describeNonMember(this.self, id, this.#epoch, this.#clusterId);
+  }
+
+  /**
+   * Sends heartbeats and checks the peers. If the timer fires late, this process was paused, and the delay does not
+   * count against any peer.
+   */
   #tick(): void {
     const { time, interval, pendingPause } = this.#context;
     const pause = pendingPause();

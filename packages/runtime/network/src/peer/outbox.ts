@@ -11,6 +11,8 @@ export const MESSAGE_COST = 64;
  */
 const BACKLOG = 64;
 
+/** The number of sent entries after which the queue's array is shortened. */
+const COMPACT_AFTER = 4096;
 /** Send queue of one lane: FIFO, bounded in bytes, and split into parts that fit a frame. */
 export class Outbox {
   readonly #limit: number;
@@ -86,7 +88,9 @@ export class Outbox {
     this.#sent = 0;
     this.#omissions = null;
     this.#waiting[this.#head++] = null;
-    if (this.#head === this.#waiting.length) [this.#waiting, this.#head] = [[], 0];
-    else if (this.#head === 4096) [this.#waiting, this.#head] = [this.#waiting.slice(4096), 0];
+    if (this.#head === this.#waiting.length || this.#head === COMPACT_AFTER) {
+      this.#waiting = this.#waiting.slice(this.#head);
+      this.#head = 0;
+    }
   }
 }

@@ -10,6 +10,7 @@ import type { SendQuota } from './send-quota.ts';
 import { StallDetector, type CongestionEvidence } from './stall-detector.ts';
 import { NOT_CONNECTED_YET, type PeerAddress, type PeerState, type TransportHandlers } from './transport.ts';
 
+/** State shared by all links of a transport. */
 export interface PeerContext extends LaneContext {
   readonly handlers: TransportHandlers;
   readonly chunks: ChunkExchange;
@@ -38,8 +39,11 @@ const REQUESTS_PER_ADDRESS = 2;
 const RESTARTED = 'the peer has restarted';
 const STALLED =
   'data stopped arriving although both nodes run; the likely cause is a wrong MTU or a firewall that drops large packets';
-/** Problems that say more about a peer than an earlier stall does. */
-const DEFINITE_PROBLEM = /HS-\d{4}|ECONNREFUSED|certificate/;
+/**
+ * Whether a problem explains a disconnection better than an earlier stall does. Problems come from grpc-js and from
+ * released peers, which give only text.
+ */
+const isDefinite = (problem: string): boolean => /HS-\d{4}|ECONNREFUSED|certificate/.test(problem);
 
 /** Where messages wait for a slow link. */
 export interface LinkCongestion {
@@ -157,7 +161,7 @@ export class PeerLink {
     return this.#problem === STALLED;
   }
 
-  /** Sends large packets in both directions, so that the link stalls if it loses those. */
+  /** Sends large packets in both directions, so that the link stalls if the path drops them. */
   probe(): void {
     if (this.#connected) this.#lanes.bulk.stream?.probe();
   }
@@ -165,7 +169,8 @@ export class PeerLink {
   /** Disconnects the peer if a lane has stalled. Must be called every `PROGRESS_CHECK_MS`. */
   checkProgress(congestion: CongestionEvidence): void {
     if (this.#path === 'stalling') return this.#closeStalled();
-    const [control, bulk] = [this.#lanes.control.stream, this.#lanes.bulk.stream];
+    const control = this.#lanes.control.stream;
+    const bulk = this.#lanes.bulk.stream;
     if (control === null || bulk === null) return;
 
     const ofControl = this.#stalls.control.check(control.progress, bulk.progress, congestion);
@@ -193,8 +198,8 @@ export class PeerLink {
     this.#lanes[lane].accept(call, hangUp);
   }
 
-  /** Whether another process than this one holds the link and is not silent. The caller may then be its clone. */
-  isHeldAgainst(process: string | null): boolean {
+  /** Whether a live process other than the given one holds the link. The given process may then be a clone. */
+  isHeldByOtherProcess(process: string | null): boolean {
     const { connected, suspected } = this.state;
     return connected && !suspected && this.#lanes.control.leadsElsewhere(process);
   }
@@ -314,7 +319,10 @@ export class PeerLink {
     return this.peer;
   }
 
-  /** The two addresses take turns, because the named one is useless behind a NAT or a proxy. */
+  /**
+   * Alternates between the known address and the address that the peer has named, which is useless behind a NAT or a
+   * proxy.
+   */
   #chooseAddress(named: string | null): void {
     const isItsTurn = Math.floor(this.#unansweredRequests / REQUESTS_PER_ADDRESS) % 2 === 1;
     this.#unansweredRequests++;
@@ -358,7 +366,7 @@ export class PeerLink {
   }
 
   #changed(cause: string | null): void {
-    const followsStall = this.#path === 'stalled' && cause !== null && !DEFINITE_PROBLEM.test(cause);
+    const followsStall = this.#path === 'stalled' && cause !== null && !isDefinite(cause);
     const problem = followsStall ? STALLED : cause;
     const controlIsUp = this.#lanes.control.ready;
     if (this.#controlWasUp && !controlIsUp) {
@@ -367,13 +375,15 @@ export class PeerLink {
     }
     this.#controlWasUp = controlIsUp;
     const connected = this.#lanes.control.ready && this.#lanes.bulk.ready;
-    if (connected) this.#path = 'sound';
-    if (connected) this.#dialBack?.end();
-    else if (!this.#isOver) this.#dialBack?.begin();
+    if (connected) {
+      this.#path = 'sound';
+      this.#dialBack?.end();
+    } else if (!this.#isOver) this.#dialBack?.begin();
     if (connected === this.#connected && (connected || problem === null || problem === this.#problem)) return;
-    if (connected) this.#fallsBack.clear();
-    if (connected) this.#unansweredRequests = 0;
-    else if (this.#connected) this.#movedTo = null;
+    if (connected) {
+      this.#fallsBack.clear();
+      this.#unansweredRequests = 0;
+    } else if (this.#connected) this.#movedTo = null;
     this.#connected = connected;
     this.#problem = connected ? null : (problem ?? this.#problem ?? 'only one of two lanes is connected');
     this.#context.handlers.changed(this.state);

@@ -49,7 +49,8 @@ export class PhiAccrual {
 
   #estimate(): void {
     const { length } = this.#intervals;
-    let [sum, squares] = [0, 0];
+    let sum = 0;
+    let squares = 0;
     for (const interval of this.#intervals) sum += interval;
     this.#mean = sum / length;
     for (const interval of this.#intervals) squares += (interval - this.#mean) ** 2;
@@ -71,7 +72,8 @@ function minusLog10OfTail(x: number): number {
   }
   if (x < -8) return 0;
   // Marsaglia's series, accurate near zero.
-  let [term, sum] = [x, x];
+  let term = x;
+  let sum = x;
   for (let k = 3; Math.abs(term) > 1e-17; k += 2) sum += term *= (x * x) / k;
   return Math.max(0, -Math.log10(0.5 - Math.exp(logDensity) * sum));
 }

@@ -2,7 +2,7 @@ import type { NodeId } from '@hypersync/interface';
 import type { PeerContext, PeerLink } from './peer-link.ts';
 import { PROGRESS_CHECK_MS, type CongestionEvidence } from './stall-detector.ts';
 
-/** Congestion that is reported for this long is real. A backlog that is stuck stops being reported sooner. */
+/** Congestion that is reported for this many checks is confirmed. A stuck backlog stops being reported sooner. */
 const LASTING_CHECKS = 3000 / PROGRESS_CHECK_MS;
 
 /** Checks the links of a transport for stalls, and tells the peers and the handlers where they are congested. */
@@ -11,7 +11,10 @@ export class ProgressMonitor {
   readonly #links: ReadonlyMap<NodeId, PeerLink>;
   readonly #context: Pick<PeerContext, 'time' | 'handlers'>;
   #congested: readonly NodeId[] = [];
-  /** Whether all peers are told that this node is congested. That waits for a check, which a fast link rarely meets. */
+  /**
+   * Whether all peers are being told that this node is congested. It is set only at a check, so the brief backlogs of a
+   * fast link are rarely announced.
+   */
   #isAnnounced = false;
   #congestedChecks = 0;
   #cancel = (): void => {};
@@ -46,7 +49,10 @@ export class ProgressMonitor {
     this.#context.handlers.congestion?.(congested);
   }
 
-  /** The backlogs of other members can fill a queue that this node's lanes share. */
+  /**
+   * Returns how certain it is that some link is congested. Other members' backlogs count too, because they can fill a
+   * network queue that this node's lanes share.
+   */
   #weighCongestion(links: readonly PeerLink[]): CongestionEvidence {
     const isLasting = this.#congestedChecks >= LASTING_CHECKS;
     if (isLasting || links.some(({ congestion }) => congestion.isSustained)) return 'confirmed';
@@ -58,7 +64,7 @@ export class ProgressMonitor {
     this.#congestedChecks = this.#congested.length > 0 ? this.#congestedChecks + 1 : 0;
     const evidence = this.#weighCongestion(links);
     for (const link of links) link.checkProgress(evidence);
-    // If the fault is at this node, its other links have it too, and look sound for as long as messages are small.
+    // If the fault is at this node, its other links have it too, but look healthy while their messages are small.
     if (links.some(({ isStalled }) => isStalled)) for (const link of links) link.probe();
     this.#isAnnounced = this.#congested.includes(this.#self);
     this.reportCongestion();

@@ -2,8 +2,8 @@ import type { Lane, NodeId } from '@hypersync/interface';
 import { MESSAGE_COST } from './outbox.ts';
 
 /**
- * The part of the capacity that each lane may fill, and how many times the free part of that one peer may hold. A peer
- * whose bulk lane is full can therefore still be sent heartbeats and votes.
+ * For each lane, the part of the capacity that it may fill, and how much one peer may hold as a multiple of the free
+ * space in that part. A peer whose bulk lane is full can therefore still be sent heartbeats and votes.
  */
 const RULES: Readonly<Record<Lane, { readonly part: number; readonly factor: number }>> = {
   bulk: { part: 7 / 8, factor: 2 },

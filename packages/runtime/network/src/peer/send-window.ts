@@ -72,7 +72,10 @@ export class SendWindow {
     return this.sent - this.#marked;
   }
 
-  /** Each mark costs a frame in reply, so a large window has no more of them than a small one. */
+  /**
+   * Whether to send a mark, which the peer acknowledges. Each costs a frame in reply, so every window has the same
+   * number.
+   */
   get isMarkDue(): boolean {
     return this.unmarked >= Math.max(MIN_FRAME, Math.floor(this.#size / FRAMES_PER_WINDOW));
   }

@@ -2,7 +2,10 @@
 export const PROGRESS_CHECK_MS = 200;
 
 const STALL_CHECKS = 2000 / PROGRESS_CHECK_MS;
-/** Checks in which the peer must show that it runs. One that wakes from a pause serves both lanes sooner than that. */
+/**
+ * The number of checks in which the peer must show that it is running. A peer that wakes from a pause serves both lanes
+ * sooner.
+ */
 const SIGNS_OF_LIFE = 5;
 /** A congested link loses packets, and TCP may then back off for seconds. */
 const CONGESTION_FACTOR = 4;
@@ -16,7 +19,9 @@ export interface LaneProgress {
   readonly framesReceived: number;
 }
 
-/** A stuck backlog is `reported` as congestion too, but only until it turns out not to move. */
+/**
+ * How certain it is that the network is congested. A stuck backlog is `reported` too, until it turns out not to move.
+ */
 export type CongestionEvidence = 'none' | 'reported' | 'confirmed';
 
 interface Wait {
@@ -30,8 +35,9 @@ interface Wait {
 }
 
 /**
- * Detects a lane that delivers nothing although its peer runs. It counts checks instead of time, so a pause of this
- * process is no stall. A paused peer or a long queue holds up both lanes, so neither overtakes the other.
+ * Detects a lane that delivers nothing although its peer is running. The detector counts checks instead of time, so a
+ * pause of this process is not a stall. A paused peer or a long queue is not a stall either, because it holds up both
+ * lanes alike.
  */
 export class StallDetector {
   #wait: Wait | null = null;
@@ -64,6 +70,7 @@ export class StallDetector {
 function isStall({ checks, overtaken, heard, wasCongested }: Wait): boolean {
   const limit = wasCongested ? CONGESTION_FACTOR * STALL_CHECKS : STALL_CHECKS;
   if (overtaken >= SIGNS_OF_LIFE) return checks >= limit;
-  // Both lanes are stuck. The peer misses the heartbeats and acts by itself, so there is time to rule out a queue.
+  // Both lanes are stuck. The peer misses heartbeats and reacts by itself, so this node can wait longer to rule out a
+  // long queue.
   return heard >= SIGNS_OF_LIFE && checks >= 2 * limit;
 }

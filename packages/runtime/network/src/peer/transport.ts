@@ -13,7 +13,7 @@ export interface PeerAddress {
   readonly fallbackAddress?: string;
   /** Tells the member that its address for this node may be out of date, so that it acts as with `mayMove`. */
   readonly announcesMove?: boolean;
-  /** The epoch of which it is a member. It is named to the peer, which may have lost its own list. */
+  /** The epoch in which this node lists the member. It is sent to the member, which may have lost its own list. */
   readonly listedIn?: number;
   /** Retries about once a second, because the peer might not know that it has to dial back. */
   readonly isEager?: boolean;
@@ -50,7 +50,7 @@ export interface TransportHandlers {
   suspicion(peer: NodeId, phi: number): void;
   /** Called when a peer connects, disconnects or is rejected. */
   changed(peer: PeerState): void;
-  /** Called before an unknown node is refused, which it is not if the handler makes it a peer. */
+  /** Called before an unknown node is refused. The handler can prevent the refusal by making the node a peer. */
   unexpected?(call: UnexpectedCall): void;
   /**
    * Returns the handshake message, which a peer must receive before anything else. Called inside `send`. It is sent

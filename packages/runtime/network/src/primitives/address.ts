@@ -2,6 +2,7 @@ import { BlockList, isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { codes, HyperSyncError } from '@hypersync/base';
 
+/** A parsed `host:port`. */
 export interface HostPort {
   readonly host: string;
   readonly port: number;
@@ -59,17 +60,19 @@ function ownAddresses(): readonly string[] {
   try {
     return Object.values(networkInterfaces()).flatMap((entries = []) => entries.map(({ address }) => address));
   } catch {
+    // Sandboxes deny the call with various errors. Without addresses, callers use their defaults.
     return [];
   }
 }
 
+/** Formats an address as `host:port`, with brackets around an IPv6 address. */
 export function formatAddress({ host, port }: HostPort): string {
   return isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 /**
- * Returns where a caller listens, from the address that it says it has bound. Its word counts only for the port, so
- * that it cannot direct this node at another machine.
+ * Returns where a caller listens, from the address that it claims to have bound. Only the claimed port is used, so that
+ * the caller cannot direct this node at another machine.
  */
 export function listenerOf(bound: string, caller: string | undefined): string | null {
   const named = splitAddress(bound);
@@ -87,7 +90,10 @@ export function isLoopback(host: string): boolean {
   return isIP(host) === 0 ? host === 'localhost' : loopback.check(host, isIP(host) === 6 ? 'ipv6' : 'ipv4');
 }
 
-/** @throws HS-2203 unless the host is a loopback address or `localhost`. */
+/**
+ * Checks that plaintext is allowed for an address.
+ * @throws HS-2203 unless the host is a loopback address or `localhost`.
+ */
 export function assertLoopback({ host }: HostPort): void {
   if (!isLoopback(host))
     throw new HyperSyncError(codes.plaintextRejected, `TLS is required because ${host} is not a loopback address.`);

@@ -8,6 +8,7 @@ export interface TransportTime {
   wake(at: number, callback: () => void): () => void;
 }
 
+/** The real monotonic clock and timers. */
 export const systemTime: TransportTime = {
   monotonic: () => Math.floor(performance.now() * 1000),
   wake(at, callback) {

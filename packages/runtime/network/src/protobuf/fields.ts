@@ -4,12 +4,15 @@
  */
 import { AbiWriter } from '@hypersync/interface';
 
+/** The wire types of protobuf. */
 export const WIRE_TYPES = { varint: 0, fixed64: 1, delimited: 2, fixed32: 5 } as const;
 
-/** The tags of a field, by its wire type. */
+/** Returns the tag of a varint field. */
 export const varintTag = (field: number): number => (field << 3) | WIRE_TYPES.varint;
+/** Returns the tag of a length-delimited field. */
 export const delimitedTag = (field: number): number => (field << 3) | WIRE_TYPES.delimited;
 
+/** Returns the encoded size of a varint. */
 export function varintBytes(value: number): number {
   let size = 1;
   for (let limit = 0x80; value >= limit; limit *= 0x80) size++;
@@ -64,6 +67,7 @@ export function int64Field(field: number, value: bigint): Uint8Array {
   return Uint8Array.of(...encoded, Number(rest));
 }
 
+/** Encodes a `fixed32`. */
 export function fixed32Field(field: number, value: number): Buffer {
   const tag = (field << 3) | WIRE_TYPES.fixed32;
   const encoded = Buffer.allocUnsafe(varintBytes(tag) + 4);
@@ -71,6 +75,7 @@ export function fixed32Field(field: number, value: number): Buffer {
   return encoded;
 }
 
+/** Encodes a `fixed64`. */
 export function fixed64Field(field: number, value: bigint): Buffer {
   const tag = (field << 3) | WIRE_TYPES.fixed64;
   const encoded = Buffer.allocUnsafe(varintBytes(tag) + 8);
@@ -104,11 +109,13 @@ export function flag(writer: AbiWriter, field: number, value: boolean | undefine
   if (value === true) count(writer, field, 1);
 }
 
+/** Writes a string, even if it is empty. */
 export function text(writer: AbiWriter, field: number, value: string): void {
   writer.byte(delimitedTag(field));
   writer.text(value);
 }
 
+/** Writes bytes, even if they are empty. */
 export function bytes(writer: AbiWriter, field: number, value: Uint8Array): void {
   writer.byte(delimitedTag(field));
   writer.bytes(value);

@@ -40,12 +40,13 @@ import { ClientWatch, sizeOfBatch, sizeOfEvent } from './watch.ts';
 import type { Answer, Rejected } from '../generated/client_pb.ts';
 import { readClientCredentials, type PemCredentials } from '../tls/client-credentials.ts';
 import { followCredentialFiles, type CredentialFiles, type CredentialSource } from '../tls/credential-source.ts';
-import { tlsOptions } from '../tls/credentials.ts';
+import { plaintextNotEnabled, tlsOptions } from '../tls/credentials.ts';
 import { PendingCalls } from '../primitives/pending-calls.ts';
 import { encodeProposal, encodeRead } from '../rpc/fast-codec.ts';
 import { encodeExecute } from '../rpc/fast-store-codec.ts';
 import type { TransportTime } from '../primitives/time.ts';
 
+/** Options for {@link connectClient}. */
 export interface ClientOptions {
   /** `host:port` of the client service of one or more nodes, tried in this order. */
   readonly addresses: readonly string[];
@@ -131,12 +132,7 @@ export function connectClient(options: ClientOptions): NodeConnection & StoreCon
       'token: the value is empty or contains spaces, control characters or non-ASCII characters.',
     );
   const tls = credentialSourceOf(options);
-  if (tls === null && options.insecure !== true) {
-    throw new HyperSyncError(
-      codes.plaintextRejected,
-      'No TLS credentials were given, and plaintext was not enabled with `insecure`.',
-    );
-  }
+  if (tls === null && options.insecure !== true) throw plaintextNotEnabled();
   return new Connection({ ...options, ...(token === undefined ? {} : { token }) }, tls);
 }
 
@@ -194,32 +190,25 @@ function sizeError(request: Uint8Array, maxBytes: number): HyperSyncError | null
 /** Decodes a reply. Returns undefined, or throws, if it does not match the request. */
 type Decode<T> = (answer: Answer) => T | undefined;
 
-/** Converts the rejection of a store request. Only a node that does not know such requests answers with HS-2207. */
-function storeRejectionOf(rejected: Rejected): HyperSyncError {
-  if (rejected.code !== codes.protocolViolation) return codec.rejectionOf(rejected);
-  const message = 'The node runs a version without key ranges, transactions, leases and key watches.';
-  return new HyperSyncError(codes.unsupportedOperation, message, {
-    hint: 'Upgrade every member, and then raise the feature version.',
-    details: { retryable: false },
-  });
+/**
+ * Returns the converter for rejections of a request that older nodes do not know. Only such a node answers with
+ * HS-2207, which becomes HS-2019 with this message.
+ */
+function rejectionOfNewer(message: string, hint = 'Upgrade every member.'): (rejected: Rejected) => HyperSyncError {
+  return (rejected) =>
+    rejected.code === codes.protocolViolation
+      ? new HyperSyncError(codes.unsupportedOperation, message, { hint, details: { retryable: false } })
+      : codec.rejectionOf(rejected);
 }
 
-function personalRejectionOf(rejected: Rejected): HyperSyncError {
-  if (rejected.code !== codes.protocolViolation) return codec.rejectionOf(rejected);
-  return new HyperSyncError(codes.unsupportedOperation, 'The node offers personal data only over its REST API.', {
-    hint: 'Upgrade every member.',
-    details: { retryable: false },
-  });
-}
-
-function mechanismRejectionOf(rejected: Rejected): HyperSyncError {
-  if (rejected.code !== codes.protocolViolation) return codec.rejectionOf(rejected);
-  const message = 'The node runs a version that passes neither operations nor backups to its mechanism.';
-  return new HyperSyncError(codes.unsupportedOperation, message, {
-    hint: 'Upgrade every member.',
-    details: { retryable: false },
-  });
-}
+const storeRejectionOf = rejectionOfNewer(
+  'The node runs a version without key ranges, transactions, leases and key watches.',
+  'Upgrade every member, and then raise the feature version.',
+);
+const personalRejectionOf = rejectionOfNewer('The node offers personal data only over its REST API.');
+const mechanismRejectionOf = rejectionOfNewer(
+  'The node runs a version that passes neither operations nor backups to its mechanism.',
+);
 
 class Connection implements NodeConnection, StoreConnection {
   readonly #link: ClientLink;
@@ -227,7 +216,7 @@ class Connection implements NodeConnection, StoreConnection {
   /** Encoded requests that are waiting for a connection. */
   readonly #unsent = new Map<number, Uint8Array>();
   readonly #connectTo: (address: string) => Connection;
-  /** A second connection to the same node, on which leases pass large messages. It ends with the first. */
+  /** A second connection to the same node, on which lease renewals overtake large messages. It ends with the first. */
   #leaseLane: Connection | null = null;
   readonly #watchIds = new Set<number>();
   #isDraining = false;
@@ -347,7 +336,10 @@ class Connection implements NodeConnection, StoreConnection {
     this.#unsent.clear();
   }
 
-  /** Watches never finish, so they are resumed as after any reconnection. If a request takes long, it gives up. */
+  /**
+   * Reconnects once no request is in flight, or stays connected if that takes too long. Watches never finish, so they
+   * are resumed as after any reconnection.
+   */
   async #reconnectWhenIdle(): Promise<void> {
     const { writer } = this.#link;
     this.#isDraining = true;
@@ -360,7 +352,7 @@ class Connection implements NodeConnection, StoreConnection {
     this.#sendUnsent();
   }
 
-  /** Returns null until this connection has been congested. */
+  /** Returns the connection for lease renewals, or null if the main connection has not been congested yet. */
   #openLeaseLane(): Connection | null {
     const { address, isCongested } = this.#link;
     if (address !== null && isCongested && !this.#closed) this.#leaseLane ??= this.#connectTo(address);

@@ -26,6 +26,7 @@ import {
   probeMisconfiguration,
 } from './misconfiguration.ts';
 
+/** Where and how a {@link ClientLink} connects. */
 export interface LinkOptions {
   readonly addresses: readonly string[];
   readonly token?: string;
@@ -34,6 +35,7 @@ export interface LinkOptions {
   readonly onProgress?: () => void;
 }
 
+/** Receives the events of a {@link ClientLink}. */
 export interface LinkOwner {
   /** Called when a connection is up and `writer` is set. */
   opened(): void;
@@ -49,7 +51,9 @@ export interface LinkOwner {
 
 /** Dial timeout when there are several addresses. It doubles with each round, to allow for slow machines. */
 const FIRST_DIAL_MS = 2_000;
-/** How often the link looks for a renewed certificate, and how long it waits after it could not change to one. */
+/**
+ * How often the link looks for a renewed certificate, and how long it waits after it has tried a renewed certificate.
+ */
 const RENEWAL = { checkMs: 2000, retryMs: 30_000 } as const;
 
 /** Maintains a connection to one of several nodes, trying them in the given order. */
@@ -161,7 +165,9 @@ export class ClientLink {
     stream.once('metadata', (metadata) => {
       cancelLimit();
       this.maxRequestBytes = declaredFrameBytes(metadata, UNDECLARED_REQUEST_BYTES);
-      [this.writer, this.address, this.#failures] = [writer, address, 0];
+      this.writer = writer;
+      this.address = address;
+      this.#failures = 0;
       this.#round = [];
       this.#hasConnected = true;
       this.#checkRenewalAt = 0;
@@ -174,18 +180,20 @@ export class ClientLink {
       try {
         this.#owner.received(plainView(frame));
       } catch {
+        // The owner only decodes the frame and settles promises, so any error means that the frame is malformed.
         cancel(errorOf(address, 'The node has sent a malformed frame.'));
       }
     });
     stream.once('status', ({ details }) => {
       this.#cancel();
       const open = this.writer !== null;
-      [this.writer, this.address] = [null, null];
+      this.writer = null;
+      this.address = null;
       if (this.#closed) return;
       if (!open)
         return ownCause === undefined ? void this.#diagnose(address, plainReason(details)) : this.#failed(ownCause);
       const error = ownCause ?? errorOf(address, plainReason(details));
-      // The refusal of a certificate says nothing about its successor.
+      // If the files hold a newer certificate, a refusal of the old certificate is worth a retry.
       const isOutdated = error.code === codes.clientUnauthenticated && this.#renewal() !== null;
       this.#owner.lost(isOutdated ? new HyperSyncError(codes.connectionLost, error.message) : error);
       this.#dialLater(0);
@@ -210,13 +218,15 @@ export class ClientLink {
     else if (this.#time.monotonic() >= this.#checkRenewalAt) this.#probeRenewal();
   }
 
-  /** Returns the present credentials if they have another certificate than the connection; otherwise null. */
+  /** Returns the current credentials if their certificate differs from the connection's, and otherwise null. */
   #renewal(): SecureContextOptions | null {
     const tls = this.#tls?.() ?? null;
     return tls?.cert === this.#presented?.cert ? null : tls;
   }
 
-  /** Tries a renewed certificate on a second connection, so that a wrong one does not end one that works. */
+  /**
+   * Tries a renewed certificate on a second connection, so that a bad certificate does not end a working connection.
+   */
   #probeRenewal(): void {
     const tls = this.#renewal();
     this.#checkRenewalAt = this.#time.monotonic() + (tls === null ? RENEWAL.checkMs : RENEWAL.retryMs) * 1000;
@@ -256,7 +266,7 @@ export class ClientLink {
   }
 }
 
-/** Converts a stream's status text to an error. Rejections by a node start with their error code. */
+/** Converts a stream's status text to an error. Released nodes send their error code only at the start of this text. */
 function errorOf(address: string, reason: string): HyperSyncError {
   const [, code = '', message = ''] = /^(HS-\d{4}): (.*)$/s.exec(reason) ?? [];
   if (describeError(code) !== null) return new HyperSyncError(code as ErrorCode, `${address}: ${message}`);
@@ -264,8 +274,9 @@ function errorOf(address: string, reason: string): HyperSyncError {
 }
 
 /**
- * Returns the error for a round in which every address has failed. It ends the caller's retries if a node has refused
- * the client, or if every address is wrong. Settings that have worked before get the time to work again.
+ * Returns the error for a round in which every address has failed. The error ends the caller's retries if a node has
+ * refused the client, or if every address is misconfigured. A client that has connected before keeps retrying, because
+ * its settings have worked.
  */
 function errorOfRound(errors: readonly HyperSyncError[], hasConnected: boolean): HyperSyncError {
   const refusal = errors.find(({ code }) => code === codes.clientUnauthenticated);

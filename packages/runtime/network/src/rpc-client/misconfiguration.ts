@@ -1,6 +1,10 @@
-/** @file Recognizes the failures to connect that a retry cannot cure. grpc-js reports them only as text. */
+/**
+ * @file Recognizes the failures to connect that a retry cannot cure. grpc-js drops the error codes of TLS and HTTP/2
+ * and reports only text, and the released functions take that text. All matching of the text is therefore in this file.
+ */
 import { connect } from 'node:tls';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { hasSystemCode } from '@hypersync/base/system-error';
 
 /** A mistake in a client's address or CA, or in a server's certificate. */
 export interface Misconfiguration {
@@ -47,8 +51,22 @@ const OTHER_PORTS: readonly (readonly [RegExp, string])[] = [
 const NO_TLS = /wrong version number|packet length too long/;
 /** How a server with TLS ends a plaintext connection. So does one that is stopping or full. */
 const DROPPED = /Connection dropped|ECONNRESET|EPIPE|socket hang up|Failed to connect|Session closed/;
+/** How a client switches to plaintext, and how it switches to TLS. */
+const USE_PLAINTEXT: Readonly<Record<Port, string>> = {
+  api_address: 'use http://',
+  client_address: 'leave out the certificates, and give the library insecure: true',
+};
+const USE_TLS: Readonly<Record<Port, string>> = {
+  api_address: "use https:// with the cluster's CA as --ca",
+  client_address:
+    "pass the cluster's CA as credentials.ca, or to a command as --ca. With --clients, a command uses a node's credentials only if --config names its file",
+};
 const PROBE_MS = 1000;
 
+/**
+ * Returns the mistake of a client that has reached a different listener. `evidence` is a sentence that says how this
+ * shows.
+ */
 export function wrongPort(port: Port, evidence: string): Misconfiguration {
   const [wanted, others] =
     port === 'client_address'
@@ -77,7 +95,7 @@ export function findMisconfiguration(failure: string, port: Port): Misconfigurat
     return {
       kind: 'tls',
       message: 'The port answers in plaintext, but this client uses TLS.',
-      hint: `Check that this is the ${port} of a node. If so, ${port === 'api_address' ? 'use http://' : 'leave out the certificates, and give the library insecure: true'}.`,
+      hint: `Check that this is the ${port} of a node. If so, ${USE_PLAINTEXT[port]}.`,
     };
 
   const evidence = OTHER_PORTS.find(([sign]) => sign.test(failure))?.[1];
@@ -98,7 +116,7 @@ export async function probeMisconfiguration(
   return {
     kind: 'tls',
     message: 'The port uses TLS, but this client has connected in plaintext.',
-    hint: `Check that this is the ${port} of a node. If so, ${port === 'api_address' ? "use https:// with the cluster's CA as --ca" : "pass the cluster's CA as credentials.ca, or to a command as --ca. With --clients, a command uses a node's credentials only if --config names its file"}.`,
+    hint: `Check that this is the ${port} of a node. If so, ${USE_TLS[port]}.`,
   };
 }
 
@@ -111,8 +129,8 @@ function tryTls(
   const timer = setTimeout(() => socket.destroy(), PROBE_MS);
   socket.once('secureConnect', () => socket.destroy());
   return new Promise((resolve) => {
-    socket.on('error', ({ message }: Error) => {
-      if (message.includes('no application protocol')) resolve('other-protocol');
+    socket.on('error', (error) => {
+      if (hasSystemCode(error, 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL')) resolve('other-protocol');
     });
     socket.once('close', () => {
       clearTimeout(timer);

@@ -66,7 +66,8 @@ export class ClientWatch<Event> implements AsyncIterableIterator<Event> {
   return(): Promise<IteratorResult<Event>> {
     if (this.#end === null) this.#stop();
     this.fail(null);
-    [this.#buffer, this.#bytes] = [[], 0];
+    this.#buffer = [];
+    this.#bytes = 0;
     return Promise.resolve({ done: true, value: undefined });
   }
 }
@@ -74,10 +75,12 @@ export class ClientWatch<Event> implements AsyncIterableIterator<Event> {
 /** The estimated size of an object, without the bytes that it refers to. */
 const OBJECT_BYTES = 200;
 
+/** Estimates the memory of an event of the decision stream. */
 export function sizeOfEvent(event: ClientWatchEvent): number {
   return OBJECT_BYTES + (event.type === 'decision' ? (event.value?.length ?? 0) + event.certificate.length : 0);
 }
 
+/** Estimates the memory of a batch of a key watch. */
 export function sizeOfBatch({ changes }: KeyWatchBatch): number {
   return changes.reduce((sum, { entry, previous }) => sum + sizeOfEntry(entry) + sizeOfEntry(previous), OBJECT_BYTES);
 }

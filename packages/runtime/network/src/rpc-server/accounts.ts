@@ -4,6 +4,7 @@ import { systemTime, type TransportTime } from '../primitives/time.ts';
 import { Quota } from './quota.ts';
 import type { ClientLimits, SessionDeps } from './session.ts';
 
+/** The quota and the rate limit of one client. */
 export type Account = Pick<SessionDeps, 'quota' | 'proposals'>;
 
 const DEFAULT_LIMITS: ClientLimits = {

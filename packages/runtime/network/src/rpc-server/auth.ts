@@ -67,6 +67,7 @@ export class ClientAuthenticator {
       if (socket instanceof TLSSocket && certifiedClient(socket, this.tokens ?? [], this.#roster) === null) return null;
       return this.identify('', socket).name;
     } catch {
+      // The connection stays anonymous. Its first call repeats the check, and reports the error.
       return null;
     }
   }
@@ -77,6 +78,7 @@ export class ClientAuthenticator {
       const now = this.identify(authorization, socket);
       return now.name === name && now.role === role;
     } catch {
+      // A check that cannot be completed counts as failed, and the client is disconnected.
       return false;
     }
   }

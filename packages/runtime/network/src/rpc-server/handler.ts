@@ -1,4 +1,7 @@
-/** @file Separate from the session, so that the published type declarations do not depend on @grpc/grpc-js. */
+/**
+ * @file The interface of the node behind the client service. It is separate from the session, so that the published
+ * type declarations do not depend on @grpc/grpc-js.
+ */
 import type { JsonValue } from '@hypersync/base';
 import type { ResponseRoom } from '../memory/response-room.ts';
 import type {
@@ -31,14 +34,22 @@ import type { AccessGuard, ClientIdentity } from '@hypersync/access';
  * or else the code, determines whether it is retryable.
  */
 export interface ClientHandler {
-  /** @param readmit Throws if the client may no longer make the request. Call it before a retry in a later epoch. */
+  /**
+   * Proposes a value.
+   * @param reauthorize Throws if the client may no longer make the request. Call it before a retry in a later epoch.
+   */
   propose(
     request: ProposeRequest,
     client: ClientIdentity,
-    readmit?: () => void,
+    reauthorize?: () => void,
     room?: ResponseRoom,
   ): Promise<CommittedAnswer>;
-  read(request: ReadRequest, client: ClientIdentity, readmit?: () => void, room?: ResponseRoom): Promise<ValuesAnswer>;
+  read(
+    request: ReadRequest,
+    client: ClientIdentity,
+    reauthorize?: () => void,
+    room?: ResponseRoom,
+  ): Promise<ValuesAnswer>;
   /**
    * Streams events from decision `from`, as far as it is retained, or from now if null. The iterator's `return` must
    * settle a pending `next`.
@@ -56,7 +67,7 @@ export interface ClientHandler {
     options: ExecuteOptions,
     client: ClientIdentity,
     actor?: LeaseActor,
-    readmit?: () => void,
+    reauthorize?: () => void,
     room?: ResponseRoom,
   ): Promise<StoreResponse>;
   /** Streams the changes to a range of keys. It ends like `watch`, and may be absent like `execute`. */

@@ -107,6 +107,7 @@ function serviceIn(message: Buffer): string | null {
   try {
     return fromBinary(HealthCheckRequestSchema, message).service;
   } catch {
+    // Decoding works on memory alone, so any error means that the message is malformed.
     return null;
   }
 }

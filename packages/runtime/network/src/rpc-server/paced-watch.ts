@@ -13,7 +13,7 @@ function isPaced<Event>(events: AsyncIterator<Event>): events is PacedWatch<Even
   return 'poll' in events;
 }
 
-/** Lets any watch be polled. One that cannot leave its events at their source fetches one ahead. */
+/** Adapts any watch for polling. A watch that cannot leave its events at their source is read one event ahead. */
 export function paced<Event>(events: AsyncIterator<Event>): Paced<Event> {
   if (isPaced(events)) return events;
   let fetched: Event | null = null;

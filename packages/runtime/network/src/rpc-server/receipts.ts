@@ -6,10 +6,11 @@ import { ArrivalMeter, RECEIPTS_HEADER, SAMPLE_MS } from '../rpc/progress.ts';
 const RECEIPT = Buffer.alloc(0);
 
 /**
- * Tells a client that its request is arriving or waits for memory, if it has asked for that. Its pings wait behind the
- * request, and it moves its lease renewals to another connection.
+ * Sends empty frames while a client's request is arriving or waiting for memory, if the client has asked for such
+ * receipts. The client's pings wait behind the request, so receipts show that the node is alive. They also make the
+ * client move its lease renewals to another connection.
  *
- * @returns The function to call for each frame.
+ * @returns The function to call for each complete frame.
  */
 export function sendReceipts(call: Call, socket: Socket, intake: Intake): () => void {
   if (call.metadata.get(RECEIPTS_HEADER).length === 0) return () => {};

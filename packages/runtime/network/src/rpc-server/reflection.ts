@@ -32,6 +32,7 @@ export function serveReflection(call: Call): void {
     try {
       if (!call.write(respond(message))) call.pause();
     } catch {
+      // The answer is computed from constants, so only a malformed request can cause an error.
       failCall(call, status.INVALID_ARGUMENT, 'The request is not a ServerReflectionRequest.');
     }
   });
@@ -70,7 +71,7 @@ function fileDeclaring(symbol: string): DescFile | undefined {
 /** Returns the fully qualified names of a file's types, fields, services and methods. */
 function symbolsOf(file: DescFile): readonly string[] {
   return [...nestedTypes(file)].flatMap((type) => {
-    const members = type.kind === 'service' ? type.methods : type.kind === 'message' ? type.fields : [];
+    const members = [...(type.kind === 'service' ? type.methods : []), ...(type.kind === 'message' ? type.fields : [])];
     return [type.typeName, ...members.map(({ name }) => `${type.typeName}.${name}`)];
   });
 }

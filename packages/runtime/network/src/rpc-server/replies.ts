@@ -8,13 +8,17 @@ import { executedOutcome } from '../rpc/store-responses.ts';
 
 const LARGE_VALUE_HINT = 'Upgrade the client, or read a value of this size through the REST API or the etcd API.';
 
+/** Creates HS-2212 for a client that has reached one of its limits. */
 export const limitReached = (what: string): HyperSyncError =>
   new HyperSyncError(codes.inFlightLimitReached, `Limit reached: ${what}.`);
+/** Creates HS-1008 for a reply that the client could not receive. */
 export const tooLarge = ({ length }: Uint8Array, maxBytes: number): HyperSyncError =>
   new HyperSyncError(codes.limitExceeded, `The reply is ${length} bytes long; the limit is ${maxBytes}.`, {
     hint: LARGE_VALUE_HINT,
   });
+/** Encodes the reply to a request that has failed. */
 export const rejection = (id: number, thrown: unknown): Uint8Array => encodeAnswer(id, rejectedOutcome(thrown));
+/** Encodes the response to a store request. */
 export const executed = (id: number, response: StoreResponse): Uint8Array =>
   encodeExecuted(id, response) ??
   (response.type === 'range' ? encodePage(id, response) : encodeAnswer(id, executedOutcome(response)));
@@ -30,9 +34,11 @@ export function applied(id: number, response: StoreResponse, maxBytes: number): 
   });
 }
 
+/** Encodes a reply whose content is JSON. */
 export const json = (id: number, value: JsonValue | object): Uint8Array =>
   encodeAnswer(id, { case: 'json', value: JSON.stringify(value) });
 
+/** Encodes a result, or a rejection if encoding it throws. */
 export function orRejection<T>(
   encode: (id: number, result: T) => Uint8Array | null,
   id: number,

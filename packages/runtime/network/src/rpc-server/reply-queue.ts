@@ -19,7 +19,10 @@ export class ReplyQueue {
     this.writer = new BatchWriter(stream, (bytes) => this.#onWritten(bytes));
   }
 
-  /** The size of the unread replies that have not waited for memory. Only taking no more requests bounds it. */
+  /**
+   * The size of the unread replies that were too small to be counted. The session bounds it by reading no more
+   * requests.
+   */
   get unboundedBytes(): number {
     return this.#added - this.#written - this.#countedBytes;
   }

@@ -25,10 +25,10 @@ const ERRORS: InputErrors = {
 };
 
 /**
- * Takes the input of a call over from grpc-js, which shows a message only after it has buffered and decompressed it,
- * and reads sixteen of them ahead. The call must then not be read.
+ * Takes the input of a call over from grpc-js, which shows a message only after buffering and decompressing it, and
+ * reads sixteen messages ahead. The caller must then not read from the call.
  *
- * @param minOverhead Returns the least to admit for a frame beyond its size.
+ * @param minOverhead Returns the least memory to count for a frame beyond its size.
  */
 export function readFrames({ stream, headers }: RawStream, intake: Intake, minOverhead: () => number): MessageReader {
   const reader = new MessageReader({

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { planForProcess } from '@hypersync/base/memory-plan';
 import { Metadata, status } from '@grpc/grpc-js';
-import { codes, errorFrom, HyperSyncError, LIMITS, type ErrorCode } from '@hypersync/base';
+import { codes, errorFrom, LIMITS, type ErrorCode } from '@hypersync/base';
 import { DEFAULT_POLICY, type DecisionPoint, AccessGuard, type ClientIdentity } from '@hypersync/access';
 import { ClientAuthenticator, type ClientToken } from './auth.ts';
 import { Accounts } from './accounts.ts';
@@ -10,7 +10,7 @@ import { HealthService } from './health.ts';
 import { REFLECTION_METHODS, serveReflection } from './reflection.ts';
 import { ClientSession, type ClientLimits, type SessionDeps } from './session.ts';
 import { onCertificateRefused, type CertificateCheck } from '../tls/certificate-check.ts';
-import { tlsOptions, type Credentials } from '../tls/credentials.ts';
+import { plaintextNotEnabled, tlsOptions, type Credentials } from '../tls/credentials.ts';
 import { failCall, listen, type Call, type CallTransport, type TransportMethod } from '../grpc/listener.ts';
 import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 import { ClientMemory, noMemoryFor } from '../memory/client-memory.ts';
@@ -20,6 +20,7 @@ import { Refusals, type Refusal } from '../primitives/refusals.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
 import { CLIENT_METHOD, FRAME_BYTES_HEADER, MAX_REQUEST_BYTES } from '../rpc/messages.ts';
 
+/** Options for {@link openClientService}. */
 export interface ClientServiceOptions {
   /** `host:port` to listen on. Port 0 picks a free port. */
   readonly listen: string;
@@ -44,6 +45,7 @@ export interface ClientServiceOptions {
   readonly time?: TransportTime;
 }
 
+/** The client service, once it is listening. */
 export interface ClientService {
   /** The bound `host:port`. */
   readonly address: string;
@@ -86,7 +88,7 @@ function authenticated(
       if (!transport.admit(client.name) || !connections.take(client.name, COSTS.call, 'passing')) {
         const { code, message } = noMemoryFor('another connection');
         refusals.add(code, `client "${client.name}" has more connections than the memory allows`, socket.remoteAddress);
-        // Without a code, clients take it for a node that is unreachable, and try again.
+        // The status has no error code, so clients treat the node as unreachable and try again.
         failCall(call, status.UNAVAILABLE, message);
         return false;
       }
@@ -115,7 +117,8 @@ export function guardOf(
   socket: Socket,
   refusals: Refusals,
 ): AccessGuard {
-  const [address, code] = [socket.remoteAddress, codes.clientForbidden];
+  const address = socket.remoteAddress;
+  const code = codes.clientForbidden;
   return new AccessGuard(policy, { ...client, address }, { code, refused: (why) => refusals.add(code, why, address) });
 }
 
@@ -128,12 +131,7 @@ export function guardOf(
 export async function openClientService(options: ClientServiceOptions): Promise<ClientService> {
   const { credentials, tokens, handler, policy = DEFAULT_POLICY, time = systemTime } = options;
   const { memory = new ClientMemory(planForProcess()) } = options;
-  if (credentials === undefined && options.insecure !== true) {
-    throw new HyperSyncError(
-      codes.plaintextRejected,
-      'No TLS credentials were given, and plaintext was not enabled with `insecure`.',
-    );
-  }
+  if (credentials === undefined && options.insecure !== true) throw plaintextNotEnabled();
   const access = new ClientAuthenticator(tokens, options.roster, options.check);
   const accounts = new Accounts(options.limits, time);
   /** Maps each session to a check that disconnects it if its access has been revoked. */
@@ -185,12 +183,11 @@ export async function openClientService(options: ClientServiceOptions): Promise<
     refusals: () => refusals.counts,
     async close({ drainMs = 1000 } = {}) {
       const until = time.monotonic() + drainMs * 1000;
-      const over = new Promise<void>((resolve) => {
+      await new Promise<void>((resolve) => {
         const cancel = time.wake(until, resolve);
         const ending = [health.close(), ...[...sessions.keys()].map((session) => session.end())];
-        void Promise.all(ending).then(() => (cancel(), resolve()));
+        void Promise.all(ending).then(cancel).then(resolve);
       });
-      await over;
       await listener.close((until - time.monotonic()) / 1000);
     },
   };

@@ -57,6 +57,7 @@ export interface ClientLimits extends QuotaLimits {
   readonly proposalsPerSecond: number;
 }
 
+/** What a session takes from its listener, for one authenticated client. */
 export interface SessionDeps {
   readonly handler: ClientHandler;
   readonly client: ClientIdentity;
@@ -75,7 +76,7 @@ const ADMINISTRATION = permissionsFor('cluster:admin');
 /** The decision stream has the writes to all keys, and the events of the node. */
 const DECISIONS = [...permissionsFor('keys:watch'), ...STATUS];
 
-/** A stream with fewer open requests than this sends a tiny one, such as a lease renewal, without admission. */
+/** While a stream has fewer open requests than this, a tiny request such as a lease renewal needs no admission. */
 const FREE_REQUESTS = 8;
 /** Number of requests after which the session yields to the event loop, so that heartbeats are not delayed. */
 const YIELD_AFTER = 1024;
@@ -96,7 +97,7 @@ export class ClientSession implements Reader {
   /** Whether the stream is closed, so that replies are discarded. */
   #isClosed = false;
   readonly #closed: Promise<void>;
-  /** Resolves when the watches that have an event so far have each sent it. */
+  /** Resolves when every watch that has an event waiting has sent it. */
   #watchTurn: Promise<unknown> = Promise.resolve();
   /** The size of the last event of a watch, while that may still be queued. */
   #eventBytes = 0;
@@ -127,7 +128,7 @@ export class ClientSession implements Reader {
     });
   }
 
-  /** Leaves out the one event that may be queued, because watches wait for their client. */
+  /** The bytes that the client has not read. A queued watch event does not count, because watches have backpressure. */
   get unread(): number {
     return this.#isClosed ? 0 : Math.max(0, this.#replies.writer.size - this.#eventBytes);
   }
@@ -163,6 +164,7 @@ export class ClientSession implements Reader {
     try {
       requests = decodeRequests(plainView(frame));
     } catch {
+      // Decoding works on memory alone, so any error means that the frame is malformed.
       return this.#refuse(codes.protocolViolation, 'sent a malformed request frame');
     }
     return this.#take(requests, divideFrame(frame.length, requests.length, this.#intake.take()));
@@ -193,8 +195,8 @@ export class ClientSession implements Reader {
   }
 
   /**
-   * The proposal path avoids async functions: each would retain its stack frame, and the request in it, while thousands
-   * are pending.
+   * Starts a request. This path avoids async functions, because each would retain its stack frame and the request in it
+   * while thousands of proposals are pending.
    */
   #serve(request: Request, part: FramePart): void {
     const { id } = request;
@@ -219,16 +221,16 @@ export class ClientSession implements Reader {
     switch (ask.case) {
       case 'propose': {
         const request = proposeRequest(ask.value);
-        const committed = guard.perform(permissionsOf(request), (readmit) => {
+        const committed = guard.perform(permissionsOf(request), (reauthorize) => {
           this.#admitProposal();
-          return handler.propose(request, client, readmit, isComparison(request) ? this.#roomOf(open) : undefined);
+          return handler.propose(request, client, reauthorize, isComparison(request) ? this.#roomOf(open) : undefined);
         });
         return this.#reply(open, committed, encodeCommitted);
       }
       case 'read': {
         const request = readRequest(ask.value);
-        const values = guard.perform([{ action: 'keys:read', keys: request.key }], (readmit) =>
-          handler.read(request, client, readmit, this.#roomOf(open)),
+        const values = guard.perform([{ action: 'keys:read', keys: request.key }], (reauthorize) =>
+          handler.read(request, client, reauthorize, this.#roomOf(open)),
         );
         return this.#reply(open, values, encodeValues);
       }
@@ -283,9 +285,9 @@ export class ClientSession implements Reader {
   #execute(request: StoreRequest, message: Execute, room: Room): Promise<StoreResponse> {
     const { handler, client, guard } = this.#deps;
     return guard.execute(request, {
-      run: (actor, readmit) => {
+      run: (actor, reauthorize) => {
         if (!isStoreQuery(request)) this.#admitProposal();
-        return handler.execute?.(request, decodeExecuteOptions(message), client, actor, readmit, room) ?? noStore();
+        return handler.execute?.(request, decodeExecuteOptions(message), client, actor, reauthorize, room) ?? noStore();
       },
       query: (query, actor) => handler.execute?.(query, {}, client, actor) ?? noStore(),
     });
@@ -311,7 +313,7 @@ export class ClientSession implements Reader {
     );
   }
 
-  /** Completes a request asynchronously. Only then can it be the last, because no frame is partly taken. */
+  /** Completes a request from a later task. No frame is half processed then, so the stream may end if it is idle. */
   #finish(open: OpenRequest, answer: Uint8Array | null): void {
     this.#close(open, answer);
     this.#endIfAnswered();
@@ -383,6 +385,7 @@ export class ClientSession implements Reader {
     };
     while (await source.ready()) {
       const sent = this.#watchTurn.then(sendNext);
+      // The `await` below gets the error. The other watches only need their turn.
       this.#watchTurn = sent.catch(() => {});
       await sent;
     }

@@ -50,7 +50,8 @@ export class BatchWriter {
 
   /** Discards the queue after the stream has closed, and releases all waiting producers. */
   abandon(): void {
-    [this.#full, this.size] = [[], 0];
+    this.#full = [];
+    this.size = 0;
     this.#last.reset();
     for (const resolve of this.#waiters.splice(0)) resolve();
   }

@@ -6,6 +6,7 @@ import {
   describeError,
   errorFrom,
   HyperSyncError,
+  isHyperSyncError,
   LIMITS,
   parseJson,
   toUtf8,
@@ -40,7 +41,9 @@ import {
 } from '../generated/client_pb.ts';
 import { decodeSibling } from './siblings.ts';
 
+/** The content of a reply, as the protobuf library takes it. */
 export type Outcome = NonNullable<MessageInitShape<typeof AnswerSchema>['outcome']>;
+/** The content of a request, as the protobuf library takes it. */
 export type Ask = NonNullable<MessageInitShape<typeof RequestSchema>['ask']>;
 
 /**
@@ -51,6 +54,7 @@ export function encodeRequest(id: number, ask: Ask): Uint8Array {
   return toBinary(RequestsSchema, create(RequestsSchema, { requests: [{ id, ask }] }));
 }
 
+/** Encodes a one-element `Answers`. */
 export function encodeAnswer(id: number, outcome: Outcome): Uint8Array {
   return toBinary(AnswersSchema, create(AnswersSchema, { answers: [{ id, outcome }] }));
 }
@@ -82,7 +86,10 @@ export function decodeRequests(frame: Uint8Array): readonly Request[] {
   return decodeList(frame, MAX_REQUESTS, decodeRequest);
 }
 
-/** @throws RangeError if a frame of requests has more messages than a node decodes. */
+/**
+ * Checks the number of messages in a frame of requests.
+ * @throws RangeError if there are more than a node decodes.
+ */
 export function checkMessageCount(frame: Uint8Array): void {
   if (frame.length > 2 * MAX_MESSAGES) countMessages(RequestsSchema, frame, 0);
 }
@@ -133,7 +140,8 @@ function countMessages(schema: DescMessage, bytes: Uint8Array, count: number): n
  */
 export function proposeRequest(request: Propose): ProposeRequest {
   const { value, key, kind, expected, seen, session, sequence, repeats, after } = request;
-  const [id, number] = [Number(session), Number(sequence)];
+  const id = Number(session);
+  const number = Number(sequence);
   if (!Number.isSafeInteger(id) || !Number.isSafeInteger(number) || !(kind === '' || KINDS.includes(kind))) {
     throw new HyperSyncError(
       codes.protocolViolation,
@@ -166,7 +174,10 @@ export function pooledBytes(bytes: Uint8Array): Uint8Array {
   return bytes.length <= MAX_POOLED_BYTES ? plainView(Buffer.from(bytes)) : ownBytes(bytes);
 }
 
-/** @throws HS-2207 for a malformed session token. */
+/**
+ * Converts a `Read` message.
+ * @throws HS-2207 for a malformed session token.
+ */
 export function readRequest({ key, level, after }: Read): ReadRequest {
   return { key, ...(level === '' ? {} : { level }), ...(after === '' ? {} : { after: sessionToken(after) }) };
 }
@@ -177,7 +188,10 @@ function seenPosition(json: string): Position {
   throw new HyperSyncError(codes.protocolViolation, 'Invalid proposal: `seen` is not a valid position.');
 }
 
-/** @throws An error with `code` if the token is malformed. */
+/**
+ * Parses a causal session token.
+ * @throws An error with `code` if the token is malformed.
+ */
 export function sessionToken(json: string, code: ErrorCode = codes.protocolViolation): SessionToken {
   const token = parseClientJson(json) as Partial<SessionToken> | null;
   if (Number.isSafeInteger(token?.epoch) && typeof token?.seen === 'object' && token.seen !== null)
@@ -189,8 +203,9 @@ export function sessionToken(json: string, code: ErrorCode = codes.protocolViola
 function parseClientJson(json: string): JsonValue {
   try {
     return parseJson(toUtf8(json), { maxBytes: LIMITS.epochBytes, maxDepth: 3, source: 'A client' });
-  } catch {
-    return null;
+  } catch (thrown) {
+    if (isHyperSyncError(thrown)) return null;
+    throw thrown;
   }
 }
 
@@ -200,7 +215,8 @@ function parseClientJson(json: string): JsonValue {
  */
 export function watchedFrom({ fromEpoch, fromIndex, checksum }: Watch): ResumePosition | null {
   if (fromIndex === undefined) return null;
-  const [epoch, index] = [Number(fromEpoch), Number(fromIndex)];
+  const epoch = Number(fromEpoch);
+  const index = Number(fromIndex);
   if (Number.isSafeInteger(epoch) && Number.isSafeInteger(index)) return { epoch, index, ...checksumIn(checksum) };
   throw new HyperSyncError(codes.protocolViolation, 'Invalid watch: `from_epoch` or `from_index` is out of range.');
 }
@@ -208,6 +224,7 @@ export function watchedFrom({ fromEpoch, fromIndex, checksum }: Watch): ResumePo
 /** Converts a `checksum` field, which is empty if absent. */
 const checksumIn = (checksum: string): { readonly checksum?: string } => (checksum === '' ? {} : { checksum });
 
+/** Converts a watch event to a reply. client.proto calls the event `news`, and the watch cursor `bearing`. */
 export function watchEventOutcome(event: ClientWatchEvent): Outcome {
   if (event.type === 'event') {
     return { case: 'news', value: { what: { case: 'event', value: JSON.stringify(event.event) } } };
@@ -259,7 +276,7 @@ export function rejectionOf({ code, message, retryable, hint, reason, revision, 
 const positionOf = (json: string): Position => JSON.parse(json) as Position;
 
 /**
- * Returns undefined if the reply is of another kind.
+ * Converts the reply to a proposal. Returns undefined if the reply is of another kind.
  * @throws SyntaxError if its position is not valid JSON.
  */
 export function committedAnswer({ outcome }: Answer): CommittedAnswer | undefined {
@@ -269,6 +286,7 @@ export function committedAnswer({ outcome }: Answer): CommittedAnswer | undefine
   return current === undefined ? answer : { ...answer, current: current.value ?? null };
 }
 
+/** Converts the reply to a read. Returns undefined if the reply is of another kind. */
 export function valuesAnswer({ outcome }: Answer): ValuesAnswer | undefined {
   if (outcome.case !== 'values') return undefined;
   const { position, values, node, typed } = outcome.value;
@@ -276,10 +294,12 @@ export function valuesAnswer({ outcome }: Answer): ValuesAnswer | undefined {
   return typed.length === 0 ? answer : { ...answer, typed: typed.map(decodeSibling) };
 }
 
+/** Parses a reply that holds JSON. Returns undefined if the reply is of another kind. */
 export function jsonAnswer({ outcome }: Answer): JsonValue | undefined {
   return outcome.case === 'json' ? (JSON.parse(outcome.value) as JsonValue) : undefined;
 }
 
+/** Reverses {@link watchEventOutcome}. Returns undefined if the reply is of another kind. */
 export function watchEvent({ outcome }: Answer): ClientWatchEvent | undefined {
   if (outcome.case !== 'news') return undefined;
   const { what } = outcome.value;

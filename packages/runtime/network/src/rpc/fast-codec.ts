@@ -60,6 +60,7 @@ export function encodeRead(id: number, { key, level = '', after }: ReadRequest):
   return listOfOne(id, READ, fields);
 }
 
+/** Encodes the reply to a read as a one-element `Answers`. */
 export function encodeValues(id: number, { position, values, node, typed }: ValuesAnswer): Uint8Array {
   fields.reset();
   text(fields, 1, positionAsJson(position));

@@ -55,6 +55,7 @@ function decode<T>(bytes: Uint8Array, read: (id: number, tag: number, body: AbiR
     const body = reader.bytes();
     return reader.atEnd ? read(id, tag, new AbiReader(body, false)) : null;
   } catch {
+    // The protobuf library then decodes the message, and reports what is wrong with it.
     return null;
   }
 }

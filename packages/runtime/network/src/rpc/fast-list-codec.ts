@@ -107,7 +107,10 @@ function answer(id: number, field: number, outcome: Parts): Uint8Array {
   return delimitedField(1, [numberField(1, id), ...nest(field, outcome)]);
 }
 
-/** @param following The size of further content, which the caller appends. */
+/**
+ * Returns the parts of a nested message with its prefix.
+ * @param following The size of further content, which the caller appends.
+ */
 function nest(field: number, message: Parts, following = 0): Parts {
   const length = message.reduce((sum, part) => sum + part.length, following);
   return [fieldPrefix(field, length), ...message];

@@ -159,6 +159,7 @@ function writeOperations<Operation extends KeyRequest | KeyResult>(
   }
 }
 
+/** Writes a `KeyEntry` message as a field. */
 export function writeEntry(writer: AbiWriter, field: number, written: KeyEntry): void {
   nonEmptyBytes(entry, 1, written.key);
   nonEmptyBytes(entry, 2, written.value);

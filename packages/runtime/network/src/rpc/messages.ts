@@ -34,6 +34,7 @@ export function declaredFrameBytes(metadata: { get(name: string): readonly unkno
  */
 export type ProposalKind = 'publish' | 'put' | 'compare' | 'mutate' | 'delete' | 'compare-delete' | 'input';
 
+/** A value that a client proposes. */
 export interface ProposeRequest {
   readonly value: Uint8Array;
   readonly key?: string;
@@ -57,6 +58,7 @@ export interface ProposeRequest {
   readonly after?: SessionToken;
 }
 
+/** A client's read of one key. */
 export interface ReadRequest {
   readonly key: string;
   /** A `ReadLevel`. Defaults to the strongest that the mechanism supports. */
@@ -101,8 +103,9 @@ export interface ResumePosition extends LogPosition {
 }
 
 /**
- * Event of a watch: a decision, a node event as JSON, or a `bearing`. A bearing is the watch cursor: it gives the
- * position of the next decision when the watch starts, and again, with `missed` set, after a gap.
+ * An event of a watch: a decision, a node event as JSON, or the watch cursor, whose released name is `bearing`. The
+ * cursor gives the position of the next decision. It is sent when the watch starts, and again with `missed` after a
+ * gap.
  */
 export type ClientWatchEvent =
   | {

@@ -8,6 +8,7 @@ const OPERATIONS: readonly PersonalOperation[] = ['put', 'get', 'delete', 'list'
 /** A cursor is a key of the store, which is shorter than this. */
 const MAX_CURSOR_LENGTH = 128;
 
+/** Converts a request to its message. */
 export function personalDataAsk(request: PersonalDataRequest): Ask {
   const { operation, subject, tenant, purpose, name, value = new Uint8Array(), retainSeconds, after = '' } = request;
   const optional = {
@@ -19,7 +20,10 @@ export function personalDataAsk(request: PersonalDataRequest): Ask {
   return { case: 'personalData', value: { operation, subject, value, after, ...optional } };
 }
 
-/** @throws HS-2661 for an unknown operation, an invalid cursor, or a field that the operation would ignore. */
+/**
+ * Converts a message to a request.
+ * @throws HS-2661 for an unknown operation, an invalid cursor, or a field that the operation would ignore.
+ */
 export function decodePersonalData(message: PersonalData): PersonalDataRequest {
   const { subject, tenant, purpose, name, value, after } = message;
   const operation = OPERATIONS.find((known) => known === message.operation);
@@ -36,6 +40,7 @@ export function decodePersonalData(message: PersonalData): PersonalDataRequest {
   return { operation, subject, tenant, purpose, name, value, retainSeconds, after };
 }
 
+/** Converts a result to its message. */
 export function personalResultOutcome(result: PersonalDataResult): Outcome {
   const values = result.values.map(({ bytes: size, writtenAt, expiresAt, ...rest }) => ({
     ...rest,
@@ -56,7 +61,7 @@ export function personalResultOutcome(result: PersonalDataResult): Outcome {
   return { case: 'personalResult', value };
 }
 
-/** Returns undefined if the reply is of another kind. */
+/** Converts a reply to a result. Returns undefined if the reply is of another kind. */
 export function personalResult({ outcome }: Answer): PersonalDataResult | undefined {
   if (outcome.case !== 'personalResult') return undefined;
   const { values, next, purposes, deleted, keyIds, unconfirmed, outdatedBackups, missingValues } = outcome.value;

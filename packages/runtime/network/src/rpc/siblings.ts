@@ -6,6 +6,7 @@ import { nested, newWriter, nonEmptyBytes, text } from '../protobuf/fields.ts';
 
 const fields = newWriter();
 
+/** Writes a repeated field of siblings. */
 export function writeSiblings(writer: AbiWriter, field: number, siblings: readonly Sibling[]): void {
   for (const { type, value } of siblings) {
     fields.reset();
@@ -15,6 +16,7 @@ export function writeSiblings(writer: AbiWriter, field: number, siblings: readon
   }
 }
 
+/** Converts a message to a sibling. */
 export function decodeSibling({ type, value }: pb.Sibling): Sibling {
   return type === '' ? { value } : { type, value };
 }

@@ -20,12 +20,14 @@ import type { ExecuteOptions } from './messages.ts';
 type RequestInit = NonNullable<MessageInitShape<typeof pb.ExecuteSchema>['request']>;
 type KeyRequestInit = NonNullable<MessageInitShape<typeof pb.KeyRequestSchema>['request']>;
 
+/** Converts a store request to its message. */
 export function executeAsk(request: StoreRequest, { session, repeats = 0, level = '', after }: ExecuteOptions): Ask {
   const operation = { session: BigInt(session?.id ?? 0), sequence: BigInt(session?.sequence ?? 0), repeats };
   const token = after === undefined ? '' : JSON.stringify(after);
   return { case: 'execute', value: { ...operation, level, after: token, request: encodeStoreRequest(request) } };
 }
 
+/** Converts the call of a mechanism's operation to its message. */
 export function callAsk({ name, input }: OperationCall, { session, repeats = 0, after }: ExecuteOptions): Ask {
   const operation = { session: BigInt(session?.id ?? 0), sequence: BigInt(session?.sequence ?? 0), repeats };
   const token = after === undefined ? '' : JSON.stringify(after);
@@ -109,7 +111,10 @@ function encodeComparison(comparison: Comparison): MessageInitShape<typeof pb.Co
   return { ...rangeOf(comparison), operator, operand };
 }
 
-/** @throws HS-2400 for a session or sequence above 2^53, or a malformed session token. */
+/**
+ * Extracts the options of an `Execute` message.
+ * @throws HS-2400 for a session or sequence above 2^53, or a malformed session token.
+ */
 export function decodeExecuteOptions({
   session,
   sequence,
@@ -128,7 +133,10 @@ export function decodeExecuteOptions({
   return options;
 }
 
-/** @throws HS-2400 if the request, or a part of a transaction, is of an unknown kind. */
+/**
+ * Extracts the request of an `Execute` message.
+ * @throws HS-2400 if the request, or a part of a transaction, is of an unknown kind.
+ */
 export function decodeStoreRequest({ request }: pb.Execute): StoreRequest {
   switch (request.case) {
     case 'range':
@@ -214,11 +222,13 @@ function decodeComparison(comparison: pb.Comparison): Comparison {
     : { ...rangeOf(comparison), operator, target: operand.case, operand: Number(operand.value) };
 }
 
+/** Converts the request for a key watch to its message. */
 export function watchKeysAsk(request: KeyWatchRequest): Ask {
   const { revision = 0, previous = false, progressMs = 0 } = request;
   return { case: 'watchKeys', value: { ...rangeOf(request), revision: BigInt(revision), previous, progressMs } };
 }
 
+/** Reverses {@link watchKeysAsk}. */
 export function decodeKeyWatch(request: pb.WatchKeys): KeyWatchRequest {
   const { revision, previous, progressMs } = request;
   return { ...rangeOf(request), revision: Number(revision), previous, progressMs };

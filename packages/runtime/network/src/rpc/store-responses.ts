@@ -19,6 +19,7 @@ import { decodeSibling } from './siblings.ts';
 type ResultInit = NonNullable<MessageInitShape<typeof pb.ExecutedSchema>['result']>;
 type KeyResultInit = NonNullable<MessageInitShape<typeof pb.KeyResultSchema>['result']>;
 
+/** Converts a store response to its message. */
 export function executedOutcome(response: StoreResponse): Outcome {
   const position = response.position === undefined ? '' : JSON.stringify(response.position);
   return { case: 'executed', value: { revision: BigInt(response.revision), position, result: encodeResult(response) } };
@@ -107,7 +108,7 @@ function encodeLease(info: LeaseInfo): MessageInitShape<typeof pb.LeaseInfoSchem
 }
 
 /**
- * Returns undefined if the reply is of another kind.
+ * Converts a reply to a store response. Returns undefined if the reply is of another kind.
  * @throws RangeError if a part of it is missing.
  */
 export function storeResponse({ outcome }: pb.Answer): StoreResponse | undefined {
@@ -203,7 +204,7 @@ function decodeLease(info: pb.LeaseInfo): LeaseInfo {
   return { ...decodeRenewal(info), remainingSeconds: Number(info.remainingSeconds) };
 }
 
-/** Returns and throws like {@link storeResponse}. */
+/** Converts a reply to a batch of a key watch. It returns undefined and throws like {@link storeResponse}. */
 export function keyWatchBatch({ outcome }: pb.Answer): KeyWatchBatch | undefined {
   if (outcome.case !== 'keyChanges') return undefined;
   const changes = outcome.value.changes.map(({ deleted, entry, previous }): KeyChange => ({

@@ -17,6 +17,7 @@ export interface ClusterKeys {
   readonly isReplaced?: (id: NodeId, signingKey: string) => boolean;
 }
 
+/** Why a certificate is not accepted. */
 export interface Objection {
   /** The holder of an `outdated` certificate may have a newer one, and should connect again. */
   readonly kind: 'revoked' | 'outdated';
@@ -34,7 +35,7 @@ interface Sighting {
 interface CheckOptions {
   /** Whether a node certificate may have been issued before its host became a member. */
   readonly isFromIssuer?: (certificate: X509Certificate) => boolean;
-  /** Whether its holder makes a new certificate for each use, so that its expiry is of no concern. */
+  /** Whether the holder makes a new certificate for each use, so that the expiry needs no warning. */
   readonly isDisposable?: (certificate: Presented) => boolean;
   /** Called with a sentence whenever a client's certificate is refused. */
   readonly onRefused?: (certificate: Presented, why: string, socket: Socket) => void;
@@ -58,14 +59,20 @@ const FIRST_REQUEST_MS = 120_000;
 
 const refusalListeners = new WeakMap<Socket, Set<(objection: Objection) => void>>();
 
-/** Calls `listener` if a client's connection loses the acceptance that it had, until the result is called. */
+/**
+ * Calls `listener` if the certificate of a connected client is no longer accepted. Returns a function that
+ * unsubscribes.
+ */
 export function onCertificateRefused(socket: Socket, listener: (objection: Objection) => void): () => void {
   const listeners = refusalListeners.get(socket) ?? new Set();
   refusalListeners.set(socket, listeners.add(listener));
   return () => void listeners.delete(listener);
 }
 
-/** Judges certificates by the CA file, the access list, the cluster's record and the time, and follows all four. */
+/**
+ * Judges certificates by the CA file, the access list, the cluster's record and the time. It judges open connections
+ * again when any of these changes.
+ */
 export class CertificateCheck {
   readonly #options: CheckOptions;
   readonly #clock: Clock;
@@ -111,7 +118,10 @@ export class CertificateCheck {
     this.#changed();
   }
 
-  /** Calls `listener` after each of the three changes above, until the result is called. */
+  /**
+   * Calls `listener` after the credentials, the access list or the cluster's keys change. Returns a function that
+   * unsubscribes.
+   */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
@@ -128,7 +138,10 @@ export class CertificateCheck {
     return isRevoked(key) || isRevoked(fingerprint) ? { kind: 'revoked', reason: 'was revoked' } : null;
   }
 
-  /** Returns why no listener accepts a certificate, or null. An unknown key may be that of a member's replacement. */
+  /**
+   * Returns why no listener accepts a certificate, or null. An unknown key is accepted, because it may belong to a
+   * member's replacement.
+   */
   objectionTo(certificate: Presented, isRevoked = this.isRevoked): Objection | null {
     const revocation = this.revocationOf(certificate, isRevoked);
     if (revocation !== null) return revocation;
@@ -159,7 +172,7 @@ export class CertificateCheck {
     this.#options.onRefused?.(certificate, why, socket);
     const { client, leaf } = certificate;
     const hasExpired = client !== null && leaf.validToDate.getTime() < this.#clock.now();
-    // Anyone can make up an expired certificate.
+    // Only a certificate from a trusted CA is recorded, because anyone can make up an expired certificate.
     if (hasExpired && this.#pathOf(certificate).authorities.length > 0) this.#noteSighting(certificate);
   }
 
@@ -173,7 +186,8 @@ export class CertificateCheck {
 
   #noteSighting(certificate: Presented): void {
     if (this.#options.isDisposable?.(certificate) === true) return;
-    const [{ fingerprint }, at] = [certificate, this.#clock.now()];
+    const { fingerprint } = certificate;
+    const at = this.#clock.now();
     const since = this.#sightings.get(fingerprint)?.since ?? at;
     this.#sightings.delete(fingerprint);
     this.#sightings.set(fingerprint, { certificate, since, at });
@@ -201,8 +215,9 @@ export class CertificateCheck {
   }
 
   /**
-   * Node.js does not show a server the intermediate CAs that a client has sent. If the file lacks a certificate's
-   * issuer, only the handshake vouches for it, which therefore must have begun after the last removal of a CA.
+   * Whether a certificate may depend on a CA that has been removed. Node.js does not show a server the intermediate CAs
+   * that a client has sent. If the CA file lacks a certificate's issuer, only the handshake has verified the chain, so
+   * the handshake must have begun after the last removal of a CA.
    */
   #mayHaveLostItsCa({ at }: Presented, { authorities, isRetired }: TrustPath): boolean {
     const certainFrom = this.#removed.at + FIRST_REQUEST_MS;

@@ -18,6 +18,7 @@ export interface KeyPair {
   readonly key: string;
 }
 
+/** The result of {@link issueCertificates}. */
 export interface IssuedCertificates {
   readonly authority: KeyPair;
   readonly nodes: ReadonlyMap<NodeId, KeyPair>;
@@ -28,8 +29,9 @@ export interface IssuedCertificates {
 const DAY_MS = 86_400_000;
 /** A certificate starts this long before it is issued, to allow for clock skew. */
 export const BACKDATING_MS = 3_600_000;
-/** The name and the lifetime of a generated CA. */
+/** The common name of a generated CA. */
 export const AUTHORITY = 'HyperSync cluster authority';
+/** The lifetime of a generated CA. */
 export const AUTHORITY_MS: number = 3650 * DAY_MS;
 
 /**
@@ -84,7 +86,10 @@ export function issueCertificates(options: {
 export interface Subject {
   readonly name: string;
   readonly uri: string;
-  /** It is not an alternative name, because released scripts refuse a renewal that lacks one of those. */
+  /**
+   * A member's public signing key. It goes into the subject and not into an alternative name, because released scripts
+   * refuse a renewed certificate that lacks one of the old certificate's alternative names.
+   */
   readonly signingKey?: string | undefined;
   /** DNS names and IP addresses. */
   readonly hosts: readonly string[];
@@ -97,12 +102,12 @@ interface Validity {
   readonly to: number;
 }
 
-/** A member acts as TLS server and client. */
+/** Returns the subject of a member, which acts as both TLS server and client. */
 export function nodeSubject(id: NodeId, hosts: readonly string[]): Subject {
   return { name: id, uri: nodeUri(id), hosts, purposes: ['serverAuth', 'clientAuth'] };
 }
 
-/** A client certificate lacks the server usage, so it cannot pose as a node. */
+/** Returns the subject of a client. It lacks the server usage, so that a client cannot pose as a node. */
 export function clientSubject(client: ClientIdentity): Subject {
   return { name: client.name, uri: clientUri(client), hosts: [], purposes: ['clientAuth'] };
 }
@@ -114,8 +119,8 @@ export function createAuthority(commonName: string, now: number, random: Random)
 }
 
 /**
- * Signs a CA's own certificate for the next ten years. If the signer has an earlier one, the new one can take its
- * place in every chain.
+ * Signs a CA's own certificate for the next ten years. If the signer already has a certificate, the new certificate can
+ * replace it in every chain.
  */
 export function signAuthority(commonName: string, signer: Signer, now: number, random: Random): string {
   const from = now - BACKDATING_MS;
@@ -149,6 +154,7 @@ export function newTlsKeys(): { readonly privateKey: KeyObject; readonly publicK
   return generateKeyPairSync('ec', { namedCurve: 'P-256' });
 }
 
+/** Exports a private key as PKCS#8 PEM. */
 export const pemOf = (privateKey: KeyObject): string => privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
 
 const newSerial = (random: Random): Uint8Array => Uint8Array.of(1, ...random.bytes(15));
@@ -158,6 +164,7 @@ export function isGeneratedAuthority(certificate: string): boolean {
   try {
     return new X509Certificate(certificate).subject === `CN=${AUTHORITY}`;
   } catch {
+    // OpenSSL has many error codes for text that is not a certificate.
     return false;
   }
 }
@@ -165,6 +172,7 @@ export function isGeneratedAuthority(certificate: string): boolean {
 /** Certificates must not have fractional seconds (RFC 5280, 4.1.2.5.2). */
 const wholeSeconds = (ms: number): Date => new Date(Math.floor(ms / 1000) * 1000);
 
+/** A CA that is ready to sign certificates. */
 export interface Authority extends Signer {
   /** The CA's chain without the root, as PEM. It follows each certificate that the CA issues. */
   readonly intermediates: string;
@@ -172,7 +180,10 @@ export interface Authority extends Signer {
   readonly expires: number;
 }
 
-/** @throws HS-2202 if the pair is not a CA's certificate and key, or has expired. */
+/**
+ * Checks a CA's certificate and key, and prepares them for signing.
+ * @throws HS-2202 if the pair is not a CA's certificate and key, or has expired.
+ */
 export function openAuthority(authority: KeyPair, sources: KeyPair, now: number): Authority {
   const all = readCertificates({ pem: authority.certificate, source: sources.certificate });
   const key = readPrivateKey({ pem: authority.key, source: sources.key });

@@ -15,6 +15,7 @@ function blocksOf(pem: string): readonly string[] {
   return pem.split(/(?=-----BEGIN )/).filter((block) => /^-----BEGIN [A-Z ]*CERTIFICATE-/.test(block));
 }
 
+/** Whether `issuer` has signed a certificate. */
 export function isIssuedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {
   return certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
 }
@@ -33,6 +34,7 @@ function isVersion1({ raw }: X509Certificate): boolean {
   return raw[afterHeader(afterHeader(0))] === 0x02;
 }
 
+/** Whether a time in ms since the Unix epoch is within a certificate's validity. */
 export function isValidAt({ validFromDate, validToDate }: X509Certificate, now: number): boolean {
   return validFromDate.getTime() <= now && now <= validToDate.getTime();
 }

@@ -36,7 +36,7 @@ export function readClientCredentials(
   return { ca: ca.pem, certificate: certificate.pem, key: key.pem };
 }
 
-/** The value is never quoted, because it may be a key. */
+/** Converts one part of the credentials to text. Errors never quote the value, because it may be a key. */
 function pemOf(value: unknown, source: string): CredentialFile {
   if (ArrayBuffer.isView(value)) return { pem: new TextDecoder().decode(value as Uint8Array), source };
   if (typeof value !== 'string')

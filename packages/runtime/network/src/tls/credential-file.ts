@@ -9,11 +9,15 @@ export interface CredentialFile {
   readonly source: string;
 }
 
+/** Creates HS-2202. */
 export function invalidCredentials(message: string, hint: string): HyperSyncError {
   return new HyperSyncError(codes.invalidCredentials, message, { hint });
 }
 
-/** @throws HS-2202 if the file has no certificate or a damaged one. */
+/**
+ * Parses the certificates of a file.
+ * @throws HS-2202 if the file has no certificate or a damaged one.
+ */
 export function readCertificates({ pem, source }: CredentialFile): ReturnType<typeof certificatesIn> {
   try {
     return certificatesIn(pem);
@@ -25,7 +29,10 @@ export function readCertificates({ pem, source }: CredentialFile): ReturnType<ty
   }
 }
 
-/** @throws HS-2202 if the file has no usable private key. */
+/**
+ * Parses the private key of a file.
+ * @throws HS-2202 if the file has no usable private key.
+ */
 export function readPrivateKey({ pem, source }: CredentialFile): KeyObject {
   if (/^-----BEGIN ENCRYPTED |^Proc-Type: 4,ENCRYPTED/m.test(pem))
     throw invalidCredentials(
@@ -47,7 +54,10 @@ export function describeCertificate({ ca, subject }: X509Certificate, source: st
   return ca ? `The CA certificate ${quotedName(subject)} in ${source}` : `The certificate in ${source}`;
 }
 
-/** @throws HS-2202 if the certificate has expired. */
+/**
+ * Checks that a certificate has not expired.
+ * @throws HS-2202 with the step that renews it, if it has.
+ */
 export function assertNotExpired(certificate: X509Certificate, source: string, now: number): void {
   if (now <= certificate.validToDate.getTime()) return;
   throw invalidCredentials(

@@ -18,6 +18,7 @@ export function isRereadable(path: string): boolean {
   try {
     return statSync(path).isFile();
   } catch {
+    // A path that cannot be examined is not read again, so the credentials that were read from it stay in use.
     return false;
   }
 }
@@ -47,7 +48,8 @@ export function followCredentialFiles(files: CredentialFiles): CredentialSource 
         const next = parse(present);
         // OpenSSL refuses more than the checks do, such as a weak key.
         createSecureContext(next);
-        [options, texts] = [next, present];
+        options = next;
+        texts = present;
       }
     } catch {
       // The next call reads the files again.

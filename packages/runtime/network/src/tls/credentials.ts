@@ -15,9 +15,22 @@ export interface Credentials {
 /** A client's credentials: the cluster's CA, and optionally a client certificate. */
 export type ClientCredentials = Credentials | Pick<Credentials, 'ca'>;
 
-/** @internal A resumed session would skip the verification of the certificate's chain. */
+/**
+ * The TLS option that disables session resumption, which would skip the verification of the certificate's chain.
+ * @internal
+ */
 export const NO_RESUMPTION: number = constants.SSL_OP_NO_TICKET;
 
+/**
+ * Creates HS-2203 for options that have neither credentials nor `insecure`.
+ * @internal
+ */
+export function plaintextNotEnabled(): HyperSyncError {
+  return new HyperSyncError(
+    codes.plaintextRejected,
+    'No TLS credentials were given, and plaintext was not enabled with `insecure`.',
+  );
+}
 /**
  * Returns the `node:tls` options for either side of a connection.
  * @throws HS-2202 for invalid credentials.

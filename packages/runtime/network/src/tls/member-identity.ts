@@ -14,6 +14,7 @@ export interface Roster {
 /** The fields of a certificate that determine its identity. */
 export type CertificateNames = Pick<PeerCertificate, 'subjectaltname' | 'ext_key_usage'>;
 
+/** The node that a certificate identifies. */
 export interface Identification {
   /** Null unless the certificate identifies exactly one node. */
   readonly id: NodeId | null;

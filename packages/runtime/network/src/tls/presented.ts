@@ -6,13 +6,16 @@ import { clientOf, dnsNamesOf, nodeOf } from './identity.ts';
 import type { ClientIdentity } from '@hypersync/access';
 import type { CertificateNames } from './member-identity.ts';
 
+/** A parsed certificate, with the identity that it claims. */
 export interface Presented {
   readonly leaf: X509Certificate;
   /** When it was first read on this connection, by `performance.now()`. */
   readonly at: number;
   /** The digest of its public key. */
   readonly key: string;
-  /** The holder can change the fingerprint, because signatures are malleable. It serves older access lists. */
+  /**
+   * The digest of the whole certificate, for older access lists. Signatures are malleable, so the holder can change it.
+   */
   readonly fingerprint: string;
   readonly names: CertificateNames;
   /** The node or the client that its URI names. */
@@ -26,7 +29,7 @@ export interface Presented {
 
 const MAX_SHARED = 256;
 
-/** Parsing costs more than a request. A connection keeps its certificate, and many connections have the same one. */
+/** Caches parsed certificates by connection and by fingerprint, because parsing costs more than a request. */
 const bySocket = new WeakMap<TLSSocket, Presented | null>();
 const shared = new Map<string, Presented>();
 
@@ -44,7 +47,10 @@ export function presentedOn(socket: TLSSocket): Presented | null {
   return presented;
 }
 
-/** @param isVerified Whether the handshake has accepted it. Only such certificates stay in memory. */
+/**
+ * Parses a certificate from a handshake.
+ * @param isVerified Whether the handshake has accepted it. Only such certificates are cached.
+ */
 export function parsePresented(shown: PeerCertificate, isVerified = true): Presented {
   const at = performance.now();
   const known = shared.get(shown.fingerprint256);
@@ -52,7 +58,8 @@ export function parsePresented(shown: PeerCertificate, isVerified = true): Prese
 
   const { raw, subjectaltname, ext_key_usage: purposes } = shown;
   const leaf = new X509Certificate(raw);
-  const [node, client] = [nodeOf(subjectaltname), clientOf(subjectaltname)];
+  const node = nodeOf(subjectaltname);
+  const client = clientOf(subjectaltname);
   const name = node ?? client?.name ?? shown.subject?.CN ?? dnsNamesOf(subjectaltname)[0] ?? 'unnamed';
   const presented = {
     leaf,

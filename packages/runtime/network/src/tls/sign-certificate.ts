@@ -9,6 +9,7 @@ export interface Signer {
   readonly certificate: X509Certificate | null;
 }
 
+/** The contents of a certificate to sign. */
 export interface CertificateRequest {
   readonly serial: Uint8Array;
   readonly commonName: string;

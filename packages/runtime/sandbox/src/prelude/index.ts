@@ -27,20 +27,24 @@ let lastThrown: unknown;
 export let inbox: ArrayBuffer = request.buffer;
 export let outbox: ArrayBuffer = writer.buffer;
 
+/** See `PreludeExports.reserve`. */
 export function reserve(bytes: number): number {
   try {
     if (bytes > request.length) useInbox(bytes);
     return request.length;
   } catch {
+    // No exception may leave the sandbox. The host sees that the inbox is too small.
     return -1;
   }
 }
 
+/** See `PreludeExports.adopt`. */
 export function adopt(namespace: object, previous?: object): number {
   try {
     dispatcher = new Dispatcher(pluginOf(namespace), previous === undefined ? null : pluginOf(previous));
     return 0;
   } catch {
+    // No exception may leave the sandbox. The host reports that the default export is unusable.
     return -1;
   }
 }
@@ -51,6 +55,7 @@ function pluginOf(namespace: object): MechanismPlugin {
   return offered as MechanismPlugin;
 }
 
+/** See `PreludeExports.takeThrown`. */
 export function takeThrown(): unknown {
   const thrown = lastThrown;
   lastThrown = undefined;
@@ -65,6 +70,7 @@ export function explain(thrown: unknown): number {
   return errorReply(REPLY.threw, thrown);
 }
 
+/** See `PreludeExports.call`. */
 export function call(operation: number, length: number): number {
   try {
     writer.reset();
@@ -113,6 +119,7 @@ function errorReply(how: number, thrown: unknown): number {
     outbox = writer.buffer;
     return writer.length;
   } catch {
+    // No exception may leave the sandbox. The host reports that the plugin gave no reply.
     return -1;
   }
 }

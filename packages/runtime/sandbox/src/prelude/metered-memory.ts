@@ -35,7 +35,7 @@ const KINDS = [
   'BigUint64Array',
 ];
 
-/** Up to this many elements, copying one by one is faster. */
+/** Up to this many elements, copying them one by one is faster than calling `set`. */
 const SMALL = 64;
 
 let left = Number.POSITIVE_INFINITY;
@@ -232,6 +232,7 @@ function isBuffer(value: object): boolean {
     bufferSizeOf.call(value);
     return true;
   } catch {
+    // The native getter throws for anything but an ArrayBuffer, and a plugin cannot fake that check.
     return false;
   }
 }

@@ -35,6 +35,7 @@ class Decoder {
   }
 }
 
+/** Adds `TextEncoder` and `TextDecoder` to the globals of a realm. */
 export function installTextCoding(realm: Record<string, unknown>): void {
   for (const [name, value] of [
     ['TextEncoder', Encoder],

@@ -23,9 +23,12 @@ interface KeeperDeps {
 }
 
 const TICK_MS = 1000;
-const RETENTION_MS = 3_600_000;
+const RETENTION_INTERVAL_MS = 3_600_000;
 
-/** @throws HS-1004 or HS-2620 if the configured key is unusable. */
+/**
+ * Reads the key that signs audit checkpoints. Returns null if none is configured.
+ * @throws HS-1004 or HS-2620 if the key is unusable.
+ */
 export function readCheckpointKey({ checkpoints }: AuditConfiguration): KeyObject | null {
   if (checkpoints === null) return null;
   return parseCheckpointKey(readUserText(checkpoints.keyFile, LIMITS.keyFileBytes), 'private', checkpoints.keyFile);
@@ -71,7 +74,7 @@ export class AuditKeeper {
     };
   }
 
-  /** Does what is due. Never rejects. */
+  /** Runs the maintenance tasks that are due. Never rejects. */
   async maintain(): Promise<void> {
     const { audit, clock } = this.#deps;
     // While requests are refused, no new entry would show that the disk has recovered.
@@ -80,7 +83,7 @@ export class AuditKeeper {
     this.#failures.delete('write');
     await this.#attempt('holds', () => this.#logHolds());
     const hasPassed = (ms: number, since: number): boolean => Math.abs(clock.now() - since) >= ms;
-    if (hasPassed(RETENTION_MS, this.#retainedAt)) await this.#attempt('retention', () => this.#retain());
+    if (hasPassed(RETENTION_INTERVAL_MS, this.#retainedAt)) await this.#attempt('retention', () => this.#retain());
     if (hasPassed(this.#settings.checkpoints?.intervalMs ?? 0, this.#signed.at))
       await this.#attempt('checkpoint', () => this.#sign());
   }
@@ -123,7 +126,8 @@ export class AuditKeeper {
   }
 
   async #retain(): Promise<void> {
-    const [{ retentionDays }, { audit, directory, clock }] = [this.#settings, this.#deps];
+    const { retentionDays } = this.#settings;
+    const { audit, directory, clock } = this.#deps;
     const now = (this.#retainedAt = clock.now());
     if (retentionDays === null) return;
     const isHeld = (): boolean => activeHolds(this.#readHolds().changes).length > 0;
@@ -133,7 +137,8 @@ export class AuditKeeper {
   }
 
   async #sign(): Promise<void> {
-    const [{ checkpoints }, { audit, node, clock }] = [this.#settings, this.#deps];
+    const { checkpoints } = this.#settings;
+    const { audit, node, clock } = this.#deps;
     if (checkpoints === null || this.#key === null) return;
     // After a power loss, the checkpoint of an entry that was not durable would look like evidence of truncation.
     const head = await audit.flush();

@@ -3,6 +3,7 @@ import { nodeAuditPaths, openAuditLog, type AuditLog, type Log, type SecurityPro
 /** How long `status` and the metrics show a lost file. The audit log itself keeps the record. */
 const SHOWN_MS = 24 * 60 * 60 * 1000;
 
+/** A node's audit log, with the damage that has been found in its files. */
 export interface NodeAudit {
   readonly audit: AuditLog;
   /** Returns the latest loss of a file, if it is recent. */

@@ -36,14 +36,20 @@ export function listenAddressesOf(configuration: NodeConfiguration): readonly Li
   return listeners.map((listener) => ({ ...listener, isOptional: derived.some((key) => key === listener.key) }));
 }
 
-/** @throws HS-2202 with the file and the cause, if the configured members would not accept these credentials. */
+/**
+ * Checks that the configured members would accept these credentials.
+ * @throws HS-2202 with the file and the cause, if they would not.
+ */
 export function checkTls(configuration: NodeConfiguration, credentials: Credentials | null, now: number): void {
   const { tls: sources, peers } = configuration;
   if (sources === null || credentials === null) return;
   checkCredentials(credentials, { sources, roster: rosterOf(configuration, peers), now });
 }
 
-/** @throws HS-2202 if credentials that passed `checkTls` still fail a TLS handshake. */
+/**
+ * Tries a TLS handshake with credentials that have passed `checkTls`.
+ * @throws HS-2202 if the handshake fails.
+ */
 export async function checkHandshake(
   configuration: NodeConfiguration,
   credentials = readCredentials(configuration),
@@ -104,6 +110,7 @@ function isEd25519(signingKey: string): boolean {
   try {
     return createPrivateKey(signingKey).asymmetricKeyType === 'ed25519';
   } catch {
+    // OpenSSL has many error codes for text that is not a key, and the caller reports all of them alike.
     return false;
   }
 }
@@ -112,7 +119,7 @@ interface Listener {
   readonly key: string;
   readonly host: string;
   readonly port: number;
-  /** Whether it is a default, without which the node runs if the port is taken. */
+  /** Whether the address is a default. If a default port is taken, the node runs without the listener. */
   readonly isOptional: boolean;
 }
 

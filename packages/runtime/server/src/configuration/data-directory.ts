@@ -1,7 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { cannotWrite } from '@hypersync/base';
+import { cannotWrite, codes, HyperSyncError } from '@hypersync/base';
 import { replaceFileSync } from '@hypersync/base/durable-write';
+import { unlessMissing } from '@hypersync/base/system-error';
 import type { NodeConfiguration } from '@hypersync/settings';
 
 /** Returns the directory that holds the default data directories of an installation. */
@@ -12,12 +13,16 @@ export function dataDirOf(root: string | null, { dataDir, nodeId }: NodeConfigur
   return dataDir ?? `${nodesDirOf(root)}/${nodeId}`;
 }
 
-/** Whether the node has been part of a cluster. A failed first start leaves an empty directory. */
+/**
+ * Whether the node has been part of a cluster. A failed first start leaves an empty directory, which does not count.
+ * @throws HS-1004 if the directory exists but cannot be read.
+ */
 export function hasEpochs(dataDir: string): boolean {
+  const path = join(dataDir, 'epochs');
   try {
-    return readdirSync(`${dataDir}/epochs`).length > 0;
-  } catch {
-    return false;
+    return (unlessMissing(() => readdirSync(path)) ?? []).length > 0;
+  } catch (cause) {
+    throw new HyperSyncError(codes.fileUnreadable, `${path} cannot be read: ${(cause as Error).message}.`, { cause });
   }
 }
 

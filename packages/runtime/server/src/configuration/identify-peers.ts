@@ -4,16 +4,17 @@ import { isIP, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, createServer, type SecureContextOptions } from 'node:tls';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { systemCodeOf } from '@hypersync/base/system-error';
 import { listenAddress, nodeNamedBy, parseAddress, tlsOptions, type Credentials } from '@hypersync/network';
 
 export interface IdentifyOptions {
   readonly self: string;
-  /** This node's peer address, where the others read its certificate meanwhile. */
+  /** This node's peer address, at which the other members read its certificate in the meantime. */
   readonly listen: string;
   readonly addresses: readonly string[];
   readonly credentials: Credentials;
   readonly signal: AbortSignal;
-  /** Called when the reason changes for which an address has not been identified yet. */
+  /** Reports why the member at an address has not been identified yet. It is called whenever the reason changes. */
   readonly waiting: (address: string, reason: string) => void;
 }
 
@@ -61,7 +62,7 @@ async function presentCertificate({ listen, tls, ownProtocol }: Probe): Promise<
   try {
     await once(server.listen(listenAddress(listen, true)), 'listening');
   } catch (cause) {
-    const { code } = cause as NodeJS.ErrnoException;
+    const code = systemCodeOf(cause);
     throw new HyperSyncError(codes.invalidAddress, `Cannot listen on ${listen}: ${code}.`, { cause });
   }
   return {
@@ -73,11 +74,13 @@ async function presentCertificate({ listen, tls, ownProtocol }: Probe): Promise<
 }
 
 async function identify(probe: Probe, address: string): Promise<string> {
-  for (let reported = ''; ; await sleep(RETRY_MS, undefined, { signal: probe.signal })) {
+  let reported: string | null = null;
+  for (;;) {
     const found = await handshake(probe, address);
     if ('id' in found) return found.id;
     if (found.problem !== reported && !probe.signal.aborted) probe.waiting(address, found.problem);
     reported = found.problem;
+    await sleep(RETRY_MS, undefined, { signal: probe.signal });
   }
 }
 
@@ -93,7 +96,7 @@ async function handshake(
     port,
     ...(isIP(host) === 0 ? { servername: host } : {}),
     ALPNProtocols: [ownProtocol, 'h2'],
-    // The chain is verified. The name is what this handshake is to find out.
+    // TLS still verifies the chain. The name cannot be checked, because this handshake is how the node learns it.
     checkServerIdentity: () => undefined,
   }).on('error', () => {});
   try {

@@ -13,6 +13,7 @@ export function readCredentials({ tls }: NodeConfiguration): Credentials | null 
   return { ca: text(tls.ca), certificate: text(tls.certificate), key: text(tls.key) };
 }
 
+/** Reads the node's signing key as PEM. Returns null if none is configured. */
 export function readSigningKey({ signingKey }: NodeConfiguration): string | null {
   return signingKey === null ? null : readUserText(signingKey, LIMITS.keyFileBytes);
 }

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Selection } from '@hypersync/api';
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
+import { hasSystemCode } from '@hypersync/base/system-error';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { dataDirOf, nodesDirOf, writeDurably } from './data-directory.ts';
 
@@ -34,7 +35,7 @@ function readSelection(dataDir: string): Selection | null {
   try {
     bytes = readFileSync(source);
   } catch (thrown) {
-    if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return null;
+    if (hasSystemCode(thrown, 'ENOENT')) return null;
     throw new HyperSyncError(codes.fileUnreadable, `${source} cannot be read: ${(thrown as Error).message}.`, {
       cause: thrown,
     });

@@ -3,6 +3,7 @@ import { codes, HyperSyncError, sha256Hex, toUtf8 } from '@hypersync/base';
 import { DEFAULT_SECURITY, type AuditLog, type Node } from '@hypersync/host';
 import { ServedSecurity, type OwnPolicy, type SecurityServices } from '../security/served-security.ts';
 
+/** The access policy of an embedded node, which the application can replace. */
 export interface EmbeddedSecurity {
   readonly policy: ServedSecurity['policy'];
   changePolicy(text: string): Promise<void>;
@@ -22,7 +23,10 @@ const NO_SERVICES: SecurityServices = {
   problems: [],
 };
 
-/** @throws HS-1007 or HS-1104 if the policy is invalid. */
+/**
+ * Puts the security settings of an embedded node in force.
+ * @throws HS-1007 or HS-1104 if the policy is invalid.
+ */
 export async function openEmbeddedSecurity(
   node: Node,
   policy: string | undefined,

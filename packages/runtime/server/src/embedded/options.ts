@@ -37,9 +37,10 @@ export interface NodeServices {
   /** The URL of the REST API and the dashboard; null if they are not served. */
   readonly apiUrl: string | null;
   /**
-   * Replaces the TLS credentials for new connections, and ends those of clients whose CA they no longer list.
+   * Replaces the TLS credentials for new connections, and closes the connections of clients whose CA is no longer
+   * trusted.
    *
-   * @throws HS-2202 or HS-1007 if they are unusable.
+   * @throws HS-2202 or HS-1007 if the credentials are unusable.
    */
   reload(credentials: Credentials): void;
   /** Replaces the access list. It needs listeners that were opened with `tokens` or `credentials`. */

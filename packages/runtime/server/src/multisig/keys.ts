@@ -4,8 +4,10 @@ import { codes, HyperSyncError, LIMITS, readUserText } from '@hypersync/base';
 import { ML_DSA_87 } from '@hypersync/governance';
 import type { MemberKeys } from '@hypersync/host/multisig';
 
+/** The node IDs that the members file accepts. */
 export const MEMBER_NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
 
+/** Creates HS-2680, the error for unusable key files. */
 export const invalidKeys = (message: string): HyperSyncError => new HyperSyncError(codes.invalidMemberKeys, message);
 
 /**
@@ -28,7 +30,10 @@ export function readMemberKeys(path: string): MemberKeys {
   return keys;
 }
 
-/** @throws HS-1004 if the file is unreadable, and HS-2680 if it holds no ML-DSA-87 key. */
+/**
+ * Reads a member's private key.
+ * @throws HS-1004 if the file is unreadable, and HS-2680 if it holds no ML-DSA-87 key.
+ */
 export function readPrivateKey(path: string): KeyObject {
   const text = readUserText(path, LIMITS.keyFileBytes);
   try {

@@ -21,7 +21,10 @@ export function checkKeys(nodeId: string, { keyFile, membersFile }: Settings): K
   throw invalidKeys(`${membersFile} does not list the public key of ${keyFile} for node "${nodeId}".`);
 }
 
-/** @throws HS-2682 if the installed tier has no multi-signatures. */
+/**
+ * Checks that the installed tier includes multi-signatures.
+ * @throws HS-2682 if it does not.
+ */
 export function checkTier({ tier }: Host): void {
   const first = firstTierWith('multi-signatures');
   if (tierCovers(tier, first)) return;

@@ -4,7 +4,7 @@ import type { ChangeFeed } from '@hypersync/compliance/personal-data';
 import type { Node } from '@hypersync/host';
 import { prefixRange } from '@hypersync/kv-model';
 
-/** Beyond this many keys that have not been taken, listing all records is the cheaper way. */
+/** The most changed keys to collect between two calls of `take`. Beyond that, listing all records is cheaper. */
 const MAX_PENDING = 100_000;
 const POLL_MS = 5;
 

@@ -6,7 +6,7 @@ import type { AuditLog, Epoch, Log, Node } from '@hypersync/host';
 import { keyAfter, prefixRange, type KeyEntry } from '@hypersync/kv-model';
 import { WatchFeed } from './change-feed.ts';
 
-/** How long a member that is asked about an epoch waits to enter the one before it. */
+/** How long a lagging member waits to enter the current epoch before it checks the next epoch. */
 const CATCH_UP_MS = 1000;
 
 const onDistrustFailed = backgroundErrorHandler('Marking the data keys as incomplete');
@@ -19,8 +19,8 @@ export interface PersonalDataDeps {
 }
 
 /**
- * Starts to keep data keys on a node. Every member must do so. Close the service before the node stops. That detaches
- * it from the node, so that it can be opened again.
+ * Starts the personal data service, which keeps the data keys on a node. Every member must run it. Close the service
+ * before the node stops. Closing detaches the service from the node, so that it can be opened again.
  *
  * @throws HS-2663 if the key file is unusable.
  */

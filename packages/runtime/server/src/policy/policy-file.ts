@@ -23,7 +23,10 @@ const POLL_MS = 1000;
 
 const readText = (path: string): string => readUserText(path, LIMITS.configBytes);
 
-/** @throws HS-1004 if the file is unreadable, and the errors of `Policy.parse` and `requireExplicit`. */
+/**
+ * Reads and parses a policy file.
+ * @throws HS-1004 if the file is unreadable, and the errors of `Policy.parse` and `requireExplicit`.
+ */
 export function readPolicy(path: string, mustBeExplicit = false): Promise<Policy> {
   return parsePolicy(readText(path), path, mustBeExplicit);
 }
@@ -79,7 +82,10 @@ export class PolicyFile {
     return this.#adopt(() => (this.#tried = readText(this.#path)));
   }
 
-  /** Reloads a changed file once two polls in a row found the same, because half a policy may lack its deny rules. */
+  /**
+   * Reloads a changed file once two polls in a row have read the same text. A file that is still being written could
+   * otherwise come into force without its deny rules.
+   */
   async poll(): Promise<void> {
     const before = this.#seen;
     let read: () => string;
@@ -117,13 +123,15 @@ export class PolicyFile {
   }
 
   #announce(text: string): void {
-    const [event, facts] = ['access.policy-loaded', { file: this.#path, sha256: sha256Hex(toUtf8(text)) }] as const;
+    const event = 'access.policy-loaded';
+    const facts = { file: this.#path, sha256: sha256Hex(toUtf8(text)) };
     this.#deps.audit.note({ by: 'local', event, facts });
     this.#deps.log.info({ event, ...facts }, 'The node loaded its policy file.');
   }
 
   #refuse(thrown: unknown): void {
-    const [event, { code, message }] = ['access.policy-refused', errorFrom(thrown)] as const;
+    const event = 'access.policy-refused';
+    const { code, message } = errorFrom(thrown);
     this.#deps.audit.note({ by: 'local', event, facts: { file: this.#path, code } });
     this.refusal = `The policy file was refused, and the previous access policy stays in force. ${code}: ${message}`;
     this.#deps.log.error({ event, code }, this.refusal);

@@ -10,6 +10,7 @@ import {
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { AuditLog, SecuritySettings } from '@hypersync/host';
 
+/** A decision point, with the resources that it holds. */
 export interface Enforcement extends Disposable {
   readonly point: DecisionPoint;
 }
@@ -29,6 +30,8 @@ const ALL_PERSONAL_DATA: readonly Permission[] = [
 export const DIAGNOSTIC: readonly Action[] = ['cluster:read', 'metrics:read'];
 
 /**
+ * Builds the decision point that enforces a policy and the audit requirements.
+ *
  * @param policy The text of a policy, or a decision point that the caller keeps open.
  * @throws HS-1007, HS-1008 or HS-1104 if the text is invalid.
  */
@@ -76,7 +79,7 @@ export function withoutPolicy({ recoveryAdmin }: EnforcementDeps): DecisionPoint
   return withRecoveryAdmin(closed, recoveryAdmin);
 }
 
-/** An atomic restore can replace or delete every personal value. Without personal data, it needs no right to it. */
+/** Makes a restore also require the rights to all personal data, because a restore can replace or delete all of it. */
 function guardingRestores(policy: DecisionPoint): DecisionPoint {
   return wrapDecisions(policy, (requester, permissions) => {
     const restores = permissions[0]?.action === 'backup:restore';

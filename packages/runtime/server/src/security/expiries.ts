@@ -14,7 +14,10 @@ export interface Expiry {
   readonly expires: number;
   /** When the warning starts. */
   readonly due: number;
-  /** When it was first and last presented in a handshake, or else when it was issued. */
+  /**
+   * When the certificate was first (`since`) and last (`at`) presented in a handshake. Both are the time of issue if no
+   * listener has seen it.
+   */
   readonly since: number;
   readonly at: number;
   /** Whether a connection with it is open. */
@@ -23,14 +26,17 @@ export interface Expiry {
   readonly role?: 'read' | 'write' | 'admin' | undefined;
 }
 
-/** A warning covers the last tenth of the lifetime, up to 30 days. A short lifetime gets a quarter, up to an hour. */
+/**
+ * Returns when to start warning about a certificate that is valid between these times. The warning covers the last
+ * tenth of the lifetime, up to 30 days. For a short lifetime, it covers the last quarter, up to an hour.
+ */
 export function dueTimeOf(from: number, to: number): number {
   return to - Math.max(Math.min(30 * DAY_MS, (to - from) / 10), Math.min(HOUR_MS, (to - from) / 4));
 }
 
 /**
- * Returns the certificates that are due and have not been renewed: the most urgent one of each holder.
- * @param recorded The keys in the cluster's record. Their renewals keep the key.
+ * Returns each holder's most urgent certificate that is due for a warning and has not been renewed.
+ * @param recorded The keys in the cluster's record. A renewed certificate for such a key has the same key.
  */
 export function selectDue(all: readonly Expiry[], recorded: ReadonlySet<string>, now: number): readonly Expiry[] {
   const replaces = (next: Expiry, old: Expiry): boolean => {
@@ -57,6 +63,7 @@ export function renewalOf(kind: 'member' | 'authority', hasIssuer: boolean): str
     : 'add a new CA to the CA file of every node and client, and then give each a certificate from it';
 }
 
+/** Returns the warning about a certificate, including the step that renews it. */
 export function describeExpiry({ kind, name, expires, renewal }: ExpiringCertificate, now: number): string {
   const holder = { client: 'client', member: 'node', authority: 'the CA' }[kind];
   const when = `${now > expires ? 'expired' : 'expires'} on ${new Date(expires).toISOString()}`;

@@ -31,7 +31,7 @@ const onFailure = backgroundErrorHandler('Looking for certificates that expire')
 
 interface WatchDeps {
   readonly check: Pick<CertificateCheck, 'sightings' | 'isRevoked'>;
-  /** The node's own certificate and CA, of which `ExpiryWarning` tells. */
+  /** The node's own certificate and CA. `ExpiryWarning` logs the warnings about them. */
   readonly own: { readonly expiries: readonly Expiry[]; readonly hasIssuer: boolean };
   readonly log: Pick<Log, 'warn'>;
   readonly clock: Clock;
@@ -41,7 +41,10 @@ interface WatchDeps {
 export class ExpiryWatch implements Disposable {
   readonly #node: Node;
   readonly #deps: WatchDeps;
-  /** The last answer of each other member. It stays while that member is down, which the expiry may have caused. */
+  /**
+   * The last answer of each other member. An answer is kept while its member is down, because an expired certificate
+   * may be the cause.
+   */
   readonly #answers = new Map<string, readonly Expiry[]>();
   readonly #opened = new DisposableStack();
   /** When each of the present warnings was logged. */
@@ -137,7 +140,8 @@ export class ExpiryWatch implements Disposable {
         if (isTemporary || retired.includes(authority) || now > expires + Math.min(EXPIRY_GRACE_MS, expires - issued))
           return [];
         const due = dueTimeOf(issued - BACKDATING_MS, expires);
-        // A certificate has whole seconds, and its record must not pass for a renewal.
+        // A certificate's times are whole seconds. Without rounding, the record would expire later than the
+        // certificate, and look like a renewal.
         return {
           kind: 'client',
           name,
@@ -159,7 +163,10 @@ export class ExpiryWatch implements Disposable {
     return { kind, name, expires, renewal: isTemporary ? steps().issueClient : steps().renewClient(name, role) };
   }
 
-  /** Returns what is due here, and all certificates of the clients that are due here or there, for their renewals. */
+  /**
+   * Answers another member with this node's own certificates, and with all certificates of each client that is due for
+   * a warning on either node. The other member needs all of them to recognize a renewal.
+   */
   #answer(request: Uint8Array): Uint8Array {
     const { own, clock } = this.#deps;
     const seen = this.#seen().toSorted((a, b) => b.at - a.at);

@@ -3,7 +3,7 @@ import { isFromIssuer, ISSUER_NAME } from '@hypersync/enrollment/lifetime';
 import type { Log } from '@hypersync/host';
 import { CertificateCheck } from '@hypersync/network/server';
 
-/** Each refusal is logged once in a period. The limit keeps strangers from filling the log. */
+/** Each refusal is logged once in a period. The limit on lines keeps unauthorized clients from filling the log. */
 const PERIOD_MS = 600_000;
 const LINES_PER_PERIOD = 32;
 

@@ -38,9 +38,9 @@ export function prefixWarnings({ audit: { reads = [], writes = [] } = {} }: Secu
 }
 
 /**
- * Checks that the cluster does not adopt this node's files in a setting in which other members differ.
+ * Checks that the members' files agree on each setting that the cluster would adopt from this node's files.
  *
- * @throws HS-2626 if it would.
+ * @throws HS-2626 if they differ.
  */
 export function requireAgreement(
   self: string,
@@ -57,7 +57,10 @@ export function requireAgreement(
   }
 }
 
-/** @throws HS-2627 if the running mechanism cannot store personal data. */
+/**
+ * Checks that the running mechanism can store personal data.
+ * @throws HS-2627 if it does not give total order.
+ */
 export function requireTotalOrder({ descriptor }: Node): void {
   if (descriptor.guarantee === 'total-order') return;
   throw new HyperSyncError(

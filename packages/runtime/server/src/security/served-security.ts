@@ -60,7 +60,7 @@ export interface SecurityDeps extends EnforcementDeps {
   readonly hasCertificate?: boolean;
   /** Whether a new policy must grant nothing by omission. */
   readonly explicitPolicy?: boolean | undefined;
-  /** It is absent if an application decides the access list. */
+  /** The digest of the token file. It is absent if an application supplies the access list. */
   readonly tokenFile?: TokenFileDigest;
   /** Returns the likely mistakes in a policy, for the clients that this node knows. */
   readonly warningsAbout?: (policy: Policy) => Promise<readonly string[]>;
@@ -76,9 +76,9 @@ interface Decided {
 }
 
 /**
- * The security settings of a served node. Its own files decide until an epoch record has settings. Those are compiled
- * during the preflight, so that they come into force at the very start of their epoch. A member that has missed the
- * preflight refuses requests until it has compiled them.
+ * The security settings of a served node. The node's own files decide until an epoch record holds settings. The
+ * settings of a record are compiled during the epoch's preflight check, so that they come into force at the very start
+ * of the epoch. A member that has missed the preflight refuses requests until it has compiled them.
  */
 export class ServedSecurity implements NodeSecurity, Disposable {
   readonly #deps: SecurityDeps;
@@ -219,7 +219,10 @@ export class ServedSecurity implements NodeSecurity, Disposable {
     this.#prepared = { digest, enforcement };
   }
 
-  /** Puts the settings of the current epoch in force. Until its first `await`, nothing is decided in a new epoch. */
+  /**
+   * Puts the settings of the current epoch in force. The switch happens before the first `await`, so that no request in
+   * the new epoch is decided by the old settings.
+   */
   async #enter(node: Node, services: SecurityServices, cause: 'epoch' | 'node-restarted'): Promise<void> {
     const record = node.isMember ? node.epoch.security : undefined;
     const settings = record && unpackSecurity(record);

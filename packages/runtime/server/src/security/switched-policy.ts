@@ -1,6 +1,6 @@
 import { DEFAULT_POLICY, delegateTo, type DecisionPoint } from '@hypersync/access';
 
-/** The decision point of all listeners of a node. What stands behind it changes with the security settings. */
+/** The decision point of all listeners of a node. It delegates to the policy of the current security settings. */
 export class SwitchedPolicy {
   readonly #listeners = new Set<() => void>();
   #current = DEFAULT_POLICY;

@@ -21,7 +21,10 @@ export class TokenFileDigest {
   }
 }
 
-/** The last entry for a credential wins, as it does in a listener. The name of a revoked one has no effect. */
+/**
+ * Hashes the effect of a token file. As in a listener, the last entry for a credential wins, and the name of a revoked
+ * credential is ignored.
+ */
 function digestOf(tokens: readonly ClientToken[]): Buffer {
   const effects = new Map(tokens.map(({ role, name, sha256 }) => [sha256, role === 'none' ? role : `${role} ${name}`]));
   const lines = [...effects].map(([sha256, effect]) => `${sha256} ${effect}`).sort();

@@ -18,6 +18,10 @@ interface Access {
   readonly tokens: readonly ClientToken[] | null;
 }
 
+/** The result of a poll that could not read the files. */
+interface Unreadable {
+  readonly error: string;
+}
 /** The listeners that use certificates or tokens. */
 interface Listeners {
   readonly node?: Pick<NewNode, 'reload'>;
@@ -45,8 +49,8 @@ export class AccessReloader {
   readonly #deps: Required<ReloaderDeps>;
   #listeners: Listeners = {};
   #current: Access;
-  /** What the previous poll found: the contents, or the reason why they could not be read. */
-  #seen: Access | string;
+  /** What the previous poll found. */
+  #seen: Access | Unreadable;
   /** The last failure that was logged, so that polling does not repeat it. */
   #refusal: string | null = null;
   #tokens: readonly ClientToken[] | null = null;
@@ -95,7 +99,10 @@ export class AccessReloader {
     return this.#others;
   }
 
-  /** Adds listeners once they are open, and gives them what is in force, which may have changed while they opened. */
+  /**
+   * Adds listeners that have opened. They get the current certificates and tokens, which may have changed while they
+   * were opening.
+   */
   attach(listeners: Listeners): void {
     this.#listeners = { ...this.#listeners, ...listeners };
     this.#apply(listeners, { ...this.#current, tokens: this.tokens });
@@ -119,7 +126,7 @@ export class AccessReloader {
   }
 
   /**
-   * Reloads the files if they changed and two polls in a row found the same, so that a file is not taken while it is
+   * Reloads changed files once two polls in a row have read the same contents, so that a file is not used while it is
    * being written. Refused files are tried again, because a certificate may not have been valid yet. Never rejects.
    */
   poll(): Promise<void> {
@@ -129,8 +136,8 @@ export class AccessReloader {
       try {
         this.#seen = this.#read();
       } catch (thrown) {
-        this.#seen = errorFrom(thrown).message;
-        if (this.#seen === before) throw thrown;
+        this.#seen = { error: errorFrom(thrown).message };
+        if (isDeepStrictEqual(this.#seen, before)) throw thrown;
         return;
       }
       if (!isDeepStrictEqual(this.#seen, before)) return;
@@ -172,7 +179,9 @@ export class AccessReloader {
     if (credentials !== null) this.check.setCredentials(credentials);
   }
 
-  /** No line of the file overrides what the cluster has revoked. */
+  /**
+   * Passes the access list to the listeners. A key that the cluster has revoked stays revoked, whatever the file says.
+   */
   #updateTokens(): void {
     const inForce = (token: ClientToken): ClientToken =>
       this.check.isRevoked(token.sha256) ? { ...token, role: 'none' } : token;

@@ -8,7 +8,10 @@ import { certificatesIn } from '@hypersync/network/issuing';
 import { chainOf, parsePresented } from '@hypersync/network/server';
 import { DAY_MS, dueTimeOf, renewalOf, type Expiry } from '../security/expiries.ts';
 
-/** Replacing the CA of an issuer takes an operator, and a renewal by every client. */
+/**
+ * The warning about an issuer's CA starts early, because an operator must replace the CA and every client must then
+ * renew its certificate.
+ */
 const AUTHORITY_WARNING_MS = 180 * DAY_MS;
 
 interface Watched {
@@ -32,7 +35,7 @@ export class ExpiryWarning {
     this.#log = log;
   }
 
-  /** The node's chain, whether it is due or not. */
+  /** The certificates of the node's chain, including those that are not due for a warning. */
   get expiries(): readonly Expiry[] {
     return this.#watched.map(({ expiry }) => expiry);
   }
@@ -52,7 +55,8 @@ export class ExpiryWarning {
     // The CAs come first, because a certificate cannot be renewed beyond them.
     this.#watched = chain.toReversed().map((certificate) => {
       const { key, holder } = parsePresented(certificate.toLegacyObject());
-      const [from, expires] = [certificate.validFromDate.getTime(), certificate.validToDate.getTime()];
+      const from = certificate.validFromDate.getTime();
+      const expires = certificate.validToDate.getTime();
       const { kind, name, late } =
         certificate === leaf
           ? ({ kind: 'member', name: this.#configuration.nodeId, late: overdueTimeOf(leaf) } as const)

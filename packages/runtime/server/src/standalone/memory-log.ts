@@ -2,6 +2,7 @@ import { formatSize } from '@hypersync/base';
 import { MIN_MEMORY_LIMIT } from '@hypersync/base/memory-limit';
 import type { Log, Node } from '@hypersync/host';
 
+/** Logs the node's memory limit, as a warning if the limit is below the supported minimum. */
 export function logMemoryLimit(limitBytes: number, log: Log): void {
   const text = `The node's memory limit is ${formatSize(limitBytes)}.`;
   if (limitBytes >= MIN_MEMORY_LIMIT) return log.info({ event: 'memory.limit', limitBytes }, text);
@@ -11,7 +12,10 @@ export function logMemoryLimit(limitBytes: number, log: Log): void {
   );
 }
 
-/** Each member adds connections and undecided writes, whatever the plan. `logMemoryLimit` covers a very low limit. */
+/**
+ * Warns if the memory limit is too low for the size of the cluster. Each member adds connections and undecided writes,
+ * which the memory plan does not bound. `logMemoryLimit` already warns about a limit below the minimum.
+ */
 export function warnIfClusterOutgrowsMemory(node: Node, log: Log): void {
   const limitBytes = node.plan.limit;
   if (!node.isMember || limitBytes < MIN_MEMORY_LIMIT || node.worstCaseBytes <= limitBytes) return;

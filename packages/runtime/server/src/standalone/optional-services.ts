@@ -106,7 +106,7 @@ export class OptionalServices implements SecurityServices, AsyncDisposable {
     if (failures.length > 0) this.#retry = setTimeout(() => void this.follow(this.#settings!), RETRY_MS).unref();
   }
 
-  /** The cluster turns a feature on, but the key for it is each member's own. */
+  /** Describes each feature that the cluster requires, but for which this member has no key configured. */
   #missingKeys({ multiSignatures, audit }: SecuritySettings): readonly string[] {
     const { nodeId, multiSignatures: signing, audit: own } = this.#configuration;
     const lacks = (feature: string, setting: string): string =>
@@ -119,7 +119,10 @@ export class OptionalServices implements SecurityServices, AsyncDisposable {
     ];
   }
 
-  /** Retention waits for the settings of the cluster, because a member's file may keep entries for a shorter time. */
+  /**
+   * Starts or reconfigures the maintenance of the audit log. It follows the settings in force and not the member's own
+   * file, which may have a shorter retention period than the cluster requires.
+   */
   async #keepAudit({ retentionDays, whenFull, checkpoints: signs }: AuditRequirements): Promise<void> {
     const { nodeId: node, audit: own } = this.#configuration;
     const isNeeded = own !== undefined || (this.#node.isMember && this.#node.epoch.security !== undefined);
@@ -140,7 +143,7 @@ export class OptionalServices implements SecurityServices, AsyncDisposable {
     this.#offerPersonalData();
   }
 
-  /** A key that was created between the preflight and the end of the epoch stays in care. */
+  /** Closes the personal data service, unless it holds a key that was created after the preflight check. */
   async #closeUnusedPersonalData(): Promise<void> {
     const service = this.#personalData;
     if (service === null || service.status.liveKeys > 0) return;

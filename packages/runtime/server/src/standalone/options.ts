@@ -17,6 +17,7 @@ import type { ServerConfiguration } from '../server.ts';
 /** Environment variables by name. */
 export type Variables = Readonly<Record<string, string | undefined>>;
 
+/** Returns the options of `createNode` that follow from the configuration alone. */
 export function nodeOptions(
   host: Host,
   configuration: NodeConfiguration,
@@ -60,6 +61,7 @@ function sourceOf({ discovery }: NodeConfiguration, environment: Variables): Dis
   );
 }
 
+/** Starts the export of traces. Returns null if tracing is off. */
 export function openTraces(
   { tracesEndpoint, nodeId: node }: NodeConfiguration,
   env: Variables,
@@ -71,7 +73,9 @@ export function openTraces(
   return new Traces({ ...settings, node, failed });
 }
 
-/** Returns the configured listeners. One on a default port is optional, because nobody asked for it. */
+/**
+ * Returns the configured listeners. A listener on a default port is optional, because the operator did not ask for it.
+ */
 export function listenersOf(
   configuration: NodeConfiguration,
   dataDir: string,

@@ -14,6 +14,7 @@ export interface PendingSelection {
   wait(signal: AbortSignal): Promise<Selection | null>;
 }
 
+/** Creates the pending selection of a node whose configuration names no mechanism. */
 export function pendingSelection(host: Host, configuration: NodeConfiguration, dataDir: string): PendingSelection {
   const { promise, resolve } = Promise.withResolvers<Selection | null>();
   let isMade = false;

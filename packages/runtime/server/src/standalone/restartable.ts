@@ -2,16 +2,16 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { Host, Node } from '@hypersync/host';
 
 /**
- * Objects to a migration to a mechanism that has been uninstalled since the node started, because the node could not
- * start again. Returns a function that removes the check.
+ * Refuses a migration to a mechanism that has been uninstalled since the node started, because the node could not start
+ * again. Returns a function that removes the check.
  */
 export function keepRestartable(host: Host, node: Node): () => void {
   return node.epochChecks.add(async ({ mechanism }) => {
-    // A cluster that already runs it must still be able to change its members.
+    // A cluster that already runs the mechanism must still be able to change its members.
     if (node.isMember && node.descriptor.id === mechanism) return;
     const active = host.activeGeneration?.() ?? null;
     if (active === null || active.mechanisms.includes(mechanism)) return;
-    // A quarantine is the more useful reason.
+    // If the plugin is quarantined, this throws an error that says more than the one below.
     await host.plugin(mechanism).assertLoadable?.();
     throw new HyperSyncError(
       codes.mechanismNotInstalled,

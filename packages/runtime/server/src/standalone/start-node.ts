@@ -41,8 +41,8 @@ import { keepRestartable } from './restartable.ts';
 import { joinUpgrades, openUpdaterLink } from './upgrades.ts';
 
 /**
- * A member that has lost its selection with its data takes the mechanism in its cluster file after this long. A script
- * that has wiped all members can select another one until then.
+ * How long a member that has lost its data waits before it selects the mechanism named in its cluster file. The delay
+ * lets a script that has wiped all members select a different mechanism.
  */
 const RESELECT_MS = 5_000;
 

@@ -17,7 +17,7 @@ interface LinkDeps {
   readonly signal: AbortSignal;
 }
 
-/** Opens the socket for the node's updater. A node that cannot have one still runs, and is upgraded by hand. */
+/** Opens the socket for the node's updater. If that fails, the node still runs, and must be upgraded by hand. */
 export async function openUpdaterLink(
   { host, root, signal }: LinkDeps,
   dataDir: string,

@@ -8,6 +8,7 @@ export interface BlobRef {
   readonly size: number;
 }
 
+/** Returns the reference to a blob with this content. */
 export function refOf(bytes: Uint8Array): BlobRef {
   return { hash: hash('sha256', bytes), size: bytes.length };
 }

@@ -13,10 +13,11 @@ import {
 import { damagedBlob, damagedRoot } from './damage.ts';
 import type { Capture, Persistence } from './persistence.ts';
 
-/** The blobs of this many checkpoints are kept, because a mechanism may offer an older one than the latest. */
+/** How many checkpoints keep their blobs. A mechanism may offer a peer a checkpoint that is older than the latest. */
 const RETAINED = 4;
 /**
- * A checkpoint that a peer is fetching is kept until it has been silent this long, or this many others have followed.
+ * A checkpoint that a peer is fetching is kept until the peer has been silent for `PIN_MS`, or `PIN_CHECKPOINTS` newer
+ * checkpoints have been written.
  */
 const PIN_MS = 30_000;
 const PIN_CHECKPOINTS = 1024;
@@ -25,8 +26,8 @@ const PIN_CHECKPOINTS = 1024;
 const UNKNOWN = -1;
 
 /**
- * A node's checkpoints. It writes them one at a time, in order, and deletes the blobs that no recent one needs. The
- * root changes only after all blobs are durable, so a crash at any point leaves a complete checkpoint.
+ * A node's checkpoints. They are written one at a time, in order, and blobs that no recent checkpoint needs are
+ * deleted. The root changes only after all blobs are durable, so a crash at any point leaves a complete checkpoint.
  */
 export class CheckpointLog {
   readonly blobs: BlobStore;
@@ -37,7 +38,7 @@ export class CheckpointLog {
   /** The blobs that failed a check. They count as absent until they are written again. */
   readonly #damaged = new Set<string>();
   readonly #writing = new Map<string, Promise<void>>();
-  /** For the sequence number of each checkpoint that a peer is fetching, when it last asked. */
+  /** When a peer last asked for each checkpoint that is being fetched, by the checkpoint's sequence number. */
   readonly #pins = new Map<number, number>();
   #recent: readonly Checkpoint[] = [];
   /** The head and the other blobs of the latest checkpoint, once it has been written or restored. */
@@ -60,6 +61,7 @@ export class CheckpointLog {
     try {
       if (root !== null) log.#recent = [decodeCheckpoint(root)];
     } catch {
+      // Decoding works on memory alone, so any error means that the root is malformed.
       damagedRoot(blobs, 'it does not describe a checkpoint');
     }
     return log;
@@ -124,8 +126,8 @@ export class CheckpointLog {
   }
 
   /**
-   * Stores a checkpoint for peers to fetch, without making it the latest. It is collected like the latest one. The
-   * capture is not settled.
+   * Stores a checkpoint for peers to fetch, without making it the latest. Its blobs are deleted along with those of the
+   * latest checkpoint. `capture.settle` is not called.
    */
   stage(position: LogPosition, dedup: Uint8Array, capture: Capture): Promise<Checkpoint> {
     return this.#enqueue(async () => (await this.#store(position, dedup, capture)).checkpoint);
@@ -148,6 +150,7 @@ export class CheckpointLog {
     });
   }
 
+  /** Reads and decodes the head of a checkpoint. */
   headOf({ head }: Checkpoint): Head {
     if (this.#head?.hash !== head.hash) this.#head = { hash: head.hash, bytes: readVerified(this.blobs, head) };
     return decodeHead(this.#head.bytes);
@@ -208,7 +211,7 @@ export class CheckpointLog {
     if (bytes !== null) await this.add(ref, bytes);
   }
 
-  /** Deletes the damaged blobs that the latest checkpoint does not need. No checkpoint may be being fetched. */
+  /** Deletes the damaged blobs that the latest checkpoint does not need. Do not call it while fetching a checkpoint. */
   removeUnusedDamage(): Promise<void> {
     return this.#enqueue(async () => {
       for (const hash of this.#damaged) if (!this.#inUse.has(hash)) await this.#remove(hash);
@@ -218,7 +221,8 @@ export class CheckpointLog {
   /** Reports the root as damaged unless it names the latest checkpoint. */
   verifyRoot(): Promise<void> {
     return this.#enqueue(async () => {
-      const [{ latest }, root] = [this, await this.blobs.readRoot()];
+      const { latest } = this;
+      const root = await this.blobs.readRoot();
       if (latest !== null && (root === null || Buffer.compare(root, encodeCheckpoint(latest)) !== 0))
         damagedRoot(this.blobs, root === null ? 'it is missing' : 'it names another checkpoint');
     });
@@ -231,8 +235,8 @@ export class CheckpointLog {
   }
 
   /**
-   * Discards all checkpoints, durably. Every head goes, so that no descriptor leads back to them. The other blobs of
-   * the latest stay, because most of them also belong to the state that will be fetched.
+   * Discards all checkpoints durably. Every head is deleted, so that no descriptor can lead back to a discarded state.
+   * The other blobs of the latest checkpoint stay, because most of them also belong to the state that will be fetched.
    */
   discard(): Promise<void> {
     return this.#enqueue(async () => {
@@ -246,7 +250,7 @@ export class CheckpointLog {
     });
   }
 
-  /** Deletes what only earlier checkpoints need. No checkpoint may be being fetched. */
+  /** Deletes the blobs that only earlier checkpoints need. Do not call it while fetching a checkpoint. */
   releaseEarlier(): Promise<void> {
     return this.#enqueue(async () => {
       if (this.#inUse.size === 0) return;
@@ -305,6 +309,7 @@ export class CheckpointLog {
 
   #enqueue<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#queue.then(work);
+    // The caller gets the error through `result`. The queue only has to continue.
     this.#queue = result.catch(() => {});
     return result;
   }

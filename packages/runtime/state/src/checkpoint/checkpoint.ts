@@ -17,6 +17,7 @@ export interface Checkpoint extends LogPosition {
   readonly head: BlobRef;
 }
 
+/** The content of a checkpoint's head blob. */
 export interface Head {
   /** The encoded deduplication table. */
   readonly dedup: Uint8Array;
@@ -25,6 +26,7 @@ export interface Head {
   readonly blobs: readonly BlobRef[];
 }
 
+/** Encodes the descriptor of a checkpoint. */
 export function encodeCheckpoint({ epoch, index, head }: Checkpoint): Uint8Array {
   const writer = new AbiWriter(128, 128);
   writer.uint(epoch);
@@ -33,7 +35,10 @@ export function encodeCheckpoint({ epoch, index, head }: Checkpoint): Uint8Array
   return writer.written().slice();
 }
 
-/** @throws RangeError if the descriptor is malformed. */
+/**
+ * Decodes the descriptor of a checkpoint.
+ * @throws RangeError if it is malformed.
+ */
 export function decodeCheckpoint(bytes: Uint8Array): Checkpoint {
   const reader = new AbiReader(bytes, false);
   const checkpoint = { epoch: reader.uint(), index: reader.uint(), head: readRef(reader) };
@@ -41,10 +46,12 @@ export function decodeCheckpoint(bytes: Uint8Array): Checkpoint {
   return checkpoint;
 }
 
+/** Whether two descriptors name the same position and content. */
 export function isSameCheckpoint(a: Checkpoint | null, b: Checkpoint): boolean {
   return a?.epoch === b.epoch && a.index === b.index && a.head.hash === b.head.hash;
 }
 
+/** Encodes the content of a head blob. */
 export function encodeHead({ dedup, meta, blobs }: Head): Uint8Array {
   const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, dedup.length + meta.length + 40 * blobs.length + 64);
   writer.bytes(dedup);
@@ -53,6 +60,7 @@ export function encodeHead({ dedup, meta, blobs }: Head): Uint8Array {
   return writer.written();
 }
 
+/** Decodes a head blob whose hash has been verified. */
 export function decodeHead(bytes: Uint8Array): Head {
   const reader = new AbiReader(bytes, false);
   const head = { dedup: reader.bytes(), meta: reader.bytes(), blobs: reader.list(() => readRef(reader)) };
@@ -66,7 +74,8 @@ function writeRef(writer: AbiWriter, { hash, size }: BlobRef): void {
 }
 
 function readRef(reader: AbiReader): BlobRef {
-  const [hash, size] = [Buffer.from(reader.bytes()).toString('hex'), reader.uint()];
+  const hash = Buffer.from(reader.bytes()).toString('hex');
+  const size = reader.uint();
   if (hash.length !== 64 || size === 0 || size > MAX_BLOB_BYTES) throw new RangeError('invalid reference to a blob');
   return { hash, size };
 }

@@ -5,6 +5,7 @@ export type Damage =
   | { readonly kind: 'blob'; readonly hash: string; readonly error: HyperSyncError }
   | { readonly kind: 'index' | 'root'; readonly error: HyperSyncError };
 
+/** Receives reports of damage to the stored state. */
 export interface DamageListener {
   /** Called with each finding before its error is thrown. It must not throw or read the state. */
   onDamage: (damage: Damage) => void;

@@ -2,11 +2,15 @@ import { closeSync, constants, openSync, readSync } from 'node:fs';
 import { open, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codes, errorFrom } from '@hypersync/base';
+import { systemCodeOf } from '@hypersync/base/system-error';
 import { createAtomically, nodeLogFiles, readDurable, replaceDurably, storageError } from '@hypersync/storage';
 import type { BlobRef, BlobStore } from './blob-store.ts';
 import { damagedBlob, damagedRoot } from './damage.ts';
 
-/** Enough for the segments of the largest state, since a scan in key order reads from all of them. */
+/**
+ * The most files to keep open. It covers the segments of the largest state, because a scan in key order reads from all
+ * of them.
+ */
 const OPEN_FILES = 4096;
 const ROOT_BYTES = 1024;
 const HASH = /^[0-9a-f]{64}$/;
@@ -20,8 +24,7 @@ const DAMAGE = new Map([
   ['EUCLEAN', 'the file system has found it corrupt'],
 ]);
 
-const damageIn = (thrown: unknown): string | undefined =>
-  DAMAGE.get((thrown as NodeJS.ErrnoException | undefined)?.code ?? '');
+const damageIn = (thrown: unknown): string | undefined => DAMAGE.get(systemCodeOf(thrown) ?? '');
 
 /**
  * Keeps blobs in a directory with this layout:
@@ -110,6 +113,7 @@ export class DirectoryBlobs implements BlobStore {
   }
 
   async diskBytes(): Promise<number> {
+    // The size only feeds the status and the metrics, which must stay available when the disk fails.
     const names = await nodeLogFiles.list(this.#directory).catch(() => []);
     // A file may be deleted after it was listed.
     const files = await Promise.allSettled(names.map((name) => stat(this.#path(name))));

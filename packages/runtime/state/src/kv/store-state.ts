@@ -30,6 +30,7 @@ export interface EpochRules extends StoreSettings, LeaseVoters {
   readonly featureVersion: number;
 }
 
+/** What the store takes from its node. */
 export interface StoreResources {
   readonly blobs: BlobStore;
   readonly geometry: Geometry;
@@ -57,7 +58,7 @@ export class StoreState {
   readonly #parts = new CommandParts();
   readonly #geometry: Geometry;
   #restore: Restore | null = null;
-  /** The revision up to which compaction is wanted. Leases that hold history can keep it from getting there. */
+  /** The revision up to which compaction is wanted. Leases that hold history can keep compaction from reaching it. */
   #compactTo = 0;
   /** The revision of a requested compaction whose space has yet to be reclaimed, or 0. It is 0 at feature version 2. */
   #reclaimBefore = 0;
@@ -77,7 +78,8 @@ export class StoreState {
     const { keyspace } = store;
     const { state } = keyspace;
     for (const { key: text, values } of entries) {
-      const [key, value] = [keyOfText(text), values.at(-1)];
+      const key = keyOfText(text);
+      const value = values.at(-1);
       if (value === undefined) continue;
       count(state.active, -1, key, keyspace.get(key));
       const unversioned = { createRevision: 0, modRevision: 0, version: 1, lease: 0, previous: 0 };
@@ -93,7 +95,7 @@ export class StoreState {
   }
 
   get isCheckpointDue(): boolean {
-    return this.keyspace.hasSealed || this.keyspace.log.fill >= 1 || this.#wantsCleaning || this.#isCleaned;
+    return this.keyspace.hasClosedSegment || this.keyspace.log.fill >= 1 || this.#wantsCleaning || this.#isCleaned;
   }
 
   get isMerging(): boolean {
@@ -162,7 +164,10 @@ export class StoreState {
     if (hasFeature(featureVersion, 'lockClaims')) this.leases.claims.restoredAt = revision;
   }
 
-  /** Does the long part of `seal` in advance: it bounds the history and cleans the log. No command may follow first. */
+  /**
+   * Does the long part of `finishForCheckpoint` in advance: bounds the history and cleans the log. No command may be
+   * applied between the two.
+   */
   *clean(rules: EpochRules): Work {
     if (this.#isCleaned) return;
     const { keyspace } = this;
@@ -178,14 +183,14 @@ export class StoreState {
     this.#isCleaned = true;
   }
 
-  /** Prepares for a checkpoint: cleans the log and seals the open segment. */
-  seal(rules: EpochRules): void {
+  /** Prepares for a checkpoint: cleans the log and closes the open segment. */
+  finishForCheckpoint(rules: EpochRules): void {
     complete(this.clean(rules));
-    this.keyspace.seal();
-    this.keyspace.hasSealed = this.#wantsCleaning = this.#isCleaned = false;
+    this.keyspace.closeSegment();
+    this.keyspace.hasClosedSegment = this.#wantsCleaning = this.#isCleaned = false;
   }
 
-  /** Encodes everything but the records. A checkpoint calls it after `seal`. */
+  /** Encodes everything but the records. A checkpoint calls it after `finishForCheckpoint`. */
   encode(): Uint8Array {
     const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 16 * 1024);
     writeKeyspace(writer, this.keyspace.state);
@@ -219,7 +224,7 @@ export class StoreState {
     return writer.written();
   }
 
-  /** The index of the result still has to be opened. */
+  /** Decodes the output of `encode`. The caller must then open the key index of the result. */
   static decode(resources: StoreResources, meta: Uint8Array, segments: readonly BlobRef[]): StoreState {
     const reader = new AbiReader(meta, true);
     const store = new StoreState(resources, readKeyspace(reader), LeaseTable.read(reader, resources.now));
@@ -396,7 +401,8 @@ export class StoreState {
     if (request.id !== current?.id && this.leases.find(request.id)) throw new Refusal('lease-exists', request.id);
     if (current !== null) yield* this.#endLease(this.leases.require(current.id));
     this.leases.grant(request.id, RESTORE_SECONDS, 0, clusterOwner(rules));
-    // Only the records of past revisions are reclaimed, so without writes those of abandoned restores would pile up.
+    // Only the records of past revisions are reclaimed. If nothing else is written, the revision has to advance here,
+    // or the records of abandoned restores would pile up.
     const { state } = this.keyspace;
     if (this.#startOfLast(this.#historyBytes(rules)) === state.revision) state.revision++;
     this.#restore = new Restore(request);

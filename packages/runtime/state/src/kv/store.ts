@@ -52,7 +52,7 @@ export class Store extends BuiltInMachine implements Persistence {
   #isBusy = false;
   /** Resolved when the work in progress ends; null if nobody waits for that. */
   #idle: PromiseWithResolvers<void> | null = null;
-  /** Resolves once those who waited for the last command have had their turn. */
+  /** Resolves once the callers that waited for the last command have run. */
   #waitersTurn: Promise<void> | null = null;
 
   constructor(resources: Omit<StoreResources, 'plan'> & Partial<StoreResources>, recent?: RecentValues) {
@@ -133,7 +133,7 @@ export class Store extends BuiltInMachine implements Persistence {
     return this.#run(state, state.clean(this.rules));
   }
 
-  /** Resolves when the store is no longer busy. It stays so until the caller's next turn of the event loop. */
+  /** Resolves when the store is no longer busy. The store then stays idle until the next turn of the event loop. */
   async untilIdle(): Promise<void> {
     if (this.#isBusy) await (this.#idle ??= Promise.withResolvers<void>()).promise;
   }
@@ -179,15 +179,19 @@ export class Store extends BuiltInMachine implements Persistence {
     const { log, index } = state.keyspace;
     if (this.#isBusy) throw new TypeError('the store cannot be captured in the middle of a command');
     try {
-      state.seal(this.rules);
+      state.finishForCheckpoint(this.rules);
     } catch (thrown) {
       throw this.#fail(thrown);
     }
-    const [segments, { obsolete }] = [[...log.segments], state.keyspace];
+    const segments = [...log.segments];
+    const { obsolete } = state.keyspace;
     const replaced = this.#replaced;
     return {
       meta: state.encode(),
-      persist: async (write) => (await log.persist(segments, write), segments),
+      persist: async (write) => {
+        await log.persist(segments, write);
+        return segments;
+      },
       settle: async () => {
         if (!replaced.includes(index)) for (const old of replaced.splice(0)) await old.close();
         await index.flush(segments.at(-1)?.number ?? 0, obsolete);
@@ -273,7 +277,10 @@ export class Store extends BuiltInMachine implements Persistence {
     this.#becomeIdle();
   }
 
-  /** Applying the command again would apply parts of it twice, so only a restart from the last checkpoint is safe. */
+  /**
+   * Makes the store unusable after a command has failed halfway. Applying the command again would apply parts of it
+   * twice, so only a restart from the last checkpoint is safe.
+   */
   #fail(thrown: unknown): HyperSyncError {
     this.#becomeIdle();
     return (this.#unusable = errorFrom(thrown));
@@ -281,8 +288,8 @@ export class Store extends BuiltInMachine implements Persistence {
 }
 
 /**
- * Asserts that a command has left the revisions in order, given those from before it. Records and the usage that is
- * counted from them are not asserted on. They come from the disk, so an error in them is damage, which is repaired.
+ * Asserts that a command has left the revisions in order, given the revisions from before the command. Records and the
+ * usage counted from them are not checked. They come from the disk, so an error in them is damage that can be repaired.
  */
 function assertRevisions({ keyspace }: StoreState, before: number, compactedBefore: number): void {
   const { revision, compactRevision: compacted } = keyspace.state;

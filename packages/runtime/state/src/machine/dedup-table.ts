@@ -10,7 +10,7 @@ export type { OperationResult } from './dedup/session.ts';
 
 /** Returned by `indexOf` for an operation that the table would take for a new one, although it was decided. */
 export const EVICTED_EARLY = -1;
-/** Returned by `indexOf` unless the decisions come with sessions. A mechanism need not pass sessions on. */
+/** Returned by `indexOf` if decisions come without sessions. A mechanism need not pass sessions on. */
 export const UNTRACKED = -2;
 
 /**
@@ -26,7 +26,8 @@ export class DedupTable {
   #hasUntracked = false;
   /**
    * The latest time of use of any evicted session. Sessions restored from a snapshot have no known time and do not
-   * advance it. It is always finite, so the table vouches for an infinitely old operation only if it holds it.
+   * advance it. It starts finite, so an operation of unknown age (`-Infinity`) is recognized only if the table holds
+   * it.
    */
   evictedUntil = -Number.MAX_VALUE;
 

@@ -49,7 +49,8 @@ export class KeyValue implements StateMachine {
   }
 
   snapshot(): Uint8Array {
-    const [recent, entries] = [this.recentValues.latest, this.#sorted()];
+    const recent = this.recentValues.latest;
+    const entries = this.#sorted();
     const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, this.#mapBytes + 2 * RECENT_BYTES);
     writer.list(recent, (value) => writer.bytes(unpack(value)));
     writer.list(entries, ([key, value]) => {

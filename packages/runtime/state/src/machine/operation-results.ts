@@ -53,6 +53,7 @@ function wasLost(state: ReplicatedState, operation: OperationId): boolean {
   return !isRecognized(state, operation) && state.indexOf(operation.id, operation.sequence) !== UNTRACKED;
 }
 
+/** Creates HS-2058 for a retry of a write whose result is no longer known. */
 export function resultGone(): HyperSyncError {
   return outcomeError('The write was already decided and is not applied again, but its result is gone.');
 }

@@ -155,6 +155,7 @@ function keyed(descriptor: Descriptor, proposal: KeyedValue): Op {
   }
 }
 
+/** Converts a keyed proposal to a write of the built-in state. */
 export function writeOf({ key, value, expected }: KeyedValue): KeyWrite {
   const held = expected === undefined ? {} : { expected: expected === null ? null : bytesOf(expected) };
   return { key, value: value === null ? null : bytesOf(value), ...held };
@@ -203,6 +204,7 @@ function readRegisterSet(mutation: Uint8Array): Uint8Array | null {
     reader.end();
     return value;
   } catch {
+    // The reader works on memory alone, so any error means that this is a different mutation.
     return null;
   }
 }

@@ -5,8 +5,10 @@
  */
 import { AbiReader, type AbiWriter, type Decision } from '@hypersync/interface';
 
+/** One write of a packed entry. */
 export type PackedWrite = Pick<Decision, 'session' | 'sequence' | 'value'>;
 
+/** The session under which packed entries are proposed. */
 export const PACKED_SESSION = 0;
 /** Limit on the writes in one entry, which bounds the work that a Byzantine member can cause with it. */
 export const MAX_PACKED_WRITES = 1024;
@@ -30,6 +32,7 @@ export function unpackWrites({ session, value }: Pick<Decision, 'session' | 'val
     do writes.push({ session: reader.uint(), sequence: reader.uint(), value: reader.bytes() });
     while (!reader.atEnd && writes.length < MAX_PACKED_WRITES);
   } catch {
+    // The reader works on memory alone, so any error means that the entry is malformed.
     return null;
   }
   return reader.atEnd ? writes : null;

@@ -9,8 +9,10 @@ export const RECENT_BYTES = 1024 * 1024;
  */
 export type Packed = string;
 
+/** Copies bytes into a string. */
 export const pack = ({ buffer, byteOffset, length }: Uint8Array): Packed =>
   Buffer.from(buffer, byteOffset, length).toString('latin1');
+/** Copies a packed string into bytes. */
 export const unpack = (packed: Packed): Uint8Array => new Uint8Array(Buffer.from(packed, 'latin1'));
 
 /** The most recently decided values, oldest first: at least the last 256, or as many as fit into 1 MiB. */

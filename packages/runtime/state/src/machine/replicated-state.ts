@@ -13,6 +13,7 @@ const CHECKPOINTED_RESULT_BYTES = 8 * 1024 * 1024;
 
 type Applied = PackedWrite & Partial<Pick<Decision, 'proposer'>>;
 
+/** An entry of the mechanism's log, with the callbacks for applying it. */
 export interface LogEntry {
   readonly index: number;
   readonly proposer: NodeId;
@@ -32,7 +33,7 @@ export interface LogEntry {
  * packing.
  */
 export class ReplicatedState {
-  /** It changes only when a raised feature version converts the built-in state. */
+  /** The state machine. It is replaced only when a raised feature version converts the built-in state. */
   machine: StateMachine;
   #epoch = 0;
   #isPacking = false;
@@ -41,7 +42,10 @@ export class ReplicatedState {
   #logIndex = 0;
   /** How many writes of the next entry are done, because the state machine threw in the middle of it. */
   #entryOffset = 0;
-  /** The work on the next entry, once it has begun. It outlives a stop of the mechanism, which delivers it again. */
+  /**
+   * The work on the next entry, once it has begun. The work survives a stop of the mechanism, which then delivers the
+   * entry again.
+   */
   #entry: Work | null = null;
   #dedup = new DedupTable();
   #offers: OfferCollector | null = null;

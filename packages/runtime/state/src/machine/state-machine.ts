@@ -9,7 +9,7 @@ import { complete, type Work } from './work.ts';
  */
 export interface StateMachine {
   /** Applies a command and returns the result for the proposer, or null. The state machine may retain `command`. */
-  apply(command: Uint8Array, place: LogPosition): Uint8Array | null;
+  apply(command: Uint8Array, position: LogPosition): Uint8Array | null;
   /** Declares that `apply` never modifies or retains `command`, even in its result. The host then skips copying it. */
   readonly borrows?: true;
   /**
@@ -47,12 +47,15 @@ export interface StateMachine {
   restoreChunks?(chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
+/** A state machine that has opted in to streamed snapshots. */
 export type StreamingStateMachine = StateMachine & Required<Pick<StateMachine, 'snapshotChunks' | 'restoreChunks'>>;
 
+/** Whether a state machine implements both methods for streamed snapshots. */
 export function isStreaming(machine: StateMachine): machine is StreamingStateMachine {
   return machine.snapshotChunks !== undefined && machine.restoreChunks !== undefined;
 }
 
+/** Whether `BuiltInMachine.begin` has returned a result, as opposed to work that must still run. */
 export function isResult(begun: ReturnType<BuiltInMachine['begin']>): begun is Uint8Array | null {
   return begun === null || begun instanceof Uint8Array;
 }

@@ -23,6 +23,7 @@ export function encodeOffer(entries: readonly KeyedValues[], partBytes: number):
   });
 }
 
+/** Whether a decided value is a chunk of a state offer. */
 export function isOffer(value: Uint8Array): boolean {
   return Buffer.compare(value.subarray(0, OFFER.length), OFFER) === 0;
 }
@@ -40,7 +41,8 @@ export class OfferCollector {
     if (!isOffer(value)) return null;
     try {
       const reader = new AbiReader(value.subarray(OFFER.length), true);
-      const [parts, index] = [reader.uint(), reader.uint()];
+      const parts = reader.uint();
+      const index = reader.uint();
       const known = this.#offers.get(session) ?? [];
       if (index !== known.length || (index === 0 && this.#offers.size >= MAX_OFFERS)) return null;
       known.push(reader.rest());
@@ -51,6 +53,7 @@ export class OfferCollector {
       whole.end();
       return entries;
     } catch {
+      // A faulty member can propose a malformed offer. Every member ignores it alike.
       return null;
     }
   }

@@ -1,7 +1,7 @@
 /**
  * @file Counts the keys of a range without visiting them. The index knows how many keys any range has now. The count at
- * an earlier revision differs from that only by the keys that have been created or deleted since, and the summaries of
- * the index lead to those.
+ * an earlier revision differs only by the keys that have been created or deleted since, and the summaries of the
+ * index's blocks locate these keys.
  */
 import type { Work } from '../machine/work.ts';
 import type { IsolatedKeyspace } from '../kv/keyspace/isolated-keyspace.ts';

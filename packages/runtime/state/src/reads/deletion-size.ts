@@ -1,7 +1,7 @@
 /**
- * @file Every member holds the keys that one command deletes in memory. A command that did not fit would kill them all,
- * and again when they replay it, so it is refused before it is proposed. The check reads this member's copy, which may
- * lag, and its outcome is not part of the log.
+ * @file Checks that the keys which a command deletes fit into memory. Every member holds these keys while it applies
+ * the command. A command that is too large would kill all members, and again when they replay it, so it is refused
+ * before it is proposed. The check reads this member's copy, which may lag, and its outcome is not part of the log.
  */
 import { codes, formatSize, HyperSyncError } from '@hypersync/base';
 import type { DeleteRequest, KeyRequest, PutRequest, StoreCommand } from '@hypersync/kv-model';
@@ -12,7 +12,7 @@ import type { Store } from '../kv/store.ts';
 import type { Work } from '../machine/work.ts';
 import type { Pacer } from './pacer.ts';
 
-/** What a deleted key takes in addition to its length. */
+/** The memory that a deleted key takes in addition to its length. */
 const KEY_BYTES = 300;
 
 /** The member that has the least memory for deleted keys. */
@@ -25,8 +25,8 @@ interface DeletionBound {
 }
 
 /**
- * Checks the deletes in all branches of a command, and the leases to which it adds keys. Returns null if that is done,
- * or else a promise for its end.
+ * Checks the deletes in all branches of a command, and the leases to which it adds keys. Returns null if the check has
+ * finished at once, and otherwise a promise for its end.
  *
  * @throws HS-1008 if the keys would not fit.
  */
@@ -82,7 +82,10 @@ class DeletionSize {
     });
   }
 
-  /** The end of a lease cannot be refused. Its other keys are taken to be as long as this one. */
+  /**
+   * Checks a lease when a key is attached, because the end of a lease cannot be refused. The lease's other keys are
+   * assumed to be as long as this key.
+   */
   #checkLease({ key, lease }: PutRequest): void {
     const { keyspace, leases } = this.#state;
     const keys = typeof lease === 'number' ? (leases.find(lease)?.keys ?? 0) : 0;

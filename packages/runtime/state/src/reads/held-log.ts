@@ -48,7 +48,7 @@ export class HeldLog {
     this.keyspace.log.holds.close(this.#hold);
   }
 
-  /** Returns a sealed segment. */
+  /** Returns a closed segment. */
   segment(number: number): Segment | undefined {
     return this.keyspace.log.segment(number) ?? this.#hold.dropped.get(number);
   }

@@ -8,6 +8,7 @@ import type { StoredEntry } from './held-log.ts';
 import type { Pacer } from './pacer.ts';
 import type { StoreReader } from './store-reader.ts';
 
+/** What a watch takes from its node. */
 export interface KeyWatchDeps extends WatcherOptions {
   /** Throws if the node has ended or its epoch has no store. */
   readonly store: () => Store;
@@ -72,6 +73,7 @@ export class KeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
     return END;
   }
 
+  /** Starts the watch, or waits until a poll may find something. Returns false once the watch has ended. */
   async ready(): Promise<boolean> {
     const watcher = this.#watcher;
     try {
@@ -84,10 +86,12 @@ export class KeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
     return !this.#isEnded;
   }
 
+  /** Returns the next batch, or null if there is none yet. */
   poll(): Promise<KeyWatchBatch | null> {
     return this.#poll(this.#deps.sharesChanges ? readShared : readCopies).catch(this.#fail);
   }
 
+  /** Returns at once the queued changes that fit into `maxBytes`, or null if the caller has to poll instead. */
   takeSmall(maxBytes: number): KeyWatchBatch | null {
     if (this.#isEnded || this.#watcher === null || this.#startedAt !== null) return null;
     try {
@@ -101,6 +105,7 @@ export class KeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
     }
   }
 
+  /** Like `poll`, but returns records whose values can be read in parts. */
   pollEntries(reader: () => StoreReader): Promise<RecordBatch<StoredEntry> | null> {
     return this.#poll((watcher, keyspace) => watcher.nextRecords(keyspace, reader().follow)).catch(this.#fail);
   }

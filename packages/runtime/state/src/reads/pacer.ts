@@ -1,6 +1,6 @@
 /** The share of one turn of the event loop that all steps together may take. */
 const TURN_MS = 10;
-/** Also bounds what their callers do afterwards, which is not measured. */
+/** The most steps in one turn. This also bounds the work that callers do after their steps, which is not measured. */
 const TURN_STEPS = 512;
 
 /** Runs the short steps of many readers in order, and spreads them over turns so that the node stays responsive. */

@@ -2,9 +2,8 @@ import { endOfTurn } from '@hypersync/base/event-loop';
 import { Slice, type Work } from '../machine/work.ts';
 
 /**
- * Runs a node's queries. The first step of each runs at once, which is all that most need. The others share one slice
- * in each turn of the event loop and take turns in it, so that many long queries hold up neither the node nor a short
- * one.
+ * Runs a node's queries. The first step of each query runs at once, and most queries need no more. Longer queries take
+ * turns within one slice of each turn of the event loop, so that they hold up neither the node nor a short query.
  */
 export class QueryScheduler {
   /** Each function runs one step of a query, and returns whether that has ended. */

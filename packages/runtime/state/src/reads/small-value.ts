@@ -2,8 +2,8 @@ import type { Keyspace } from '../kv/keyspace/keyspace.ts';
 import { offsetOf, SEGMENT_SPAN, viewRecord, type Key, type RecordView } from '../kv/model/record.ts';
 
 /**
- * Returns in place the record that a key has at a revision. Returns null unless that is its latest one, and its value
- * is at most `maxValueBytes` long. The next read may overwrite it.
+ * Returns the record that a key has at a revision, without copying it. The next read may overwrite the record. Returns
+ * null unless it is the key's latest record and its value is at most `maxValueBytes` long.
  *
  * @throws HS-2024 if the record is corrupt.
  */

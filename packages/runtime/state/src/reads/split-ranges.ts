@@ -25,7 +25,10 @@ import { holdsWithoutKeys } from '../kv/commands/transaction.ts';
 /** Returns the number of keys that this node has in a range, up to a limit. It may be out of date. */
 export type CountKeys = (range: KeyRange, limit: number) => number;
 
-/** Each comparison that needs branches triples its transaction, so more of them exceed the limit on operations. */
+/**
+ * The most comparisons that may need branches. Each triples its transaction, so more would exceed the limit on
+ * operations.
+ */
 const MAX_BRANCHING = 4;
 
 /** Whether any range of a request skips reserved keys. */
@@ -36,7 +39,10 @@ export function skipsReserved(request: KeyRequest): boolean {
   return compare.some((one) => aroundReserved(one) !== null) || [...success, ...failure].some(skipsReserved);
 }
 
-/** @throws HS-1008 if the result has too many operations. */
+/**
+ * Returns a request with the same effect whose ranges contain no reserved keys.
+ * @throws HS-1008 if the result has too many operations.
+ */
 export function splitRanges(request: KeyRequest, count: CountKeys): KeyRequest {
   const command = split(request, count);
   try {

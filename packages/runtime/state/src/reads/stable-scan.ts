@@ -150,16 +150,16 @@ class UndoneChanges {
   *catchUp(): Scan {
     const { log } = this.#log.keyspace;
     for (;;) {
-      const sealed = this.#log.segment(this.#segment);
+      const closed = this.#log.segment(this.#segment);
       const end = log.end;
       const meter = new StepMeter();
-      for (const record of log.records(this.#segment, this.#offset, sealed)) {
+      for (const record of log.records(this.#segment, this.#offset, closed)) {
         this.#note(record);
         this.#offset = (record.locator % SEGMENT_SPAN) + record.length;
         if (meter.isFullAfter()) yield NONE;
       }
-      if (sealed === undefined && log.end === end) return;
-      if (sealed === undefined) continue;
+      if (closed === undefined && log.end === end) return;
+      if (closed === undefined) continue;
       this.#segment++;
       this.#offset = 0;
       yield NONE;

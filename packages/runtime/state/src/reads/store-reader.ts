@@ -8,9 +8,9 @@ import type { Pacer } from './pacer.ts';
 import { countRange, scanRange, type Scan } from './stable-scan.ts';
 
 /**
- * A long read from this node's copy of the store. A scan finds the locators of entries, and their values can then be
- * read in parts. No compaction affects it: the node keeps the segments that it needs on disk until it is closed. It
- * checks no permissions. Scans and reads must be done within `step`.
+ * A long read from this node's copy of the store. A scan finds the locators of entries, whose values can then be read
+ * in parts. Compaction does not affect the reader, because the node keeps the needed segments on disk until the reader
+ * is closed. The reader checks no permissions. Scans and reads must be done within `step`.
  */
 export class StoreReader {
   /** The store's revision when the reader was opened. */

@@ -17,6 +17,7 @@ const MAX_BYTES = 1024 * 1024 * 1024;
  */
 const PART_BYTES = 192 * 1024;
 
+/** What `writeCheckpoint` needs to know about the log. */
 export interface CheckpointTask extends LogOptions {
   readonly memtable: Memtable;
   /** The number of the first log segment after the checkpoint. */

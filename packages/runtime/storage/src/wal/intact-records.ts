@@ -10,11 +10,14 @@ import { Memtable } from './memtable.ts';
 import { readSectors, readTrailer } from './recover.ts';
 import { readGroup } from './write-group.ts';
 
-/** @internal */
+/**
+ * The data that can be salvaged from a damaged log.
+ * @internal
+ */
 export interface IntactRecords {
   /**
-   * The contents before the first damaged or missing record. They are empty if the damage is in the checkpoint, or in a
-   * record whose effects that may partly include.
+   * The contents before the first damaged or missing record. They are empty if the checkpoint is damaged, or if the
+   * checkpoint may include some effects of the damaged record.
    */
   readonly image: DurableImage;
   /** The last change to each key by the other intact records: its value, or null if it was deleted. */
@@ -25,6 +28,8 @@ type LogRecord = Extract<Found, { what: 'record' }> & { readonly start: number }
 type FileName = Pick<FileHead, 'kind' | 'number'>;
 
 /**
+ * Reads all intact records of the log in a directory.
+ *
  * @throws HS-2025 if a file has a newer format.
  * @throws HS-2027 on an I/O error.
  * @internal
@@ -125,8 +130,9 @@ function recordsIn(bytes: Buffer, saltAt: (offset: number) => number): LogRecord
 }
 
 /**
- * The checksum of a record's content has no salt, so records can be found without one, and reveal it. The last of them
- * decides, because a value in a damaged record could imitate an earlier one.
+ * Recovers the salt of a file whose header is damaged. The checksum of a record's content is unsalted, so a record can
+ * be found without the salt, and its header then reveals the salt. The last record decides, because a value inside a
+ * damaged record could imitate an earlier record.
  */
 function recoverSalt(bytes: Buffer): number {
   const last = recordsIn(bytes, (at) => saltOf(bytes, at)).at(-1);

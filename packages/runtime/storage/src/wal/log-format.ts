@@ -17,6 +17,7 @@ import { frame, readRecord, SECTOR } from '../record.ts';
  */
 export type FileKind = 'log' | 'image';
 
+/** The decoded header sector of a segment or checkpoint. */
 export interface FileHead {
   readonly kind: FileKind;
   readonly number: number;
@@ -31,9 +32,11 @@ export interface FileHead {
 /** The format version. There has been only one. */
 const FORMAT = 1;
 
+/** Returns the name of a segment or checkpoint, such as `0000000001.log`. */
 export const fileName = ({ kind, number }: Pick<FileHead, 'kind' | 'number'>): string =>
   `${String(number).padStart(10, '0')}.${kind}`;
 
+/** Parses the name of a segment or checkpoint. Returns null for any other name. */
 export function parseFileName(name: string): Pick<FileHead, 'kind' | 'number'> | null {
   const [, digits, kind] = /^(\d{10,})\.(log|image)$/.exec(name) ?? [];
   return digits === undefined ? null : { kind: kind as FileKind, number: Number(digits) };
@@ -59,6 +62,7 @@ export function readHead(bytes: Buffer): { readonly format: number | null; reado
   const kind = /^hypersync (log|image)$/.exec(reader.text())?.[1] as FileKind | undefined;
   const format = reader.uint();
   if (kind === undefined || format !== FORMAT) return { format, head: null };
-  const [number, salt] = [reader.uint(), reader.uint()];
+  const number = reader.uint();
+  const salt = reader.uint();
   return { format, head: { kind, number, salt, prepared: reader.uint() } };
 }

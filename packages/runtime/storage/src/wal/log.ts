@@ -113,12 +113,17 @@ export class Log {
 
   /** Resolves to the next segment once it is preallocated, or to null if it is not. */
   async spare(): Promise<Segment | null> {
+    return this.#settledSpare();
+  }
+
+  async #settledSpare(): Promise<Open | null> {
+    // A failed preallocation loses nothing. `#ensureSpare` tries again, and reports the error if it lasts.
     return (await this.#spare?.catch(() => null)) ?? null;
   }
 
   /** Starts to preallocate the next segment afresh. No other call may be in progress, but one may follow at once. */
   replaceSpare(): Promise<Segment> {
-    const old = this.#spare?.catch(() => null);
+    const old = this.#settledSpare();
     const number = this.#active.number + 1;
     const replace = async (): Promise<Open> => {
       await (await old)?.file.close();
@@ -130,13 +135,13 @@ export class Log {
 
   async #ensureSpare(): Promise<Open> {
     // If preallocation failed earlier, try again: disk space may have been freed.
-    const spare = await this.#spare?.catch(() => null);
+    const spare = await this.#settledSpare();
     return spare ?? (this.#spare = prepareSegment(this.#options, this.#active.number + 1));
   }
 
   async close(): Promise<void> {
     await this.#active.file.close();
-    const spare = await this.#spare?.catch(() => null);
+    const spare = await this.#settledSpare();
     await spare?.file.close();
   }
 }

@@ -2,7 +2,7 @@ import { freeBuffer } from '@hypersync/base/buffer-memory';
 import type { DurableImage } from '@hypersync/interface';
 import { readGroup, type WriteGroup } from './write-group.ts';
 
-/** A group with a value of this size has few values, and any of them could keep much garbage alive. */
+/** From this size on, values are copied out of their group, so that a small value cannot keep a large buffer alive. */
 const LARGE_VALUE_BYTES = 32 * 1024;
 
 /** A value's range within a shared buffer. One buffer per value would cost more than the rest of a write. */
@@ -65,7 +65,8 @@ export class Memtable {
    */
   #runOf({ content, writes }: WriteGroup): Run | null {
     let first: string | null = null;
-    let [last, bytes] = ['', 0];
+    let last = '';
+    let bytes = 0;
     for (const write of writes) {
       if (write.op !== 'put' || write.key <= last || this.#index.has(write.key)) return null;
       first ??= write.key;

@@ -82,7 +82,7 @@ async function openLog(
     await damaged.write(bytes, offset);
     await damaged.close();
   }
-  for (const name of recovered.leftovers) await files.remove(join(directory, name));
+  for (const name of recovered.obsoleteFiles) await files.remove(join(directory, name));
   onRecovery?.(recovered.report);
   return new LogDisk(
     { ...options, beforeWrite, afterWrite },
@@ -198,6 +198,7 @@ class LogDisk implements Disk {
 
   #betweenFlushes<T>(task: () => Promise<T>): Promise<T> {
     const done = this.#flushing.then(task);
+    // The caller gets the error through `done`. The queue only has to continue.
     this.#flushing = done.catch(() => {});
     return done;
   }
@@ -211,8 +212,9 @@ class LogDisk implements Disk {
   }
 
   /**
-   * Continues in a new segment and writes a checkpoint. Until that is durable the log cannot be recovered, so this is
-   * only for one that is damaged already. A failure leaves the disk in use, since its memory is all that is intact.
+   * Continues in a new segment and writes a checkpoint. The log cannot be recovered until the checkpoint is durable, so
+   * this is only for a log that is already damaged. After a failure the disk stays in use, because the memtable is then
+   * the only intact copy.
    */
   async #rewrite(): Promise<void> {
     await this.#replaceSpare();
@@ -221,6 +223,7 @@ class LogDisk implements Disk {
       this.#requireUsable();
       await this.#log.next();
       const checkpoint = this.#writeCheckpoint();
+      // The caller gets the error through `writing`.
       this.#checkpointing = checkpoint.catch(() => {}).then(() => void (this.#checkpointing = null));
       return { writing: checkpoint };
     });
@@ -241,7 +244,8 @@ class LogDisk implements Disk {
     try {
       if (this.#log.full) await this.#nextSegment();
       if (this.#failure !== null) throw this.#failure;
-      const { syncTokens, newest } = { syncTokens: this.#syncTokens, newest: this.#newest };
+      const syncTokens = this.#syncTokens;
+      const newest = this.#newest;
       const group = this.#builder.take();
       this.#syncTokens = [];
       await this.#options.beforeWrite?.();

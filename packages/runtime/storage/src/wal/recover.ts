@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { hasSystemCode } from '@hypersync/base/system-error';
 import { AbiReader } from '@hypersync/interface';
 import type { LogFiles } from '../log-files.ts';
 import { hasHeader, readRecord, SECTOR } from '../record.ts';
@@ -38,6 +39,7 @@ export interface Repair {
   readonly bytes: Uint8Array;
 }
 
+/** The state in which recovery has found a log, and what must be done before it takes new records. */
 export interface Recovered {
   /** The checkpoint that the log continues, if any. */
   readonly image: Image | null;
@@ -51,7 +53,7 @@ export interface Recovered {
   readonly sequence: number;
   readonly repairs: readonly Repair[];
   /** The names of files that a crash left unfinished or not yet removed. */
-  readonly leftovers: readonly string[];
+  readonly obsoleteFiles: readonly string[];
   readonly report: Recovery;
 }
 
@@ -87,7 +89,7 @@ export async function recover(files: LogFiles, directory: string, memtable: Memt
   const start = newest === undefined ? null : readCheckpoint(await open('image', newest), memtable);
   const replay = new Replay(memtable, start?.image.after ?? 0);
   const last = lastNumberOf('log', names) ?? (newest === undefined ? 0 : base);
-  const leftovers = names.filter((name) => name.endsWith('.new') || (parseFileName(name)?.number ?? base) < base);
+  const obsoleteFiles = names.filter((name) => name.endsWith('.new') || (parseFileName(name)?.number ?? base) < base);
   let discarded: Pick<Recovery, 'discarded'> = {};
   for (let number = base; number <= last; number++) {
     const file = await open('log', number).catch((thrown: unknown) => {
@@ -96,12 +98,12 @@ export async function recover(files: LogFiles, directory: string, memtable: Memt
     });
     if (file !== null) replay.read(file);
     else {
-      leftovers.push(fileName({ kind: 'log', number }));
-      discarded = { discarded: join(directory, leftovers.at(-1)!) };
+      obsoleteFiles.push(fileName({ kind: 'log', number }));
+      discarded = { discarded: join(directory, obsoleteFiles.at(-1)!) };
     }
   }
   const { report, ...result } = replay.result(directory, start?.covers ?? 0);
-  return { ...result, image: start?.image ?? null, leftovers, report: { ...report, ...discarded } };
+  return { ...result, image: start?.image ?? null, obsoleteFiles, report: { ...report, ...discarded } };
 }
 
 /**
@@ -168,7 +170,7 @@ class Replay {
     }
   }
 
-  result(directory: string, covers: number): Omit<Recovered, 'leftovers' | 'image'> {
+  result(directory: string, covers: number): Omit<Recovered, 'obsoleteFiles' | 'image'> {
     const end = this.#end;
     const records = this.#sequence - this.#after;
     if (end === null) {
@@ -235,7 +237,7 @@ export async function readSectors(
   path: string,
 ): Promise<{ readonly bytes: Buffer; readonly size: number; readonly head: FileHead | null }> {
   const read = await files.read(path, MAX_FILE_BYTES).catch((thrown: unknown) => {
-    if ((thrown as { code?: unknown }).code === 'ENOENT') throw corruptionError(path, 0, 'the file is missing');
+    if (hasSystemCode(thrown, 'ENOENT')) throw corruptionError(path, 0, 'the file is missing');
     throw thrown;
   });
   // A write past the preallocated end may have left a partial sector, so pad to whole sectors.

@@ -3,7 +3,7 @@ import { AbiReader, AbiWriter, type StoreOp } from '@hypersync/interface';
 
 /** Limit on buffered writes. It equals the most that one step can produce; more means that the disk is far too slow. */
 const MAX_CONTENT = MAX_REPLY_BYTES;
-/** Covers the type and the lengths of a write. */
+/** An upper bound on the bytes that the type and the lengths of one write take. */
 const FRAMING_BYTES = 12;
 
 /**

@@ -24,6 +24,7 @@ export interface CallTarget {
   dispatch(operation: number, bytes: Uint8Array): (writer: AbiWriter) => void;
 }
 
+/** One call into a build. */
 export interface Call {
   readonly operation: Operation;
   readonly encode?: (writer: AbiWriter) => void;
@@ -35,6 +36,7 @@ const MAX_CALL_BYTES = 64 * 1024 * 1024;
 
 /** One build of a plugin. Every call takes the code path of a real request, including its encoding. */
 export class Build {
+  /** Whether the plugin can import and export its state. */
   readonly descriptor: Descriptor;
   readonly hasHeritage: boolean;
   /** How a finding names the build, such as `the previous build`. */

@@ -22,7 +22,7 @@ interface Pending extends Expectation {
   readonly session: number;
   member: Member;
   attempts: number;
-  /** What the last attempt has led to. */
+  /** What became of the last attempt, as a phrase for the finding. */
   state: string;
 }
 
@@ -35,18 +35,26 @@ const FIRST_RETRY: Micros = 10_000;
 /** The delay doubles with each attempt, so this many take almost three hours of simulated time. */
 const MAX_ATTEMPTS = 20;
 
+/** Returns a request that proposes an operation. */
 export function proposal(op: Op): Ask {
   return (ticket, session) => ({ t: 'propose', ticket, op, session, sequence: 1 });
 }
 
+/** Returns a request that reads a key. */
 export function reading(key: string, level: ReadLevel): Ask {
   return (ticket) => ({ t: 'read', ticket, level, key });
 }
 
-/** Only a request that changes the state has a session. */
+/** Returns a request to the mechanism's own state. Only a request that changes the state has a session. */
 export function stateRequest(request: StateRequest): Ask {
   const changes = request.type === 'delete' || request.type === 'import' || request.type === 'call';
-  return (ticket, session) => ({ t: 'request', ticket, request, session: changes ? session : 0, sequence: +changes });
+  return (ticket, session) => ({
+    t: 'request',
+    ticket,
+    request,
+    session: changes ? session : 0,
+    sequence: changes ? 1 : 0,
+  });
 }
 
 /** Sends requests to a cluster, and retries them as a host would. */

@@ -20,7 +20,10 @@ const STEP_TIME: Micros = 50;
 const MAX_STEPS = 20_000;
 const MAX_WAIT: Micros = 24 * 3600 * 1e6;
 const SIGNATURE = new Uint8Array(64).fill(1);
-/** The words with which `describeMessage` reports bytes that it cannot decode. */
+/**
+ * The words with which `describeMessage` reports bytes that it cannot decode. The released interface gives only text,
+ * so the check has to match it.
+ */
 const UNREADABLE = /\b(?:malformed|unknown|invalid|undecodable)\b/i;
 
 /** Members on simulated time, with a driver, disk and network that have no faults. All signatures are valid. */
@@ -32,7 +35,7 @@ export class Cluster {
   readonly #ready = new Set<Member>();
   readonly #requests = new Map<Ticket, { readonly member: Member; readonly resolve: (outcome: Outcome) => void }>();
   #timers: { readonly at: Micros; readonly fire: () => void }[] = [];
-  /** For each build and size of message, whether the build could describe the first that it sent. */
+  /** For each build and message size, whether the build could describe the first such message that it sent. */
   readonly #described = new Map<Member['build'], Map<number, boolean>>();
   #tickets = 0;
   #seeds = 0;
@@ -83,8 +86,9 @@ export class Cluster {
   }
 
   /**
-   * Runs the members until nothing is missing.
-   * @param missing Returns the finding for the case that the members get no further, or null to end the wait.
+   * Runs the members until a condition holds.
+   * @param missing Returns null once the condition holds. Until then, it returns the finding to report if the members
+   * get no further.
    */
   runUntil(missing: () => string | null): void {
     const end = this.now + MAX_WAIT;
@@ -145,7 +149,8 @@ export class Cluster {
     if (other !== undefined && UNREADABLE.test(other.describe(bytes))) {
       const description = sender.build.describe(bytes);
       const message = JSON.stringify(description.slice(0, 80));
-      // A build's word proves nothing if it calls its own messages unreadable too, and the sender does likewise.
+      // Some builds describe every message as unreadable. The description counts only if the sender can read this
+      // message, or the receiver can read its own.
       const own = [...(this.#described.get(other)?.values() ?? [])];
       if (!UNREADABLE.test(description) || (own.length > 0 && own.every(Boolean)))
         throw new CheckFailure(

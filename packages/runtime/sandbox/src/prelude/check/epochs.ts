@@ -17,6 +17,7 @@ export function needsHeritage({ guarantee, capabilities: { stop, snapshot, keyed
   return stop !== 'none' || snapshot === 'state' || keyed !== undefined;
 }
 
+/** Whether the next epoch can continue on the members' own storage. */
 export function canContinue({ plan }: Cluster, { capabilities }: Descriptor): boolean {
   return capabilities.continues !== undefined && (plan.featureVersion ?? 1) >= MECHANISM_FEATURES.absentMembers;
 }

@@ -129,6 +129,7 @@ export class Member {
   }
 }
 
+/** Describes an input for a finding. */
 export function inputText(input: Input): string {
   if (input.t === 'message') return `a message from "${input.from}"`;
   if (input.t === 'request')

@@ -14,6 +14,7 @@ import { holds, strongestLevel, takesRequests, Values, type Workload } from './w
 
 type JsonObject = Readonly<Record<string, Json>>;
 
+/** Sends a member every kind of read and request that its build declares, and checks the answers. */
 export function sendRequests(workload: Workload, member: Member): void {
   const { client, cluster } = workload;
   const { reads, operations, guarantee } = member.build.descriptor;

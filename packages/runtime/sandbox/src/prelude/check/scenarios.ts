@@ -44,7 +44,10 @@ function hasRoom(scenario: () => void): boolean {
   }
 }
 
-/** Only gets the code that orders writes compiled. The mechanism is in use already, so nothing here is a finding. */
+/**
+ * Runs writes so that V8 compiles the code that orders them. The mechanism is already in use, so a failure is not
+ * reported.
+ */
 export function warmUp(build: Build, init: MechanismInit): void {
   if (build.descriptor.guarantee !== 'total-order') return;
   const installation = { build, config: init.config };

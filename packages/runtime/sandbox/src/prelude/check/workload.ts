@@ -41,6 +41,7 @@ export abstract class Workload {
   }
 }
 
+/** Returns the workload that suits a mechanism's guarantee. */
 export function workloadOf(cluster: Cluster, { guarantee }: Descriptor): Workload {
   if (guarantee === 'total-order') return new OrderedLog(cluster);
   return guarantee === 'approximate' ? new Points(cluster) : new Values(cluster);
@@ -64,7 +65,10 @@ export function holds(bytes: Uint8Array, value: Uint8Array): boolean {
   return offset >= 0 && value.every((byte, i) => bytes[offset + i] === byte);
 }
 
-/** The number of proposals with which the first round gets the code of every role compiled, and how many overlap. */
+/**
+ * The number of proposals in the first round, which gets the code of every role compiled, and how many of them are in
+ * flight at once.
+ */
 const WARM_UP_PROPOSALS = 32;
 const IN_FLIGHT = 8;
 

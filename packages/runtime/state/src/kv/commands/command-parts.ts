@@ -7,12 +7,15 @@ import { Refusal } from '../model/refusal.ts';
 
 /** The size of a part. With its header, it fits into one proposal. */
 export const PART_BYTES = LIMITS.proposalBytes - 1024;
-/** The most parts of one command. That leaves room for the encoding around the largest keys and values. */
+/** The most parts of one command. The limit leaves room for the encoding around the largest keys and values. */
 export const MAX_PARTS = 16;
-/** The unused parts that are remembered for each member. A further one replaces the oldest. */
+/** The most unused parts that are remembered for each member. A further part replaces the oldest. */
 export const REMEMBERED_PARTS = 256;
 
-/** This key space is never active, so its records hide no key, and cleaning discards them. */
+/**
+ * The fields of a record that holds a part. Key space 0 is never active, so the record hides no key, and cleaning
+ * discards it.
+ */
 const PART_RECORD = {
   kind: 'staged',
   space: 0,
@@ -24,12 +27,13 @@ const PART_RECORD = {
   previous: 0,
 } as const;
 
+/** Returns the SHA-256 with which a `join` command identifies the command that its parts encode. */
 export const digestOfCommand = (encoded: Uint8Array): Buffer => createHash('sha256').update(encoded).digest();
 
 /**
  * The parts of commands that are too large for one proposal, from feature version 3 on. A member proposes the parts,
- * and then a command that joins them. They are records of the log, so the parts of a member that has crashed need no
- * timeout.
+ * and then a command that joins them. Parts are stored as records of the log, so cleaning discards those of a member
+ * that has crashed, and no timeout is needed.
  */
 export class CommandParts {
   readonly #unused = new Map<NodeId, readonly Locator[]>();

@@ -42,9 +42,13 @@ export type InternalCommand =
   /** Carries out the put, delete or transaction that these parts encode. `digest` is its SHA-256. */
   | { readonly type: 'join'; readonly parts: readonly Locator[]; readonly digest: Uint8Array };
 
+/** Any command in the log, with the client on whose behalf it was proposed. */
 export type Command = (StoreCommand | InternalCommand) & { readonly actor?: LeaseActor | undefined };
 
-/** It is invalid UTF-8, differs from the marks of `encodeWrite`, and is unlikely to be proposed by accident. */
+/**
+ * The prefix of every command. It is invalid UTF-8, differs from the marks of `encodeWrite`, and is unlikely to be
+ * proposed by accident.
+ */
 const MARK = Uint8Array.of(0xfa, 0x68, 0x73, 0x6b, 0x76, 0x02);
 
 const TYPES = [
@@ -104,6 +108,7 @@ export const MAX_RENEWALS = 1024;
 /** Takes the place of the target of a comparison that has a wide operand. */
 const WIDE_LEASE_TARGET = COMPARISON_TARGETS.length;
 
+/** Whether a command is one that only a node proposes. */
 export function isInternal(command: Command): command is InternalCommand {
   return INTERNAL_TYPES.has(command.type);
 }
@@ -130,6 +135,7 @@ export function commandAt(featureVersion: number, request: StoreCommand, actor: 
   return request;
 }
 
+/** Whether a decided value starts like a store command. */
 export function isCommand(bytes: Uint8Array): boolean {
   for (let i = 0; i < MARK.length; i++) if (bytes[i] !== MARK[i]) return false;
   return true;
@@ -143,7 +149,7 @@ export function isSlice(bytes: Uint8Array): boolean {
 
 const scratch = new AbiWriter(Number.MAX_SAFE_INTEGER);
 
-/** A small result is in the Node.js buffer pool, so copy it before keeping it for long. */
+/** Encodes a command. A small result is in the Node.js buffer pool, so copy it before keeping it for long. */
 export function encodeCommand(command: Command): Uint8Array {
   scratch.reset();
   scratch.raw(MARK);
@@ -153,8 +159,8 @@ export function encodeCommand(command: Command): Uint8Array {
 }
 
 /**
- * Decodes a value for which `isCommand` holds, into views. Returns null unless it is a valid command at the feature
- * version.
+ * Decodes a value for which `isCommand` holds. Keys and values are views of `bytes`. Returns null unless the value is a
+ * valid command at the feature version.
  */
 export function decodeCommand(bytes: Uint8Array, featureVersion = Number.POSITIVE_INFINITY): Command | null {
   try {
@@ -167,6 +173,7 @@ export function decodeCommand(bytes: Uint8Array, featureVersion = Number.POSITIV
     const decoded = actor === undefined ? command : { ...command, actor };
     return isAllowedAt(featureVersion, decoded) ? decoded : null;
   } catch {
+    // Decoding and checking depend only on the bytes, so every member refuses the same commands.
     return null;
   }
 }

@@ -8,7 +8,7 @@ import { Refusal } from '../model/refusal.ts';
 import { StepMeter, visitRange, type ReadScope } from '../keyspace/scans.ts';
 import { maxKeysAt } from '../model/settings.ts';
 
-/** The keys that are held between finding and deleting them. */
+/** The most keys that are held in memory between finding and deleting them. */
 const BATCH_KEYS = 1024;
 
 const RESERVED_BOUNDS = boundsOf(RESERVED_KEYS);
@@ -24,7 +24,10 @@ export interface PlannedDelete {
   readonly firstBatch: readonly Key[];
 }
 
-/** @throws Refusal if one request may not cover this many keys. */
+/**
+ * Checks the number of keys that a request deletes or compares.
+ * @throws Refusal if one request may not cover this many keys.
+ */
 export function checkKeyCount(keys: number, featureVersion: number): void {
   const most = maxKeysAt(featureVersion);
   if (keys > most) throw new Refusal('too-many-keys', hasFeature(featureVersion, 'etcdLimits') ? most : 0);

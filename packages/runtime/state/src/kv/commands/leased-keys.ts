@@ -8,7 +8,10 @@ import type { Lease } from '../leases/leases.ts';
 import { bytesOfKey, type Key } from '../model/record.ts';
 import { Refusal } from '../model/refusal.ts';
 
-/** @throws Refusal if the lease has a key outside the ranges. */
+/**
+ * Checks that all keys of a lease are within the ranges.
+ * @throws Refusal if one is not.
+ */
 export function* requireKeysWithin(keyspace: IsolatedKeyspace, { id }: Lease, ranges: readonly KeyRange[]): Work {
   let isWithin = true;
   yield* visitLeased(keyspace, id, (key) => {

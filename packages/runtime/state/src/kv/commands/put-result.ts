@@ -8,6 +8,7 @@ const ZERO = '0'.charCodeAt(0);
 /** What follows the revision. */
 const SUFFIX = new TextEncoder().encode(',{"type":"put"}]');
 
+/** Encodes the result of a put at this revision. */
 export function encodePlainPut(revision: number): Uint8Array {
   const digits = String(revision);
   const encoded = new Uint8Array(1 + digits.length + SUFFIX.length);

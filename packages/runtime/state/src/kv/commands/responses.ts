@@ -114,6 +114,7 @@ function* entriesAt({ keyspace, meter }: Source, locators: readonly Locator[], k
   return entries;
 }
 
+/** Creates HS-2058 for a command that was decided, but whose result is no longer available. */
 export function resultLost(): HyperSyncError {
   const message = 'The request was decided, but its result is no longer known.';
   return new HyperSyncError(codes.writeOutcomeUnknown, message, { details: { retryable: false } });

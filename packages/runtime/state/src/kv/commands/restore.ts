@@ -63,6 +63,7 @@ export class Restore {
     try {
       decoded = decodeSavedEntries(concatBytes([this.#partial, bytes]), maxEntryBytes);
     } catch {
+      // Decoding depends only on the bytes, so every member refuses the same chunk.
       throw new Refusal('restore-invalid', this.offset);
     }
     // Release 0.2.0 fails to decode such an entry, and so stages none of the chunk.
@@ -103,7 +104,7 @@ export class Restore {
 
   /** Gives each saved lease the store ID of the live lease with its etcd ID, or one that no other lease has. */
   *#alignStoreIds(keyspace: Keyspace, live: LeaseTable): Work {
-    const placeOf = (etcdId: bigint): number | undefined => {
+    const storeIdFor = (etcdId: bigint): number | undefined => {
       const same = placeLease(etcdId, (id) => live.etcdIdOf(id));
       if (same !== undefined && live.find(same) !== undefined) return same;
       return placeLease(etcdId, (id) => live.etcdIdOf(id) ?? this.leases.etcdIdOf(id));
@@ -113,7 +114,7 @@ export class Restore {
       const saved = [...this.leases.values()];
       for (const lease of saved) {
         const etcdId = BigInt(lease.wideId ?? lease.id);
-        const id = placeOf(etcdId);
+        const id = storeIdFor(etcdId);
         if (id !== undefined && this.leases.find(id) === undefined)
           yield* this.#moveLease(keyspace, lease, id, wideIdFor(etcdId, id));
         yield;
@@ -121,7 +122,7 @@ export class Restore {
     }
   }
 
-  /** Moves each saved lease to another ID if a live lease of another owner, or with another wide ID, has its own. */
+  /** Gives a saved lease a different ID if its ID belongs to a live lease with a different owner or wide ID. */
   *#separateOwners(keyspace: Keyspace, live: LeaseTable): Work {
     const isForeign = (id: number, owner: string): boolean => (live.find(id)?.owner ?? owner) !== owner;
     const collides = ({ id, wideId, owner }: Lease): boolean =>
@@ -153,7 +154,10 @@ export class Restore {
     this.leases.add({ ...lease, id, wideId });
   }
 
-  /** Stages the live records of key backups over the saved ones, because a restore does not change those files. */
+  /**
+   * Stages the current records of key backups in place of the saved records, because a restore does not change the
+   * backup files that they describe.
+   */
   *#keepKeyBackupRecords(keyspace: IsolatedKeyspace, featureVersion: number): Work {
     const locators: Locator[] = [];
     const bounds = boundsOf(KEY_BACKUP_RECORDS);

@@ -46,7 +46,10 @@ export class Transaction {
   #deletions: Deletions | null = null;
   /** The number of keys that each lease will gain. Null until the first, because most commands have no lease. */
   #attached: Map<number, number> | null = null;
-  /** The number of keys that each lease has gained or lost. The leases are updated last, so that no reader sees it. */
+  /**
+   * The number of keys that each lease has gained or lost. The leases are updated last, so that no reader sees a
+   * partial count.
+   */
   #gained: Map<number, number> | null = null;
   #growth = 0;
   #compared = 0;

@@ -1,8 +1,8 @@
 import type { Block, BlockRef } from './index-block.ts';
 
 /**
- * A full cache admits one in this many leaves. Frequently read ones soon get in, and the buffers of the others die
- * young, which is much cheaper for the garbage collector.
+ * A full cache admits one in this many leaves. A leaf that is read often soon gets in. The buffers of the other leaves
+ * are short-lived, which is much cheaper for the garbage collector.
  */
 const ADMISSION_INTERVAL = 32;
 

@@ -1,5 +1,6 @@
 import { Worker } from 'node:worker_threads';
 
+/** The mode of SQLite's `wal_checkpoint`. `TRUNCATE` also returns the log's disk space. */
 export type CheckpointMode = 'PASSIVE' | 'TRUNCATE';
 
 interface CheckpointerData {

@@ -37,8 +37,10 @@ export interface BlockRef {
   readonly newestCreate: number;
 }
 
+/** The summary of the keys in and below a block. */
 export type BlockSummary = Omit<BlockRef, 'id' | 'checksum'>;
 
+/** Whether a subtree holds a key that was deleted before a revision. */
 export const hasDeleteBefore = ({ oldestDelete }: BlockSummary, revision: number): boolean =>
   oldestDelete !== 0 && oldestDelete < revision;
 

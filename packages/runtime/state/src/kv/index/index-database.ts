@@ -12,6 +12,7 @@ import { isResourceError } from './sqlite-codes.ts';
 /** Reports that the index is damaged, and returns the error to throw. */
 export type ReportDamage = (what: string) => HyperSyncError;
 
+/** The tables of the file. All have the same two columns. */
 const TABLES = ['blocks', 'root', 'segments'] as const;
 export type Table = (typeof TABLES)[number];
 
@@ -23,7 +24,10 @@ const definitionOf = (table: Table): string => `CREATE TABLE ${table} (id INTEGE
 /** How long a connection waits for the lock of another one. */
 const BUSY_TIMEOUT_MS = 10_000;
 
-/** The thread takes about 10 MiB, and 50 ms of CPU time to start. A busy node keeps it from one batch to the next. */
+/**
+ * How long an idle checkpoint thread is kept. The thread takes about 10 MiB, and 50 ms of CPU time to start, so a busy
+ * node keeps it from one batch to the next.
+ */
 const CHECKPOINTER_IDLE_MS = 20_000;
 
 const JOURNAL_BYTES = 64 * 1024 * 1024;
@@ -35,7 +39,7 @@ const settings = (cacheBytes: number): string => `
   PRAGMA journal_size_limit = ${JOURNAL_BYTES};
   PRAGMA cache_size = -${cacheBytes >> 10};`;
 
-/** These take effect only before anything else has been written. */
+/** The settings of the file's layout. They take effect only before anything else has been written. */
 const LAYOUT = 'PRAGMA page_size = 4096; PRAGMA auto_vacuum = FULL;';
 
 /**
@@ -79,7 +83,7 @@ export class IndexDatabase {
     return inodeOf(path) === undefined ? null : new IndexDatabase(path, 'rw', damaged).#configure(settings(cacheBytes));
   }
 
-  /** Deletes the files. The database goes first, because SQLite ignores a log without one. */
+  /** Deletes the files. The database is deleted first, because SQLite ignores a write-ahead log without a database. */
   static remove(path: string): void {
     if (path === ':memory:') return;
     try {
@@ -90,8 +94,8 @@ export class IndexDatabase {
   }
 
   /**
-   * Returns whether the file has exactly these tables. It is false for one whose creation was interrupted, and for one
-   * that release 0.2.0 has opened. That release adds its own tables, finds them empty, and rebuilds the file.
+   * Returns whether the file has exactly the expected tables. Returns false if the file's creation was interrupted, or
+   * if release 0.2.0 has opened it. That release adds its own tables, finds them empty, and rebuilds the file.
    *
    * @throws HS-2024 for any other schema.
    */
@@ -195,7 +199,9 @@ export class IndexDatabase {
     if (inodeOf(this.#path) !== this.#inode) throw this.#damaged('it was deleted or replaced');
   }
 
-  /** A value of another type becomes NULL, because some integers cannot be returned. */
+  /**
+   * Prepares the query for one blob. A value of any other type becomes NULL, because Node.js throws for large integers.
+   */
   #prepareSelect(table: Table): StatementSync {
     const statement = this.#database.prepare(
       `SELECT CASE typeof(bytes) WHEN 'blob' THEN bytes END FROM ${table} WHERE id = ?`,
@@ -234,8 +240,8 @@ const PUT = forEachTable((table) => `INSERT OR REPLACE INTO ${table} VALUES (?, 
 const DELETE = forEachTable((table) => `DELETE FROM ${table} WHERE id >= ? AND id < ?`);
 
 /**
- * The VFS `unix-excl` keeps the index of the write-ahead log on the heap. The default one maps a `-shm` file, whose
- * truncation or a read error in which would kill the process with SIGBUS.
+ * Returns the URI of the database. The VFS `unix-excl` keeps the index of the write-ahead log on the heap. The default
+ * VFS maps a `-shm` file, and truncating that file or failing to read it would kill the process with SIGBUS.
  */
 function locationOf(path: string, mode: 'rw' | 'rwc'): string {
   if (path === ':memory:') return path;

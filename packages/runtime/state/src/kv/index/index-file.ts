@@ -17,18 +17,18 @@ type EntryFilter = (key: Key, version: Version) => boolean;
 const RECENT_LOOKUPS = 1024;
 /** A step of the scrub ends once it has read this much. */
 const SCRUB_BYTES = 256 * 1024;
-/** The checksums of dropped segments are worth a write of their own once there are this many. */
+/** Once this many segments have been dropped, their checksums are removed without waiting for the next batch. */
 const DROPPED_SEGMENTS = 32;
 /**
- * The most blocks to write between two syncs of the file, which is 8 MiB. The mechanism's log is on the same disk, and
- * its syncs wait behind these.
+ * The most blocks to write between two syncs of the file, which is 8 MiB. The mechanism's log is on the same disk, so
+ * its syncs have to wait for these blocks.
  */
 const UNSYNCED_BLOCKS = 2048;
 
 const ALL_KEYS: Bounds = { from: '', to: null };
 const ALL_SUBTREES: SubtreeFilter = () => true;
 
-/** A tree of leases uses only its keys. This is the version of each. */
+/** The version stored with every entry of a tree of leases, where only the keys matter. */
 const LEASED: Version = { locator: 0, space: 0, createRevision: 0, modRevision: 0, version: 0, lease: 0, size: 0 };
 const LEASE_DIGITS = 11;
 const leasePrefix = (lease: number): Key => lease.toString(36).padStart(LEASE_DIGITS, '0');
@@ -69,7 +69,7 @@ export class IndexFile {
   #root: IndexRoot;
   /** Whether anything has been removed since the last checkpoint. */
   #hasRemoved = false;
-  /** The number of blocks that have been written since the last attempt at one. */
+  /** The number of blocks that have been written since the last attempt at a checkpoint. */
   #unsyncedBlocks = 0;
 
   private constructor(database: IndexDatabase, root: IndexRoot, damaged: ReportDamage, plan: MemoryPlan) {
@@ -115,7 +115,9 @@ export class IndexFile {
     return this.#root.progress;
   }
 
-  /** Whether it still has all that a state needs. A member that compacted further may have removed some of that. */
+  /**
+   * Whether the file still has every entry that a state needs. A later state of this member may have compacted further.
+   */
   retains({ compactRevision, spaces, firstSegment }: Obsolete): boolean {
     const removed = this.#root.obsolete;
     return (

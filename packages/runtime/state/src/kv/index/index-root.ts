@@ -1,4 +1,6 @@
-/** @file The root of the key index: one row that vouches for all others. It is a CRC-32 followed by JSON. */
+/**
+ * @file The root of the key index: the row against which all other rows are verified. It is a CRC-32 followed by JSON.
+ */
 import { crc32 } from 'node:zlib';
 import type { BlockRef } from './index-block.ts';
 
@@ -15,6 +17,7 @@ export interface Obsolete {
   readonly firstSegment: number;
 }
 
+/** Whether a key space is in use, or has yet to be created. */
 export const isInUse = ({ spaces }: Obsolete, space: number): boolean =>
   spaces.includes(space) || space > spaces.at(-1)!;
 
@@ -34,6 +37,7 @@ export interface SpaceTrees {
   readonly leases: BlockRef | undefined;
 }
 
+/** The content of the root row. */
 export interface IndexRoot {
   readonly progress: IndexProgress;
   /** What may have been removed. */
@@ -57,6 +61,7 @@ export function withoutChecksum(bytes: Buffer | undefined): Buffer | null {
   return crc32(content) === bytes.readUInt32LE() ? content : null;
 }
 
+/** Encodes the root row, including its checksum. */
 export function encodeRoot(root: IndexRoot): Buffer {
   return withChecksum(Buffer.from(JSON.stringify({ format: FORMAT, root })));
 }

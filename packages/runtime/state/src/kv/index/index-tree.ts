@@ -1,6 +1,7 @@
 /**
- * @file B+ trees of checksummed blocks. The reference to a block holds its checksum, so a root vouches for all of its
- * tree: for each entry, and for the absence of every other key. A lost or outdated block fails like a corrupt one.
+ * @file B+ trees of checksummed blocks. The reference to a block holds the block's checksum, so the root verifies each
+ * entry of its tree, and also the absence of every other key. A lost or outdated block fails the check like a corrupt
+ * block.
  */
 import { Block, BlockBuilder, type BlockRef } from './index-block.ts';
 import type { Bounds } from './memtable.ts';
@@ -9,6 +10,7 @@ import type { Key, Version } from '../model/record.ts';
 /** Returns the block that a reference names, or throws. */
 export type ReadBlock = (ref: BlockRef) => Block;
 
+/** Where an update reads and stores the blocks of a tree. */
 export interface BlockStorage {
   readonly read: ReadBlock;
   /** Stores a block under an ID, or under a new one. */
@@ -22,6 +24,7 @@ export type Change = readonly [Key, Version | null];
 /** Decides whether to read a subtree. `range` has all of its keys, and none of another subtree's. */
 export type SubtreeFilter = (ref: BlockRef, range: Bounds) => boolean;
 
+/** Returns the leaf in which a key belongs. */
 export function findLeaf(read: ReadBlock, root: BlockRef, key: Key): Block {
   let block = read(root);
   while (block.level > 0) block = read(block.child(block.childIndex(key)));
@@ -79,7 +82,7 @@ export function updateTree(
 
 const EMPTY_LEAF = new Block(Buffer.alloc(5));
 
-/** The entries that will replace some neighbouring blocks, and the IDs of those. */
+/** The entries that will replace some neighboring blocks, and the IDs of those blocks. */
 interface Replacement {
   readonly builder: BlockBuilder;
   readonly ids: number[];

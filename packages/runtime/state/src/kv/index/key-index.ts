@@ -24,7 +24,9 @@ const BATCH_SEGMENTS = 16;
 /** The memory of a memtable's entry with a short key. */
 const ENTRY_BYTES = 256;
 const SHORT_KEY_BYTES = 64;
-/** The removal of obsolete entries gives way to a batch after this many, which is twice what a batch adds. */
+/**
+ * The removal of obsolete entries yields to a waiting batch after this many entries, which is twice what a batch adds.
+ */
 const REMOVAL_ENTRIES = 128 * 1024;
 /** Chunks of a memtable whose keys are looked up in the file per turn of the event loop. */
 const SLICE_CHUNKS = 8;
@@ -46,7 +48,7 @@ export class KeyIndex {
   readonly #memtables = new Map<number, Memtable>();
   /** Null if no entry has been written yet. */
   #file: IndexFile | null = null;
-  /** The sealed segments that are not obsolete, oldest first. */
+  /** The closed segments that are not obsolete, oldest first. */
   #segments: Segment[] = [];
   /** The page checksums that the file does not have yet. */
   readonly #unwrittenChecksums = new Map<Segment, Buffer>();
@@ -144,7 +146,7 @@ export class KeyIndex {
     return this.#file?.checksumsOf(segment);
   }
 
-  /** Call when a segment has been sealed. */
+  /** Call when a segment has been closed. */
   addSegment(segment: Segment, checksums: Buffer): void {
     this.#segments.push(segment);
     this.#unwrittenChecksums.set(segment, checksums);
@@ -223,7 +225,10 @@ export class KeyIndex {
     if (this.#isClosed) throw new HyperSyncError(codes.nodeNotRunning, 'The key index has been closed.');
   }
 
-  /** A write has just looked its key up, so the file remembers the answer. A record that is replayed has not. */
+  /**
+   * Whether a key exists according to the file. A write has just looked its key up, so the answer is cached. Replayed
+   * records have not, so they are looked up later, in `#lookUpReplayedKeys`.
+   */
   readonly #isStored: IsStored = (space, key) =>
     !this.#isCatchingUp && (this.#file?.get(space, key)?.size ?? DELETED) !== DELETED;
 
@@ -238,7 +243,7 @@ export class KeyIndex {
     return (this.#damage = damagedIndex(this.#blobs, what));
   };
 
-  /** Damage has been reported already. */
+  /** Warns about a failed write, unless the cause is damage, which has been reported already. */
   readonly #onBackgroundWriteFailed = (thrown: unknown): void => {
     if (thrown !== this.#damage) this.#warn(thrown);
   };
@@ -289,7 +294,7 @@ export class KeyIndex {
   async #resume(log: SegmentLog, obsolete: Obsolete): Promise<void> {
     this.#file = await IndexFile.open(this.#blobs.indexFile, this.#damaged, this.#plan).catch((thrown: unknown) => {
       if (this.#damage !== null) throw thrown;
-      // The file is rebuilt. If the disk is at fault, that reports the error.
+      // A file that cannot be opened is rebuilt. If the disk is at fault, the rebuild reports the error.
       return null;
     });
     if (this.#file === null) return;
@@ -311,6 +316,7 @@ export class KeyIndex {
   /** Writes a batch for a caller who waits for it and receives its error. `close` waits for it as well. */
   async #writeBatchNow(last: Segment): Promise<void> {
     const batch = this.#writeBatch(last);
+    // The caller gets the error through `batch`.
     this.#background = batch.catch(() => {});
     await batch;
   }
@@ -361,7 +367,9 @@ export class KeyIndex {
     return isInMemory || this.#file?.hasObsolete(obsolete) === true;
   }
 
-  /** Compacted deletes that are still in memory do not wait for their batch, which may never fill. */
+  /**
+   * Removes obsolete entries, including compacted deletes that are still in memory, because their batch may never fill.
+   */
   async #removeObsolete(): Promise<void> {
     this.#isRemovalQueued = false;
     const file = this.#file;
@@ -379,7 +387,7 @@ export class KeyIndex {
     await file.checkpoint();
   }
 
-  /** How full the next batch is, which cannot start before the current work has ended. */
+  /** How full the next batch is, from 0 to 1. That batch cannot start before the current work has ended. */
   get #urgency(): number {
     if (this.#isCatchingUp || this.#isBatchWaiting) return 1;
     const segments = this.#durable!.last.number - this.#batched;

@@ -1,5 +1,6 @@
 import { DELETED, type Key, type Locator, type Version } from '../model/record.ts';
 
+/** A key with one of its versions. */
 export type IndexEntry = readonly [Key, Version];
 
 /** The keys from `from` up to but excluding `to`. A `to` of null means no upper bound. */
@@ -8,6 +9,7 @@ export interface Bounds {
   readonly to: Key | null;
 }
 
+/** Whether a key is within the bounds. */
 export const isWithin = ({ from, to }: Bounds, key: Key): boolean => key >= from && (to === null || key < to);
 
 /** Whether a key whose latest version is this one may have existed at a revision. */
@@ -100,7 +102,7 @@ export interface Selection {
 /** The entries of one key space that have not been written to the index file yet. They are always sorted. */
 export class Memtable {
   readonly #entries = new Map<Key, Entry>();
-  /** There is always one. Only the first may be empty. */
+  /** There is always at least one chunk. Only the first may be empty. */
   readonly #chunks = [new Chunk([])];
   /** The lowest key that belongs in each chunk. */
   readonly #starts: Key[] = [''];
@@ -117,7 +119,7 @@ export class Memtable {
     return this.#entries.size;
   }
 
-  /** Whether it has deleted a key that exists according to the index file. */
+  /** Whether the table has deleted a key that exists according to the index file. */
   hides(key: Key): boolean {
     const entry = this.#hiding > 0 ? this.#entries.get(key) : undefined;
     return entry !== undefined && isHiding(entry);
@@ -128,7 +130,7 @@ export class Memtable {
   }
 
   /**
-   * Returns whether the key is new.
+   * Sets the latest version of a key, and returns whether the key is new.
    *
    * @param segmentStart The locator at which the version's segment starts.
    */
@@ -181,7 +183,7 @@ export class Memtable {
     }
   }
 
-  /** Whether it has deleted all keys that exist in a range of the index file, given their number. */
+  /** Whether the table has deleted all `count` keys that the index file has in a range. */
   hidesAll({ from, to }: Bounds, count: number): boolean {
     if (count === 0 || count > this.#hiding) return count === 0;
     const first = this.#chunkOf(from);
@@ -191,7 +193,7 @@ export class Memtable {
     return hidden + (to === null ? this.#chunks[last]!.hiding : this.#hidingBefore(last, to)) === count;
   }
 
-  /** Whether it may have a delete from before this revision. */
+  /** Whether the table may have a delete from before this revision. */
   hasDeleteBefore(revision: number): boolean {
     return this.#chunks.some(({ oldestDelete }) => oldestDelete < revision);
   }
@@ -293,7 +295,7 @@ export class Memtable {
     return low;
   }
 
-  /** Counts the entries of a chunk that come before a key and hide one of the file. */
+  /** Counts the entries of a chunk that come before a key and hide a key of the index file. */
   #hidingBefore(at: number, key: Key): number {
     const chunk = this.#chunks[at]!;
     if (chunk.hiding === 0) return 0;

@@ -1,14 +1,17 @@
 /**
  * @file How fast the key index writes its file in the background. A client's write needs about ten turns of the event
- * loop on its way through the cluster, and each of them may wait for a slice of this work. Slices are therefore short
- * and have rests between them, unless the file is falling behind, because writes stop if it falls too far behind.
+ * loop on its way through the cluster, and each turn may wait for a slice of this work. Slices are therefore short and
+ * have rests between them. They grow if the file falls behind, because writes stop if it falls too far behind.
  *
- * The `urgency` runs from 0 to 1, at which something is waiting for the file.
+ * The `urgency` runs from 0 to 1. At 1, something is waiting for the file.
  */
 
 const MIN_SLICE_ENTRIES = 128;
 const MAX_SLICE_ENTRIES = 1024;
-/** A slice that took longer has waited for the disk or the CPU, which says little about the next one. */
+/**
+ * The longest rest. A slice that took longer has waited for the disk or the CPU, which says little about the next
+ * slice.
+ */
 const MAX_REST_MS = 10;
 
 /** Returns the number of entries to write or remove in one turn. */

@@ -2,8 +2,9 @@ import { isWithin, type Bounds } from './memtable.ts';
 import type { Key } from '../model/record.ts';
 
 /**
- * Ranges in which every key of the former key space has a record in the active one, so that scans during a merge can
- * skip them. Such a range stays valid: the former space does not change, and no delete is forgotten during a merge.
+ * Ranges in which every key of the former key space has a record in the active key space. Scans during a merge can skip
+ * these ranges. A range stays valid, because the former space does not change and no delete is forgotten during a
+ * merge.
  */
 export class ShadowedRanges {
   /** The former space that they belong to. */

@@ -9,7 +9,7 @@ import { StepMeter } from './scans.ts';
 import type { Segment } from '../log/segment-log.ts';
 import type { Geometry } from '../model/settings.ts';
 
-/** Each segment counts as this share of a full one larger than it is, so that small ones are merged in time. */
+/** The cost of a segment's file, as a share of a full segment. It makes cleaning merge small segments eventually. */
 const FILE_OVERHEAD = 1 / 64;
 const MAX_SWEPT_SEGMENTS = 64;
 
@@ -55,6 +55,7 @@ export function dropUnneeded(keyspace: Keyspace): void {
   while (canDrop(keyspace)) keyspace.log.dropOldest();
 }
 
+/** Whether a segment can be dropped or is worth sweeping. */
 export function needsCleaning(keyspace: Keyspace, geometry: Geometry): boolean {
   return canDrop(keyspace) || nextToSweep(keyspace, geometry) !== null;
 }

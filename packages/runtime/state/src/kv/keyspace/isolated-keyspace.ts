@@ -27,7 +27,7 @@ export class IsolatedKeyspace extends Keyspace {
     return super.recordAt(this.relocations.find(locator) ?? locator);
   }
 
-  /** Returns in place a record that a scan has just found. The next read may overwrite it. */
+  /** Returns a record that a scan has just found, without copying it. The next read may overwrite it. */
   viewAt(found: Locator): RecordView {
     const { log } = this;
     const locator = this.relocations.find(found) ?? found;

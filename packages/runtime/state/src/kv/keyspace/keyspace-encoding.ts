@@ -3,6 +3,7 @@ import type { AbiReader, AbiWriter } from '@hypersync/interface';
 import type { KeyspaceState, Space } from './keyspace.ts';
 import { bytesOfKey, keyOf } from '../model/record.ts';
 
+/** Encodes the state. The order of the fields is part of the checkpoint format. */
 export function writeKeyspace(writer: AbiWriter, state: KeyspaceState): void {
   const { revision, compactRevision, nextSpace, active, former, mergeCursor, staged } = state;
   const fieldsOf = (space: Space): number[] => [space.id, space.revision, space.keys, space.bytes];
@@ -15,6 +16,7 @@ export function writeKeyspace(writer: AbiWriter, state: KeyspaceState): void {
   for (const number of [...fieldsOf(staged.space), staged.overlap.keys, staged.overlap.bytes]) writer.uint(number);
 }
 
+/** Decodes the output of {@link writeKeyspace}. */
 export function readKeyspace(reader: AbiReader): KeyspaceState {
   const space = (): Space => ({
     id: reader.uint(),

@@ -19,7 +19,7 @@ export interface Usage {
   bytes: number;
 }
 
-/** A set of keys. A restore fills a new one and then makes it active, which takes one step whatever its size. */
+/** A set of keys. A restore fills a new space and then makes it active, which takes one step whatever its size. */
 export interface Space extends Usage {
   readonly id: number;
   /** The revision at which it became active. The history starts there. */
@@ -34,8 +34,8 @@ export interface KeyspaceState {
   /** The space that was active before. Its usage counts the keys that are still visible. */
   former: Space;
   /**
-   * After a merging restore, the former space shows through from this key on, wherever the active one has no record.
-   * Null once all its keys have been copied.
+   * The first key that has yet to be copied after a merging restore; null if no merge is in progress. From this key on,
+   * a key that has no record in the active space is read from the former space.
    */
   mergeCursor: Key | null;
   /** The space that a restore is filling, and the usage of the current keys that it will override. */
@@ -43,6 +43,7 @@ export interface KeyspaceState {
   nextSpace: number;
 }
 
+/** Returns the state of a store without keys at a revision. */
 export function emptyKeyspace(revision: number): KeyspaceState {
   const space = (id: number): Space => ({ id, revision: 0, keys: 0, bytes: 0 });
   return {
@@ -56,11 +57,14 @@ export function emptyKeyspace(revision: number): KeyspaceState {
   };
 }
 
+/** Converts the range of a request to bounds on index keys. */
 export function boundsOf({ key, end }: KeyRange): Bounds {
   const from = keyOf(key);
-  return { from, to: end === undefined ? `${from}\0` : end.length === 0 ? null : keyOf(end) };
+  if (end === undefined) return { from, to: `${from}\0` };
+  return { from, to: end.length === 0 ? null : keyOf(end) };
 }
 
+/** Returns how many bytes a key and its value count toward the quota. */
 export const quotaSize = (key: Key, valueBytes: number): number => key.length + valueBytes + KEY_OVERHEAD;
 
 /** Adds a key to a usage, or with a sign of -1 subtracts it. A deleted key counts for nothing. */
@@ -71,7 +75,7 @@ export function count(usage: Usage, sign: 1 | -1, key: Key, version: Pick<Versio
 }
 
 /**
- * A full segment is normally sealed by the checkpoint after the current log entry, so that the entry's remaining writes
+ * A full segment is normally closed by the checkpoint after the current log entry, so that the entry's remaining writes
  * do not make a small segment of their own.
  */
 const MAX_FILL = 1.25;
@@ -88,8 +92,8 @@ export class Keyspace {
   readonly state: KeyspaceState;
   /** Called for each put and delete. `valueBytes` is the length of its value plus that of the one it replaces. */
   onChange: (key: Key, locator: Locator, revision: number, valueBytes: number) => void = () => {};
-  /** Whether a segment has been sealed since the last checkpoint. */
-  hasSealed = false;
+  /** Whether a segment has been closed since the last checkpoint. */
+  hasClosedSegment = false;
   #shadowed = new ShadowedRanges(0);
 
   /** @internal */
@@ -119,7 +123,7 @@ export class Keyspace {
       nextSpace,
     ];
     const firstSegment = this.log.segments[0]?.number ?? Math.floor(this.log.end / SEGMENT_SPAN);
-    // During a merge, a deleted key must go on hiding its namesake in the former space.
+    // During a merge, a delete must stay, because it hides the same key in the former space.
     return { deletedBefore: isMerging ? 0 : compactRevision, compactRevision, spaces, firstSegment };
   }
 
@@ -187,7 +191,7 @@ export class Keyspace {
     invariant(revision > compactRevision, 'the compacted history is never written to', { revision, compactRevision });
     const latest = this.#latest(key);
     const old = latest?.size === DELETED ? undefined : latest;
-    // Only some members still know of a compacted delete, so the record must not refer to one.
+    // Only some members still know of a compacted delete, so the new record must not refer to it.
     const previous =
       latest !== undefined && (old !== undefined || latest.modRevision >= compactRevision) ? latest.locator : 0;
     const written = this.append({
@@ -216,15 +220,15 @@ export class Keyspace {
   append(record: NewRecord): Version {
     const version = versionOf(record, this.log.append(record));
     this.index.set(record.key, version);
-    if (this.log.fill >= MAX_FILL) this.seal();
+    if (this.log.fill >= MAX_FILL) this.closeSegment();
     return version;
   }
 
-  seal(): void {
-    const segment = this.log.seal(this.state.revision);
+  closeSegment(): void {
+    const segment = this.log.closeSegment(this.state.revision);
     if (segment === null) return;
     this.index.addSegment(segment, this.log.computeChecksums(segment));
-    this.hasSealed = true;
+    this.hasClosedSegment = true;
   }
 
   #latest(key: Key): Version | undefined {
@@ -235,8 +239,8 @@ export class Keyspace {
   }
 
   /**
-   * Adds the keys that show through from the former space to a scan of the active one. Those that have been deleted
-   * since the restore are read only by the first scan that meets them.
+   * Adds the visible keys of the former space to a scan of the active space. Runs of keys that have been deleted since
+   * the restore are remembered, so that later scans skip them.
    */
   *#withFormer(own: Generator<IndexEntry>, bounds: Bounds): Generator<IndexEntry> {
     const { active, former } = this.state;

@@ -1,6 +1,6 @@
 /**
- * @file Answers the requests that do not go through the log. Each reads one revision, which must stay available while
- * it is paused.
+ * @file Answers the requests that do not go through the log. Each query reads one revision, which must stay available
+ * while the query is paused.
  */
 import { setOwnedBuffers } from '@hypersync/base/buffer-memory';
 import {

@@ -14,7 +14,7 @@ import type { Geometry } from '../model/settings.ts';
 const RELOCATED_SPACE = 0;
 /** Limits on all relocated records, in segments' worth of records and of bytes. */
 const MAX_RELOCATED = { records: 2, bytes: 16 } as const;
-/** A key with more changes than this in the history counts as referring to each of its earlier records. */
+/** The most changes of a key to follow. A key with more is assumed to refer to each of its earlier records. */
 const MAX_FOLLOWED_CHANGES = 32;
 /**
  * The values that the changes of the compaction revision have replaced belong to a compacted revision. They are kept
@@ -29,7 +29,7 @@ interface Referenced {
 }
 
 /**
- * Does one checkpoint's share of reclaiming the segments that were sealed before a compacted revision. Returns false if
+ * Does one checkpoint's share of reclaiming the segments that were closed before a compacted revision. Returns false if
  * nothing was left that can be reclaimed.
  */
 export function* reclaim(keyspace: IsolatedKeyspace, geometry: Geometry, before: number): Work<boolean> {

@@ -1,5 +1,5 @@
 /**
- * @file Scans that can pause. None keeps a scan of the index open across a pause, because the index changes in the
+ * @file Scans that can pause. They keep no scan of the index open across a pause, because the index changes in the
  * background.
  */
 import { LIMITS } from '@hypersync/base';
@@ -23,7 +23,7 @@ export class StepMeter {
     this.#keys += 1 + bytes / BYTES_PER_KEY;
   }
 
-  /** Like `add`, and returns whether the step is over. The caller must then pause, because the next one has begun. */
+  /** Counts a key or a record, and returns whether the step is over. If so, the caller must pause. */
   isFullAfter(bytes = 0): boolean {
     this.add(bytes);
     if (this.#keys < STEP_KEYS) return false;
@@ -46,7 +46,7 @@ export class ResponseBudget {
   }
 }
 
-/** Returns whether to go on. It must not write. */
+/** Receives a key, and returns whether to continue the scan. It must not write. */
 type Visitor = (key: Key, version: Version) => boolean;
 
 /**

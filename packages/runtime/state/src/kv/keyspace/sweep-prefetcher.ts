@@ -11,8 +11,9 @@ const SEGMENTS_AHEAD = 3;
 const KEYS_PER_TURN = 256;
 
 /**
- * Looks up the keys of the segments that cleaning will sweep next. Writes wait for a sweep, and with a large index, it
- * would spend half of its time on those lookups. This changes no result, so members need not keep the same pace.
+ * Looks up the keys of the segments that cleaning will sweep next. Writes wait for a sweep, which would otherwise spend
+ * half of its time on these lookups if the index is large. Prefetching changes no result, so members need not keep the
+ * same pace.
  */
 export class SweepPrefetcher {
   /** Damage has been reported where it was found, and the sweep will meet any other failure again. */
@@ -28,7 +29,7 @@ export class SweepPrefetcher {
     this.#current = current;
   }
 
-  /** Works in short steps until it is far enough ahead, unless an earlier call still does. It never rejects. */
+  /** Prefetches in short steps until it is far enough ahead. Does nothing while an earlier call runs. Never rejects. */
   async run(): Promise<void> {
     const keyspace = this.#current();
     if (this.#isRunning || keyspace === null || keyspace.usage.keys < this.#minKeys) return;

@@ -2,8 +2,8 @@
  * @file Checkpoints of the leases' ages, from feature version 3 on. They let a member that has restarted, joined or
  * loaded a checkpoint continue each TTL where the cluster is, instead of starting it again.
  *
- * Grants and renewals are numbered in log order, so the age of one is a lower bound for all before it. A short report
- * therefore covers any number of leases.
+ * Grants and renewals are numbered in log order, so the age of a renewal is a lower bound for the ages of all earlier
+ * renewals. A short report therefore covers any number of leases.
  */
 import type { AbiReader, AbiWriter, NodeId } from '@hypersync/interface';
 
@@ -16,6 +16,7 @@ export interface AgeMark {
 /** Marks with rising `renewals` and falling `ageMs`. */
 export type AgeReport = readonly AgeMark[];
 
+/** The most marks in one report. */
 export const MAX_AGE_MARKS = 512;
 const FINEST_RESOLUTION_MS = 128;
 
@@ -59,6 +60,7 @@ function firstIndex(length: number, holds: (index: number) => boolean): number {
   return low;
 }
 
+/** Encodes a report, for a command or a checkpoint. */
 export function writeAgeReport(writer: AbiWriter, report: AgeReport): void {
   writer.list(report, ({ renewals, ageMs }) => {
     writer.uint(renewals);
@@ -66,7 +68,10 @@ export function writeAgeReport(writer: AbiWriter, report: AgeReport): void {
   });
 }
 
-/** @throws RangeError on malformed input. */
+/**
+ * Decodes a report.
+ * @throws RangeError on malformed input.
+ */
 export function readAgeReport(reader: AbiReader): AgeReport {
   const report = reader.list(() => ({ renewals: reader.uint(), ageMs: reader.uint() }));
   const follows = (mark: AgeMark, earlier: AgeMark): boolean =>
@@ -97,8 +102,8 @@ export class AgeReports {
   }
 
   /**
-   * Returns the ages to which enough members attest that they could also expire a lease. A faulty member therefore
-   * cannot make a lease older than an honest one has found it to be.
+   * Returns the ages that are attested by enough members to expire a lease. A faulty member therefore cannot make a
+   * lease older than an honest member has found it to be.
    *
    * @param numbers The renewals at which to take the marks, in rising order.
    */

@@ -9,8 +9,8 @@ export interface LeaseTerm {
   owner: string;
   readonly ttlSeconds: number;
   /**
-   * The table's count of grants and renewals at this lease's last one. A vote to expire the lease must name it, so a
-   * late vote affects neither a renewed lease nor a new one with the same ID.
+   * The number of this lease's last grant or renewal, counted over the whole table. A vote to expire the lease must
+   * name this number, so a late vote affects neither a renewed lease nor a new lease with the same ID.
    */
   renewals: number;
   /** The members that have found it expired since the last renewal. */
@@ -21,7 +21,7 @@ export interface LeaseTerm {
   renewedAt: number;
 }
 
-/** Whether a lease exists for an actor. Without an actor, every lease does. */
+/** Whether an actor may see a lease. A request without an actor sees every lease. */
 export function isVisibleTo({ owner }: LeaseTerm, actor: LeaseActor | undefined): boolean {
   return actor === undefined || owner === '' || owner === actor.owner;
 }

@@ -9,8 +9,9 @@ import { Refusal } from '../model/refusal.ts';
 /** The owner of the leases of backups and restores. No client has it, so only operators reach them. */
 export const CLUSTER_OWNER = 'cluster';
 
+/** A lease of the store. */
 export interface Lease extends LeaseTerm {
-  /** The ID by which etcd's clients know it, if that is another one. */
+  /** The lease's ID in the etcd API, if that differs from `id`. */
   wideId: WideLeaseId | undefined;
   /** The revision that compaction must not pass while the lease lives; 0 if there is none. */
   readonly holds: number;
@@ -91,6 +92,10 @@ export class LeaseTable {
     return wideId === undefined ? { id, wideId } : { id: placed, wideId: wideIdFor(etcdId, placed) };
   }
 
+  /**
+   * Returns a lease.
+   * @throws Refusal if it does not exist, or the actor may not see it.
+   */
   require(id: number, actor?: LeaseActor): Lease {
     const lease = this.#leases.get(id);
     if (lease === undefined || !isVisibleTo(lease, actor)) throw new Refusal('lease-missing', id);
@@ -129,7 +134,7 @@ export class LeaseTable {
     return endOf(lease) - this.#now();
   }
 
-  /** Returns up to `limit` wanted terms whose TTL had passed at a time. It costs nothing while none can have. */
+  /** Returns up to `limit` wanted terms whose TTL had passed at a time. It returns at once before the earliest end. */
   endedBy(time: number, limit: number, isWanted: (term: LeaseTerm) => boolean): LeaseTerm[] {
     const ended: LeaseTerm[] = [];
     if (time < this.#earliestEnd) return ended;
@@ -143,7 +148,9 @@ export class LeaseTable {
     return ended;
   }
 
-  /** Returns this node's report of the leases' ages, or null unless one exceeds its agreed age by `leadMs`. */
+  /**
+   * Returns this node's report of the leases' ages. Returns null unless some lease exceeds its agreed age by `leadMs`.
+   */
   ageReport(leadMs: number): AgeReport | null {
     const now = this.#now();
     if (!this.#terms().some(({ renewedAt, ageMs }) => now - renewedAt - ageMs >= leadMs)) return null;
@@ -154,7 +161,7 @@ export class LeaseTable {
     return condenseAges(ages);
   }
 
-  /** Applies a member's report. This node's own measurement of a lease is corrected only if it is too young. */
+  /** Applies a member's report. This node's own measurement of a lease's age is corrected only upward. */
   addAgeReport(reporter: NodeId, report: AgeReport, voters: LeaseVoters): void {
     // No member can have seen a later renewal.
     if ((report.at(-1)?.renewals ?? 0) > this.#renewals) return;

@@ -1,7 +1,7 @@
 /**
- * @file The claims on locks, from feature version 3 on. The keys of a lock decide whose turn it is, and its claim
- * records who may still be acting. Deletes, revocations and restores leave a claim alone, because a holder that is
- * paused or cut off does not learn of them.
+ * @file The claims on locks, from feature version 3 on. The keys of a lock decide whose turn it is, and the lock's
+ * claim records who may still be acting. Deletes, revocations and restores leave a claim alone, because a holder that
+ * is paused or cut off does not learn of them.
  */
 import { LIMITS } from '@hypersync/base';
 import type { AbiReader, AbiWriter } from '@hypersync/interface';
@@ -14,12 +14,12 @@ import { Refusal } from '../model/refusal.ts';
 /** The total length of the holders' keys, which every checkpoint contains. */
 const MAX_KEY_BYTES = 16 * 1024 * 1024;
 
-/** A copy of the term of the holder's lease at its last confirmation. One vote therefore expires both. */
+/** A claim on a lock. It copies the term of the holder's lease at the last renewal, so one vote expires both. */
 export interface Claim extends LeaseTerm {
   readonly key: Key;
 }
 
-/** Each lock and each lease ID has at most one claim. */
+/** The claims of all locks. Each lock and each lease ID has at most one claim. */
 export class LockClaims {
   /** The revision of the last exact restore, or 0. */
   restoredAt = 0;

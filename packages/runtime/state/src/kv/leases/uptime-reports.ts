@@ -9,12 +9,16 @@ export interface UptimeReport {
 
 const MAX_MEMBERS = 4096;
 
+/** Encodes a report, for a command or a checkpoint. */
 export function writeUptimeReport(writer: AbiWriter, { epoch, uptimes }: UptimeReport): void {
   writer.uint(epoch);
   writer.list(uptimes, (uptime) => writer.uint(uptime));
 }
 
-/** @throws RangeError on malformed input. */
+/**
+ * Decodes a report.
+ * @throws RangeError on malformed input.
+ */
 export function readUptimeReport(reader: AbiReader): UptimeReport {
   const report = { epoch: reader.uint(), uptimes: reader.list(() => reader.uint()) };
   if (report.uptimes.length > MAX_MEMBERS) throw new RangeError('invalid uptime report');

@@ -1,6 +1,7 @@
 import type { AbiReader, AbiWriter } from '@hypersync/interface';
 import type { Locator } from '../model/record.ts';
 
+/** The copy of one record. */
 export interface Relocation {
   /** The locator of the copy. */
   readonly to: Locator;

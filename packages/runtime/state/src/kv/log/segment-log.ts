@@ -18,10 +18,10 @@ import type { Locator, LogRecord, NewRecord } from '../model/record.ts';
 import { SegmentHolds } from './segment-holds.ts';
 import type { Geometry } from '../model/settings.ts';
 
-/** A sealed segment. */
+/** A closed segment. */
 export interface Segment extends BlobRef {
   readonly number: number;
-  /** The store's revision when the segment was sealed. No change in it is later. */
+  /** The store's revision when the segment was closed. No change in it is later. */
   readonly lastRevision: number;
   /** The size of its records, without those that were only moved. */
   readonly writtenBytes: number;
@@ -29,8 +29,9 @@ export interface Segment extends BlobRef {
   sweptAt: number;
 }
 
+/** The size of the previous segment's SHA-256, with which each segment starts. */
 const LINK_BYTES = 32;
-/** Sealed segments are read in pages of this size, each of which has a CRC-32. */
+/** Closed segments are read in pages of this size, each of which has a CRC-32. */
 const PAGE_BYTES = 2048;
 /** The most that is read beyond what has been asked for. */
 const MAX_READ_AHEAD = 32 * PAGE_BYTES;
@@ -41,7 +42,7 @@ export interface Extent {
   readonly bytes: Buffer;
 }
 
-/** Consecutive pages of a sealed segment. */
+/** Consecutive pages of a closed segment. */
 interface Pages extends Extent {
   readonly segment: Segment;
   /** Whether the next read may overwrite them. */
@@ -50,10 +51,11 @@ interface Pages extends Extent {
 
 /**
  * The append-only log that holds all keys and values. Its content depends only on the commands, so it is identical on
- * all members. Each segment is hashed once, when it is sealed, which makes a digest of the whole state cheap.
+ * all members. Each segment is hashed once, when it is closed, which makes a digest of the whole state cheap.
  *
- * A record's own checksum cannot show that it is the right record for its place, so reads are verified against page
- * checksums instead. Those are computed from content that matches the segment's hash, and are kept outside the segment.
+ * A record's own checksum cannot show that the record belongs at its position, so reads are verified against page
+ * checksums instead. The page checksums are computed from content that matches the segment's hash, and are kept outside
+ * the segment.
  */
 export class SegmentLog {
   readonly holds = new SegmentHolds<Segment>();
@@ -67,13 +69,16 @@ export class SegmentLog {
   #lastRead: Pages | null = null;
   /** Takes the pages of transient reads, so that a long list leaves no buffers to collect. */
   readonly #scratch = Buffer.allocUnsafeSlow(2 * MAX_READ_AHEAD);
-  /** A read expects a record as long as the last one, up to a page, so that most take one system call. */
+  /**
+   * The expected length of the next record: that of the last record, up to a page. Most reads then take one system
+   * call.
+   */
   #expectedBytes = HEADER_BYTES;
-  /** Doubles with each read that continues the last one, so that neighbouring records share a system call. */
+  /** Doubles with each read that continues the previous read, so that neighboring records share a system call. */
   #readAhead = 0;
-  /** The content of sealed segments that are not on disk yet, by hash. */
+  /** The content of closed segments that are not on disk yet, by hash. */
   readonly #unwritten = new Map<string, Buffer>();
-  /** The buffers of open and unwritten segments of which a reader may keep a view. The others are freed at once. */
+  /** The buffers of open and unwritten segments into which a reader may hold a view. All others are freed after use. */
   readonly #lent = new WeakSet<ArrayBufferLike>();
   /** The number of the open segment. */
   #number = 1;
@@ -89,7 +94,7 @@ export class SegmentLog {
     this.#storedChecksums = storedChecksums;
   }
 
-  /** The sealed segments, oldest first. Their numbers are consecutive. */
+  /** The closed segments, oldest first. Their numbers are consecutive. */
   get segments(): readonly Segment[] {
     return this.#segments;
   }
@@ -99,12 +104,12 @@ export class SegmentLog {
     return Math.max(this.#length / this.#limits.bytes, this.#records / this.#limits.records);
   }
 
-  /** The locator that the next record gets, unless the segment is sealed first. */
+  /** The locator that the next record gets, unless the segment is closed first. */
   get end(): Locator {
     return this.#number * SEGMENT_SPAN + this.#length;
   }
 
-  /** A view of the open segment. It starts with the hash of the last sealed one, and so identifies the whole log. */
+  /** A view of the open segment. It starts with the hash of the previous segment, and so identifies the whole log. */
   get openSegment(): Uint8Array {
     return this.#lend(this.#open).subarray(0, this.#length);
   }
@@ -118,7 +123,8 @@ export class SegmentLog {
   }
 
   append(record: NewRecord): Locator {
-    const [locator, length] = [this.end, lengthOf(record)];
+    const locator = this.end;
+    const length = lengthOf(record);
     if (this.#length + length > this.#open.length) this.#reallocate(2 * (this.#length + length));
     writeRecord(this.#open, this.#length, record);
     this.#length += length;
@@ -127,8 +133,8 @@ export class SegmentLog {
     return locator;
   }
 
-  /** Seals the open segment. Returns null if it is empty. */
-  seal(revision: number): Segment | null {
+  /** Closes the open segment. Returns null if it is empty. */
+  closeSegment(revision: number): Segment | null {
     if (this.#records === 0) return null;
     const bytes = this.#open.subarray(0, this.#length);
     const facts = { number: this.#number++, lastRevision: revision, writtenBytes: this.#writtenBytes, sweptAt: 0 };
@@ -188,7 +194,8 @@ export class SegmentLog {
   }
 
   /**
-   * Returns a view of verified bytes of a sealed segment, which may be held, or else of the open one.
+   * Returns a view of verified bytes. `segment` is a closed segment, which may be dropped but held, or undefined for
+   * the open segment.
    *
    * @throws HS-2024 if they are corrupt.
    */
@@ -197,7 +204,7 @@ export class SegmentLog {
     return bytes.subarray(offset - start, offset - start + length);
   }
 
-  /** Yields the records of one segment, sealed or open, from an offset on. A held `segment` must be given. */
+  /** Yields the records of one segment from an offset on. For a segment that is dropped but held, pass `segment`. */
   *records(number: number, from = 0, segment = this.segment(number)): Generator<LogRecord> {
     const bytes =
       segment === undefined

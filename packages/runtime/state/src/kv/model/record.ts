@@ -21,6 +21,7 @@
 import { crc32 } from 'node:zlib';
 import { storeLeaseId, storeLeaseIndex, type WideLeaseId } from '@hypersync/kv-model';
 
+/** The size of a record's header. */
 export const HEADER_BYTES = 49;
 
 /**
@@ -45,16 +46,20 @@ function flagsOf({ kind, lease, wideLease }: NewRecord): number {
 /** A key as a Latin-1 string with one character per byte. Such strings compare in the order of their bytes. */
 export type Key = string;
 
+/** Converts bytes to a key. */
 export const keyOf = ({ buffer, byteOffset, length }: Uint8Array): Key =>
   Buffer.from(buffer, byteOffset, length).toString('latin1');
 
+/** Converts a key to bytes. */
 export const bytesOfKey = (key: Key): Buffer => Buffer.from(key, 'latin1');
 
+/** Converts text to the key of its UTF-8 encoding. */
 export const keyOfText = (text: string): Key =>
   Buffer.byteLength(text) === text.length ? text : Buffer.from(text).toString('latin1');
 
 /** The position of a record in the log: its segment's number times `SEGMENT_SPAN`, plus its offset. */
 export type Locator = number;
+/** The range of locators that one segment takes. */
 export const SEGMENT_SPAN = 2 ** 24;
 
 /** Returns the offset of a record in its segment. The low bits of a safe integer survive the 32-bit conversion. */
@@ -75,12 +80,15 @@ export interface Version {
   readonly size: number;
 }
 
+/** A record that has yet to be appended to the log. */
 export interface NewRecord extends Omit<Version, 'locator' | 'size'> {
   readonly kind: RecordKind;
   readonly key: Key;
   readonly value: Uint8Array;
   readonly previous: Locator;
-  /** The history outlives a lease, so each record has its wide ID. The index does not. */
+  /**
+   * The lease's etcd ID. Each record stores it, because the history outlives the lease. The index does not store it.
+   */
   readonly wideLease?: WideLeaseId | undefined;
 }
 
@@ -97,6 +105,7 @@ export interface RecordView extends Omit<Version, 'locator'>, Pick<NewRecord, 'w
   readonly keyLength: number;
 }
 
+/** Returns the index entry for a record that has been appended at `locator`. */
 export function versionOf(record: NewRecord, locator: Locator): Version {
   const { space, createRevision, modRevision, version, lease, kind, value } = record;
   return {
@@ -110,14 +119,17 @@ export function versionOf(record: NewRecord, locator: Locator): Version {
   };
 }
 
+/** Returns the encoded length of a record. */
 export const lengthOf = ({ key, value }: NewRecord): number => HEADER_BYTES + key.length + value.length;
 
+/** Returns the length of the key of the record whose header is at `at`. */
 export const keyLengthAt = (bytes: Buffer, at: number): number => bytes.readUInt16LE(at + 8);
 
 /** Returns the length of the record whose header is at `at`. */
 export const lengthAt = (bytes: Buffer, at: number): number =>
   HEADER_BYTES + bytes.readUInt32LE(at + 4) + bytes.readUInt16LE(at + 8);
 
+/** Encodes a record at `at`. The buffer must have room for it. */
 export function writeRecord(bytes: Buffer, at: number, record: NewRecord): void {
   const { key, value, wideLease } = record;
   bytes.writeUInt32LE(value.length, at + 4);
@@ -153,6 +165,7 @@ export function viewRecord(bytes: Buffer, at: number): RecordView {
   };
 }
 
+/** Decodes the record at `at`. It does not verify the checksum. */
 export function readRecord(bytes: Buffer, at: number, locator: Locator): LogRecord {
   const length = lengthAt(bytes, at);
   const view = viewRecord(bytes, at);

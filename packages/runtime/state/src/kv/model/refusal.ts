@@ -41,6 +41,13 @@ const REASONS = {
   ],
 } satisfies Record<string, (number: number) => [ErrorCode, string]>;
 
+/** The field of an error's details that holds the refusal's number. */
+const DETAIL_NAMES: Partial<Record<keyof typeof REASONS, string>> = {
+  full: 'quota',
+  'restore-full': 'quota',
+  compacted: 'revision',
+  future: 'revision',
+};
 /** Starts an encoded refusal. No other result of the store starts with it. */
 const MARK = 0x21;
 
@@ -62,11 +69,12 @@ export class Refusal extends Error {
   toError(): HyperSyncError {
     const { reason, number } = this;
     const [code, message] = REASONS[reason](number);
-    const name = code === codes.stateFull ? 'quota' : { compacted: 'revision', future: 'revision' }[reason as string];
+    const name = DETAIL_NAMES[reason];
     return new HyperSyncError(code, message, { details: { reason, ...(name !== undefined && { [name]: number }) } });
   }
 }
 
+/** Whether a result of the store is an encoded refusal. */
 export const isRefusal = (result: Uint8Array | null): result is Uint8Array => result?.[0] === MARK;
 
 /** Throws the error that a result of the store stands for, if any. */

@@ -13,6 +13,7 @@ export interface StoreSettings {
   readonly txnOperations?: number;
 }
 
+/** The settings of a store that the operator has not configured. */
 export const DEFAULT_STORE_SETTINGS: StoreSettings = {
   quotaBytes: LIMITS.defaultQuotaBytes,
   historyRevisions: 100_000,
@@ -39,6 +40,7 @@ export function maxKeysAt(featureVersion: number): number {
   return hasFeature(featureVersion, 'etcdLimits') ? LIMITS.requestKeys : LIMITS.deleteKeys;
 }
 
+/** The bytes that each key counts toward the quota, in addition to the key and its value. */
 export const KEY_OVERHEAD = 16;
 
 /** Sizes that shape the log. They are part of the feature version; only tests use others. */
@@ -48,4 +50,5 @@ export interface Geometry {
   readonly records: number;
 }
 
+/** The geometry of every real cluster. */
 export const GEOMETRY: Geometry = { bytes: 4 * 1024 * 1024, records: 8192 };

@@ -1,6 +1,6 @@
 import type { KeyChange, KeyEntry } from '@hypersync/kv-model';
 
-/** This holds the records of the largest batch, which the watchers of a range read one after the other. */
+/** The cache has room for the records of the largest batch, which the watchers of a range read one after the other. */
 const CAPACITY_BYTES = 4 * 1024 * 1024;
 /** About the memory of a record, besides its key and its value. */
 const OVERHEAD_BYTES = 512;
@@ -36,7 +36,9 @@ export class SharedRecord {
   }
 }
 
-/** The records that some watchers have read and others are about to, by locator. It starts anew when it is full. */
+/**
+ * A cache of records by locator, so that the watchers of a key read each record once. It is emptied when it is full.
+ */
 export class SharedRecords {
   readonly #records = new Map<number, SharedRecord>();
   #bytes = 0;

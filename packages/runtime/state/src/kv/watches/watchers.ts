@@ -13,7 +13,7 @@ import { Refusal } from '../model/refusal.ts';
 import type { Segment, SegmentLog } from '../log/segment-log.ts';
 import { SharedRecord, SharedRecords } from './shared-records.ts';
 
-/** Changes queued for one watcher. Beyond that it reads them from the log, so a slow one costs no memory. */
+/** The most changes queued for one watcher. A watcher that lags further reads the log, so it costs no more memory. */
 const MAX_QUEUED = 4096;
 /** While all watchers together have queued this many, the limit for each is `MIN_QUEUED`. */
 const MAX_QUEUED_TOTAL = 1_000_000;
@@ -21,7 +21,7 @@ const MIN_QUEUED = 128;
 const BATCH_CHANGES = 1000;
 /** A batch ends with the change that reaches this size. */
 const BATCH_BYTES = LIMITS.proposalBytes;
-/** It ends before a change that would take it beyond this size, so that it fits into a message. */
+/** A batch ends before a change that would take it beyond this size, so that it fits into a message. */
 const MAX_BATCH_BYTES = 3 * LIMITS.proposalBytes;
 /** An upper bound on what the encoding of a change adds to its keys and values. */
 const CHANGE_OVERHEAD = 128;
@@ -42,6 +42,7 @@ export interface RecordChange<Head> {
   readonly previous: Head | null;
 }
 
+/** A batch of a watch, as records of the log. */
 export interface RecordBatch<Head> {
   readonly changes: readonly RecordChange<Head>[];
   /** All changes up to this revision have been returned. */
@@ -97,6 +98,7 @@ class SharedState {
   }
 }
 
+/** How a watcher treats compacted values. */
 export interface WatcherOptions {
   /**
    * Leaves out the values that the changes of the compaction revision have replaced, as etcd does. Otherwise a watch
@@ -226,8 +228,8 @@ export class Watcher {
   }
 
   /**
-   * The number of queued changes that may be returned. The revision at which a scan has stopped is held back, at least
-   * in part, because it may have no further change, and then no batch would report it as complete.
+   * The number of queued changes that may be returned. At least one change of the revision at which a scan has stopped
+   * is held back. If that revision had no further change, no later batch could report it as complete.
    */
   get #ready(): number {
     const { length } = this.#queue;
@@ -347,7 +349,9 @@ export class Watchers {
       if (covers(group, key)) for (const watcher of group.watchers) watcher.changed(change);
   };
 
-  /** Call when changes are about to happen that `changed` does not report. `revision` is the last that it did. */
+  /**
+   * Makes all watchers read the log, before changes that `changed` will not report. `revision` is the last reported.
+   */
   detach(revision: number): void {
     for (const { watchers } of [...this.#byRange.values(), ...this.#byKey.values()])
       for (const watcher of watchers) watcher.detach(revision);

@@ -18,7 +18,10 @@ const COUNTER_UNIT = 2 ** 24;
 /** The number of a client's sequence numbers that fit into one session. */
 export const SEQUENCES_PER_SESSION = OWNER_UNIT / COUNTER_UNIT;
 
-/** @param owner An integer below 2^16. */
+/**
+ * Composes the sequence number of a bound operation.
+ * @param owner An integer below 2^16.
+ */
 export function boundSequence(owner: number, sequence: number, checksum: number): number {
   return BOUND + owner * OWNER_UNIT + (sequence % SEQUENCES_PER_SESSION) * COUNTER_UNIT + (checksum % COUNTER_UNIT);
 }

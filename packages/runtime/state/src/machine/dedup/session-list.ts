@@ -17,7 +17,7 @@ export class SessionList {
     return this.#sentinel.newer;
   }
 
-  /** One operation needs several lookups in a row, and hashing a 48-bit ID is the larger part of each. */
+  /** Returns a session. The last result is cached, because one operation needs several lookups in a row. */
   get(id: number, owner: number): Session | undefined {
     const last = this.#lastFound;
     if (last?.id === id && last.owner === owner) return last;

@@ -33,7 +33,7 @@ export class SessionRetention implements Retention {
     return this.#sessions.get(id, 0);
   }
 
-  /** The floor is not part of this encoding, so it must not decide anything. */
+  /** Ignores the session's `floor`, which this encoding does not store, so that members still agree after a restart. */
   judge(session: Session, sequence: number): OperationResult | undefined {
     return session.isFullAbove(sequence) ? SUPERSEDED : undefined;
   }

@@ -3,6 +3,7 @@ import type { AbiReader, AbiWriter } from '@hypersync/interface';
 /** Operations remembered per session, which is the most that a client may have in flight. */
 export const SESSION_DEPTH = 16;
 
+/** What a state machine has returned for an operation; null if it returned nothing. */
 export type OperationResult = Uint8Array | null;
 
 type Visitor = (sequence: number, answer: OperationResult, stamp: number) => void;
@@ -45,23 +46,23 @@ export class Session {
 
   /** Returns an operation's result, or undefined if the session does not hold the operation. */
   answerOf(sequence: number): OperationResult | undefined {
-    const at = this.#placeOf(sequence);
+    const at = this.#findSlot(sequence);
     return at < 0 ? undefined : this.#answers[at];
   }
 
   /** Returns the index of an operation's decision, or undefined if the session does not hold the operation. */
   indexOf(sequence: number): number | undefined {
-    const at = this.#placeOf(sequence);
+    const at = this.#findSlot(sequence);
     return at < 0 ? undefined : this.#indexes[at];
   }
 
   setAnswer(sequence: number, answer: OperationResult): void {
-    const at = this.#placeOf(sequence);
+    const at = this.#findSlot(sequence);
     if (at >= 0) this.#answers[at] = answer;
   }
 
   setIndex(sequence: number, index: number): void {
-    const at = this.#placeOf(sequence);
+    const at = this.#findSlot(sequence);
     if (at >= 0) this.#indexes[at] = index;
   }
 
@@ -95,7 +96,7 @@ export class Session {
   }
 
   /** Returns the slot of an operation, or -1. */
-  #placeOf(sequence: number): number {
+  #findSlot(sequence: number): number {
     const rank = this.#rankAtOrBefore(sequence);
     return rank >= 0 && this.#sequenceAt(rank) === sequence ? this.#slot(rank) : -1;
   }

@@ -4,7 +4,7 @@ import { RESULT_DROPPED, SEQUENCE_REUSED, SUPERSEDED, WINDOW_OPERATIONS, type Re
 import type { OperationResult, Session } from './session.ts';
 import type { SessionList } from './session-list.ts';
 
-/** Starts the encoding. The earlier encoding starts with a number of sessions, which is always lower. */
+/** The first number of this encoding. The earlier encoding starts with a number of sessions, which is always lower. */
 export const WINDOW_FORMAT = 2 ** 20;
 
 /** Old operations are dropped in batches of this size, because finding them takes a pass over the table. */
@@ -123,7 +123,7 @@ export class WindowRetention implements Retention {
     });
   }
 
-  /** The newest result always stays, because its client has not received it yet. */
+  /** Drops the oldest large results. The newest always stays, because its client has not received it yet. */
   #dropOldResults(): void {
     const large: { readonly session: Session; readonly sequence: number; readonly stamp: number }[] = [];
     this.#sessions.forEach((session) => {
