@@ -4,7 +4,6 @@
  */
 import { connect } from 'node:tls';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { hasSystemCode } from '@hypersync/base/system-error';
 
 /** A mistake in a client's address or CA, or in a server's certificate. */
 export interface Misconfiguration {
@@ -129,8 +128,8 @@ function tryTls(
   const timer = setTimeout(() => socket.destroy(), PROBE_MS);
   socket.once('secureConnect', () => socket.destroy());
   return new Promise((resolve) => {
-    socket.on('error', (error) => {
-      if (hasSystemCode(error, 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL')) resolve('other-protocol');
+    socket.on('error', ({ code }: NodeJS.ErrnoException) => {
+      if (code === 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL') resolve('other-protocol');
     });
     socket.once('close', () => {
       clearTimeout(timer);

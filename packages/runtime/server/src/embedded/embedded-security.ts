@@ -31,7 +31,7 @@ export async function openEmbeddedSecurity(
   node: Node,
   policy: string | undefined,
   audit: AuditLog | null,
-  isApiOpen = false,
+  { isApiOpen = false }: { readonly isApiOpen?: boolean } = {},
 ): Promise<EmbeddedSecurity> {
   const own = policy === undefined ? null : await openOwnPolicy(policy, audit);
   const security = await ServedSecurity.open({

@@ -17,7 +17,8 @@ export async function serveEmbeddedNode(node: Node, options: ServeOptions, catal
   await using opened = new AsyncDisposableStack();
   const audit = auditDir === undefined ? null : await openAuditLog({ directory: auditDir, node: node.id });
   opened.defer(() => audit?.close());
-  const security = await openEmbeddedSecurity(node, options.policy, audit, apiAddress !== undefined && tokens === null);
+  const isApiOpen = apiAddress !== undefined && tokens === null;
+  const security = await openEmbeddedSecurity(node, options.policy, audit, { isApiOpen });
   opened.defer(() => security.close());
   const check = createListenerCheck(log);
   const trust = (next: Credentials): void => {

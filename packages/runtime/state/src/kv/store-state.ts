@@ -95,7 +95,7 @@ export class StoreState {
   }
 
   get isCheckpointDue(): boolean {
-    return this.keyspace.hasClosedSegment || this.keyspace.log.fill >= 1 || this.#wantsCleaning || this.#isCleaned;
+    return this.keyspace.hasSealed || this.keyspace.log.fill >= 1 || this.#wantsCleaning || this.#isCleaned;
   }
 
   get isMerging(): boolean {
@@ -165,8 +165,8 @@ export class StoreState {
   }
 
   /**
-   * Does the long part of `finishForCheckpoint` in advance: bounds the history and cleans the log. No command may be
-   * applied between the two.
+   * Does the long part of `seal` in advance: bounds the history and cleans the log. No command may be applied between
+   * the two calls.
    */
   *clean(rules: EpochRules): Work {
     if (this.#isCleaned) return;
@@ -184,13 +184,13 @@ export class StoreState {
   }
 
   /** Prepares for a checkpoint: cleans the log and closes the open segment. */
-  finishForCheckpoint(rules: EpochRules): void {
+  seal(rules: EpochRules): void {
     complete(this.clean(rules));
-    this.keyspace.closeSegment();
-    this.keyspace.hasClosedSegment = this.#wantsCleaning = this.#isCleaned = false;
+    this.keyspace.seal();
+    this.keyspace.hasSealed = this.#wantsCleaning = this.#isCleaned = false;
   }
 
-  /** Encodes everything but the records. A checkpoint calls it after `finishForCheckpoint`. */
+  /** Encodes everything but the records. A checkpoint calls it after `seal`. */
   encode(): Uint8Array {
     const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 16 * 1024);
     writeKeyspace(writer, this.keyspace.state);

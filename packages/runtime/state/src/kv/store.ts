@@ -179,7 +179,7 @@ export class Store extends BuiltInMachine implements Persistence {
     const { log, index } = state.keyspace;
     if (this.#isBusy) throw new TypeError('the store cannot be captured in the middle of a command');
     try {
-      state.finishForCheckpoint(this.rules);
+      state.seal(this.rules);
     } catch (thrown) {
       throw this.#fail(thrown);
     }

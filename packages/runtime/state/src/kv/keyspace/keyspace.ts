@@ -93,7 +93,7 @@ export class Keyspace {
   /** Called for each put and delete. `valueBytes` is the length of its value plus that of the one it replaces. */
   onChange: (key: Key, locator: Locator, revision: number, valueBytes: number) => void = () => {};
   /** Whether a segment has been closed since the last checkpoint. */
-  hasClosedSegment = false;
+  hasSealed = false;
   #shadowed = new ShadowedRanges(0);
 
   /** @internal */
@@ -220,15 +220,16 @@ export class Keyspace {
   append(record: NewRecord): Version {
     const version = versionOf(record, this.log.append(record));
     this.index.set(record.key, version);
-    if (this.log.fill >= MAX_FILL) this.closeSegment();
+    if (this.log.fill >= MAX_FILL) this.seal();
     return version;
   }
 
-  closeSegment(): void {
-    const segment = this.log.closeSegment(this.state.revision);
+  /** Closes the open segment, unless it is empty, and passes it to the index. */
+  seal(): void {
+    const segment = this.log.seal(this.state.revision);
     if (segment === null) return;
     this.index.addSegment(segment, this.log.computeChecksums(segment));
-    this.hasClosedSegment = true;
+    this.hasSealed = true;
   }
 
   #latest(key: Key): Version | undefined {

@@ -133,8 +133,8 @@ export class SegmentLog {
     return locator;
   }
 
-  /** Closes the open segment. Returns null if it is empty. */
-  closeSegment(revision: number): Segment | null {
+  /** Closes the open segment, and returns it. Returns null if it is empty. The name `seal` is in the published types. */
+  seal(revision: number): Segment | null {
     if (this.#records === 0) return null;
     const bytes = this.#open.subarray(0, this.#length);
     const facts = { number: this.#number++, lastRevision: revision, writtenBytes: this.#writtenBytes, sweptAt: 0 };
