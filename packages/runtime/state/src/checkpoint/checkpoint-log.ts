@@ -221,8 +221,8 @@ export class CheckpointLog {
   /** Reports the root as damaged unless it names the latest checkpoint. */
   verifyRoot(): Promise<void> {
     return this.#enqueue(async () => {
-      const { latest } = this;
       const root = await this.blobs.readRoot();
+      const { latest } = this;
       if (latest !== null && (root === null || Buffer.compare(root, encodeCheckpoint(latest)) !== 0))
         damagedRoot(this.blobs, root === null ? 'it is missing' : 'it names another checkpoint');
     });

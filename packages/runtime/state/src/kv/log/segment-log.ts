@@ -133,7 +133,7 @@ export class SegmentLog {
     return locator;
   }
 
-  /** Closes the open segment, and returns it. Returns null if it is empty. The name `seal` is in the published types. */
+  /** Closes the open segment and returns it, or null if it is empty. The name `seal` is in the published types. */
   seal(revision: number): Segment | null {
     if (this.#records === 0) return null;
     const bytes = this.#open.subarray(0, this.#length);
