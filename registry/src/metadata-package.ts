@@ -16,7 +16,7 @@ import {
   BUNDLE_KINDS,
   bundleExtension,
   filesOfRelease,
-  lineageOfRole,
+  releaseLinesOfRole,
   listReleases,
   parseTierManifest,
   TIERS,
@@ -124,7 +124,7 @@ async function addReleases(files: Map<string, Uint8Array>, tree: Tree, tier: Tie
   };
   const { bytes } = tree.roles.find(({ role }) => role === `tier-${tier}`) ?? damaged(`tier-${tier}.json`);
   const { signed } = JSON.parse(fromUtf8(bytes)) as { readonly signed: JsonObject };
-  for (const entry of (await listReleases(tier, index, carry, lineageOfRole(signed))).mirrored) {
+  for (const entry of (await listReleases(tier, index, carry, releaseLinesOfRole(signed))).mirrored) {
     const [manifest, ...notes] = filesOfRelease(tier, entry);
     addBundles(files, tree, await carry(manifest), manifest.path);
     for (const file of notes) await carry(file);

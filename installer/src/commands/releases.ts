@@ -59,14 +59,14 @@ export async function releases(context: Context, release: string | null): Promis
   }
 }
 
-function rowOf({ index, lineage }: TierReleases, { number, name, issued, state }: ReleaseEntry): Row {
+function rowOf({ index, releaseLines }: TierReleases, { number, name, issued, state }: ReleaseEntry): Row {
   const all = Object.entries(index.channels);
   const channels = all.filter(([, { release }]) => release === number).map(([channel]) => channel);
   const rollouts = all.flatMap(([channel, { rollout }]) =>
     rollout?.release === number ? [{ channel, percent: rollout.percent, paused: rollout.paused }] : [],
   );
   const ofOldRuntime = channels.includes(STABLE) ? 'available' : 'unavailable';
-  const required = lineage?.steps.some(({ install }) => install === number) === true;
+  const required = releaseLines?.steps.some(({ install }) => install === number) === true;
   return {
     number,
     name,

@@ -108,7 +108,9 @@ async function lagFindings(context: Context, catalog: TrustedCatalog, tier: Tier
   if (choice?.pin !== null || choice.channel === STABLE) return [];
   const releases = await unlessAbsent(catalog.releases?.(tier));
   const lags = releases === null ? [] : await describeLag(context, releases, choice.channel);
-  return lags.map((lag) => warning('channel', lag, 'If the channel is not an older line, ask your vendor about it.'));
+  return lags.map((lag) =>
+    warning('channel', lag, 'If the channel is not an older release line, ask your vendor about it.'),
+  );
 }
 
 function licenseSummary(license: License, now: number) {

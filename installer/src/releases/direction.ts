@@ -4,11 +4,12 @@ import { contentsOf, wasStable } from './generation.ts';
 import type { Situation } from './situation.ts';
 
 /**
- * Whether a release would take the host back: it precedes the host's own, or is on another line and has an older
- * package. Numbers cannot tell, because the hotfix of an old line has the highest.
+ * Whether a release would take the host back. It does if it precedes the installed release, or if it is on another
+ * release line and has an older package. Release numbers do not show this, because a hotfix of an old release line has
+ * the highest number.
  */
 export async function isBehind(
-  { context, start, lineage }: Situation,
+  { context, start, releaseLines }: Situation,
   releases: TierReleases | null,
   target: TierManifest,
 ): Promise<boolean> {
@@ -18,9 +19,9 @@ export async function isBehind(
   if (releases?.index.channels[STABLE]?.release === target.release && wasStable(context, start)) return false;
   const installed = start.manifest.release;
   const original = (await unlessAbsent(releases?.find(installed)))?.copyOf ?? installed;
-  const ancestors = ancestorsOf(lineage, target.release);
+  const ancestors = ancestorsOf(releaseLines, target.release);
   if (ancestors.has(installed) || ancestors.has(original)) return false;
   const targetOriginal = (await releases?.find(target.release))?.copyOf ?? target.release;
-  if (ancestorsOf(lineage, installed).has(targetOriginal)) return true;
+  if (ancestorsOf(releaseLines, installed).has(targetOriginal)) return true;
   return planChanges(start, target).some(({ action }) => action === 'downgrade');
 }

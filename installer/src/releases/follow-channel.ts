@@ -108,9 +108,10 @@ async function leadsForward(
   own: number,
 ): Promise<boolean> {
   if (openSteps(situation, own).some(({ install }) => install === bundled)) return true;
-  // A bundle holds the release of `stable` by default, which must not take a host off the line that it has chosen.
+  // A bundle holds the release of `stable` by default, which must not take a host off the release line that it has
+  // chosen.
   const isDefault = bundled === releases.index.channels[STABLE]?.release && situation.choice.channel !== STABLE;
-  if (isDefault && !ancestorsOf(situation.lineage, own).has(bundled)) return false;
+  if (isDefault && !ancestorsOf(situation.releaseLines, own).has(bundled)) return false;
   if (situation.start === null) return true;
   const entry = await releases.find(bundled);
   const manifest = entry && (await unlessAbsent(releases.preview?.(entry)));

@@ -2,10 +2,10 @@
 import { errorFrom } from '@hypersync/base';
 import {
   contentDigest,
-  SINGLE_LINE,
+  SINGLE_RELEASE_LINE,
   undoneSteps,
   yankOf,
-  type Lineage,
+  type ReleaseLines,
   type LockFile,
   type TierManifest,
 } from '@hypersync/manifest';
@@ -17,13 +17,13 @@ import { findManifest, findRelease, openGenerationCatalog, type Place } from './
 /** Names the required steps that a host goes back across. A step that changes nothing for its tier is left out. */
 export async function describeUndoneSteps(
   place: Place,
-  { lineage, releases }: { readonly lineage: Lineage; readonly releases: TierReleases | null },
+  { releaseLines, releases }: { readonly releaseLines: ReleaseLines; readonly releases: TierReleases | null },
   left: LockFile,
   landing: TierManifest,
 ): Promise<readonly string[]> {
   const from = left.manifest.release;
   const sentences: string[] = [];
-  for (const { release } of undoneSteps(lineage, from, landing.release)) {
+  for (const { release } of undoneSteps(releaseLines, from, landing.release)) {
     const step = await findRelease(place, releases, landing.tier, release);
     if (step !== null && contentDigest(step) === contentDigest(landing)) continue;
     sentences.push(
@@ -56,11 +56,11 @@ export async function describeReturn(
     const manifest = findManifest(place, landing);
     if (left === null || manifest === null) return warnings;
     // The last refresh lacks the tier's role if it was for another tier.
-    const lineage =
-      (await unlessAbsent(catalog?.lineage?.(left.tier))) ??
-      (await (await openGenerationCatalog(place, left)).catalog.lineage?.(left.tier)) ??
-      SINGLE_LINE;
-    return [...warnings, ...(await describeUndoneSteps(place, { lineage, releases: null }, left, manifest))];
+    const releaseLines =
+      (await unlessAbsent(catalog?.releaseLines?.(left.tier))) ??
+      (await (await openGenerationCatalog(place, left)).catalog.releaseLines?.(left.tier)) ??
+      SINGLE_RELEASE_LINE;
+    return [...warnings, ...(await describeUndoneSteps(place, { releaseLines, releases: null }, left, manifest))];
   } catch (thrown) {
     return [...warnings, `Recalls and required steps could not be checked. ${errorFrom(thrown).message}`];
   }

@@ -7,7 +7,7 @@ import {
   MIRRORED_RELEASES,
   releaseLabel,
   releaseNumberIn,
-  SINGLE_LINE,
+  SINGLE_RELEASE_LINE,
   STABLE,
   tierName,
   type LockFile,
@@ -82,19 +82,19 @@ export async function selectRelease(context: Context, request: SelectionRequest)
     context,
     choice,
     declined: isForThisHost ? await declinedReleases(context, releases, tier) : [],
-    lineage: releases?.lineage ?? (await catalog.lineage?.(tier)) ?? SINGLE_LINE,
+    releaseLines: releases?.releaseLines ?? (await catalog.releaseLines?.(tier)) ?? SINGLE_RELEASE_LINE,
     lock: isForThisHost ? findLock(context) : null,
     start: isForThisHost ? (findLock(context, wanted.running) ?? lastIntactLock(context)) : null,
   };
   const selected = await (releases === null ? withoutIndex(situation, warnings) : withIndex(situation, releases));
   const { manifest } = selected.manifest;
-  const { lineage, start } = situation;
+  const { releaseLines, start } = situation;
   const follows = isForThisHost && releases !== null && !isPinned(situation);
   return {
     ...selected,
     warnings: [
       ...selected.warnings,
-      ...(start === null ? [] : await describeUndoneSteps(context, { lineage, releases }, start, manifest)),
+      ...(start === null ? [] : await describeUndoneSteps(context, { releaseLines, releases }, start, manifest)),
       ...(follows ? await describeLag(context, releases, choice.channel) : []),
     ],
     releases,
@@ -254,7 +254,7 @@ function problemWith(entry: ReleaseEntry | null, target: number | string, tier: 
 
 /** Selects the release that the tier's role lists, which is all that a vendor without an index offers. */
 async function withoutIndex(situation: Situation, warnings: readonly string[]): Promise<Selected> {
-  const { context, catalog, tier, license, wanted, choice, lock, lineage } = situation;
+  const { context, catalog, tier, license, wanted, choice, lock, releaseLines } = situation;
   const manifest = await catalog.tierManifest(tier, { floor: license?.floor ?? 0 });
   const { release } = manifest.manifest;
   const contents = contentDigest(manifest.manifest);
@@ -263,7 +263,7 @@ async function withoutIndex(situation: Situation, warnings: readonly string[]): 
   if (lock?.tier === tier && lock.manifest.release !== release) {
     const installed = lock.manifest.release;
     // Withholding the index must not take a host back from a release that a rollout gave it.
-    const isAhead = !wasStable(context, lock) && !ancestorsOf(lineage, release).has(installed);
+    const isAhead = !wasStable(context, lock) && !ancestorsOf(releaseLines, release).has(installed);
     const stays = pinned === null ? isAhead && wanted.channel === undefined : pinned === installed;
     if (stays) return frozen(situation, lock, warnings);
     const decline =

@@ -1,5 +1,5 @@
 /** @file The facts from which a release is selected. */
-import type { Lineage, LockFile, TierId } from '@hypersync/manifest';
+import type { ReleaseLines, LockFile, TierId } from '@hypersync/manifest';
 import type { MetadataStore, TrustedCatalog } from '@hypersync/trust';
 import type { Wanted } from '../command-line/request.ts';
 import type { Context } from '../context.ts';
@@ -24,7 +24,7 @@ export interface Situation extends SelectionRequest {
   readonly context: Context;
   readonly choice: Choice;
   readonly declined: readonly Decline[];
-  readonly lineage: Lineage;
+  readonly releaseLines: ReleaseLines;
   /** The active generation. */
   readonly lock: LockFile | null;
   /** The generation that the move starts from. Under an updater, it is the one that the node runs. */

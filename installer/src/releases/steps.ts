@@ -12,11 +12,13 @@ import { findContents, unlessAbsent, type TierReleases } from '@hypersync/trust'
 import { contentsOf } from './generation.ts';
 import { upgradeCommand, type Situation } from './situation.ts';
 
-/** Lists the steps before `target` that the host has not passed, judging by the lineage alone. */
-export function openSteps({ lineage, start }: Situation, target: number): readonly RequiredStep[] {
+/** Lists the steps before `target` that the host has not passed, judging by the release lines alone. */
+export function openSteps({ releaseLines, start }: Situation, target: number): readonly RequiredStep[] {
   if (start === null) return [];
   const { release } = start.manifest;
-  return requiredSteps(lineage, release, target).filter(({ install }) => !ancestorsOf(lineage, release).has(install));
+  return requiredSteps(releaseLines, release, target).filter(
+    ({ install }) => !ancestorsOf(releaseLines, release).has(install),
+  );
 }
 
 /** Returns the release to install before `target`, or null if the host can go there directly. */
@@ -25,8 +27,8 @@ export async function findNextStep(
   releases: TierReleases,
   target: number,
 ): Promise<ReleaseEntry | null> {
-  const { lineage, wanted } = situation;
-  const shared = lineage.steps.find(({ install }) => install === wanted.clusterStep && install !== target);
+  const { releaseLines, wanted } = situation;
+  const shared = releaseLines.steps.find(({ install }) => install === wanted.clusterStep && install !== target);
   if (shared !== undefined && (await isAtStep(situation, releases, shared))) return releases.find(shared.install);
 
   let next: ReleaseEntry | null = null;
@@ -47,8 +49,8 @@ async function findStepAwaitingRestart(
   releases: TierReleases,
   target: number,
 ): Promise<ReleaseEntry | null> {
-  const { context, lineage, start, wanted } = situation;
-  if (lineage.steps.length === 0 || start === null || wanted.isForCluster === true) return null;
+  const { context, releaseLines, start, wanted } = situation;
+  if (releaseLines.steps.length === 0 || start === null || wanted.isForCluster === true) return null;
   const { environment, store } = context;
   const contents = contentsOf(context, start);
   const first = store.state().generations.find(({ lock }) => contentsOf(context, lock) === contents)?.lock ?? start;
@@ -56,8 +58,8 @@ async function findStepAwaitingRestart(
   const uptimes = (await environment.nodeUptimes?.(store.root)) ?? [];
   if (age < 0 || !uptimes.some((uptime) => uptime > age)) return null;
 
-  const ancestors = ancestorsOf(lineage, target);
-  for (const step of lineage.steps) {
+  const ancestors = ancestorsOf(releaseLines, target);
+  for (const step of releaseLines.steps) {
     if (ancestors.has(step.release) && (await isAtStep(situation, releases, step))) return releases.find(step.install);
   }
   return null;

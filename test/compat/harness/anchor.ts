@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fromUtf8, systemClock, toUtf8 } from '@hypersync/base';
 import type { TrustAnchor } from '@hypersync/trust';
-import { finish } from '../../../packages/delivery/publisher/src/build/artifact.ts';
+import { packArtifact } from '../../../packages/delivery/publisher/src/build/artifact.ts';
 import { readBuilds, storeBuild } from '../../../packages/delivery/publisher/src/builds.ts';
 import { writeInstaller } from '../../../packages/delivery/publisher/src/installer/installer-bundle.ts';
 import { currentAnchor } from '../../../packages/delivery/publisher/src/vendor-installer.ts';
@@ -30,7 +30,7 @@ export async function copyRuntime(from: string, to: string): Promise<void> {
   // Only installers have a minimum release.
   const replaced = replaceAnchor(files, { ...currentAnchor(open(to)), floor: 0 });
   assert.equal(replaced, 2, 'The program and the host library must each contain the anchor.');
-  storeBuild(open(to), await finish(runtime, files));
+  storeBuild(open(to), await packArtifact(runtime, files));
 }
 
 /** Copies the installer's folder `from` to `hyper-install` in `out`, with the trust anchor of a workspace. */

@@ -5,13 +5,13 @@ import { runCli, runSigning } from '../../../packages/delivery/publisher/test/ru
 import { changesIn, manifestOf, runSuggested } from './vendor-view.ts';
 import { GOSSIP, LEDGER, World } from './world.ts';
 
-test('a hotfix and its recall stay within an older line', async () => {
+test('a hotfix and its recall stay within an older release line', async () => {
   await using world = await World.create();
   await world.release('gossip', '1.1.0');
   await world.run('channel', 'set', 'lts', '2');
   await world.vendor.build('2.0.0', ['gossip', 'raft']);
   await world.run('publish');
-  expect(await world.errorOf('publish', 'gossip', '--channel', 'lts')).toContain('belongs to another line');
+  expect(await world.errorOf('publish', 'gossip', '--channel', 'lts')).toContain('belongs to another release line');
 
   await world.vendor.build('2.0.1', ['gossip']);
   await world.release('gossip', '1.1.1', 'gossip', '--channel', 'lts');
@@ -124,7 +124,7 @@ test('--from corrects a release that only pinned hosts have, and a published ver
 
 test('a required release follows recalls and hotfixes, and cannot be retired', async () => {
   await using world = await World.create();
-  const steps = async () => (await (await world.vendor.client()).releases!('core'))!.lineage!.steps;
+  const steps = async () => (await (await world.vendor.client()).releases!('core'))!.releaseLines!.steps;
   await world.vendor.build('1.1.0', ['gossip']);
   await world.release('raft', '2.0.0', '--required');
   await world.release('raft', '3.0.0');

@@ -16,7 +16,7 @@ const BUGS = [
   },
   {
     id: 'recall-takes-the-version-of-stable',
-    file: 'packages/delivery/publisher/src/releases/lines/replacement.ts',
+    file: 'packages/delivery/publisher/src/releases/release-lines/replacement.ts',
     anchor: 'pointer.channel === STABLE || line.has(other)',
     replacement: 'true',
     check: 'a recall stays within the line of lts',

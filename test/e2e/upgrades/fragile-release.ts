@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { fromUtf8, systemClock, toUtf8 } from '@hypersync/base';
 import { inc, rcompare } from 'semver';
-import { finish } from '../../../packages/delivery/publisher/src/build/artifact.ts';
+import { packArtifact } from '../../../packages/delivery/publisher/src/build/artifact.ts';
 import { readBuilds, storeBuild } from '../../../packages/delivery/publisher/src/builds.ts';
 import { openWorkspace } from '../../../packages/delivery/publisher/src/workspace.ts';
 import type { Vendor } from '../harness/vendor.ts';
@@ -25,6 +25,6 @@ export async function buildFragileRuntime(vendor: Vendor): Promise<string> {
   );
   files.set('package.json', toUtf8(JSON.stringify({ ...runtime.manifest, version })));
   files.set('runtime.mjs', toUtf8(fromUtf8(files.get('runtime.mjs')!).replace('\n', CRASH)));
-  storeBuild(workspace, await finish({ ...runtime, version }, files));
+  storeBuild(workspace, await packArtifact({ ...runtime, version }, files));
   return version;
 }

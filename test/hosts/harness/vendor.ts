@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { fromUtf8, systemClock, toUtf8 } from '@hypersync/base';
 import { issueCertificates } from '@hypersync/network';
 import { inc, rcompare } from 'semver';
-import { finish } from '../../../packages/delivery/publisher/src/build/artifact.ts';
+import { packArtifact } from '../../../packages/delivery/publisher/src/build/artifact.ts';
 import { readBuilds, storeBuild } from '../../../packages/delivery/publisher/src/builds.ts';
 import { openWorkspace } from '../../../packages/delivery/publisher/src/workspace.ts';
 import { madeOnce } from '../../e2e/harness/shared.ts';
@@ -111,7 +111,7 @@ export class SiteVendor implements AsyncDisposable {
     );
     files.set('package.json', toUtf8(JSON.stringify({ ...newest.manifest, version })));
     change(files);
-    storeBuild(workspace, await finish({ ...newest, version }, files));
+    storeBuild(workspace, await packArtifact({ ...newest, version }, files));
     await this.workspace.publish('publish');
     return version;
   }

@@ -1,5 +1,6 @@
 import { createPublicKey, verify } from 'node:crypto';
-import { codes, HyperSyncError, LIMITS, parseJson, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, LIMITS, parseJson, toUtf8 } from '@hypersync/base';
+import * as shape from '@hypersync/base/shape';
 
 /** A tier's slug. This package has no tier list of its own; callers pass the tiers in order. */
 export type TierName = string;
@@ -37,11 +38,16 @@ export interface License {
   readonly sequence: number;
   /** The lowest manifest release number that this customer's hosts accept. */
   readonly floor: number;
-  /** Whether it is a trial, which leaves the paid license valid. Releases up to 0.3.0 did not say. */
+  /**
+   * Whether it is a trial, which leaves the paid license valid. Licenses that releases up to 0.3.0 issued lack this
+   * field.
+   */
   readonly trial?: boolean;
 }
 
+/** The `aud` claim of every license. */
 export const LICENSE_AUDIENCE = 'hypersync';
+/** The `typ` header of every license. */
 export const LICENSE_TYPE = 'hypersync-license+jwt';
 
 /**
@@ -53,31 +59,26 @@ export function parseLicenseKeys(bytes: Uint8Array, source: string): LicenseKeyS
     maxBytes: LIMITS.policyBytes,
     maxDepth: LIMITS.manifestDepth,
     source,
-  }) as Partial<LicenseKeySet> | null;
-  const wellFormed =
-    value?.schemaVersion === 1 &&
-    value.kind === 'license-keys' &&
-    typeof value.vendor === 'string' &&
-    Array.isArray(value.keys) &&
-    value.keys.every(isLicenseKey) &&
-    Array.isArray(value.revokedSerials) &&
-    value.revokedSerials.every((serial) => typeof serial === 'string');
-  if (!wellFormed)
+  });
+  if (!isLicenseKeySet(value))
     throw new HyperSyncError(codes.malformedLicenseKeys, `${source} is not a license key list with schema version 1.`);
-  return value as LicenseKeySet;
+  return value;
 }
 
-function isLicenseKey(value: unknown): value is LicenseKey {
-  const key = value as Partial<LicenseKey> | null;
-  return (
-    key !== null &&
-    typeof key === 'object' &&
-    key.kty === 'OKP' &&
-    key.crv === 'Ed25519' &&
-    typeof key.kid === 'string' &&
-    typeof key.x === 'string'
-  );
-}
+const isLicenseKeySet = shape.record<LicenseKeySet>({
+  schemaVersion: (value) => value === 1,
+  kind: shape.oneOf('license-keys'),
+  vendor: shape.anyText,
+  keys: shape.list(
+    shape.record<LicenseKey>({
+      kid: shape.anyText,
+      kty: shape.oneOf('OKP'),
+      crv: shape.oneOf('Ed25519'),
+      x: shape.anyText,
+    }),
+  ),
+  revokedSerials: shape.list(shape.anyText),
+});
 
 /**
  * Verifies a license's format, signature, audience, issuer and revocation status. Use `licenseState` to check its
@@ -102,8 +103,9 @@ export async function verifyLicense(token: string, keys: LicenseKeySet): Promise
 export function signedLicense(token: string, keys: LicenseKeySet): License | null {
   try {
     return genuineLicense(token, keys);
-  } catch {
-    return null;
+  } catch (thrown) {
+    if (isHyperSyncError(thrown)) return null;
+    throw thrown;
   }
 }
 
@@ -162,14 +164,12 @@ function readHeader(bytes: Uint8Array): Readonly<Record<string, unknown>> {
       cause,
     });
   }
-  return typeof value === 'object' && value !== null ? (value as Readonly<Record<string, unknown>>) : {};
+  return shape.isObject(value) ? value : {};
 }
 
 function licenseFromClaims(payload: Uint8Array, vendor: string): License {
-  const claims = parseJson(payload, { maxBytes: LIMITS.licenseBytes, maxDepth: 4, source: 'license' }) as Record<
-    string,
-    unknown
-  >;
+  const parsed: unknown = parseJson(payload, { maxBytes: LIMITS.licenseBytes, maxDepth: 4, source: 'license' });
+  const claims = shape.isObject(parsed) ? parsed : {};
   const text = (name: string): string => {
     const value = claims[name];
     if (typeof value !== 'string' || value === '' || value.length > 200) throw claimError(name);

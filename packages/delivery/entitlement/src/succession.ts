@@ -7,8 +7,8 @@ type Grant = Pick<License, 'tier' | 'notBefore' | 'expires'>;
 const SHORT_TERM_MS = 90 * 86_400_000;
 
 /**
- * Checks whether terms look like a trial beside a paid license. They do if they grant a higher tier, and last
- * at most 90 days and less long than the paid license.
+ * Checks whether `grant` looks like a trial beside a paid license. A trial grants a higher tier, lasts at most 90 days,
+ * and is shorter than the paid license.
  */
 export function looksLikeTrial(grant: Grant, paid: Grant, tiers: readonly string[]): boolean {
   const term = grant.expires - grant.notBefore;
@@ -17,8 +17,8 @@ export function looksLikeTrial(grant: Grant, paid: Grant, tiers: readonly string
 }
 
 /**
- * Checks whether an installation that has used `later` refuses `license`. A trial has the sequence number of the paid
- * license beside it, so it supersedes only what that license does.
+ * Checks whether an installation that has used `later` refuses `license`. A trial has the same sequence number as the
+ * customer's paid license, so the trial supersedes only the licenses that the paid license supersedes.
  */
 export function supersedes(later: License, license: License, tiers: readonly string[]): boolean {
   if (later.customer !== license.customer || later.sequence <= license.sequence) return false;

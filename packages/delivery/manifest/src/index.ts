@@ -116,20 +116,20 @@ export {
 } from './releases/contents.ts';
 export {
   ancestorsOf,
-  isLineage,
-  LINEAGE_FIELD,
+  isReleaseLines,
+  RELEASE_LINES_FIELD,
   requiredSteps,
-  SINGLE_LINE,
+  SINGLE_RELEASE_LINE,
   skippedReleases,
-  type Lineage,
+  type ReleaseLines,
   undoneSteps,
   type RequiredStep,
-} from './releases/lineage.ts';
+} from './releases/release-lines.ts';
 export { customerHash, hasJoined, releaseFor, type RolloutHost } from './releases/rollout.ts';
 export {
   filesOfRelease,
   indexesIn,
-  lineageOfRole,
+  releaseLinesOfRole,
   listReleases,
   MIRRORED_RELEASES,
   type ReleaseFile,

@@ -2,10 +2,11 @@
 import { codes, HyperSyncError, isSha512Hex } from '@hypersync/base';
 import * as shape from '@hypersync/base/shape';
 
+/** The name of the TUF target that holds an {@link InstallScript}. */
 export const INSTALL_SCRIPT_TARGET = 'install-script.json';
 export const MAX_INSTALL_SCRIPT_BYTES = 64 * 1024;
 
-/** The line of the script in which a registry that is served at another address than the vendor's names itself. */
+/** The line of the script that a mirror replaces, so that the script downloads from the mirror's own address. */
 export const MIRROR_LINE = "mirror=''";
 
 /** A single-file installer. It is too large to be a target, so the signed file names it by its digest. */
@@ -15,6 +16,7 @@ export interface InstallerDownload {
   readonly size: number;
 }
 
+/** The text of `install.sh`, and the installer that it downloads for each platform. */
 export interface InstallScript {
   readonly script: string;
   readonly downloads: readonly InstallerDownload[];
@@ -28,7 +30,10 @@ const isInstallScript = shape.record<InstallScript>({
   ),
 });
 
-/** @throws HS-1103 if the file is malformed. */
+/**
+ * Parses `install-script.json`.
+ * @throws HS-1103 if the file is malformed.
+ */
 export function parseInstallScript(bytes: Uint8Array): InstallScript {
   const parsed = shape.decode(bytes, isInstallScript);
   if (parsed === null) throw new HyperSyncError(codes.schemaViolation, `${INSTALL_SCRIPT_TARGET} is malformed.`);

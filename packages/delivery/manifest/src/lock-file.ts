@@ -6,7 +6,7 @@ import type { TierId } from './tier.ts';
 export interface LockedArtifact {
   readonly name: string;
   readonly version: string;
-  /** The digest of the tarball. It is also the name of the unpacked tree in the store. */
+  /** The digest of the tarball. It is also the name of the unpacked tree in the package store. */
   readonly sha512: Sha512Hex;
   readonly evidence: {
     /** IDs of the signer policy keys whose signatures were verified. */

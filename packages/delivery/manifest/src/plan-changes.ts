@@ -50,8 +50,9 @@ function changeOf(id: string, held: Held | null, wanted: Wanted | null): PlanCha
   if (held === null) return { ...base, action: 'add', bytes: wanted.tarball.size };
   if (held.sha512 === wanted.tarball.sha512) return { ...base, action: 'keep', bytes: 0 };
   const order = compare(wanted.version, held.version);
-  const action = order > 0 ? 'upgrade' : order < 0 ? 'downgrade' : 'replace';
-  return { ...base, action, bytes: wanted.tarball.size };
+  const bytes = wanted.tarball.size;
+  if (order === 0) return { ...base, action: 'replace', bytes };
+  return { ...base, action: order > 0 ? 'upgrade' : 'downgrade', bytes };
 }
 
 /** Whether one semantic version precedes another. */

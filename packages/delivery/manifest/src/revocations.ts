@@ -27,6 +27,7 @@ export interface RevocationList {
   readonly yanked: readonly Revocation[];
 }
 
+/** Parses and validates `revocations.json`. */
 export function parseRevocationList(bytes: Uint8Array, source: string): RevocationList {
   return readInstallationDocument('revocations', bytes, source) as RevocationList;
 }

@@ -32,6 +32,7 @@ export interface SignerPolicy {
   readonly rules: readonly PackageRule[];
 }
 
+/** Parses and validates `policy.json`. */
 export function parseSignerPolicy(bytes: Uint8Array, source: string): SignerPolicy {
   return readInstallationDocument('signer-policy', bytes, source) as SignerPolicy;
 }

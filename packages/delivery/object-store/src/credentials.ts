@@ -15,6 +15,7 @@ export function optionalCredential(env: Environment, name: string): string | und
   throw invalidSettings(`${name} must be one line of printable characters without spaces.`);
 }
 
+/** Like {@link optionalCredential}, but also throws HS-1820 if the credential is not set. */
 export function requiredCredential(env: Environment, name: string): string {
   const value = optionalCredential(env, name);
   if (value === undefined) throw invalidSettings(`Neither ${name} nor ${name}_FILE is set.`);

@@ -1,4 +1,4 @@
-/** @file Connections to a store and to token services, with the proxy settings and the CAs of the installer. */
+/** @file Connections to object storage and to token services, with the proxy settings and the CAs of the installer. */
 import { once } from 'node:events';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
@@ -8,6 +8,7 @@ import type { Environment } from './settings.ts';
 
 export type { Agents };
 
+/** The method, headers and body of a request, and the signal that aborts it. */
 export interface HttpRequest {
   readonly method: string;
   readonly headers: Readonly<Record<string, string>>;
@@ -27,7 +28,7 @@ export async function send(agents: Agents, url: URL, { body, ...options }: HttpR
   const request = (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, { ...options, agent: agents.for(url) });
   // The response reports a later failure, such as a reset while a refused body is still being sent.
   request.on('error', () => {});
-  // A request that still waits for its tunnel does not report its own signal.
+  // A request that is still waiting for its proxy tunnel ignores its abort signal, so `once` gets the signal too.
   const [response] = (await once(request.end(body), 'response', { signal: options.signal })) as [IncomingMessage];
   return response;
 }

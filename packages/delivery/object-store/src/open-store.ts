@@ -2,11 +2,12 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, HyperSyncError, isHyperSyncError, LIMITS, systemRandom, toUtf8 } from '@hypersync/base';
 import { backoffDelay, equalJitter, type Backoff } from '@hypersync/base/backoff';
+import { hasSystemCode } from '@hypersync/base/system-error';
 import { ServiceError } from './responses.ts';
 import { storeSettings, type StoreOptions, type StoreSettings } from './settings.ts';
 import type { ListedObject, ObjectStore } from './store.ts';
 
-/** A transfer may take one more millisecond for this many bytes. */
+/** The slowest transfer rate that is tolerated. The timeout of a request grows with its size at this rate. */
 const BYTES_PER_MS = 64;
 const BACKOFF: Backoff = { firstMs: 200, maxMs: Infinity };
 
@@ -28,7 +29,7 @@ export async function openStore(options: StoreOptions): Promise<ObjectStore> {
       try {
         return await request(signal);
       } catch (thrown) {
-        if (isHyperSyncError(thrown) && !isOfRoute(thrown)) throw thrown;
+        if (isHyperSyncError(thrown) && !isConnectFailure(thrown)) throw thrown;
         if (thrown instanceof ServiceError && !thrown.isTransient)
           throw failure(codes.storeRefused, settings, what, thrown.message, thrown);
         if (attempt >= attempts)
@@ -59,7 +60,7 @@ export async function openStore(options: StoreOptions): Promise<ObjectStore> {
   };
 }
 
-/** Whether the store has refused a request because a retention period or a legal hold protects the object. */
+/** Whether the storage service has refused a request because a retention period or a legal hold protects the object. */
 export function isLocked(thrown: unknown): boolean {
   return isHyperSyncError(thrown) && thrown.details['isLocked'] === true;
 }
@@ -76,7 +77,7 @@ export async function deleteUnlessLocked(store: ObjectStore, key: string): Promi
 }
 
 /**
- * Checks that a store enforces conditional writes. Some S3-compatible servers accept the headers and ignore them.
+ * Checks that a bucket enforces conditional writes. Some S3-compatible servers accept the headers and ignore them.
  * @throws HS-1822 if it does not.
  */
 export async function requireConditionalWrites(store: ObjectStore): Promise<void> {
@@ -93,11 +94,14 @@ export async function requireConditionalWrites(store: ObjectStore): Promise<void
     await deleteUnlessLocked(store, key);
   }
   throw new HyperSyncError(codes.storeRefused, `${store.location} does not enforce conditional writes.`, {
-    hint: 'Use a store that supports If-Match and If-None-Match on PUT. Without them, publications could be lost.',
+    hint: 'Use object storage that supports If-Match and If-None-Match on PUT. Without them, publications could be lost.',
   });
 }
 
-/** The library's error is not kept as the cause, because it holds the signed request. */
+/**
+ * Creates the error for a failed request. The library's error is not kept as the cause, because it holds the signed
+ * request.
+ */
 function failure(
   code: typeof codes.storeRefused | typeof codes.storeUnreachable,
   { location, endpoint }: StoreSettings,
@@ -117,15 +121,16 @@ function failure(
   });
 }
 
-/** Whether an agent could not connect. Azure's library passes on only the code and the message of such an error. */
-function isOfRoute(thrown: unknown): boolean {
-  const { code } = thrown as { code?: unknown };
-  return code === codes.proxyRejected || code === codes.registryTimeout;
+/**
+ * Whether an HTTP agent could not connect. Azure's library passes on only the code and the message of such an error.
+ */
+function isConnectFailure(thrown: unknown): boolean {
+  return hasSystemCode(thrown, codes.proxyRejected, codes.registryTimeout);
 }
 
 function reasonOf(thrown: unknown): string {
   if (thrown instanceof ServiceError) return thrown.message;
   const { code, cause, message } = thrown as Error & { code?: unknown; cause?: { code?: unknown } };
-  if (isOfRoute(thrown)) return message.replace(/\.$/, '');
+  if (isConnectFailure(thrown)) return message.replace(/\.$/, '');
   return [cause?.code, code].find((value) => typeof value === 'string') ?? 'the connection failed';
 }

@@ -22,13 +22,22 @@ export class ServiceError extends Error {
     const quoted = quotable(reason);
     super(quoted === '' ? summary : `${summary} (${quoted})`);
     const isTransientCode = code === 'ConditionalRequestConflict' || code === 'RequestTimeout';
-    const mayPass = isTransientCode || status === 408 || status === 429 || (status >= 500 && status !== 501);
-    this.isFull = status === 507 || (!mayPass && code?.endsWith('QuotaExceeded') === true);
-    this.isTransient = mayPass && !this.isFull;
-    // A denial by a policy names the bucket and the role, whose names may well contain one of those words.
-    this.isLocked = !mayPass && !reason.includes('arn:') && !reason.includes('MD5') && LOCKED.test(`${code} ${reason}`);
+    const isTemporary = isTransientCode || status === 408 || status === 429 || (status >= 500 && status !== 501);
+    this.isFull = status === 507 || (!isTemporary && code?.endsWith('QuotaExceeded') === true);
+    this.isTransient = isTemporary && !this.isFull;
+
+    this.isLocked = !isTemporary && describesLock(code, reason);
     this.hint = this.isLocked ? LOCKED_HINT : hint;
   }
+}
+
+/**
+ * Whether a refusal says that a lock protects the object. The services have no common error code for this, so this
+ * function has to match their text.
+ */
+function describesLock(code: string | undefined, reason: string): boolean {
+  // A denial by a policy quotes the names of the bucket and the role, which may contain a word such as "retention".
+  return !reason.includes('arn:') && !reason.includes('MD5') && LOCKED.test(`${code} ${reason}`);
 }
 
 /** Returns the first line of a service's text, without control characters and without anything as long as a token. */

@@ -29,7 +29,8 @@ export function createS3Driver({ bucket, endpoint, publicEndpoint, region }: Sto
   const agents = agentsFor(env);
   const identity = awsIdentityOf(endpoint, env);
   const keys = identity === null ? refreshed(() => readKeys(env)) : awsIdentityKeys(identity, region, env, agents);
-  // The signer keeps a derived key for each day and secret, so each set of keys gets a cache that ends with it.
+  // The signer keeps a derived key for each day and secret, so each set of keys gets its own cache, which is dropped
+  // with the keys.
   const caches = new WeakMap<AwsKeys, Map<string, ArrayBuffer>>();
   const signing = async () => {
     const current = await keys();
@@ -38,7 +39,7 @@ export function createS3Driver({ bucket, endpoint, publicEndpoint, region }: Sto
     return { ...current, service: 's3', region, cache };
   };
   const request = async ({ method, path, signal, headers, body }: S3Request): Promise<IncomingMessage> => {
-    // Signing the digest makes the store reject a body that was damaged on its way.
+    // Signing the digest makes the service reject a body that was damaged on its way.
     const all = { ...headers, 'x-amz-content-sha256': sha256Hex(body ?? new Uint8Array()) };
     const signed = await new AwsV4Signer({ ...(await signing()), method, url: `${base}${path}`, headers: all }).sign();
     // A compressed response would have a weak ETag, which cannot be the condition of a write.
@@ -89,8 +90,8 @@ function readKeys(env: Environment): AwsKeys {
 }
 
 /**
- * A bucket with a default retention refuses a write without a checksum. Every S3-compatible store knows MD5, whereas
- * some refuse the newer headers, so SHA-256 is sent only where FIPS mode forbids MD5.
+ * Returns the checksum header of a write, which a bucket with a default retention requires. Every S3-compatible service
+ * knows MD5, whereas some refuse the newer headers, so SHA-256 is sent only where FIPS mode forbids MD5.
  */
 function checksumHeader(body: Uint8Array): Record<string, string> {
   return getFips() === 1

@@ -1,8 +1,9 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 
+/** Environment variables, by name. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Where a store is and how to reach it. */
+/** Where a bucket is and how to reach it. */
 export interface StoreOptions {
   /** `s3://bucket/prefix` or `azure://container/prefix`. The prefix is optional. */
   readonly location: string;
@@ -41,7 +42,7 @@ export interface StoreSettings {
 const LOCATION = /^(s3|azure):\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:\/[\w-][\w.-]{0,63}){0,8})\/?$/;
 const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 
-/** Whether a text is meant as the location of a store, and not as a path. */
+/** Whether a text is meant as the location of a bucket, and not as a path. */
 export function isStoreLocation(text: string): boolean {
   return /^[a-z][a-z\d+.-]*:\/\//i.test(text);
 }
@@ -78,6 +79,7 @@ export function storeSettings(options: StoreOptions): StoreSettings {
   };
 }
 
+/** Whether a URL names this machine. */
 export const isLoopback = ({ hostname }: URL): boolean => LOOPBACK.test(hostname);
 
 /**
@@ -93,6 +95,7 @@ export function parseEndpoint(text: string, name: string): string {
   return url.href.replace(/\/+$/, '');
 }
 
+/** Creates HS-1820. */
 export function invalidSettings(message: string): HyperSyncError {
   return new HyperSyncError(codes.storeSettingsInvalid, message);
 }

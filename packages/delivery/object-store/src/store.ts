@@ -2,10 +2,11 @@
 export interface StoredObject {
   readonly bytes: Uint8Array;
   readonly etag: string;
-  /** Whether the bucket would keep it as an older version after a deletion. */
+  /** Whether the bucket would keep the object as an older version after a deletion. */
   readonly isVersioned?: boolean;
 }
 
+/** An object in a listing, with its size in bytes. */
 export interface ListedObject {
   readonly key: string;
   readonly size: number;
@@ -16,7 +17,7 @@ export type WriteCondition = { readonly absent: true } | { readonly etag: string
 
 /**
  * The objects below one prefix of a bucket or container. Keys are relative to that prefix. Requests fail with HS-1821
- * if the store cannot be reached, with HS-1822 if it refuses them, and with HS-1827 if an identity gives no
+ * if the storage service cannot be reached, with HS-1822 if it refuses them, and with HS-1827 if an identity gives no
  * credentials.
  */
 export interface ObjectStore {
@@ -53,6 +54,7 @@ export interface Driver {
   signedUrl(key: string, seconds: number, signal: AbortSignal): Promise<string>;
 }
 
+/** One page of a listing. `next` is the cursor of the following page, or null on the last page. */
 export interface ObjectPage {
   readonly objects: readonly ListedObject[];
   readonly next: string | null;

@@ -47,6 +47,7 @@ export interface StoredBuild extends BuiltArtifact {
   readonly checked?: string;
 }
 
+/** The options of {@link buildPackages}. */
 export interface BuildOptions {
   /** The root of a HyperSync checkout or of the installed npm package. */
   readonly source: string;
@@ -98,7 +99,9 @@ export async function buildPackages(workspace: Workspace, options: BuildOptions)
         onBuild(id);
         const request = { ...common, directory: sourceOf(checkout, id), types };
         if (id === 'runtime')
-          made.push(await runtime(workspace, request, catalogOfCheckout(workspace, folders, options.source)));
+          made.push(
+            await buildVendorRuntime(workspace, request, catalogOfCheckout(workspace, folders, options.source)),
+          );
         else made.push(await buildPlugin({ ...request, settings: placementIn(catalog, id) }));
       }
       for (const { directory, entry } of folders) {
@@ -162,7 +165,7 @@ function sourceOf(checkout: string, id: string): string {
   return id === 'runtime' ? findRuntimeSource(checkout) : join(checkout, 'packages', 'mechanisms', id);
 }
 
-function runtime(workspace: Workspace, request: BuildRequest, catalog: Catalog): Promise<BuiltArtifact> {
+function buildVendorRuntime(workspace: Workspace, request: BuildRequest, catalog: Catalog): Promise<BuiltArtifact> {
   const root = readHeads(workspace.paths.tree).root?.document.signed.version ?? 1;
   // The runtime has no minimum release, which would change its bytes with every release. Only installers have one.
   const anchor = JSON.stringify(withMlDsaKey(anchorFrom(workspace.paths.tree, workspace, root, 0), workspace));
@@ -212,6 +215,7 @@ function checkVersion(version: string): string {
   );
 }
 
+/** Writes a build's tarball and its description to the workspace's `builds/`. */
 export function storeBuild(workspace: Workspace, build: StoredBuild): void {
   const { tarball, ...facts } = build;
   const base = join(workspace.paths.builds, fileBase(build.name, build.version));
@@ -243,7 +247,10 @@ export function listBuilds({ paths }: Pick<Workspace, 'paths'>): readonly BuildF
     });
 }
 
-/** @throws HS-1710 if the tarball is missing or has changed since it was built. */
+/**
+ * Reads the tarball of a listed build.
+ * @throws HS-1710 if the tarball is missing or has changed since it was built.
+ */
 export function withTarball({ paths }: Pick<Workspace, 'paths'>, facts: BuildFacts): StoredBuild {
   const file = join(paths.builds, `${fileBase(facts.name, facts.version)}.tgz`);
   const tarball = readBounded(file, LIMITS.tarballBytes);

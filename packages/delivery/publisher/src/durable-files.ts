@@ -1,6 +1,7 @@
 import { readFileSync, statSync } from 'node:fs';
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { replaceFileSync } from '@hypersync/base/durable-write';
+import { hasSystemCode } from '@hypersync/base/system-error';
 
 /** Replaces a file atomically and durably: writes a temporary file, fsyncs it, renames it and fsyncs the directory. */
 export function writeDurably(path: string, bytes: Uint8Array, mode = 0o644): void {
@@ -20,7 +21,7 @@ export function readBounded(path: string, maxBytes: number): Uint8Array | null {
   try {
     size = statSync(path).size;
   } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return null;
+    if (hasSystemCode(cause, 'ENOENT')) return null;
     throw diskError(path, cause);
   }
   if (size > maxBytes)
@@ -32,15 +33,10 @@ export function readBounded(path: string, maxBytes: number): Uint8Array | null {
   }
 }
 
-const RESOURCE_ERRORS: readonly (string | undefined)[] = ['ENOSPC', 'EDQUOT', 'EROFS', 'EMFILE', 'ENFILE'];
+const RESOURCE_ERRORS = ['ENOSPC', 'EDQUOT', 'EROFS', 'EMFILE', 'ENFILE'];
 
+/** Converts a failed file operation to HS-1005 if a resource is used up, and to HS-1004 otherwise. */
 export function diskError(path: string, cause: unknown): HyperSyncError {
-  const { code, message } = cause as NodeJS.ErrnoException;
-  return new HyperSyncError(
-    RESOURCE_ERRORS.includes(code) ? codes.noSpace : codes.fileUnreadable,
-    `${path}: ${message}`,
-    {
-      cause,
-    },
-  );
+  const code = hasSystemCode(cause, ...RESOURCE_ERRORS) ? codes.noSpace : codes.fileUnreadable;
+  return new HyperSyncError(code, `${path}: ${errorFrom(cause).message}`, { cause });
 }

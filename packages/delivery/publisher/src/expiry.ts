@@ -21,11 +21,13 @@ export function roleExpiries({ root, targets, tiers, snapshot, timestamp }: TufH
   return roles.flatMap(([role, document]) => {
     if (document === null) return [];
     const expires = Date.parse(document.expires);
-    const state = expires <= now ? 'expired' : needsRenewal(document, role, now) ? 'due' : 'valid';
+    const unexpired = needsRenewal(document, role, now) ? 'due' : 'valid';
+    const state = expires <= now ? 'expired' : unexpired;
     return { role, expires: new Date(expires).toISOString(), daysLeft: daysUntil(expires, now), state };
   });
 }
 
+/** Returns the whole days from `now` to `time`, which are negative once `time` has passed. */
 export function daysUntil(time: number, now: number): number {
   return Math.floor((time - now) / DAY);
 }

@@ -30,6 +30,7 @@ import {
   type Workspace,
 } from './workspace.ts';
 
+/** The options of {@link initWorkspace}. */
 export interface InitOptions
   extends Partial<Pick<VendorFacts, 'builder' | 'source'>>, Pick<VendorFacts, 'vendor' | 'registry'> {
   readonly directory: string;

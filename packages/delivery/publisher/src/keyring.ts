@@ -85,6 +85,7 @@ export const KEY_ROLES: readonly KeyRole[] = [
   ...ML_DSA_ROLES,
 ];
 
+/** Returns the number of keys and the signature threshold of a role. */
 export function shapeOf(role: KeyRole): { keys: number; threshold: number } {
   return ROLE_SHAPES[role] ?? { keys: 1, threshold: 1 };
 }
@@ -99,6 +100,7 @@ export function isTufRole(role: KeyRole): role is TufRole {
 
 const INDEX = 'keys.json';
 const NEXT = 'keys.next.json';
+const MIN_PASSPHRASE_LENGTH = 12;
 
 /** Checks whether the key list is there. A clone has none until it gets its secrets. */
 export function hasKeyList(workspace: Pick<Workspace, 'paths'>): boolean {
@@ -135,12 +137,14 @@ export function exportPublicKey(workspace: Pick<Workspace, 'paths'>, id?: string
   return { key, pem: object.export({ format: 'pem', type: 'spki' }).toString() };
 }
 
-/**
- * Writes the key list.
- * @param next If true, only stages the list for {@link adoptKeys}.
- */
-export function writeKeys(workspace: Pick<Workspace, 'paths'>, keys: readonly KeyRecord[], next = false): void {
-  writeDurably(join(workspace.paths.keys, next ? NEXT : INDEX), keyListBytes(keys));
+/** Replaces the key list. */
+export function writeKeys(workspace: Pick<Workspace, 'paths'>, keys: readonly KeyRecord[]): void {
+  writeDurably(join(workspace.paths.keys, INDEX), keyListBytes(keys));
+}
+
+/** Writes the next key list, which {@link adoptKeys} activates once the tree has been signed with it. */
+export function stageKeys(workspace: Pick<Workspace, 'paths'>, keys: readonly KeyRecord[]): void {
+  writeDurably(join(workspace.paths.keys, NEXT), keyListBytes(keys));
 }
 
 /** Returns the digest of a key list. The tree's state records it to identify the keys that signed the tree. */
@@ -227,12 +231,16 @@ export interface Keyring {
   /** Returns the signers of a role's active keys, oldest first. Throws HS-1705 if there are none. */
   signersOf(role: KeyRole): readonly Signer[];
   /**
-   * Lists a role's active keys that a renewal cannot use. Their files or tokens are absent, as when offline keys are
-   * not mounted, or an open ceremony has reserved the role's next version.
+   * Lists a role's active keys that a metadata renewal cannot use. Their files or tokens are absent, as when offline
+   * keys are not mounted, or an open ceremony has reserved the role's next version.
    */
   missingOf(role: KeyRole): readonly string[];
 }
 
+/**
+ * Opens the keys of a workspace. No key file is decrypted until it has to sign, so `passphrase` may be null for a
+ * command that signs nothing.
+ */
 export function openKeyring(
   workspace: Pick<Workspace, 'paths'> & Partial<Pick<Workspace, 'directory' | 'clock'>>,
   passphrase: Secret | null,
@@ -337,10 +345,10 @@ export function openKeyFile(
 
 /** Throws HS-1706 if a passphrase is too short to protect new keys. */
 export function checkPassphrase(passphrase: Secret): void {
-  if (passphrase.reveal().length >= 12) return;
+  if (passphrase.reveal().length >= MIN_PASSPHRASE_LENGTH) return;
   throw new HyperSyncError(
     codes.passphraseRequired,
-    'The passphrase must have at least 12 characters, because it protects all of the vendor’s keys.',
+    `The passphrase must have at least ${MIN_PASSPHRASE_LENGTH} characters, because it protects all of the vendor’s keys.`,
   );
 }
 

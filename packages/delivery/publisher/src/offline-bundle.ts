@@ -18,6 +18,7 @@ import { readRelease, type WantedRelease } from './publication/read-release.ts';
 import { DAY, isoSeconds, signDocument } from './tree/tuf-author.ts';
 import type { Workspace } from './workspace.ts';
 
+/** The tier, release and validity of an offline bundle. */
 export interface BundleRequest extends WantedRelease {
   readonly tier: TierId;
   /** The validity period, in days. */

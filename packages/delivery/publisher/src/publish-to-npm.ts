@@ -4,7 +4,7 @@ import {
   BUNDLE_KINDS,
   bundleExtension,
   filesOfRelease,
-  lineageOfRole,
+  releaseLinesOfRole,
   listReleases,
   parseTierManifest,
   tierCovers,
@@ -26,7 +26,7 @@ import {
   compareVersions,
   isQuarantined,
   readState,
-  yankLevel,
+  isYanked,
   type CatalogState,
   type PublishedArtifact,
 } from './tree/catalog-state.ts';
@@ -97,7 +97,10 @@ export async function publishToNpm(workspace: Workspace, { tier, ...target }: Np
 
 const TAGS = { stable: 'earlier', candidate: 'candidate' } as const;
 
-/** A license also covers the lower tiers, so a host can move down without another registry. */
+/**
+ * Lists the tiers that a mirror gets. A license also covers the lower tiers, so they are included, and a host can
+ * change to a lower tier without another registry.
+ */
 function mirroredTiers(highest: TierId | undefined): readonly TierId[] {
   return highest === undefined ? TIERS : tiersCoveredBy(highest);
 }
@@ -128,7 +131,7 @@ export async function mirroredContent(
     if (highest !== undefined && stable !== undefined) addPackagesOf(read(workspace, treePathOf(stable)), stable.path);
     const index = indexDigestsIn(snapshot)[tier];
     if (index === undefined) continue;
-    for (const entry of (await listReleases(tier, index.sha512, carry, lineageOfRole(role?.unrecognizedFields)))
+    for (const entry of (await listReleases(tier, index.sha512, carry, releaseLinesOfRole(role?.unrecognizedFields)))
       .mirrored) {
       const [manifest, ...notes] = filesOfRelease(tier, entry);
       addPackagesOf(await carry(manifest), manifest.path);
@@ -141,7 +144,7 @@ export async function mirroredContent(
   const isMirrored = ({ stage, entry: { name, version } }: PublishedArtifact): boolean =>
     released.has(`${name}@${version}`)
       ? !isQuarantined(state, name, version)
-      : highest === undefined && stage === 'stable' && yankLevel(state, name, version) === 0;
+      : highest === undefined && stage === 'stable' && !isYanked(state, name, version);
   const artifacts = Object.keys(state.packages)
     .sort()
     .flatMap((name) =>

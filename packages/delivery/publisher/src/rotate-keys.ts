@@ -24,6 +24,7 @@ import { reSign } from './publication/re-sign.ts';
 import type { Signer } from './signer.ts';
 import type { Workspace } from './workspace.ts';
 
+/** The role whose keys {@link rotateKeys} replaces, and where the new keys come from. */
 export interface RotateRequest {
   readonly role: KeyRole;
   /** The IDs of keys to revoke and replace. By default, the oldest active key is retired. */
@@ -36,6 +37,7 @@ export interface RotateRequest {
   readonly retire?: readonly string[] | undefined;
 }
 
+/** The result of a rotation. `made` lists the new keys. */
 export interface RotateResult extends ChangeResult {
   readonly made: readonly KeyRecord[];
   /** The updated records of the keys whose state changed. */
@@ -60,7 +62,7 @@ export async function rotateKeys(
     const planned = planRotation(workspace, passphrase, request, context, options.dryRun === true);
     outcome = planned;
     if (planned.changed.length === 0 && planned.made.length === 0)
-      return { state, artifacts: [], renewal: true, keyring: context.keyring };
+      return { state, artifacts: [], isMetadataRenewal: true, keyring: context.keyring };
     const keyring = openKeyring(workspace, passphrase, planned.records);
     const change: CatalogChange = { state, artifacts: [], keyring };
     if (isTufRole(request.role)) return { ...change, ...tufChange(workspace, request, planned.changed, context) };

@@ -1,6 +1,7 @@
 import { createPrivateKey, createPublicKey, generateKeyPairSync, sign, type KeyObject } from 'node:crypto';
 import type { Secret } from '@hypersync/registry-client';
 
+/** The algorithms of a vendor's keys. */
 export type SignatureAlgorithm = 'ecdsa-p256-sha256' | 'ed25519' | 'ml-dsa-87';
 
 /**
@@ -16,6 +17,7 @@ export interface Signer {
   sign(message: Uint8Array): Promise<Uint8Array>;
 }
 
+/** Creates a signer for a private key that is in memory. */
 export function signerOf(id: string, algorithm: SignatureAlgorithm, privateKey: KeyObject): Signer {
   const digest = algorithm === 'ecdsa-p256-sha256' ? 'sha256' : null;
   return {
@@ -26,6 +28,7 @@ export function signerOf(id: string, algorithm: SignatureAlgorithm, privateKey: 
   };
 }
 
+/** Generates a private key. */
 export function makePrivateKey(algorithm: SignatureAlgorithm): KeyObject {
   if (algorithm === 'ed25519') return generateKeyPairSync('ed25519').privateKey;
   if (algorithm === 'ml-dsa-87') return generateKeyPairSync('ml-dsa-87').privateKey;
@@ -39,6 +42,7 @@ export function encryptPrivateKey(key: KeyObject, passphrase: Secret): string {
     .toString();
 }
 
+/** Decrypts what {@link encryptPrivateKey} wrote. It throws OpenSSL's error for a wrong passphrase. */
 export function decryptPrivateKey(pem: Uint8Array, passphrase: Secret): KeyObject {
   return createPrivateKey({ key: Buffer.from(pem), format: 'pem', passphrase: passphrase.reveal() });
 }

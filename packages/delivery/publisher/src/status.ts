@@ -6,7 +6,7 @@ import { installScriptStatus, type InstallScriptStatus } from './installer/scrip
 import { licenseExpiries, licenseWarnings, type LicenseExpiry } from './licenses/status.ts';
 import { readManifests } from './releases/draft.ts';
 import { readHistory, type ReleaseHistory } from './releases/history.ts';
-import { channelsBehind, type ChannelsBehind } from './releases/lines/behind-stable.ts';
+import { channelsBehind, type ChannelsBehind } from './releases/release-lines/behind-stable.ts';
 import { tierContents } from './tree/tier-contents.ts';
 import { isInterrupted } from './tree/tree-transaction.ts';
 import { listedManifests, readHeads } from './tree/tuf-author.ts';
@@ -15,6 +15,7 @@ import type { Workspace } from './workspace.ts';
 
 export type { LicenseExpiry };
 
+/** Whether a tier is published, and which packages it has or lacks. */
 export interface TierStatus {
   readonly tier: TierId;
   readonly title: string;

@@ -11,6 +11,7 @@ import { anchorFrom } from './publication/self-check.ts';
 import { readHeads } from './tree/tuf-author.ts';
 import type { Workspace } from './workspace.ts';
 
+/** The options of {@link makeInstaller}. */
 export interface InstallerOptions {
   /** The root of a HyperSync checkout or of the installed npm package. */
   readonly source: string;

@@ -8,6 +8,7 @@ import {
   type Clock,
   type JsonValue,
 } from '@hypersync/base';
+import { isObject } from '@hypersync/base/shape';
 import { readBounded, writeDurably } from './durable-files.ts';
 
 /** The vendor's identity and provenance settings, stored in the workspace's `vendor.json`. */
@@ -40,8 +41,9 @@ export interface Workspace extends VendorFacts {
 }
 
 const FILE = 'vendor.json';
-const NAMES = ['vendor', 'registry', 'builder', 'source'] as const;
+const MAX_FACT_LENGTH = 200;
 
+/** Returns the absolute paths of a workspace's folders. */
 export function workspacePaths(directory: string): Workspace['paths'] {
   const root = resolve(directory);
   return {
@@ -70,6 +72,10 @@ export function openWorkspace(options: {
   return { ...facts, ...env, directory, clock: options.clock, onProgress, paths: workspacePaths(directory) };
 }
 
+/**
+ * Reads `vendor.json`, or returns null if it does not exist.
+ * @throws HS-1701 if it is invalid.
+ */
 export function readFacts(directory: string): VendorFacts | null {
   const path = join(directory, FILE);
   const bytes = readBounded(path, LIMITS.configBytes);
@@ -100,24 +106,32 @@ export function checkNewFacts(facts: VendorFacts): void {
       },
     );
   }
-  checkFacts(facts as unknown as JsonValue, 'the options');
+  checkFacts(facts, 'the options');
 }
 
+/** Validates the vendor's settings and writes them to `vendor.json`. */
 export function writeFacts(directory: string, facts: VendorFacts): void {
-  const { vendor, registry, builder, source } = checkFacts(facts as unknown as JsonValue, 'the options');
+  const { vendor, registry, builder, source } = checkFacts(facts, 'the options');
   const body = { schemaVersion: 1, kind: 'vendor', vendor, registry, builder, source };
   writeDurably(join(directory, FILE), canonicalJsonBytes(body));
 }
 
-function checkFacts(value: JsonValue, source: string): VendorFacts {
-  const facts = (typeof value === 'object' && value !== null ? value : {}) as Partial<VendorFacts>;
-  for (const name of NAMES) {
-    const text = facts[name];
-    if (typeof text !== 'string' || text.length < 1 || text.length > 200) {
-      throw new HyperSyncError(codes.notAWorkspace, `${source}: ${name} must be a string of 1 to 200 characters.`);
-    }
-  }
-  const { vendor, registry, builder, source: origin } = facts as VendorFacts;
+function checkFacts(value: unknown, source: string): VendorFacts {
+  const text = (name: keyof VendorFacts): string => {
+    const fact = isObject(value) ? value[name] : undefined;
+    if (typeof fact === 'string' && fact.length > 0 && fact.length <= MAX_FACT_LENGTH) return fact;
+    throw new HyperSyncError(
+      codes.notAWorkspace,
+      `${source}: ${name} must be a string of 1 to ${MAX_FACT_LENGTH} characters.`,
+    );
+  };
+  const facts = {
+    vendor: text('vendor'),
+    registry: text('registry'),
+    builder: text('builder'),
+    source: text('source'),
+  };
+  const { registry } = facts;
   const url = URL.parse(registry);
   if (url === null || !/^https?:$/.test(url.protocol) || /[?#]|\/$/.test(registry) || url.username !== '') {
     throw new HyperSyncError(
@@ -125,5 +139,5 @@ function checkFacts(value: JsonValue, source: string): VendorFacts {
       `${source}: registry must be a URL such as https://registry.example/hypersync.`,
     );
   }
-  return { vendor, registry, builder, source: origin };
+  return facts;
 }

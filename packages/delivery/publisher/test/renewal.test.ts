@@ -24,7 +24,7 @@ beforeEach(async () => {
 });
 afterEach(() => vendor.remove());
 
-describe('renewal', () => {
+describe('metadata renewal', () => {
   it('publishes no new build or changed manifest, and is not blocked by a stale build', async () => {
     await vendor.build('2.0.0-rc.1', ['crdt']);
     await overwriteBuild(vendor, 'gossip');

@@ -76,7 +76,7 @@ describe('status', () => {
 });
 
 describe('publish', () => {
-  it('gives the expiry of every role after the renewal', async () => {
+  it('gives the expiry of every role after the metadata renewal', async () => {
     vendor.clock.set(NOW + 20 * DAY);
     const { stderr, json } = await runSigning(vendor, 'publish', '--renew', '--output', 'json');
     expect(stderr).toMatch(/timestamp +expires on 2030-02-20, in 30 days/);

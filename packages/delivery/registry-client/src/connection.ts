@@ -55,6 +55,7 @@ export interface ConnectionOptions {
   readonly patience?: TransferTimeouts;
 }
 
+/** A registry's base URL, with the transport and the policies for requests to it. */
 export interface Connection {
   readonly base: URL;
   readonly policy: RequestPolicy;

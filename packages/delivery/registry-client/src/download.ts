@@ -22,6 +22,7 @@ export interface DownloadProgress {
 
 /** How far a download may fall behind the minimum rate before its progress no longer restores the retries. */
 const RESUME_GRACE_MS = 30 * 60_000;
+const RANGE_NOT_SATISFIABLE = 416;
 
 /**
  * Downloads a file and verifies its size and digest. An interrupted transfer resumes, also in a later process if
@@ -86,8 +87,13 @@ async function attempt({ transport }: Connection, { url }: RemoteFile, body: Res
   try {
     await get();
   } catch (error) {
-    // 416 means that our partial data cannot be a prefix of the server's file.
-    if (body.received() === 0 || !(error instanceof HyperSyncError) || error.details['status'] !== 416) throw error;
+    // The server refuses the range if the partial data cannot be a prefix of its file.
+    if (
+      body.received() === 0 ||
+      !(error instanceof HyperSyncError) ||
+      error.details['status'] !== RANGE_NOT_SATISFIABLE
+    )
+      throw error;
     body.restart();
     await get();
   }
@@ -109,7 +115,7 @@ function progressOf(body: ResumableBody): () => boolean {
 
 /**
  * Returns the wanted file, or null. With `Content-Encoding: gzip`, some servers compress a `.tgz` a second time and
- * others only describe the file as it is, so both readings are tried.
+ * others only describe the file as it is, so both the decoded and the undecoded bytes are tried.
  */
 function contentOf(file: RemoteFile, body: ResumableBody): Uint8Array | null {
   const raw = body.bytes();
@@ -118,7 +124,8 @@ function contentOf(file: RemoteFile, body: ResumableBody): Uint8Array | null {
       const decoded = decodeBody(raw, body.codings(), file.size ?? LIMITS.tarballBytes, file.url);
       if (file.isWanted(decoded)) return decoded;
     } catch {
-      // The header may be wrong, which the next check finds out.
+      // The Content-Encoding header may be wrong. The undecoded bytes are checked next, so nothing unverified is
+      // returned.
     }
   }
   return file.isWanted(raw) ? raw : null;

@@ -9,7 +9,7 @@ import { LIMITS } from '@hypersync/base';
 import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import { hostOf } from './http/address.ts';
-import { withEachReading } from './http/credentials.ts';
+import { withLoginFallback } from './http/credentials.ts';
 import { COMMON_HEADERS, startExchange, type Exchange, type RequestPolicy } from './http/exchange.ts';
 import { failureFrom, interrupted } from './http/failures.ts';
 import { checkRedirect, redirectOf } from './http/redirects.ts';
@@ -27,7 +27,7 @@ interface NpmRequest {
  * @throws HS-14xx on failure.
  */
 export function npmFetch(policy: RequestPolicy, url: URL, request: NpmRequest): Promise<Uint8Array> {
-  return withEachReading(policy.token, (token) => send({ ...policy, token }, url, request));
+  return withLoginFallback(policy.token, (token) => send({ ...policy, token }, url, request));
 }
 
 async function send(policy: RequestPolicy, url: URL, { accept, upload }: NpmRequest): Promise<Uint8Array> {
@@ -51,11 +51,11 @@ async function send(policy: RequestPolicy, url: URL, { accept, upload }: NpmRequ
   };
   try {
     const body = await (await registryFetch(url.href, options)).buffer();
-    await guard.verdict();
+    await guard.throwIfFailed();
     return guard.decode(body);
   } catch (thrown) {
     // The library's errors lose the cause and the body as it was sent, so the guard's error takes precedence.
-    await guard.verdict();
+    await guard.throwIfFailed();
     throw failureFrom(thrown, url);
   }
 }
@@ -68,7 +68,7 @@ interface Guard {
   /** Records that an upload has made progress. */
   readonly active: () => void;
   /** Waits for the end of the latest request, and throws if any has failed. */
-  verdict(): Promise<void>;
+  throwIfFailed(): Promise<void>;
   /** Removes the content encoding from the final response's body. */
   decode(body: Uint8Array): Uint8Array;
 }
@@ -102,7 +102,7 @@ function createGuard(policy: RequestPolicy, first: URL, method: 'GET' | 'PUT'): 
     },
     signal: failed.signal,
     active: () => latest?.active(),
-    async verdict() {
+    async throwIfFailed() {
       await Promise.allSettled([latest?.done]);
       failed.signal.throwIfAborted();
     },

@@ -44,8 +44,8 @@ export function npmRegistry(connection: Connection, partials: string | null, unp
     async metadata(path, maxBytes) {
       const carried = await files();
       const name = `tuf/${checkMetadataPath(path)}`;
-      // A whole digest is too long for a ustar header. The files of releases have a short one, and other targets have
-      // none. The caller checks the digest.
+      // A whole digest is too long for a ustar header. The package therefore names the files of releases by a shortened
+      // digest, and other targets without a digest. The caller checks the full digest.
       const names = [name, name.replace(DIGEST, '/$1.$2'), name.replace(DIGEST, '/$2')];
       const bytes = names.map((one) => carried.get(one)).find((found) => found !== undefined) ?? null;
       const tier = bytes === null ? TIER_MANIFEST.exec(path)?.[1] : undefined;
@@ -80,11 +80,13 @@ function memoized<T>(cache: Map<string, Promise<T>>, key: string, make: () => Pr
   if (value === undefined) {
     value = make();
     cache.set(key, value);
+    // The callers receive the error through the returned promise.
     value.catch(() => cache.delete(key));
   }
   return value;
 }
 
+/** Fetches a package's abbreviated packument, and checks that it describes that package. */
 export async function readPackument(connection: Connection, name: string): Promise<JsonObject> {
   const value = await fetchPackument(connection, name, ABBREVIATED).catch((error: unknown) => {
     const absent = error instanceof HyperSyncError && error.code === codes.registryNotFound;

@@ -7,6 +7,7 @@ import { displayUrl } from './http/failures.ts';
 import { npmFetch } from './npm-fetch.ts';
 import { withRetries } from './retry.ts';
 
+/** Returns the URL of a package's packument, the document in which an npm registry lists its versions. */
 export function packumentUrl(base: URL, name: string): URL {
   const parts = splitName(name);
   return appendPath(base, `@${parts.scope}%2f${parts.base}`);
@@ -33,6 +34,7 @@ export async function fetchPackument(connection: Connection, name: string, accep
   return value;
 }
 
+/** Creates HS-1417, for a response that is not the expected packument. */
 export function notPackument(url: URL, name: string, cause?: unknown): HyperSyncError {
   return new HyperSyncError(codes.unexpectedResponse, `${displayUrl(url)} is not the packument of ${name}.`, { cause });
 }

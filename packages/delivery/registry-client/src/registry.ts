@@ -6,6 +6,7 @@ import { METADATA_PACKAGE, npmRegistry, readPackument, type Unpack } from './npm
 import { isUnknownPath } from './http/refusals.ts';
 import type { Registry } from './registry-interface.ts';
 
+/** The options of {@link openRegistry}. */
 export interface RegistryOptions extends ConnectionOptions {
   /**
    * The kind of server. `hypersync` is a `hyper-registry` server. `npm` is any npm registry, where metadata and bundles
@@ -55,7 +56,8 @@ async function detectKind(connection: Connection): Promise<'hypersync' | 'npm'> 
     return 'hypersync';
   } catch (error) {
     if (!isUnknownPath(error)) throw error;
-    // A refusal other than 404 may come from a firewall. If so, it also refuses this request, which reports it.
+    // A refusal other than 404 may come from a firewall. A firewall also refuses the packument, and that request then
+    // throws the right error.
     if ((error as HyperSyncError).code !== codes.registryNotFound) await readPackument(connection, METADATA_PACKAGE);
     return 'npm';
   }

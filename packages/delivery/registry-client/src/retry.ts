@@ -6,6 +6,7 @@ import { backoffDelay, fullJitter, type Backoff } from '@hypersync/base/backoff'
 /** A sleep function. Tests replace it so that they need no real time. */
 export type Wait = (milliseconds: number, signal: AbortSignal | undefined) => Promise<void>;
 
+/** Sleeps on a real timer. An abort rejects with the error for an interrupted command. */
 export const realWait: Wait = async (milliseconds, signal) => {
   try {
     await delay(milliseconds, undefined, signal === undefined ? {} : { signal });
@@ -17,6 +18,7 @@ export const realWait: Wait = async (milliseconds, signal) => {
 /** Receives a transient failure and the pause before the next attempt. */
 export type RetryListener = (error: HyperSyncError, pauseMs: number) => void;
 
+/** How often to retry, with the sources of time and jitter that the backoff uses. */
 export interface RetryPolicy {
   readonly retries: number;
   readonly random: Random;

@@ -6,6 +6,7 @@ import type { Environment } from './http/proxy.ts';
 import type { Secret } from './http/secret.ts';
 import type { Sink } from './http/sink.ts';
 
+/** The options of {@link postWebhook}. */
 export interface WebhookOptions {
   readonly environment: Environment;
   /** The time limit for the whole request. */

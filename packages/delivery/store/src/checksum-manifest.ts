@@ -1,5 +1,8 @@
 import { canonicalJsonBytes, codes, HyperSyncError, bytesEqual, parseJson, sha512Hex } from '@hypersync/base';
 
+/** The size limit of a checksum manifest. */
+export const MAX_CHECKSUM_BYTES = 512 * 1024;
+
 /**
  * Serializes `seal.json`, the checksum manifest of a generation. It fixes the set of files and detects changes to bytes
  * that no signature covers, such as times and URLs in the lock file or whitespace in signed JSON.
@@ -26,5 +29,3 @@ export function parseChecksums(bytes: Uint8Array, source: string): ReadonlyMap<s
   }
   throw new HyperSyncError(codes.generationRecordModified, `${source} was edited.`);
 }
-
-export const MAX_CHECKSUM_BYTES = 512 * 1024;

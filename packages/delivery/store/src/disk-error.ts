@@ -1,4 +1,5 @@
 import { codes, errorFrom, HyperSyncError, isHyperSyncError, writeErrorCode } from '@hypersync/base';
+import { hasSystemCode, systemCodeOf } from '@hypersync/base/system-error';
 
 /**
  * Converts an error from a disk write to a HyperSyncError.
@@ -23,9 +24,9 @@ export function readError(thrown: unknown, doing: string): HyperSyncError {
   if (isHyperSyncError(thrown)) return thrown;
   const code = codeOf(thrown);
   if (code === null) return errorFrom(thrown);
-  const configuration = code === 'EACCES' || code === 'EPERM' || code === 'ENOENT' || code === 'ENOTDIR';
+  const isPathWrong = hasSystemCode(thrown, 'EACCES', 'EPERM', 'ENOENT', 'ENOTDIR');
   return new HyperSyncError(
-    configuration ? codes.fileUnreadable : codes.diskError,
+    isPathWrong ? codes.fileUnreadable : codes.diskError,
     `${doing}: ${(thrown as Error).message}`,
     {
       cause: thrown,
@@ -36,16 +37,21 @@ export function readError(thrown: unknown, doing: string): HyperSyncError {
 
 /** Returns the system error code, such as `ENOSPC`, or null if this is not a system error. */
 export function codeOf(thrown: unknown): string | null {
-  const code = thrown instanceof Error ? (thrown as { code?: unknown }).code : undefined;
-  return typeof code === 'string' && /^E[A-Z0-9]+$/.test(code) ? code : null;
+  const code = systemCodeOf(thrown);
+  return code !== undefined && /^E[A-Z0-9]+$/.test(code) ? code : null;
 }
 
 /** Checks whether an error means that a path does not exist, which includes a parent that is not a directory. */
 export function isAbsent(thrown: unknown): boolean {
-  return ['ENOENT', 'ENOTDIR', 'ELOOP'].includes(codeOf(thrown) ?? '');
+  return hasSystemCode(thrown, 'ENOENT', 'ENOTDIR', 'ELOOP');
 }
 
 /** Checks whether `readFile` failed because the path is a link, a directory or a special file, or is too long. */
 export function isReplaced(thrown: unknown): boolean {
-  return ['ELOOP', 'EINVAL', 'ENXIO', 'EFBIG'].includes(codeOf(thrown) ?? '');
+  return hasSystemCode(thrown, 'ELOOP', 'EINVAL', 'ENXIO', 'EFBIG');
+}
+
+/** Checks whether a stored file could not be read, or was rejected by a parser or a verifier. A bug gives false. */
+export function isUnusableFile(thrown: unknown): boolean {
+  return codeOf(thrown) !== null || isHyperSyncError(thrown);
 }

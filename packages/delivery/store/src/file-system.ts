@@ -7,8 +7,8 @@ export interface FileStat {
 }
 
 /**
- * The disk operations that the store needs. Changes are synchronous, because a transaction is a strict sequence that
- * can crash after any call, and they are not durable until `sync` resolves.
+ * The disk operations that the package store needs. Changes are synchronous, because a transaction is a strict sequence
+ * that can crash after any call, and they are not durable until `sync` resolves.
  *
  * Paths are absolute, and errors are Node.js system errors. No method except `sync` follows a symlink in the last path
  * component, so a link planted in place of a file causes ELOOP instead of access to its target (attack X09).

@@ -42,7 +42,10 @@ const foldersOf = (layout: Layout): ReadonlyMap<string, number> =>
     [layout.partial, 0o700],
   ]);
 
-/** Creates the directories of an installation. In an existing one, it first removes what took their place. */
+/**
+ * Creates the directories of an installation. In an existing installation, it first removes any file that has replaced
+ * a directory or a lock file.
+ */
 export async function makeLayout(fs: FileSystem, layout: Layout): Promise<void> {
   if (isInstallation(fs, layout)) for (const path of obstacles(fs, layout)) removeTree(fs, path);
   else if (!namesIn(fs, layout.root).includes('generations')) refuseForeign(fs, layout);
@@ -54,7 +57,7 @@ export async function makeLayout(fs: FileSystem, layout: Layout): Promise<void> 
   await fs.sync([...grown]);
 }
 
-/** Creates the lock files that generations have lost, without which a node could not protect its generation. */
+/** Creates the missing lock files of generations. A node needs the lock file to protect its generation from `gc`. */
 export function restoreLockFiles(fs: FileSystem, layout: Layout): void {
   for (const path of missingLockFiles(fs, layout)) fs.writeFile(path, new Uint8Array(), 0o644);
 }
@@ -78,7 +81,7 @@ function obstacles(fs: FileSystem, layout: Layout): readonly string[] {
   return [...folders, ...locks.filter((path) => !isEmptyFile(fs, path))];
 }
 
-/** Checks for a directory or a link to one, which operators use to put a directory on another volume. */
+/** Checks for a directory or a link to a directory. Operators use such links to move a directory to another volume. */
 function isFolder(fs: FileSystem, path: string): boolean {
   const kind = fs.stat(path)?.kind;
   return kind === 'directory' || (kind === 'symlink' && fs.stat(`${path}/.`) !== null);
@@ -90,7 +93,10 @@ export function isEmptyFile(fs: FileSystem, path: string): boolean {
   return stat?.kind === 'file' && stat.size === 0;
 }
 
-/** Checks for files that only the installer creates. One is enough, so that a damaged installation is recognized. */
+/**
+ * Checks for files that only the installer creates. Any one of these files is enough, so that a damaged installation is
+ * recognized.
+ */
 export function isInstallation(fs: FileSystem, layout: Layout): boolean {
   return (
     isEmptyFile(fs, `${layout.locks}/write`) ||

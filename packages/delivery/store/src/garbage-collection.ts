@@ -17,21 +17,22 @@ export interface Collected {
 }
 
 /**
- * Removes all generations except `current`, those in use (attack C07) and `keep` others, then all unreferenced trees.
- * It keeps the `preferred` ones first, and then the newest `sound` ones older than `current`. Generations are removed
- * before trees, each in one atomic step, so no visible generation ever lacks a tree.
+ * Removes all generations except `current`, the generations in use (attack C07) and `keep` others, and then all
+ * unreferenced trees. The others are chosen from `preferred` first, and then from the newest healthy generations that
+ * are older than `current`. Generations are removed before trees, each in one atomic step, so no visible generation
+ * ever lacks a tree.
  */
 export async function collectGarbage(
   context: TransactionContext,
   locks: LockFiles,
   keep: number,
-  sound: (generation: number) => boolean,
+  isHealthy: (generation: number) => boolean,
   preferred: readonly number[],
 ): Promise<Collected> {
   const { fs, layout } = context;
   const current = readCurrent(fs, layout);
   const ids = generationIds(fs, layout);
-  const isRollbackTarget = (id: number): boolean => (current === null || id < current) && sound(id);
+  const isRollbackTarget = (id: number): boolean => (current === null || id < current) && isHealthy(id);
   const rank = (id: number): number => preferred.toReversed().indexOf(id);
   const others = ids
     .filter((id) => id !== current)

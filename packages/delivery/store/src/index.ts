@@ -1,5 +1,5 @@
 /**
- * @file The crash-safe on-disk store of an installation: verified package trees, generations, the journal and locks.
+ * @file The crash-safe package store of an installation: verified package trees, generations, the journal and locks.
  */
 export type { FileSystem, FileStat } from './file-system.ts';
 export { nodeFileSystem } from './node-file-system.ts';

@@ -1,5 +1,7 @@
 /** @file What an installation remembers about updates of its installer. */
 import { parseJson, toUtf8 } from '@hypersync/base';
+import { isObject } from '@hypersync/base/shape';
+import { isUnusableFile } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import type { Layout } from './layout.ts';
 import { replaceFiles } from './metadata-files.ts';
@@ -12,7 +14,7 @@ export interface InstallerUpdates {
   readonly active: string | null;
   /** The copy that a rollback selects. */
   readonly previous: string | null;
-  /** The copy that the last rollback left. */
+  /** The copy that the last rollback replaced. */
   readonly declined: string | null;
 }
 
@@ -20,16 +22,18 @@ const NAME = 'installer-updates.json';
 const MAX_BYTES = 4096;
 const NOTHING: InstallerUpdates = { sequence: 0, active: null, previous: null, declined: null };
 
-/** Reads the record. Like the other high-water marks in `trust/`, a damaged one counts as empty. */
+/** Reads the record. A damaged or unreadable record counts as empty, like the other high-water marks in `trust/`. */
 export function readInstallerUpdates(fs: FileSystem, layout: Layout): InstallerUpdates {
   const source = `${layout.trust}/${NAME}`;
   try {
     const value = parseJson(fs.readFile(source, MAX_BYTES), { maxBytes: MAX_BYTES, maxDepth: 4, source });
-    const { sequence, active, previous, declined } = value as Readonly<Record<string, unknown>>;
+    if (!isObject(value)) return NOTHING;
+    const { sequence, active, previous, declined } = value;
     if (typeof sequence !== 'number' || !Number.isSafeInteger(sequence)) return NOTHING;
     return { sequence, active: textOrNull(active), previous: textOrNull(previous), declined: textOrNull(declined) };
-  } catch {
-    return NOTHING;
+  } catch (thrown) {
+    if (isUnusableFile(thrown)) return NOTHING;
+    throw thrown;
   }
 }
 

@@ -1,4 +1,12 @@
-import { canonicalJsonBytes, isSha512Hex, parseJson, type Clock, type Sha512Hex } from '@hypersync/base';
+import {
+  canonicalJsonBytes,
+  isHyperSyncError,
+  isSha512Hex,
+  parseJson,
+  type Clock,
+  type Sha512Hex,
+} from '@hypersync/base';
+import { isObject } from '@hypersync/base/shape';
 import { isReplaced, readError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import type { Layout } from './layout.ts';
@@ -54,16 +62,24 @@ export function readIntent(fs: FileSystem, layout: Layout): Intent | 'unreadable
   }
   try {
     return parseIntent(bytes, path);
-  } catch {
-    return 'unreadable';
+  } catch (thrown) {
+    if (isHyperSyncError(thrown)) return 'unreadable';
+    throw thrown;
   }
 }
 
 function parseIntent(bytes: Uint8Array, source: string): Intent | 'unreadable' {
-  const value = parseJson(bytes, { maxBytes: MAX_BYTES, maxDepth: 4, source }) as Record<string, unknown>;
+  const value = parseJson(bytes, { maxBytes: MAX_BYTES, maxDepth: 4, source });
+  if (!isObject(value)) return 'unreadable';
   const { action, step, started, generation, trees } = value;
   if (typeof action !== 'string' || typeof started !== 'string') return 'unreadable';
   if (step !== 'commit' && step !== 'switch') return 'unreadable';
-  if (!Number.isSafeInteger(generation) || !Array.isArray(trees) || !trees.every(isSha512Hex)) return 'unreadable';
-  return { action, kind: step, started, generation: generation as number, trees };
+  if (
+    typeof generation !== 'number' ||
+    !Number.isSafeInteger(generation) ||
+    !Array.isArray(trees) ||
+    !trees.every(isSha512Hex)
+  )
+    return 'unreadable';
+  return { action, kind: step, started, generation, trees };
 }

@@ -8,7 +8,7 @@ import { readInstallerUpdates, type InstallerUpdates } from './installer-updates
 import { namesIn, type Layout } from './layout.ts';
 import { removeTree, writeTree } from './tree.ts';
 
-/** The files of a bundled `hyper-install`, and what orders it among others. */
+/** The files of a bundled `hyper-install`, with the version and release by which copies are compared. */
 export interface InstallerBundle {
   /** `<version>_<release>_<digest>`, the name of its directory in an installation. */
   readonly name: string;
@@ -18,7 +18,9 @@ export interface InstallerBundle {
   readonly files: ReadonlyMap<string, Uint8Array>;
 }
 
+/** The file of a bundled installer that Node.js runs. */
 export const INSTALLER_ENTRY = 'hyper-install.mjs';
+/** Matches the directory name of a kept installer, and captures its version and release. */
 export const COPY_NAME = /^(\d+\.\d+\.\d+[\w.+-]*)_(\d+)_[0-9a-f]{32}$/;
 /** Other files next to the installer, such as a license, belong to the operator and are not copied. */
 const BUNDLE_FILE = /^(\w[\w.-]*\.mjs|package\.json|sbom\.cdx\.json|LICENSE)$/;
@@ -53,6 +55,7 @@ export interface KeptInstallers {
   readonly updates: InstallerUpdates;
 }
 
+/** Reads the copies of the installer in an installation. Damaged copies are ignored. */
 export function keptInstallers(fs: FileSystem, layout: Layout): KeptInstallers {
   const copies = namesIn(fs, layout.installer).flatMap((name) => {
     const [, version, release] = COPY_NAME.exec(name) ?? [];
@@ -68,8 +71,8 @@ export function keptInstallers(fs: FileSystem, layout: Layout): KeptInstallers {
 }
 
 /**
- * Returns the installer that an installation should keep. A copy that `self-update` selected gives way only to a newer
- * one that was not rolled back.
+ * Returns the installer that an installation should keep. If `self-update` has selected a copy, the running installer
+ * replaces that copy only if it is newer and was not rolled back.
  */
 export function installerToKeep(
   { active, updates }: KeptInstallers,

@@ -21,15 +21,22 @@ export const RUNTIME_VARIABLE = 'HYPERSYNC_RUNTIME_FILE';
 /** Not named `node`, so that adding this directory to PATH does not shadow the user's Node.js. */
 export const OWN_NODE = 'nodejs';
 
-/** SIGHUP asks a node to reload, so it must not end one that is still starting. */
+/**
+ * Ignores SIGHUP until the node handles it. The signal asks a node to reload, so it must not end a node that is still
+ * starting.
+ */
 const IGNORE_HANGUP = `[ "$1" != serve ] || trap '' HUP\n`;
 
-/** Below this limit, the larger heap would leave a busy node too little room for large responses. */
+/**
+ * The least memory for the `balanced` heap. With less, that heap would leave a busy node too little room for large
+ * responses.
+ */
 const MIN_BALANCED_BYTES = 768 * 2 ** 20;
 
 /**
- * Sets `optimize`, the default of HYPERSYNC_OPTIMIZE. Only a node gains from a larger heap. It finds the same limit as
- * `memoryLimit`, which can only run once the heap has been set up.
+ * Shell code that sets `optimize`, the default of HYPERSYNC_OPTIMIZE. Only `serve` gains from a larger heap. The code
+ * finds the same limit as `memoryLimit`, which cannot be used here because the heap must be sized before Node.js
+ * starts.
  */
 const CHOOSE_DEFAULT = `is_memory_short() {
   amount=\${HYPERSYNC_MEMORY_LIMIT%%[!0-9]*}
@@ -58,8 +65,9 @@ optimize=memory
 const BALANCED_HEAP = '--max-semi-space-size=8 --initial-old-space-size=72';
 
 /**
- * Copies to `known` those of `flags` that this Node.js has. V8 drops flags between versions, and the system's Node.js
- * can change after the script is written. With `--version`, Node.js names the flags that it refuses, and exits.
+ * Shell code that sets `known` to the entries of `flags` that this Node.js accepts. V8 drops flags between versions,
+ * and the system's Node.js can change after the script is written. With `--version`, Node.js names the flags that it
+ * refuses, and exits.
  */
 const KEEP_KNOWN_FLAGS = `refused=$("$node" $flags --version 2>&1 >/dev/null)
 known=

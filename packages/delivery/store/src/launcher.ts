@@ -23,6 +23,7 @@ import { layoutOf, type Layout } from './layout.ts';
 import { hasContent, replaceFiles, type FileContent } from './metadata-files.ts';
 import { removeTree } from './tree.ts';
 
+/** What the scripts in `<root>/bin` should run. */
 export interface Launcher extends LauncherNode {
   /** The runtime's entry file, relative to its tree. If it is null, `bin/hypersync` is left alone. */
   readonly entry: string | null;
@@ -75,7 +76,7 @@ export function launcherNode(fs: FileSystem, layout: Layout): LauncherNode | nul
       const named = nodeInScript(script, ownNodePath(layout.root));
       if (named !== null && fs.stat(named.node)?.kind === 'file') return named;
     } catch {
-      // This user cannot reach the binary.
+      // This user cannot reach the binary. The other script may name a usable one, and the caller has a default.
     }
   }
   return null;
@@ -87,7 +88,7 @@ function readScripts(fs: FileSystem, layout: Layout): readonly string[] {
     try {
       return [Buffer.from(fs.readFile(`${layout.bin}/${name}`, MAX_SCRIPT_BYTES)).toString()];
     } catch {
-      // The script is missing or damaged.
+      // An unreadable script counts as missing. `keepLauncher` then writes the script again, and reports a disk error.
       return [];
     }
   });

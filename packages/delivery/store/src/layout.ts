@@ -28,6 +28,7 @@ export interface Layout {
   use(id: number): string;
 }
 
+/** Returns the paths within the installation at `root`. */
 export function layoutOf(root: string): Layout {
   const trees = `${root}/store`;
   const generations = `${root}/generations`;
@@ -51,17 +52,20 @@ export function layoutOf(root: string): Layout {
   };
 }
 
+/** Returns the directory name of the unpacked package with this digest. */
 export function treeName(sha512: Sha512Hex): string {
   if (!isSha512Hex(sha512))
     throw new HyperSyncError(codes.inconsistentTransaction, 'The name of a package tree must be a SHA-512 digest.');
   return `sha512-${sha512}`;
 }
 
+/** Returns the digest in the name of a package tree, or null for any other name. */
 export function treeDigest(name: string): Sha512Hex | null {
   const digest = name.startsWith('sha512-') ? name.slice('sha512-'.length) : null;
   return isSha512Hex(digest) ? digest : null;
 }
 
+/** Returns the number of a generation from its directory name, or null for any other name. */
 export function generationId(name: string): number | null {
   return /^[1-9][0-9]{0,8}$/.test(name) ? Number(name) : null;
 }
@@ -69,9 +73,13 @@ export function generationId(name: string): number | null {
 /** The prefix of a file that marks the directory named after it as half deleted. */
 export const REMOVING = '.removing-';
 
+/** Returns the name of the file with a generation's self-test result. */
 export const healthName = (id: number): string => `${id}.health.json`;
+/** Returns the target of the `current` link that activates a generation. */
 export const currentTarget = (id: number): string => `generations/${id}`;
+/** Returns the relative target of a link in a generation's `plugins/` directory. */
 export const pluginLink = (sha512: Sha512Hex): string => `../../../store/${treeName(sha512)}`;
+/** Returns the relative target of a generation's `runtime` link. */
 export const runtimeLink = (sha512: Sha512Hex): string => `../../store/${treeName(sha512)}`;
 
 /** Returns the file name of an artifact's signature bundle, such as `mechanism-raft-1.2.3.sigstore.json`. */
@@ -123,6 +131,7 @@ export function namesIn(fs: FileSystem, folder: string): readonly string[] {
   }
 }
 
+/** Lists the generations in ascending order, except those that are being removed. */
 export function generationIds(fs: FileSystem, layout: Layout): number[] {
   const names = namesIn(fs, layout.generations);
   return names

@@ -4,8 +4,13 @@ import type { FileSystem } from './file-system.ts';
 import type { Layout } from './layout.ts';
 import { replaceFiles } from './metadata-files.ts';
 
-/** The license in use, or the one with a higher sequence number that a trial has displaced. */
+/**
+ * Selects a saved license: the license in use, or a license with a higher sequence number that a trial has displaced.
+ */
 export type LicenseSlot = 'license' | 'displaced';
+
+/** The mode bits that let a directory's group list and enter it. */
+const GROUP_ACCESS = 0o050;
 
 /** Reads the saved license token without verifying it. Returns null if there is no such file. */
 export function readLicense(fs: FileSystem, layout: Layout, slot: LicenseSlot = 'license'): string | null {
@@ -19,8 +24,8 @@ export function readLicense(fs: FileSystem, layout: Layout, slot: LicenseSlot = 
 }
 
 /**
- * Saves the license, which is also the registry credential. Only its owner can read it, and the group of its directory
- * if that has been given access, as the unit of a node does.
+ * Saves the license, which is also the registry credential. Only the file's owner can read it, unless the directory's
+ * group has been given access, as a node's systemd unit does. The group can then read the file too.
  */
 export async function keepLicense(
   fs: FileSystem,
@@ -28,7 +33,7 @@ export async function keepLicense(
   token: string,
   slot: LicenseSlot = 'license',
 ): Promise<void> {
-  const isShared = ((fs.stat(layout.license)?.mode ?? 0) & 0o050) === 0o050;
+  const isShared = ((fs.stat(layout.license)?.mode ?? 0) & GROUP_ACCESS) === GROUP_ACCESS;
   await replaceFiles(
     fs,
     layout.license,

@@ -92,7 +92,7 @@ export async function loadGeneration(options: {
   }
   const kept = readChecksummedFiles(fs, layout.generation(id));
   const lock = readLock(kept, layout, id);
-  const { bundles, metadata } = split(kept);
+  const { bundles, metadata } = splitBundlesFromMetadata(kept);
   // The anchor's floor limits what a registry may offer. A newer installer still verifies what is installed.
   const catalog = await openStoredCatalog({
     anchor: { ...anchor, floor: 0 },
@@ -110,14 +110,14 @@ export async function loadGeneration(options: {
     additional: await catalog.additionalRules?.(lock.tier),
   };
   if (rules.additional === undefined && [...bundles.keys()].some(isAdditionalBundle))
-    throw changed(layout.generation(id), `metadata/${EVIDENCE_TARGET}`, 'is missing');
+    throw modifiedError(layout.generation(id), `metadata/${EVIDENCE_TARGET}`, 'is missing');
 
   checkLinks(fs, layout, id, { ...manifest, plugins: installed });
-  const { additionalEvidence } = admitted(manifest.runtime, lock.runtime, bundles, rules);
+  const { additionalEvidence } = verifyLockedArtifact(manifest.runtime, lock.runtime, bundles, rules);
   const filesOf = (entry: ArtifactEntry): VerifiedPlugin['files'] =>
     readTree(fs, layout.tree(entry.tarball.sha512), entry, keptFiles);
   const plugins = installed.map((entry): [string, VerifiedPlugin] => {
-    const proven = admitted(entry, lock.plugins[entry.mechanism.id], bundles, rules);
+    const proven = verifyLockedArtifact(entry, lock.plugins[entry.mechanism.id], bundles, rules);
     return [entry.mechanism.id, { entry, ...proven, files: filesOf(entry) }];
   });
   const newest = await newestSince(options, catalog);
@@ -145,12 +145,12 @@ function readChecksummedFiles(fs: FileSystem, folder: string): ReadonlyMap<strin
     ...listDirectory(fs, `${folder}/metadata`).map((name) => `metadata/${name}`),
   ];
   const known = new Set([...expected, ...checksums.keys()]);
-  for (const name of present) if (!known.has(name)) throw changed(folder, name, 'was added');
-  for (const name of known) if (!present.includes(name)) throw changed(folder, name, 'is missing');
+  for (const name of present) if (!known.has(name)) throw modifiedError(folder, name, 'was added');
+  for (const name of known) if (!present.includes(name)) throw modifiedError(folder, name, 'is missing');
   const files = new Map<string, Uint8Array>();
   for (const [name, digest] of checksums) {
     const bytes = readStoredFile(fs, folder, name, LIMITS.tufTargetsBytes);
-    if (sha512Hex(bytes) !== digest) throw changed(folder, name, 'was modified');
+    if (sha512Hex(bytes) !== digest) throw modifiedError(folder, name, 'was modified');
     files.set(name, bytes);
   }
   return files;
@@ -169,8 +169,8 @@ function readStoredFile(fs: FileSystem, folder: string, name: string, maxBytes: 
   try {
     return fs.readFile(`${folder}/${name}`, maxBytes);
   } catch (thrown) {
-    if (isReplaced(thrown)) throw changed(folder, name, 'was replaced');
-    if (isAbsent(thrown)) throw changed(folder, name, 'is missing');
+    if (isReplaced(thrown)) throw modifiedError(folder, name, 'was replaced');
+    if (isAbsent(thrown)) throw modifiedError(folder, name, 'is missing');
     throw readError(thrown, `Reading ${folder}/${name}`);
   }
 }
@@ -187,7 +187,7 @@ function readLock(kept: ReadonlyMap<string, Uint8Array>, layout: Layout, id: num
   throw new HyperSyncError(codes.generationRecordModified, `${path} belongs to another generation.`);
 }
 
-function split(kept: ReadonlyMap<string, Uint8Array>): {
+function splitBundlesFromMetadata(kept: ReadonlyMap<string, Uint8Array>): {
   bundles: ReadonlyMap<string, Uint8Array>;
   metadata: ReadonlyMap<string, Uint8Array>;
 } {
@@ -209,7 +209,7 @@ function isAdditionalBundle(name: string): boolean {
 function checkLock(lock: LockFile, verified: VerifiedTierManifest, kept: Uint8Array | undefined, folder: string): void {
   const { manifest, bytes } = verified;
   if (kept === undefined || !bytesEqual(kept, bytes))
-    throw changed(folder, 'manifest.json', 'does not match the signed manifest');
+    throw modifiedError(folder, 'manifest.json', 'does not match the signed manifest');
   const recorded = lock.manifest;
   const agrees =
     recorded.sha512 === verified.sha512 &&
@@ -217,12 +217,12 @@ function checkLock(lock: LockFile, verified: VerifiedTierManifest, kept: Uint8Ar
     recorded.role === verified.role &&
     recorded.roleVersion === verified.roleVersion &&
     recorded.rootVersion === verified.rootVersion;
-  if (!agrees) throw changed(folder, 'lock.json', 'does not match the signed manifest');
+  if (!agrees) throw modifiedError(folder, 'lock.json', 'does not match the signed manifest');
 }
 
 /**
- * Returns the manifest's plugins that the generation contains. It may lack only those that its own signed revocation
- * list blocks or quarantines.
+ * Returns the manifest's plugins that the generation contains. A generation may lack only the plugins that its own
+ * signed revocation list blocks or quarantines.
  */
 function installedPlugins(
   lock: LockFile,
@@ -235,10 +235,10 @@ function installedPlugins(
     return Object.hasOwn(lock.plugins, mechanism.id) || (level !== 'block' && level !== 'quarantine');
   });
   if (installed.length === Object.keys(lock.plugins).length) return installed;
-  throw changed(folder, 'lock.json', 'does not match the signed manifest');
+  throw modifiedError(folder, 'lock.json', 'does not match the signed manifest');
 }
 
-function admitted(
+function verifyLockedArtifact(
   entry: ArtifactEntry,
   locked: LockedArtifact | undefined,
   bundles: ReadonlyMap<string, Uint8Array>,
@@ -255,7 +255,7 @@ function admitted(
     locked.name === entry.name &&
     locked.version === entry.version &&
     locked.sha512 === entry.tarball.sha512 &&
-    JSON.stringify(sorted(locked.evidence)) === JSON.stringify(sorted(proven.evidence));
+    JSON.stringify(comparableEvidence(locked.evidence)) === JSON.stringify(comparableEvidence(proven.evidence));
   if (!agrees)
     throw new HyperSyncError(
       codes.generationRecordModified,
@@ -264,7 +264,7 @@ function admitted(
   return proven;
 }
 
-function sorted({ keys, mode, provenance }: AdmittedEvidence): unknown {
+function comparableEvidence({ keys, mode, provenance }: AdmittedEvidence): unknown {
   return [keys, mode, provenance?.builder ?? null, provenance?.source ?? null];
 }
 
@@ -280,7 +280,7 @@ function checkLinks(fs: FileSystem, layout: Layout, id: number, manifest: TierMa
   ]);
   for (const name of listDirectory(fs, `${folder}/plugins`)) {
     if (!expected.has(`plugins/${name}`))
-      throw changed(folder, `plugins/${name}`, 'was added', codes.installedFileModified);
+      throw modifiedError(folder, `plugins/${name}`, 'was added', codes.installedFileModified);
   }
   for (const [name, target] of expected) {
     let actual: string | null = null;
@@ -291,7 +291,7 @@ function checkLinks(fs: FileSystem, layout: Layout, id: number, manifest: TierMa
       if (code !== 'ENOENT' && code !== 'EINVAL') throw readError(thrown, `Reading ${folder}/${name}`);
     }
     if (actual !== target)
-      throw changed(folder, name, 'does not point to its verified package', codes.installedFileModified);
+      throw modifiedError(folder, name, 'does not point to its verified package', codes.installedFileModified);
   }
 }
 
@@ -316,7 +316,7 @@ function readableLicense(fs: FileSystem, layout: Layout): string | null {
   }
 }
 
-function changed(
+function modifiedError(
   folder: string,
   name: string,
   what: string,

@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { MetadataStore } from '@hypersync/trust';
-import { codeOf, writeError } from './disk-error.ts';
+import { codeOf, isUnusableFile, writeError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { makeFolders } from './folders.ts';
 import { removeTree } from './tree.ts';
@@ -29,8 +29,9 @@ export function fileMetadataStore(directory: string, fs: FileSystem): FileMetada
       const path = pathOf(name);
       try {
         return fs.readFile(path, LIMITS.tufTargetsBytes);
-      } catch {
-        return null;
+      } catch (thrown) {
+        if (isUnusableFile(thrown)) return null;
+        throw thrown;
       }
     },
     write: async (name, bytes) => {
@@ -79,8 +80,10 @@ export function hasContent(fs: FileSystem, path: string, content: FileContent): 
     if ('copyOf' in content && fs.filesEqual !== undefined) return fs.filesEqual(path, content.copyOf);
     const bytes = bytesOf(fs, content);
     return Buffer.compare(fs.readFile(path, bytes.length), bytes) === 0;
-  } catch {
-    return false;
+  } catch (thrown) {
+    // The caller replaces a file that cannot be read, and that write reports a failing disk.
+    if (isUnusableFile(thrown)) return false;
+    throw thrown;
   }
 }
 

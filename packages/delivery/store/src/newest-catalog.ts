@@ -1,5 +1,7 @@
 import { fromUtf8, toUtf8 } from '@hypersync/base';
+import { fallbackIf } from '@hypersync/base/system-error';
 import { openStoredCatalog, type TrustAnchor, type TrustedCatalog } from '@hypersync/trust';
+import { isUnusableFile } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { generationIds, layoutOf } from './layout.ts';
 import { fileMetadataStore } from './metadata-files.ts';
@@ -69,8 +71,10 @@ export function followNewestCatalog(
   const read = (name: string): Uint8Array => {
     try {
       return fs.readFile(`${layoutOf(root).trust}/${name}`, MAX_BYTES);
-    } catch {
-      return new Uint8Array();
+    } catch (thrown) {
+      // The bytes only detect a change. A file that becomes readable again counts as changed.
+      if (isUnusableFile(thrown)) return new Uint8Array();
+      throw thrown;
     }
   };
   const contents = (): Buffer => Buffer.concat([read(LAST_REFRESH), read('timestamp.json')]);
@@ -80,7 +84,7 @@ export function followNewestCatalog(
     const now = contents();
     if (!now.equals(seen)) {
       seen = now;
-      verifying = newestCatalog(options).catch(() => null);
+      verifying = newestCatalog(options).catch(fallbackIf(isUnusableFile, null));
     }
     // Concurrent callers all wait for the verification, so that none proceeds with an outdated list.
     const pending = verifying;

@@ -71,7 +71,7 @@ export const nodeFileSystem: FileSystem = {
       while (next < paths.length) {
         const index = next++;
         try {
-          await flush(paths[index] as string);
+          await flush(paths[index]!);
         } catch (thrown) {
           failures[index] = thrown;
         }

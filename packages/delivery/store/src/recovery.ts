@@ -11,7 +11,8 @@ import { removeTree } from './tree.ts';
  */
 export async function recover(fs: FileSystem, layout: Layout): Promise<string | null> {
   const intent = readIntent(fs, layout);
-  // Health, license and launcher files are replaced without an intent. We hold the lock, so all temporaries are stale.
+  // Health, license and launcher files are replaced without an intent. The caller holds the lock, so all temporary
+  // files are stale.
   for (const folder of [layout.generations, layout.trees, layout.license, layout.bin]) dropUnfinished(fs, folder);
   if (intent === null) return null;
   const current = currentOrNull(fs, layout);
@@ -21,11 +22,11 @@ export async function recover(fs: FileSystem, layout: Layout): Promise<string | 
   await fs.sync([layout.generations, layout.trees, layout.root]);
   endIntent(fs, layout);
   await fs.sync([layout.journal]);
-  return describe(intent, reached);
+  return describeInterruption(intent, reached);
 }
 
 /** Describes an interrupted command and its outcome. */
-export function describe(intent: Intent | 'unreadable', reached: boolean): string {
+export function describeInterruption(intent: Intent | 'unreadable', reached: boolean): string {
   if (intent === 'unreadable') return 'a command was interrupted before it changed anything';
   const outcome = reached ? `generation ${intent.generation} was already active` : 'it was rolled back';
   return `the ${intent.action} started at ${intent.started} was interrupted; ${outcome}`;

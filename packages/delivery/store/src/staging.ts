@@ -1,6 +1,7 @@
 import { codes, HyperSyncError, type Sha512Hex } from '@hypersync/base';
 import type { ArtifactEntry } from '@hypersync/manifest';
 import type { VerifiedArtifact } from '@hypersync/trust';
+import { isUnusableFile } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { treeName, type Layout } from './layout.ts';
 import { checkFiles, readTree, removeTree, writeTree } from './tree.ts';
@@ -27,7 +28,7 @@ export class Staging {
     this.#checked.set(files, entry);
   }
 
-  /** Checks and writes a tree, unless an intact copy is already in the store. */
+  /** Checks and writes a tree, unless an intact copy is already in the package store. */
   add(artifact: Pick<VerifiedArtifact, 'entry'>, files: ReadonlyMap<string, Uint8Array>): void {
     const { entry } = artifact;
     const digest = entry.tarball.sha512;
@@ -86,12 +87,14 @@ export async function allSettled(flushes: Iterable<Promise<void>>): Promise<void
   for (const outcome of await Promise.allSettled(flushes)) if (outcome.status === 'rejected') throw outcome.reason;
 }
 
+/** Hashes every file of an artifact's tree. Returns false if the tree is missing, damaged or unreadable. */
 export function isIntact(fs: FileSystem, layout: Layout, entry: ArtifactEntry): boolean {
   try {
     readTree(fs, layout.tree(entry.tarball.sha512), entry);
     return true;
-  } catch {
-    return false;
+  } catch (thrown) {
+    if (isUnusableFile(thrown)) return false;
+    throw thrown;
   }
 }
 

@@ -9,13 +9,15 @@ import {
   type Clock,
 } from '@hypersync/base';
 import { nodeLockFiles, type LockFiles } from '@hypersync/base/lock-files';
+import { isObject } from '@hypersync/base/shape';
+import { hasSystemCode } from '@hypersync/base/system-error';
 import { parseLockFile, type ArtifactEntry, type LockFile } from '@hypersync/manifest';
 import type { VerifiedArtifact } from '@hypersync/trust';
-import { codeOf, writeError } from './disk-error.ts';
+import { isUnusableFile, writeError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { damagedLayout, foreignEntries, isEmptyFile, isInstallation, makeLayout, restoreLockFiles } from './folders.ts';
 import { collectGarbage, discardGeneration, type Collected } from './garbage-collection.ts';
-import { describe, recover } from './recovery.ts';
+import { describeInterruption, recover } from './recovery.ts';
 import { readIntent } from './journal.ts';
 import type { InstallerUpdates } from './installer-updates.ts';
 import { keptInstallers, withStagedInstaller, type InstallerBundle, type KeptInstallers } from './kept-installer.ts';
@@ -69,7 +71,7 @@ export interface StoreState {
   readonly problem: string | null;
 }
 
-/** The store of one installation. Reads need no lock. */
+/** The package store of one installation. Reads need no lock. */
 export interface Store {
   readonly root: string;
   state(): StoreState;
@@ -106,6 +108,7 @@ export interface Store {
   uninstall(options?: UninstallOptions): Promise<Uninstalled>;
 }
 
+/** The options of {@link Store.uninstall}. */
 export interface UninstallOptions {
   readonly waitMs?: number;
   /** Runs once it is certain that no generation is in use, and before anything is removed. */
@@ -160,6 +163,7 @@ export interface WriteSession {
   collectGarbage(keep: number, preferred?: readonly number[]): Promise<Collected>;
 }
 
+/** The options of {@link openStore}. */
 export interface StoreOptions {
   /** An absolute path without a trailing slash. */
   readonly root: string;
@@ -170,8 +174,9 @@ export interface StoreOptions {
 }
 
 const LOCK_POLL_MS = 50;
+const MAX_HEALTH_BYTES = 4096;
 
-/** Opens the store of an installation. Nothing is created until the first `write`. */
+/** Opens the package store of an installation. Nothing is created until the first `write`. */
 export function openStore(options: StoreOptions): Store {
   const { root, fs, clock } = options;
   const layout = layoutOf(root);
@@ -194,16 +199,16 @@ export function openStore(options: StoreOptions): Store {
     launchedInstaller: () => launchedInstaller(fs, layout),
     installers: () => keptInstallers(fs, layout),
     outdatedFiles: (launcher) => [...damagedLayout(fs, layout), ...outdatedLaunchers(fs, layout, launcher)],
-    uninstall: (how = {}) => guarded(`Removing ${root}`, () => uninstall(fs, layout, locks, how)),
+    uninstall: (how = {}) => withWriteErrors(`Removing ${root}`, () => uninstall(fs, layout, locks, how)),
     write: async (action, body, { waitMs = 0 } = {}) => {
-      await guarded(`Preparing ${root}`, () => makeLayout(fs, layout));
+      await withWriteErrors(`Preparing ${root}`, () => makeLayout(fs, layout));
       const release = await takeLock(fs, layout, locks, waitMs);
       const staging = new Staging(fs, layout);
       try {
         await recordOwner(fs, layout, clock, action);
-        const healed = await guarded(`Recovering ${root}`, () => recover(fs, layout));
+        const healed = await withWriteErrors(`Recovering ${root}`, () => recover(fs, layout));
         if (healed !== null) emit({ event: 'healed', what: healed });
-        await guarded(`Restoring the lock files in ${root}`, () => restoreLockFiles(fs, layout));
+        await withWriteErrors(`Restoring the lock files in ${root}`, () => restoreLockFiles(fs, layout));
         return await body(sessionOf({ fs, layout, clock, action, emit }, staging, locks, known));
       } finally {
         await staging.discard();
@@ -251,7 +256,10 @@ function sessionOf(
   known: LockFileCache,
 ): WriteSession {
   const { fs, layout, clock } = context;
-  const mark = async (generation: number, healthy: boolean, node?: string): Promise<void> => {
+  const recordHealth = async (
+    generation: number,
+    { healthy, node }: { healthy: boolean; node?: string | undefined },
+  ): Promise<void> => {
     const at = new Date(clock.now()).toISOString();
     const note = new Map([
       [
@@ -259,7 +267,7 @@ function sessionOf(
         canonicalJsonBytes({ schemaVersion: 1, healthy, at, ...(node === undefined ? {} : { node }) }),
       ],
     ]);
-    await guarded(`Recording the health of generation ${generation}`, () =>
+    await withWriteErrors(`Recording the health of generation ${generation}`, () =>
       replaceFiles(fs, layout.generations, note, 0o644),
     );
   };
@@ -267,36 +275,39 @@ function sessionOf(
     get state() {
       return readState(fs, layout, null, known);
     },
-    stage: (artifact, files) => guarded(`Writing ${artifact.entry.name}`, () => staging.add(artifact, files)),
+    stage: (artifact, files) => withWriteErrors(`Writing ${artifact.entry.name}`, () => staging.add(artifact, files)),
     commit: (content, onEvent) =>
-      guarded(`Writing a generation in ${layout.root}`, () =>
+      withWriteErrors(`Writing a generation in ${layout.root}`, () =>
         commitGeneration(onEvent === undefined ? context : { ...context, emit: onEvent }, staging, content),
       ),
     prepare: (content) =>
-      guarded(`Writing a generation in ${layout.root}`, () => commitGeneration(context, staging, content, false)),
+      withWriteErrors(`Writing a generation in ${layout.root}`, () =>
+        commitGeneration(context, staging, content, { activates: false }),
+      ),
     discard: (generation) =>
-      guarded(`Removing generation ${generation} in ${layout.root}`, () =>
+      withWriteErrors(`Removing generation ${generation} in ${layout.root}`, () =>
         discardGeneration(context, locks, generation),
       ),
     switchTo: async (generation) => {
       if (!generationIds(fs, layout).includes(generation)) {
         throw new HyperSyncError(codes.generationNotFound, `There is no generation ${generation} in ${layout.root}.`);
       }
-      await guarded(`Switching generations in ${layout.root}`, () => switchGeneration(context, generation));
+      await withWriteErrors(`Switching generations in ${layout.root}`, () => switchGeneration(context, generation));
     },
-    switchOff: () => guarded(`Deactivating the generation in ${layout.root}`, () => switchOff(context)),
-    markHealthy: (generation, node) => mark(generation, true, node),
-    markUnhealthy: (generation) => mark(generation, false),
-    keepLicense: (token, slot) => guarded('Saving the license', () => keepLicense(fs, layout, token, slot)),
-    keepLauncher: (launcher) => guarded('Writing the launcher', () => keepLauncher(fs, layout, launcher)),
-    stageInstaller: (files, use) => guarded('Writing the installer', () => withStagedInstaller(fs, layout, files, use)),
+    switchOff: () => withWriteErrors(`Deactivating the generation in ${layout.root}`, () => switchOff(context)),
+    markHealthy: (generation, node) => recordHealth(generation, { healthy: true, node }),
+    markUnhealthy: (generation) => recordHealth(generation, { healthy: false }),
+    keepLicense: (token, slot) => withWriteErrors('Saving the license', () => keepLicense(fs, layout, token, slot)),
+    keepLauncher: (launcher) => withWriteErrors('Writing the launcher', () => keepLauncher(fs, layout, launcher)),
+    stageInstaller: (files, use) =>
+      withWriteErrors('Writing the installer', () => withStagedInstaller(fs, layout, files, use)),
     selectInstaller: (launcher, updates) =>
-      guarded('Switching installers', () => selectInstaller(fs, layout, launcher, updates)),
+      withWriteErrors('Switching installers', () => selectInstaller(fs, layout, launcher, updates)),
     collectGarbage: (keep, preferred = []) => {
-      const sound = (id: number): boolean =>
+      const isHealthy = (id: number): boolean =>
         readHealth(fs, layout, id).health !== 'unhealthy' && readLock(fs, layout, id, new Map()) !== null;
-      return guarded(`Removing unused generations in ${layout.root} (the active one is not affected)`, () =>
-        collectGarbage(context, locks, keep, sound, preferred),
+      return withWriteErrors(`Removing unused generations in ${layout.root} (the active one is not affected)`, () =>
+        collectGarbage(context, locks, keep, isHealthy, preferred),
       );
     },
   };
@@ -328,7 +339,7 @@ function readState(fs: FileSystem, layout: Layout, locks: LockFiles | null, know
   const intent = readIntent(fs, layout);
   const interrupted = intent !== null && (locks === null || !isRunning(fs, layout, locks));
   const reached = interrupted && intent !== 'unreadable' && intent.generation === current;
-  return { current, generations, pending: interrupted ? describe(intent, reached) : null, problem };
+  return { current, generations, pending: interrupted ? describeInterruption(intent, reached) : null, problem };
 }
 
 function readLock(fs: FileSystem, layout: Layout, id: number, known: LockFileCache): LockFile | null {
@@ -340,22 +351,29 @@ function readLock(fs: FileSystem, layout: Layout, id: number, known: LockFileCac
     const lock = parseLockFile(bytes, path);
     known.set(id, { bytes, lock });
     return lock;
-  } catch {
-    return null;
+  } catch (thrown) {
+    if (isUnusableFile(thrown)) return null;
+    throw thrown;
   }
 }
 
 function readHealth(fs: FileSystem, layout: Layout, id: number): Pick<GenerationSummary, 'health' | 'testedWith'> {
   try {
     const path = layout.health(id);
-    const value = parseJson(fs.readFile(path, 4096), { maxBytes: 4096, maxDepth: 2, source: path });
-    const { healthy, node } = value as { healthy?: unknown; node?: unknown };
+    const value = parseJson(fs.readFile(path, MAX_HEALTH_BYTES), {
+      maxBytes: MAX_HEALTH_BYTES,
+      maxDepth: 2,
+      source: path,
+    });
+    if (value === null) return { health: 'untested' };
+    const { healthy, node } = isObject(value) ? value : {};
     return {
       health: healthy === true ? 'healthy' : 'unhealthy',
       ...(typeof node === 'string' ? { testedWith: node } : {}),
     };
-  } catch {
-    return { health: 'untested' };
+  } catch (thrown) {
+    if (isUnusableFile(thrown)) return { health: 'untested' };
+    throw thrown;
   }
 }
 
@@ -365,7 +383,7 @@ const ownerPath = (layout: Layout): string => `${layout.locks}/owner`;
 async function takeLock(fs: FileSystem, layout: Layout, locks: LockFiles, waitMs: number): Promise<() => void> {
   const path = lockPath(layout);
   for (let waited = 0; ; waited += LOCK_POLL_MS) {
-    const release = await guarded(`Locking ${path}`, () => locks.acquire(path, 'exclusive'));
+    const release = await withWriteErrors(`Locking ${path}`, () => locks.acquire(path, 'exclusive'));
     if (release !== null) return release;
     if (waited >= waitMs) break;
     await delay(Math.min(LOCK_POLL_MS, waitMs - waited));
@@ -385,14 +403,14 @@ function isRunning(fs: FileSystem, layout: Layout, locks: LockFiles): boolean {
 
 /** Records who holds the lock, for error messages. It uses a symlink's target because creating one is atomic. */
 async function recordOwner(fs: FileSystem, layout: Layout, clock: Clock, action: string): Promise<void> {
-  await guarded(`Locking ${layout.root}`, () => {
+  await withWriteErrors(`Locking ${layout.root}`, () => {
     removeTree(fs, ownerPath(layout));
     const since = new Date(clock.now()).toISOString();
     try {
       fs.makeLink(`process ${process.pid}: ${action.replaceAll('/', ' ')}, since ${since}`, ownerPath(layout));
     } catch (thrown) {
       // Continue on a full disk, because `gc` needs the lock to free space.
-      if (!['ENOSPC', 'EDQUOT'].includes(codeOf(thrown) ?? '')) throw thrown;
+      if (!hasSystemCode(thrown, 'ENOSPC', 'EDQUOT')) throw thrown;
     }
   });
 }
@@ -401,12 +419,13 @@ function readOwner(fs: FileSystem, layout: Layout): string | null {
   try {
     return fs.readLink(ownerPath(layout));
   } catch {
+    // The owner only adds detail to the error about the lock, which the caller throws in any case.
     return null;
   }
 }
 
 /** Runs `body` and converts any disk error to a HyperSyncError. */
-async function guarded<T>(doing: string, body: () => T | Promise<T>): Promise<T> {
+async function withWriteErrors<T>(doing: string, body: () => T | Promise<T>): Promise<T> {
   try {
     return await body();
   } catch (thrown) {

@@ -24,14 +24,14 @@ import { FOLDER_MODE, removeTree } from './tree.ts';
 export type Admitted = Pick<VerifiedArtifact, 'entry' | 'evidence'>;
 
 /**
- * A verified artifact and its unpacked files, keyed by path without `package/`. `files` is null if the store has the
- * tree.
+ * A verified artifact and its unpacked files, keyed by path without `package/`. `files` is null if the package store
+ * already has the tree.
  */
 export type GenerationArtifact =
   | { readonly artifact: VerifiedArtifact; readonly files: ReadonlyMap<string, Uint8Array> }
   | { readonly artifact: Admitted; readonly files: null };
 
-/** The contents of a new generation. The store checks every file against the signed list before writing it. */
+/** The contents of a new generation. The package store checks every file against the signed list before writing it. */
 export interface GenerationContent {
   /** The lock file. The transaction fills in `generation` and `created`. */
   readonly lock: Omit<LockFile, 'generation' | 'created'>;
@@ -49,6 +49,7 @@ export type TransactionEvent =
   | { readonly event: 'switched'; readonly from: number | null; readonly to: number }
   | { readonly event: 'healed'; readonly what: string };
 
+/** The installation that a transaction changes. `action` is the name of the command, for the journal. */
 export interface TransactionContext {
   readonly fs: FileSystem;
   readonly layout: Layout;
@@ -66,13 +67,13 @@ export interface TransactionContext {
  * Writes within a step may become durable in any order. A failure before the commit point rolls everything back; if
  * that fails too, the next command completes the rollback from the intent.
  *
- * @param activates False leaves out the third step. The commit point is then the durable removal of the intent.
+ * @param options.activates False leaves out the third step. The commit point is then the durable removal of the intent.
  */
 export async function commitGeneration(
   context: TransactionContext,
   staging: Staging,
   content: GenerationContent,
-  activates = true,
+  { activates } = { activates: true },
 ): Promise<number> {
   const { fs, layout, emit } = context;
   checkContent(content);
@@ -105,7 +106,7 @@ export async function commitGeneration(
     await staging.discard();
     throw await rollBack(context, thrown, generation);
   }
-  await finish(context, repaired);
+  await finish(context, { repaired });
   return generation;
 }
 
@@ -120,7 +121,7 @@ export async function switchGeneration(context: TransactionContext, generation: 
   } catch (thrown) {
     throw await rollBack(context, thrown, generation);
   }
-  await finish(context, false);
+  await finish(context);
 }
 
 /** Removes `current`, leaving no generation active. */
@@ -134,10 +135,11 @@ export async function switchOff(context: TransactionContext): Promise<void> {
   } catch (thrown) {
     throw await rollBack(context, thrown, 0);
   }
-  await finish(context, false);
+  await finish(context);
 }
 
-async function finish({ fs, layout }: TransactionContext, repaired: boolean): Promise<void> {
+/** Removes the intent of a committed transaction, and any damaged trees that a repair has moved aside. */
+async function finish({ fs, layout }: TransactionContext, { repaired } = { repaired: false }): Promise<void> {
   try {
     if (repaired) {
       dropUnfinished(fs, layout.trees);

@@ -6,6 +6,7 @@ import type { FileSystem } from './file-system.ts';
 import { nodeFileSystem } from './node-file-system.ts';
 
 const FILE_MODE = 0o444;
+/** The mode of the directories in package trees and generations, which are read-only. */
 export const FOLDER_MODE = 0o555;
 
 /** Checks that `files` has exactly the paths, sizes and digests in the signed list (attack X19). */
@@ -117,7 +118,8 @@ class TreeReader {
 
   #take(path: string, bytes: Uint8Array): void {
     if (this.#kept?.includes(path) ?? true) this.files.set(path, bytes);
-    // The next file then reuses the memory. Another file system may still own its buffers.
+    // Freeing the buffer lets the next file reuse its memory. Any other `FileSystem` may still own the buffers that it
+    // returns.
     else if (this.#fs === nodeFileSystem) freeBuffer(bytes);
   }
 

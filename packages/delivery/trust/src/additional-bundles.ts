@@ -14,7 +14,7 @@ import { openEnvelope } from './envelope.ts';
 export interface AdditionalRules {
   readonly demand: AdditionalDemand;
   readonly policy: EvidencePolicy;
-  /** Verifies a `witnessed` bundle. It is present only if the tier demands one. */
+  /** Verifies a `witnessed` bundle. The function is present only if the tier demands such a bundle. */
   readonly verifyWitnessed?: (
     bundle: Uint8Array,
     rule: PackageRule,

@@ -30,7 +30,10 @@ export function requireAnchor(anchor: TrustAnchor | null): TrustAnchor {
   throw new HyperSyncError(codes.noTrustAnchor, 'This program is running from source and has no trust anchor.');
 }
 
-/** Returns the anchor with the newest of its roots that stored files have reached. */
+/**
+ * Returns the anchor from which to verify stored metadata. Its root is the newest compiled-in root that the stored
+ * files include, because the files may be older than this program.
+ */
 export function anchorForStored(anchor: TrustAnchor, files: ReadonlyMap<string, Uint8Array>): TrustAnchor {
   if (anchor.earlierRoots === undefined) return anchor;
   const root = [...anchor.earlierRoots, anchor.root].findLast((_, index) => files.has(`${index + 1}.root.json`));

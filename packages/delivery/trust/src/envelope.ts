@@ -1,19 +1,12 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
-import { canonicalJsonBytes, codes, HyperSyncError, LIMITS, parseJson, sha512Hex } from '@hypersync/base';
+import { canonicalJsonBytes, codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import type { PackageRule, SignerKey, SignerPolicy } from '@hypersync/manifest';
-import {
-  BUNDLE_V03_MEDIA_TYPE,
-  bundleFromJSON,
-  bundleToJSON,
-  type Bundle,
-  type BundleWithDsseEnvelope,
-} from '@sigstore/bundle';
+import { BUNDLE_V03_MEDIA_TYPE, bundleToJSON, type Bundle, type BundleWithDsseEnvelope } from '@sigstore/bundle';
 import { TrustedRoot } from '@sigstore/protobuf-specs';
 import { toSignedEntity, toTrustMaterial, Verifier } from '@sigstore/verify';
+import { IN_TOTO_PAYLOAD_TYPE, parseBundle } from './sigstore/verify-bundle.ts';
 import { withTrustError } from './trust-error.ts';
 import { verifyOnce } from './verify-once.ts';
-
-const PAYLOAD_TYPE = 'application/vnd.in-toto+json';
 
 /** A verified in-toto statement and the ID of the policy key that signed it. */
 export interface OpenedEnvelope {
@@ -43,13 +36,6 @@ function checkSignature(bundle: Bundle, publicKey: KeyObject, what: string): voi
   });
 }
 
-function parseBundle(bytes: Uint8Array, what: string): Bundle {
-  return withTrustError(codes.invalidSignatureBundle, what, () => {
-    const value = parseJson(bytes, { maxBytes: LIMITS.bundleBytes, maxDepth: LIMITS.manifestDepth, source: what });
-    return bundleFromJSON(value);
-  });
-}
-
 function checkMode(bundle: Bundle, rule: PackageRule, what: string) {
   const refuse = (problem: string) => new HyperSyncError(codes.invalidSignatureBundle, `${what} ${problem}.`);
   if (bundle.mediaType !== BUNDLE_V03_MEDIA_TYPE) throw refuse('is not a Sigstore bundle v0.3');
@@ -64,7 +50,7 @@ function checkMode(bundle: Bundle, rule: PackageRule, what: string) {
   // @sigstore/bundle has already checked that there is exactly one signature (attack N21).
   if (!isEnvelope(bundle)) throw refuse('contains no DSSE envelope');
   const envelope = bundle.content.dsseEnvelope;
-  if (envelope.payloadType !== PAYLOAD_TYPE) {
+  if (envelope.payloadType !== IN_TOTO_PAYLOAD_TYPE) {
     throw refuse(`signs a payload of type ${JSON.stringify(envelope.payloadType.slice(0, 60))}`);
   }
   return { hint: content.publicKey.hint, envelope };

@@ -1,4 +1,4 @@
-import { canonicalJsonBytes, parseJson, type JsonValue } from '@hypersync/base';
+import { canonicalJsonBytes, isHyperSyncError, parseJson, type JsonValue } from '@hypersync/base';
 import { isObject } from '@hypersync/base/shape';
 import type { MetadataStore } from './metadata-store.ts';
 
@@ -20,19 +20,31 @@ export interface HighWaterMarks {
 }
 
 const NAME = 'accepted.json';
+const RECORD_LIMITS = { maxBytes: 64 * 1024, maxDepth: 6 };
 const NOTHING: HighWaterMarks = { rootVersion: 0, onlineKeys: [], signedTime: 0, releases: {} };
 
+/** Reads the marks. They are all zero if the file is missing or damaged. */
 export async function readHighWaterMarks(store: MetadataStore): Promise<HighWaterMarks> {
-  const bytes = await store.read(NAME);
-  if (bytes === null) return NOTHING;
+  return parseStoredRecord(await store.read(NAME), NAME, isHighWaterMarks) ?? NOTHING;
+}
+
+/** Parses a JSON file of the metadata store. Returns null if the file is missing or damaged. */
+export function parseStoredRecord<T>(
+  bytes: Uint8Array | null,
+  source: string,
+  isValid: (value: unknown) => value is T,
+): T | null {
+  if (bytes === null) return null;
   try {
-    const value = parseJson(bytes, { maxBytes: 64 * 1024, maxDepth: 6, source: NAME });
-    return isHighWaterMarks(value) ? value : NOTHING;
-  } catch {
-    return NOTHING;
+    const value: unknown = parseJson(bytes, { ...RECORD_LIMITS, source });
+    return isValid(value) ? value : null;
+  } catch (thrown) {
+    if (isHyperSyncError(thrown)) return null;
+    throw thrown;
   }
 }
 
+/** Replaces the stored marks. */
 export async function writeHighWaterMarks(store: MetadataStore, marks: HighWaterMarks): Promise<void> {
   await store.write(NAME, canonicalJsonBytes(marks as unknown as JsonValue));
 }
@@ -45,14 +57,17 @@ function isHighWaterMarks(value: unknown): value is HighWaterMarks {
   );
 }
 
+/** Whether a value is a safe integer that is not negative. */
 export function isCounter(value: unknown): value is number {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
 }
 
+/** Whether a value is an array of strings. */
 export function isStrings(value: unknown): value is readonly string[] {
   return Array.isArray(value) && value.every((item) => typeof item === 'string');
 }
 
+/** Whether two lists have the same key IDs, in any order. */
 export function sameKeys(a: readonly string[], b: readonly string[]): boolean {
   return [...a].sort().join() === [...b].sort().join();
 }

@@ -41,10 +41,11 @@ export function remoteFetcher(source: MetadataSource, store: MetadataStore): Met
       const localName = `${version}.root.json`;
       const stored = await store.read(localName);
       if (stored !== null && accepts(validate, stored)) return stored;
-      // There is usually no next root, so request the timestamp concurrently to save a round trip. A failure surfaces
-      // when the timestamp is awaited, and it is always verified against the final root.
+      // There is usually no next root, so request the timestamp concurrently to save a round trip. The timestamp is
+      // always verified against the final root.
       const asked = fetchBounded(source, `metadata/${localName}`, maxBytesOf('root'));
       early = askTimestamp();
+      // `timestamp` reports a failure when it awaits this promise. Until then, the rejection must not be unhandled.
       early.catch(() => {});
       const fetched = await asked;
       if (fetched === null) return null;
@@ -94,8 +95,9 @@ function accepts(validate: (bytes: Uint8Array) => void, bytes: Uint8Array): bool
   try {
     validate(bytes);
     return true;
-  } catch {
-    return false;
+  } catch (thrown) {
+    if (isHyperSyncError(thrown)) return false;
+    throw thrown;
   }
 }
 

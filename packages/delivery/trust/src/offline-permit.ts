@@ -6,6 +6,7 @@
  * The offline targets keys sign it, because it outlasts everything that the online keys may sign.
  */
 import { codes, HyperSyncError, isSha512Hex, LIMITS, sha512Hex, type JsonObject } from '@hypersync/base';
+import * as shape from '@hypersync/base/shape';
 import { TIERS, type TierId } from '@hypersync/manifest';
 import type { Metadata, Root, Targets } from '@tufjs/models';
 import type { Accepted } from './client-workflow.ts';
@@ -105,15 +106,12 @@ function superseded(file: string, cause?: unknown): HyperSyncError {
   return new HyperSyncError(codes.metadataRollback, message, { cause, details: { file } });
 }
 
-function isPermit(value: unknown): value is OfflinePermit {
-  const permit = value as Partial<OfflinePermit>;
-  return (
-    permit['_type'] === 'offline-permit' &&
-    TIERS.some((tier) => tier === permit.tier) &&
-    isSha512Hex(permit.manifestSha512) &&
-    isSha512Hex(permit.timestampSha512) &&
-    Number.isSafeInteger(permit.rootVersion) &&
-    typeof permit.issued === 'string' &&
-    typeof permit.expires === 'string'
-  );
-}
+const isPermit = shape.record<OfflinePermit>({
+  _type: shape.oneOf('offline-permit'),
+  tier: shape.oneOf(...TIERS),
+  manifestSha512: isSha512Hex,
+  timestampSha512: isSha512Hex,
+  rootVersion: shape.count,
+  issued: shape.anyText,
+  expires: shape.anyText,
+});

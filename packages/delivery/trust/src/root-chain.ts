@@ -1,9 +1,10 @@
-import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
 import type { Metadata, Root } from '@tufjs/models';
 import type { TrustAnchor } from './anchor.ts';
 import { trustError } from './trust-error.ts';
 import { checkSignatures, parseRole } from './tuf-documents.ts';
 
+/** The newest verified root, and the roots that lead to it. */
 export interface RootChain {
   readonly root: Metadata<Root>;
   /** Every root from the anchor onwards, keyed as `N.root.json`. */
@@ -42,9 +43,9 @@ export async function replayRoots(anchor: TrustAnchor, next: NextRoot): Promise<
 }
 
 /**
- * Collects the roots older than the anchor, newest first. It stops at the first that is missing or whose keys did not
- * sign both itself and its successor. These roots are not trusted here; a generation stores them for its runtime, whose
- * anchor may be older than the installer's.
+ * Collects the roots older than the anchor, newest first. It stops at the first root that is missing, or whose keys
+ * have not signed both that root and its successor. These roots are not trusted here; a generation stores them for its
+ * runtime, whose anchor may be older than the installer's.
  */
 export async function rootsBefore(
   chain: RootChain,
@@ -63,8 +64,9 @@ export async function rootsBefore(
       checkSignatures(root, 'root', next, name);
       checkSignatures(root, 'root', root, name);
       next = root;
-    } catch {
-      break;
+    } catch (thrown) {
+      if (isHyperSyncError(thrown)) break;
+      throw thrown;
     }
     files.set(name, earlier);
   }

@@ -1,10 +1,10 @@
-import { codes, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, LIMITS, type Clock } from '@hypersync/base';
 import {
   EVIDENCE_TARGET,
   parseRevocationList,
   parseSignerPolicy,
   TIERS,
-  type Lineage,
+  type ReleaseLines,
   type RevocationList,
   type SignerPolicy,
   type TierId,
@@ -24,7 +24,7 @@ import {
   type TierDeps,
   type VerifiedTierManifest,
 } from './tiers/tier-manifest.ts';
-import { lineageIn, loadReleases, type TierReleases } from './tiers/tier-releases.ts';
+import { releaseLinesIn, loadReleases, type TierReleases } from './tiers/tier-releases.ts';
 import { withTrustError } from './trust-error.ts';
 import { replayRoots, rootsBefore } from './root-chain.ts';
 import { storedFetcher, remoteFetcher } from './metadata-fetcher.ts';
@@ -55,8 +55,8 @@ export interface TrustedCatalog {
    * @throws HS-1209 if the tier is not published, HS-1219 if the metadata is too old, or another HS-12xx code.
    */
   releases?(tier: TierId, options?: { readonly floor?: number }): Promise<TierReleases | null>;
-  /** Returns the lineage in a tier's role, which a source cannot withhold as it can the index. */
-  lineage?(tier: TierId): Promise<Lineage>;
+  /** Returns the release lines in a tier's role. A source can withhold the release index, but not the role. */
+  releaseLines?(tier: TierId): Promise<ReleaseLines>;
   /**
    * Fetches and verifies `evidence.json`, and returns what a tier demands beyond its manifest. Returns undefined if the
    * vendor has never published the file, or if a stored catalog does not include it.
@@ -199,7 +199,7 @@ async function catalogOf(deps: CatalogDeps): Promise<TrustedCatalog> {
     tiers: TIERS.filter((tier) => Object.hasOwn(roles, `tier-${tier}`)),
     tierManifest: (tier, options) => loadTierManifest(deps, tier, options?.floor ?? 0),
     releases: (tier, options) => loadReleases(deps, tier, options?.floor ?? 0),
-    lineage: async (tier) => lineageIn(await loadTierRole(deps, tier)),
+    releaseLines: async (tier) => releaseLinesIn(await loadTierRole(deps, tier)),
     additionalRules: (tier, options) => deps.additionalRules(top, tier, options?.weaker ?? 'refuse'),
     target: async (name, maxBytes) =>
       top.has(name) ? loadTarget(targets, name, name, maxBytes, { ...fetcher, keep: async () => {} }, new Map()) : null,
@@ -249,8 +249,10 @@ async function storedRole<K extends Exclude<RoleKind, 'root'>>(root: Metadata<Ro
     const document = parseRole(kind, bytes, `the stored ${kind}.json`);
     checkSignatures(root, kind, document, `the stored ${kind}.json`);
     return { document, bytes };
-  } catch {
-    return null;
+  } catch (thrown) {
+    // The file is damaged, or is signed by keys that the root has replaced.
+    if (isHyperSyncError(thrown)) return null;
+    throw thrown;
   }
 }
 

@@ -43,6 +43,7 @@ export function withSource<T extends object>(document: T, bytes: Uint8Array): T 
   return document;
 }
 
+/** Returns the size limit of a kind of metadata. */
 export function maxBytesOf(kind: RoleKind): number {
   return MAX_BYTES[kind];
 }
@@ -150,6 +151,7 @@ function identityOf(text: string): string {
     const [first, second] = [x, y ?? ''].map((part) => Buffer.from(part, 'base64url').toString('hex'));
     return x === '' ? plain : `${y === undefined ? '' : '04'}${first}${second}`;
   } catch {
+    // A key that cannot be parsed verifies no signature, so it cannot count twice towards a threshold.
     return plain;
   }
 }
@@ -208,6 +210,7 @@ export function listingOf(
   return { length: meta.length, sha512 };
 }
 
+/** Whether a file has the listed length and digest. */
 export function isListed(bytes: Uint8Array, listing: Listing): boolean {
   return bytes.length === listing.length && sha512Hex(bytes) === listing.sha512;
 }
@@ -239,6 +242,7 @@ function checkCounter(value: number, what: string): void {
   if (!Number.isSafeInteger(value) || value < 1) throw malformed(what, `${value} is not a positive integer`);
 }
 
+/** Creates HS-1210. `problem` completes a sentence whose subject is `what`. */
 export function malformed(what: string, problem: string): HyperSyncError {
   return new HyperSyncError(codes.malformedMetadata, `${what} ${problem}.`);
 }

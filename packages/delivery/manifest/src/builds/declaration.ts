@@ -9,12 +9,13 @@ import type { ArtifactEntry } from '../tier-manifest.ts';
 /** A package as a tier manifest lists it. */
 export type Build = Pick<ArtifactEntry, 'version' | 'files'>;
 
+/** The features of a runtime build that installers and publishers must know about. */
 export interface RuntimeCapabilities {
-  /** The newest cluster feature version that it supports. It supports all earlier ones too. */
+  /** The newest cluster feature version that the runtime supports. The runtime supports all earlier versions too. */
   readonly featureVersion: number;
-  /** Whether it reads the release index, and so can run a release other than that of `stable`. */
+  /** Whether the runtime reads the release index, and so can run a release other than the release of `stable`. */
   readonly releaseIndex: boolean;
-  /** Whether its nodes talk to an updater. */
+  /** Whether the runtime's nodes talk to an updater. */
   readonly updater: boolean;
 }
 
@@ -43,6 +44,7 @@ export function formatFiles({ min, max }: FormatRange): readonly string[] {
   return max === 1 ? [] : [capabilityPath(`formats-${min}-${max}`)];
 }
 
+/** Returns the range of formats that a plugin's package declares. A package without a declaration has only format 1. */
 export function declaredFormats({ files }: Build): FormatRange {
   const [, min = 1, max = 1] = files.map(({ path }) => FORMATS.exec(path)).find((match) => match !== null) ?? [];
   return { min: Number(min), max: Number(max) };

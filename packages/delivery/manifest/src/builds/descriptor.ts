@@ -1,7 +1,11 @@
-/** @file Checks a plugin's descriptor: strictly for its author, and as leniently as every released host for a host. */
+/**
+ * @file Validates a plugin's descriptor against its JSON Schema. The author's tools are strict. A host is lenient,
+ * because it must load every plugin that a released host accepted.
+ */
 import {
   canonicalJson,
   codes,
+  errorFrom,
   HyperSyncError,
   LIMITS,
   parseJson,
@@ -11,9 +15,10 @@ import {
 import { explainProblem, nearestOf } from '@hypersync/document-parser';
 import { formatsOf, OP_KINDS, type Descriptor } from '@hypersync/interface';
 import SCHEMA from '@hypersync/schemas/descriptor.schema.json' with { type: 'json' };
+import { type ErrorObject } from 'ajv';
 import { DESCRIPTOR_VALIDATORS } from '../generated/descriptor-validators.mjs';
 
-const DEPTH = 8;
+const MAX_DEPTH = 8;
 
 /** A parsed descriptor and the canonical JSON of its file, by which descriptors are compared. */
 export interface SignedDescriptor {
@@ -21,6 +26,7 @@ export interface SignedDescriptor {
   readonly canonical: string;
 }
 
+/** A field of a descriptor that is missing or invalid. */
 export interface DescriptorProblem {
   /** A path such as `faults.model`. */
   readonly field: string;
@@ -28,15 +34,17 @@ export interface DescriptorProblem {
   readonly message: string;
 }
 
+/** Computes the replacement of a field from the given value and the whole descriptor. Undefined removes the field. */
+type Fallback = (given: JsonValue | undefined, whole: JsonObject) => JsonValue | undefined;
+
 const ONE_THIRD = { numerator: 1, denominator: 3 };
 const absent = (): undefined => undefined;
 
 /**
- * What a host reads in place of a missing or invalid field that earlier hosts did not check, so that every plugin that
- * they ran still loads. Each reading is the closest to how they treated such a plugin, because both may be in one
- * cluster.
+ * The replacements for missing or invalid fields that released hosts did not check. Each replacement is the value
+ * closest to the behavior of those hosts, because old and new hosts may run the plugin in one cluster.
  */
-const READINGS: Readonly<Record<string, (given: JsonValue | undefined, whole: JsonObject) => JsonValue | undefined>> = {
+const FALLBACKS: Readonly<Record<string, Fallback>> = {
   'faults.model': () => 'byzantine',
   'faults.safety': () => ONE_THIRD,
   'faults.liveness': () => ONE_THIRD,
@@ -60,27 +68,32 @@ const READINGS: Readonly<Record<string, (given: JsonValue | undefined, whole: Js
 };
 
 /**
- * Parses `descriptor.json` for a host. The result satisfies the schema, even where the file needs one of `READINGS`.
- *
+ * Parses `descriptor.json` for a host. The result satisfies the schema, after `FALLBACKS` have been applied.
  * @throws HS-2005 if it is invalid.
  */
 export function readDescriptor(bytes: Uint8Array, source: string): SignedDescriptor {
-  let value: JsonValue | undefined;
+  let parsed: JsonValue;
   try {
-    value = parseJson(bytes, { maxBytes: LIMITS.configBytes, maxDepth: DEPTH, source });
+    parsed = parseJson(bytes, { maxBytes: LIMITS.configBytes, maxDepth: MAX_DEPTH, source });
   } catch (cause) {
-    throw new HyperSyncError(codes.invalidDescriptor, (cause as Error).message, { cause });
+    throw new HyperSyncError(codes.invalidDescriptor, errorFrom(cause).message, { cause });
   }
-  const canonical = canonicalJson(value);
-  for (let problem = descriptorProblem(value); problem !== null; problem = descriptorProblem(value)) {
-    const { field, message } = problem;
-    const [path, read] = Object.entries(READINGS).find(([name]) => isWithin(field, name)) ?? [];
-    if (path === undefined || read === undefined)
-      throw new HyperSyncError(codes.invalidDescriptor, `${source}: ${message}`);
-    const whole = value as JsonObject;
-    value = replaced(whole, path.split('.'), (given) => read(given, whole));
-  }
-  return { descriptor: value as unknown as Descriptor, canonical };
+  return { canonical: canonicalJson(parsed), descriptor: withFallbacks(parsed, source) };
+}
+
+/** Replaces one invalid field after the other until the descriptor is valid. Throws if a field has no fallback. */
+function withFallbacks(value: unknown, source: string): Descriptor {
+  const result = checkDescriptor(value);
+  if (result.kind === 'valid') return result.descriptor;
+  const { field, message } = result.problem;
+  const entry = Object.entries(FALLBACKS).find(([path]) => isWithin(field, path));
+  if (entry === undefined) throw new HyperSyncError(codes.invalidDescriptor, `${source}: ${message}`);
+  const [path, fallback] = entry;
+  const whole = value as JsonObject;
+  return withFallbacks(
+    replaced(whole, path.split('.'), (given) => fallback(given, whole)),
+    source,
+  );
 }
 
 function isWithin(field: string, outer: string): boolean {
@@ -101,12 +114,24 @@ function replaced(
 
 /** Returns the first violation of the descriptor's schema or of a rule between its fields, or null if there is none. */
 export function descriptorProblem(value: unknown): DescriptorProblem | null {
+  const result = checkDescriptor(value);
+  return result.kind === 'valid' ? null : result.problem;
+}
+
+type CheckResult =
+  | { readonly kind: 'valid'; readonly descriptor: Descriptor }
+  | { readonly kind: 'invalid'; readonly problem: DescriptorProblem };
+
+function checkDescriptor(value: unknown): CheckResult {
   const validate = DESCRIPTOR_VALIDATORS.descriptor;
-  if (validate(value)) {
-    const [broken] = brokenRules(value as Descriptor);
-    return broken === undefined ? null : problemOf(...broken);
-  }
-  const error = validate.errors?.[0];
+  if (!validate(value)) return { kind: 'invalid', problem: schemaProblem(validate.errors?.[0], value) };
+  const [broken] = brokenRules(value);
+  return broken === undefined
+    ? { kind: 'valid', descriptor: value }
+    : { kind: 'invalid', problem: problemOf(...broken) };
+}
+
+function schemaProblem(error: ErrorObject | undefined, value: unknown): DescriptorProblem {
   const { path, message, fix } = explainProblem(error, value);
   if (error?.keyword !== 'required') return problemOf(path.replace(/^\$\.?/, '') || 'the descriptor', message);
   return problemOf(`${path}.${String(error.params['missingProperty'])}`.slice('$.'.length), `is missing. ${fix}`);

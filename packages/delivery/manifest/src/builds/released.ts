@@ -2,8 +2,8 @@
  * @file Recognizes the builds of releases 0.1.0 to 0.3.0, which declare no capabilities. Every later build does, so
  * this table is complete, and no other module infers anything from a version number or a peer's wording.
  *
- * A package is recognized by either of two files that depend on neither its number nor its vendor. Only if a vendor has
- * changed both does the number count.
+ * A package is recognized by the digest of either of two files, whose content depends on neither the version number nor
+ * the vendor. The version number is used only if a vendor has changed both files.
  */
 import type { Build, RuntimeCapabilities } from './declaration.ts';
 
@@ -20,7 +20,10 @@ interface Release {
   readonly pluginVersion: string;
   /** `decision.mjs` and `README.md` of the plugins whose messages depend on the feature version. */
   readonly pluginFiles: Readonly<Record<string, Fingerprints>>;
-  /** The newest feature version of those plugins. They would quarantine a member that sends a later one's messages. */
+  /**
+   * The newest feature version of the plugins in `pluginFiles`. They would quarantine a member that sends messages of a
+   * later feature version.
+   */
   readonly pluginFeatureVersion: number;
 }
 
@@ -89,7 +92,10 @@ function hasAny({ files }: Build, fingerprints: Fingerprints): boolean {
   return files.some(({ sha512 }) => fingerprints.some((fingerprint) => sha512.startsWith(fingerprint)));
 }
 
-/** Returns the capabilities of a runtime that declares none. One that matches no release counts as the last of them. */
+/**
+ * Returns the capabilities of a runtime that declares none. A runtime that matches no release is treated as release
+ * 0.3.0.
+ */
 export function releasedRuntime(build: Build): RuntimeCapabilities {
   const release =
     RELEASES.find(({ runtimeFiles }) => hasAny(build, runtimeFiles)) ??
@@ -114,15 +120,19 @@ export function isIdentifyingCall(topic: string): boolean {
 }
 
 /**
- * Returns the newest feature version of a peer's runtime that reports its version but declares nothing. Release 0.1.0
- * sends no reports. The number covers the time until a peer's first call.
+ * Returns the newest feature version of a peer that reports its version number but declares no capabilities. Such a
+ * peer runs release 0.2.0 or 0.3.0, because 0.1.0 sends no reports. Until the peer makes an identifying call, only its
+ * version number tells the two apart.
  */
 export function releasedPeerFeatureVersion(version: string, hasMadeIdentifyingCall: boolean): number {
   const isLast = hasMadeIdentifyingCall || version.startsWith(RELEASE_0_3.runtimeSeries);
   return (isLast ? RELEASE_0_3 : RELEASE_0_2).runtime.featureVersion;
 }
 
-/** Whether this is how a released node answers a request for an epoch whose feature version it does not know. */
+/**
+ * Whether an answer is a released node's refusal of an epoch whose feature version the node does not know. Released
+ * nodes send no error code, so this function has to match the text.
+ */
 export function isReleasedFeatureRefusal(answer: string): boolean {
   return /describes no epoch|but this runtime supports only up to/.test(answer);
 }

@@ -2,6 +2,7 @@
 import { codes, decodeUserText, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { hasSystemCode } from '@hypersync/base/system-error';
 import { parseYaml, type YamlLimits } from '@hypersync/document-parser';
 import type { Documents, SchemaId } from '../documents.ts';
 import { validateDocument } from '../validate.ts';
@@ -13,7 +14,7 @@ export function readSource<S extends SchemaId>(directory: string, file: string, 
   try {
     bytes = readFileSync(source);
   } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw unreadable(source, cause);
+    if (!hasSystemCode(cause, 'ENOENT')) throw unreadable(source, cause);
     throw new HyperSyncError(codes.manifestMisplaced, `${source} is missing.`, { cause, details: { source } });
   }
   const limits = { maxBytes: LIMITS.manifestBytes, maxDepth: LIMITS.manifestDepth, source };

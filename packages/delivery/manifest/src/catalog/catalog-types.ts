@@ -81,7 +81,10 @@ export interface Catalog {
   /** Set if the signed manifest of an installation has corrected the catalog. */
   readonly installed?: {
     readonly tier: TierId;
-    /** The mechanisms that the vendor has taken out of that tier. The host cannot tell which tier has them now. */
+    /**
+     * The mechanisms that the vendor has taken out of that tier. The host cannot tell which tier includes these
+     * mechanisms now.
+     */
     readonly unplaced: readonly MechanismSource[];
   };
 }

@@ -23,8 +23,9 @@ export function loadCatalog(directory: string = defaultManifestsDirectory()): Ca
   checkFolder(join(directory, 'tiers'), TIERS);
   checkFolder(join(directory, 'profiles'), ids);
   checkFolder(join(directory, 'defaults'), ids);
-  checkKeys(join(directory, 'capability-matrix.yaml'), Object.keys(capabilities), ids);
-  checkKeys(join(directory, 'measured-costs.yaml'), Object.keys(costs), ids, { all: false });
+  checkNoneMissing(join(directory, 'capability-matrix.yaml'), Object.keys(capabilities), ids);
+  checkNoneUnknown(join(directory, 'capability-matrix.yaml'), Object.keys(capabilities), ids);
+  checkNoneUnknown(join(directory, 'measured-costs.yaml'), Object.keys(costs), ids);
 
   const catalog: Catalog = {
     tiers: mapping.tiers.map((row) => readTier(directory, row, mapping)),
@@ -111,10 +112,13 @@ function checkMapping(mapping: TierMapping, directory: string): void {
   }
 }
 
-function checkKeys(source: string, keys: readonly string[], ids: readonly string[], { all } = { all: true }): void {
+function checkNoneMissing(source: string, keys: readonly string[], ids: readonly string[]): void {
   const missing = ids.find((id) => !keys.includes(id));
-  if (all && missing !== undefined)
+  if (missing !== undefined)
     throw contradiction(source, `$.mechanisms lacks "${missing}".`, `Add a row for ${missing}.`);
+}
+
+function checkNoneUnknown(source: string, keys: readonly string[], ids: readonly string[]): void {
   const extra = keys.find((key) => !ids.includes(key));
   if (extra !== undefined)
     throw contradiction(

@@ -13,7 +13,10 @@ export interface Aspect {
 interface Measure {
   readonly title: string;
   readonly text: (mechanism: MechanismSource, nodes: number) => string;
-  /** Lower is better. Absent for properties that have no ranking. */
+  /**
+   * Ranks a mechanism, where lower is better. Absent for a property without a ranking. NaN means that this mechanism
+   * cannot be ranked, and then no value in the row is marked as the best.
+   */
   readonly cost?: (mechanism: MechanismSource, nodes: number) => number;
 }
 

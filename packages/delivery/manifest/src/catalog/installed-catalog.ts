@@ -36,7 +36,8 @@ export function withSignedManifest(
     ...(tier.id === installed && { maxNodes, support, evidence }),
     mechanisms: mechanisms.filter(({ firstTier }) => tierCovers(tier.id, firstTier)).map(({ id }) => id),
   }));
-  // The signed settings have become the defaults, so the other tiers need theirs as overrides.
+  // The installed tier's signed settings are now the defaults. Every other tier therefore lists its compiled settings
+  // as overrides.
   const settingsIn = (tier: string): Record<string, Config> =>
     Object.fromEntries(known.map(({ id, defaults }) => [id, { ...defaults, ...compiled.overrides[tier]?.[id] }]));
   const overrides = Object.fromEntries(tiers.map(({ id }) => [id, id === installed ? {} : settingsIn(id)]));
@@ -44,7 +45,10 @@ export function withSignedManifest(
   return { tiers, mechanisms, overrides, rules: compiled.rules, installed: { tier: installed, unplaced } };
 }
 
-/** Adds the operations and limits of the installed plugins. `descriptorOf` returns null for any other. */
+/**
+ * Adds the operations and limits of the installed plugins. `descriptorOf` returns null for a plugin that is not
+ * installed.
+ */
 export function withDescriptors(catalog: Catalog, descriptorOf: (id: string) => Descriptor | null): Catalog {
   const mechanisms = catalog.mechanisms.map((mechanism) => {
     const descriptor = descriptorOf(mechanism.id);

@@ -6,7 +6,8 @@ import { parsePositionedYaml } from '@hypersync/document-parser';
 const MAX_LINES = 1000;
 
 /**
- * Runs `load`. If its error names a file and a path in that file, the error gets the line too.
+ * Runs `load`. If `load` throws an error that names a file and a path in that file, the line number is added to the
+ * error.
  * @param jsonFile The file that a JSON syntax error is about.
  */
 export function withLineNumbers<T>(jsonFile: string, load: () => T): T {
@@ -32,9 +33,18 @@ function lineOf(source: string, path: unknown): number | null {
   try {
     return parsePositionedYaml(readFileSync(source), limits).positionOf(steps).line;
   } catch {
-    // The path alone still locates the mistake.
+    // The line number is optional, and a failure to find it must not replace the error that is being reported.
     return null;
   }
+}
+
+/**
+ * Whether `JSON.parse` has failed only because `text` is incomplete. A SyntaxError has neither a code nor a position
+ * field, so this function has to match V8's message.
+ */
+function endsTooEarly(thrown: unknown, text: string): boolean {
+  if (!(thrown instanceof SyntaxError)) throw thrown;
+  return thrown.message.includes('end of JSON input') || thrown.message.includes(`position ${text.length} `);
 }
 
 /** Finds the first line that cannot continue a JSON text, because the parser does not always give a position. */
@@ -46,8 +56,7 @@ function lineOfSyntaxError(source: string): number | null {
     try {
       JSON.parse(text);
     } catch (thrown) {
-      const { message } = thrown as SyntaxError;
-      if (!message.includes('end of JSON input') && !message.includes(`position ${text.length} `)) return index + 1;
+      if (!endsTooEarly(thrown, text)) return index + 1;
     }
   }
   return null;

@@ -39,8 +39,8 @@ export interface Recommendation {
   /** Messages per decision, summed over all nodes. Null if the mechanism does not produce a sequence of decisions. */
   readonly messages: number | null;
   /**
-   * The requested or else the installed tier, on that tier's nearest choice. It is set only if no mechanism fits, or
-   * the best one needs a higher tier.
+   * Set on the mechanism that comes closest to the requirements within the requested tier, or else the installed tier.
+   * The value is that tier. It is set only if no mechanism fits, or if the best mechanism needs a higher tier.
    */
   readonly nearestIn?: TierId;
 }
@@ -98,7 +98,10 @@ export function recommend(catalog: Catalog, wanted: Requirements): readonly Reco
   return ranked.map((one) => (one.mechanism === nearest?.id ? { ...one, nearestIn: tier } : one));
 }
 
-/** Ranks what more or larger machines cannot make up for: first the guarantee, and then the fault model. */
+/**
+ * Returns a sort key for the shortcomings that more or larger machines cannot fix: first the guarantee, and then the
+ * fault model.
+ */
 function shortfallOf({ guarantee, capabilities }: MechanismSource, wanted: Requirements): readonly number[] {
   const isOtherKind = (guarantee === 'approximate') !== (wanted.consistency === 'approximate');
   const lacksBft = wanted.faults === 'byzantine' && capabilities.faults === 'crash';
@@ -191,6 +194,7 @@ function compare(a: readonly number[], b: readonly number[]): number {
 const coresOf = ({ profile }: MechanismSource): string =>
   `${profile.cpuCores} ${profile.cpuCores === 1 ? 'core' : 'cores'}`;
 
+/** Formats a size as whole mebibytes, such as `1,024 MiB`. */
 export const mebibytes = (bytes: number): string => `${Math.round(bytes / 2 ** 20).toLocaleString('en-US')} MiB`;
 
 /** Formats an estimate to two significant digits, which is all the precision that interpolation gives. */

@@ -85,14 +85,15 @@ function wrongLimit({ id, title, maxNodes }: Catalog['tiers'][number], why: stri
   return { file: 'tier-mapping.json', path, message: `${title} allows ${maxNodes} nodes${why}` };
 }
 
-const unlimited = (nodes: number): number => (nodes === 0 ? Number.POSITIVE_INFINITY : nodes);
+/** Converts a manifest's `maxNodes`, in which 0 means no limit, to a bound that can be compared. */
+const nodeLimit = (nodes: number): number => (nodes === 0 ? Number.POSITIVE_INFINITY : nodes);
 
 function tiersGrow(rule: CatalogRule, catalog: Catalog): Violation | null {
   for (const [i, tier] of catalog.tiers.entries()) {
     const below = catalog.tiers[i - 1];
     if (below === undefined) continue;
     const file = `tiers/${tier.id}.yaml`;
-    if (rule.field === 'maxNodes' && unlimited(tier.maxNodes) < unlimited(below.maxNodes)) {
+    if (rule.field === 'maxNodes' && nodeLimit(tier.maxNodes) < nodeLimit(below.maxNodes)) {
       return wrongLimit(
         tier,
         below.maxNodes === 0
@@ -136,7 +137,7 @@ function profileOrder(rule: CatalogRule, catalog: Catalog): Violation | null {
 function profileRange(catalog: Catalog): Violation | null {
   for (const { id, profile, firstTier } of catalog.mechanisms) {
     const file = `profiles/${id}.yaml`;
-    if (profile.minNodes > unlimited(profile.maxNodes)) {
+    if (profile.minNodes > nodeLimit(profile.maxNodes)) {
       return {
         file,
         path: '$.minNodes',
@@ -144,7 +145,7 @@ function profileRange(catalog: Catalog): Violation | null {
       };
     }
     const tier = catalog.tiers.find((candidate) => candidate.id === firstTier);
-    if (tier !== undefined && profile.minNodes > unlimited(tier.maxNodes)) {
+    if (tier !== undefined && profile.minNodes > nodeLimit(tier.maxNodes)) {
       return {
         file,
         path: '$.minNodes',

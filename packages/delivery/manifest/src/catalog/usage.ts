@@ -8,15 +8,16 @@ import type { MechanismSource } from './catalog-types.ts';
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** The limits at the newest feature version. One that does not apply or is not declared is null. */
+/** The size limits at the newest feature version. A limit is null if it does not apply or is not declared. */
 export interface UsageLimits {
   readonly keyBytes: number | null;
-  /** Under total order, it includes the rest of the request. */
+  /** Under total order, this limit covers the whole request and not only the value. */
   readonly valueBytes: number | null;
   readonly stateBytes: number | null;
   readonly keys: number | null;
 }
 
+/** The operations, limits and memory needs of a mechanism. */
 export interface Usage {
   readonly operations: readonly string[];
   readonly limits: UsageLimits;
@@ -24,7 +25,7 @@ export interface Usage {
   readonly nodeMemoryBytes: number;
 }
 
-/** Describes a mechanism from the descriptor of its installed plugin, or else from that of the standard one. */
+/** Describes a mechanism from its installed plugin's descriptor, or else from the standard plugin's descriptor. */
 export function usageOf(mechanism: MechanismSource, config = mechanism.defaults): Usage {
   const operations = (mechanism.declared ?? DECLARED_USAGE.get(mechanism.id))?.operations ?? [];
   const limits =
@@ -34,7 +35,10 @@ export function usageOf(mechanism: MechanismSource, config = mechanism.defaults)
   return { operations, limits, nodeMemoryBytes: nodeMemoryOf(mechanism) };
 }
 
-/** A mechanism that was not measured needs what its profile says, but no less than the smallest measured node. */
+/**
+ * Returns the measured memory of a node, in bytes. For a mechanism that was not measured, it returns the memory in the
+ * resource profile, but no less than the smallest measurement.
+ */
 export function nodeMemoryOf({ id, profile }: MechanismSource): number {
   const measured = NODE_MEMORY_MIB.get(id);
   if (measured !== undefined) return measured * MIB;
@@ -42,7 +46,8 @@ export function nodeMemoryOf({ id, profile }: MechanismSource): number {
 }
 
 function storeLimits(config: MechanismSource['defaults']): UsageLimits {
-  // A large request is cut into proposals of the full size, which a lowered limit refuses.
+  // A large request is split into proposals of the maximum size. If `maxValueBytes` is lower, such proposals are
+  // refused, so a request must fit into one proposal.
   const proposalBytes = Number(config['maxValueBytes'] ?? LIMITS.proposalBytes);
   const valueBytes = proposalBytes < LIMITS.proposalBytes ? proposalBytes : LIMITS.defaultStoreRequestBytes;
   return { keyBytes: LIMITS.storeKeyBytes, valueBytes, stateBytes: LIMITS.defaultQuotaBytes, keys: null };
@@ -60,7 +65,7 @@ function ownLimits(mechanism: MechanismSource, config: MechanismSource['defaults
   };
 }
 
-/** Words a mechanism's operations and limits, by the title of their row. */
+/** Formats a mechanism's operations and limits for a table, keyed by the title of each row. */
 export function describeUsage(mechanism: MechanismSource, config = mechanism.defaults): ReadonlyMap<string, string> {
   const { operations, limits } = usageOf(mechanism, config);
   const perRequest = mechanism.guarantee === 'total-order' ? ' per request' : '';
@@ -73,7 +78,7 @@ export function describeUsage(mechanism: MechanismSource, config = mechanism.def
   ]);
 }
 
-/** A limit is never rounded. */
+/** Formats a size in the largest unit that needs no rounding. */
 function exactSize(bytes: number | null): string {
   if (bytes === null) return 'n/a';
   const units = Object.entries({ GiB: 1024 * MIB, MiB: MIB, KiB: KIB });

@@ -9,12 +9,12 @@ import { withLineNumbers } from './line-numbers.ts';
 import { checkRules } from './rules.ts';
 import { firstTierWith, tierCovers, tierName, type TierId } from '../tier.ts';
 
-/** A vendor's catalog, and what the vendor's directory leaves open. */
+/** A vendor's catalog, with the settings that it inherits and the remarks about it. */
 export interface VendorCatalog {
   readonly catalog: Catalog;
   /** For each mechanism, the settings whose defaults are inherited, because its file in `defaults/` lacks them. */
   readonly inheritedSettings: Readonly<Record<string, readonly string[]>>;
-  /** What is valid but may be unintended, such as an override without effect. */
+  /** Remarks about content that is valid but may be unintended, such as an override without effect. */
   readonly notes: readonly string[];
 }
 
@@ -51,7 +51,8 @@ export function loadVendorCatalog(directory: string, known: Catalog, own: readon
     const { overrides, unused } = readOverrides(sources, mechanisms, ids);
     checkFileNames(sources, ids);
     const catalog = { tiers, mechanisms, overrides, rules: readRules(sources) };
-    // A tier may allow fewer nodes than some of its mechanisms need, so its limit is left out of that rule.
+    // A vendor's tier may allow fewer nodes than some of its mechanisms need, so the rule `profile-range` is checked
+    // without the tiers.
     const ranges = catalog.rules.catalog.filter(({ check }) => check === 'profile-range');
     const others = catalog.rules.catalog.filter(({ check }) => check !== 'profile-range');
     checkRules({ ...catalog, tiers: [], rules: { catalog: ranges, configuration: [] } }, directory);
@@ -63,7 +64,8 @@ export function loadVendorCatalog(directory: string, known: Catalog, own: readon
       ...unused,
       ...tiers.flatMap((tier) => unusableIn(tier, mechanisms)),
     ];
-    // The vendor's rules only check the directory, because a runtime has the returned ones compiled in.
+    // The vendor's rules only check the directory. The returned catalog has the standard rules, because its rules are
+    // compiled into the runtime.
     return { catalog: { ...catalog, rules: known.rules }, inheritedSettings, notes };
   });
 }
@@ -218,7 +220,10 @@ function checkSettings(sources: Sources, file: string, path: string, config: Con
   }
 }
 
-/** Reads the overrides. Those of a mechanism that the tier lacks are left out, so that moving it takes one edit. */
+/**
+ * Reads the overrides. Overrides for a mechanism that the tier lacks are reported as unused and are not an error, so
+ * that moving a mechanism to another tier takes one edit.
+ */
 function readOverrides(
   sources: Sources,
   mechanisms: readonly MechanismSource[],

@@ -37,6 +37,7 @@ export interface EvidencePolicy {
   readonly hsmKeys: readonly string[];
 }
 
+/** Parses and validates an evidence policy. It verifies no signature. */
 export function parseEvidencePolicy(bytes: Uint8Array, source: string): EvidencePolicy {
   return readInstallationDocument('evidence-policy', bytes, source) as EvidencePolicy;
 }

@@ -1,3 +1,4 @@
+import type { Descriptor } from '@hypersync/interface';
 import type { ValidateFunction } from 'ajv';
 
-export declare const DESCRIPTOR_VALIDATORS: Readonly<Record<'descriptor', ValidateFunction>>;
+export declare const DESCRIPTOR_VALIDATORS: Readonly<Record<'descriptor', ValidateFunction<Descriptor>>>;

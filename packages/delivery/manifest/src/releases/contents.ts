@@ -2,7 +2,7 @@
 import { canonicalJson, canonicalJsonBytes, sha256Hex, type JsonValue } from '@hypersync/base';
 import { isOlderVersion } from '../plan-changes.ts';
 import type { ArtifactEntry, TierManifest } from '../tier-manifest.ts';
-import { ancestorsOf, type Lineage } from './lineage.ts';
+import { ancestorsOf, type ReleaseLines } from './release-lines.ts';
 
 /** What one release gives to one tier. */
 export interface TierContents {
@@ -46,9 +46,10 @@ export function tierContents(manifest: TierManifest): TierContents {
 }
 
 /**
- * Checks whether a release has the change that a rollout makes from `base` to `target`. It does if it has the target's
- * contents, or if it differs from them only by what has since changed on both sides of the rollout.
- * @param formerBases Releases that `base` descends from. They are read only as far as necessary.
+ * Checks whether `candidate` has the change that a rollout makes from `base` to `target`. That is so if the candidate
+ * has the target's contents. It is also so if the two differ only in parts that were later changed in both the base and
+ * the target, as a hotfix does.
+ * @param formerBases The releases that `base` descends from. The iteration stops at the first match.
  */
 export function hasRolloutChange(
   candidate: TierContents,
@@ -60,7 +61,8 @@ export function hasRolloutChange(
 
   const change = new Set(differingParts(base, target));
   if (differingParts(candidate, target).some((part) => change.has(part))) return false;
-  // The candidate must have changed nothing else in its time. If it did, a suspect has been withdrawn since.
+  // The candidate must differ from one of the former bases only by the rollout's change. Otherwise it had a further
+  // change that has since been withdrawn, and that change may have caused its failures.
   for (const former of formerBases) {
     if (former === null || former.digest === candidate.digest) continue;
     if (differingParts(former, candidate).every((part) => change.has(part))) return true;
@@ -68,15 +70,18 @@ export function hasRolloutChange(
   return false;
 }
 
-/** Lists the few ancestors of a rollout's base that were made around the time of `release`, likeliest base first. */
-export function basesAround(lineage: Lineage, base: number, release: number): readonly number[] {
-  const line = [...ancestorsOf(lineage, base)].sort((a, b) => a - b);
-  const older = line.filter((number) => number < release).reverse();
-  const newer = line.filter((number) => number > release);
+/**
+ * Lists the ancestors of a rollout's base whose numbers are nearest to `release`. The ancestor that most likely was the
+ * base of `release` comes first.
+ */
+export function basesAround(releaseLines: ReleaseLines, base: number, release: number): readonly number[] {
+  const ancestors = [...ancestorsOf(releaseLines, base)].sort((a, b) => a - b);
+  const older = ancestors.filter((number) => number < release).reverse();
+  const newer = ancestors.filter((number) => number > release);
   return [...older.slice(0, NEARBY_BASES), ...newer.slice(0, NEARBY_BASES)];
 }
 
-/** What a release has changed against another. Any release that still has all of it has the same digest. */
+/** The difference between a release and its base. Every release that contains the whole change has the same digest. */
 export interface ReleaseChange {
   /** The packages whose version or settings differ. */
   readonly packages: readonly string[];
@@ -87,6 +92,7 @@ export interface ReleaseChange {
 const LIMIT_PARTS: readonly string[] = ['maxNodes', 'evidence'];
 const ownerOf = (part: string): string => part.split(' ', 1)[0] ?? part;
 
+/** Returns the packages that `release` changes against `base`, with their digest. */
 export function changeBetween(base: TierManifest, release: TierManifest): ReleaseChange {
   const owners = new Set(differingParts(tierContents(base), tierContents(release)).map(ownerOf));
   const packages = [...owners].filter((owner) => !LIMIT_PARTS.includes(owner)).sort();
@@ -94,8 +100,8 @@ export function changeBetween(base: TierManifest, release: TierManifest): Releas
 }
 
 /**
- * Checks whether a release has a change, whatever it does to the other packages. Limits and removals alone do not
- * count, because every later release would have them.
+ * Checks whether a release contains a change, regardless of its other packages. A change that only alters limits or
+ * removes packages never matches, because every later release would contain it.
  */
 export function hasChange(release: TierManifest, { packages, digest }: ReleaseChange): boolean {
   const parts = [...tierContents(release).parts.keys()];
@@ -109,12 +115,13 @@ function digestOfPackages(manifest: TierManifest, packages: readonly string[]): 
 }
 
 /**
- * Lists what the release of `stable` has and that of another channel has yet to get: higher versions and, if `stable`
- * descends from it, any other change. The list is empty unless the channel has fallen behind.
+ * Lists what the release of `stable` has and another channel's release `own` lacks. Higher package versions always
+ * count. Other changes count only if `stable` descends from `own`. The list is empty unless the channel has fallen
+ * behind.
  */
-export function lackedOfStable(lineage: Lineage, own: TierManifest, stable: TierManifest): readonly string[] {
-  if (ancestorsOf(lineage, own.release).has(stable.release)) return [];
-  const isPassed = ancestorsOf(lineage, stable.release).has(own.release);
+export function lackedOfStable(releaseLines: ReleaseLines, own: TierManifest, stable: TierManifest): readonly string[] {
+  if (ancestorsOf(releaseLines, own.release).has(stable.release)) return [];
+  const isPassed = ancestorsOf(releaseLines, stable.release).has(own.release);
   const versions = new Map([own.runtime, ...own.plugins].map(({ name, version }) => [name, version]));
   const newer = [stable.runtime, ...stable.plugins].filter(({ name, version }) => {
     const held = versions.get(name);

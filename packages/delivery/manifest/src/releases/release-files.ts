@@ -1,7 +1,7 @@
 /** @file Walks the files of a tier's releases for programs that copy or check a tree. It verifies no signature. */
 import { LIMITS, parseJson, type JsonObject } from '@hypersync/base';
 import { TIERS, type TierId } from '../tier.ts';
-import { isLineage, LINEAGE_FIELD, SINGLE_LINE, type Lineage } from './lineage.ts';
+import { isReleaseLines, RELEASE_LINES_FIELD, SINGLE_RELEASE_LINE, type ReleaseLines } from './release-lines.ts';
 import {
   checkReleaseIndex,
   parseReleasePage,
@@ -19,6 +19,7 @@ export interface ReleaseFile {
 /** Reads a file and checks its digest. */
 export type ReadReleaseFile = (file: ReleaseFile) => Promise<Uint8Array>;
 
+/** The releases of one tier, and the files that list them. */
 export interface ReleaseListing {
   /** The index and its pages. */
   readonly lists: readonly ReleaseFile[];
@@ -28,7 +29,10 @@ export interface ReleaseListing {
   readonly mirrored: readonly ReleaseEntry[];
 }
 
-/** Hosts download the whole metadata package of a mirror, so it does not grow with the number of releases. */
+/**
+ * How many of the newest releases an npm mirror carries. The number is limited because hosts download a mirror's whole
+ * metadata package.
+ */
 export const MIRRORED_RELEASES = 20;
 
 /** Returns the digest of each index that a snapshot lists. */
@@ -44,10 +48,10 @@ export function indexesIn(snapshot: Uint8Array): ReadonlyMap<TierId, string> {
   );
 }
 
-/** Returns the lineage in the signed part of a tier's role. */
-export function lineageOfRole(signed: Readonly<Record<string, unknown>> | undefined): Lineage {
-  const lineage = signed?.[LINEAGE_FIELD];
-  return isLineage(lineage) ? lineage : SINGLE_LINE;
+/** Returns the release lines in the signed part of a tier's role. */
+export function releaseLinesOfRole(signed: Readonly<Record<string, unknown>> | undefined): ReleaseLines {
+  const releaseLines = signed?.[RELEASE_LINES_FIELD];
+  return isReleaseLines(releaseLines) ? releaseLines : SINGLE_RELEASE_LINE;
 }
 
 /** Reads a tier's index and its pages. */
@@ -55,7 +59,7 @@ export async function listReleases(
   tier: TierId,
   sha512: string,
   read: ReadReleaseFile,
-  { steps }: Lineage = SINGLE_LINE,
+  { steps }: ReleaseLines = SINGLE_RELEASE_LINE,
 ): Promise<ReleaseListing> {
   const head = { path: RELEASE_PATHS.index(tier, sha512), sha512 };
   const { signed } = parseJson(await read(head), limitsOf(head.path)) as JsonObject;

@@ -11,6 +11,7 @@ import type { TierId } from '../tier.ts';
 /** The channel that hosts follow by default. It is the only one that installers of 0.1.0 and 0.2.0 see. */
 export const STABLE = 'stable';
 
+/** The length in bytes and the digest by which signed metadata lists a file. */
 export interface FileDigest {
   readonly size: number;
   readonly sha512: Sha512Hex;
@@ -29,7 +30,7 @@ export interface ReleaseEntry {
   readonly notes: FileDigest | null;
 }
 
-/** A release that a part of a channel's hosts get. */
+/** A release that only some of a channel's hosts get. */
 export interface Rollout {
   readonly release: number;
   /** The releases that recalls have replaced in this rollout, oldest first. */
@@ -41,6 +42,7 @@ export interface Rollout {
   readonly paused: boolean;
 }
 
+/** The releases that a channel offers. */
 export interface Channel {
   /** The release of every host that the rollout does not include. */
   readonly release: number;
@@ -52,9 +54,11 @@ export interface ReleaseIndex {
   /** No TUF role has this type, so an index and a tier's role cannot be mistaken for each other. */
   readonly _type: 'release-index';
   readonly tier: TierId;
-  /** It increases with every change of the index. */
+  /** A counter that increases with every change of the index. */
   readonly version: number;
-  /** The vendor's highest release number. Floors apply to it. */
+  /**
+   * The vendor's highest release number. The minimum release of a license or trust anchor is compared with this number.
+   */
   readonly latest: number;
   readonly channels: Readonly<Record<string, Channel>>;
   /** The releases that the channels point to, so that following a channel needs no page. */
@@ -62,6 +66,7 @@ export interface ReleaseIndex {
   readonly pages: readonly (FileDigest & { readonly page: number })[];
 }
 
+/** One page of a tier's list of releases. */
 export interface ReleasePage {
   readonly schemaVersion: 1;
   readonly kind: 'release-page';
@@ -98,6 +103,7 @@ export function checkReleaseIndex(value: unknown, source: string): ReleaseIndex 
   return value as ReleaseIndex;
 }
 
+/** Parses and validates a page. The caller checks its digest against the index. */
 export function parseReleasePage(bytes: Uint8Array, source: string): ReleasePage {
   return readInstallationDocument('release-page', bytes, source) as ReleasePage;
 }

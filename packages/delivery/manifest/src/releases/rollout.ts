@@ -2,9 +2,9 @@
 import { sha256Hex, toUtf8 } from '@hypersync/base';
 import type { Channel, Rollout } from './release-index.ts';
 
-/** What determines a host's place in a rollout. */
+/** The facts about a host that decide whether a rollout includes it. */
 export interface RolloutHost {
-  /** The customer of the host's license. All hosts of one customer have the same place. */
+  /** The customer of the host's license. A rollout includes all hosts of a customer together. */
   readonly customer: string | null;
   /** The random ID that stands for a host without a license. */
   readonly installation: string | null;
@@ -24,7 +24,7 @@ export function releaseFor({ release, rollout }: Channel, host: RolloutHost): nu
   return hasJoined(rollout, host.installed) || (!rollout.paused && includes(rollout, host)) ? rollout.release : release;
 }
 
-/** Whether a release is the one that is being rolled out, or one that it has replaced. */
+/** Whether a host already runs the release that is being rolled out, or an earlier release of the same rollout. */
 export function hasJoined({ release, earlier }: Rollout, installed: number | null): boolean {
   return [...earlier, release].some((number) => number === installed);
 }
@@ -32,10 +32,10 @@ export function hasJoined({ release, earlier }: Rollout, installed: number | nul
 function includes(rollout: Rollout, { customer, installation }: RolloutHost): boolean {
   if (customer !== null && rollout.customers.includes(customerHash(rollout.salt, customer))) return true;
   if (customer === null && installation === null) return false;
-  // The first release decides, so that a recall does not change who is included.
+  // The hash uses the rollout's first release, so that a recall does not change which hosts are included.
   const first = rollout.earlier[0] ?? rollout.release;
-  const place = digest(customer === null ? [first, 'installation', installation] : [first, 'customer', customer]);
-  return place.readUInt32BE() % 100 < rollout.percent;
+  const hash = digest(customer === null ? [first, 'installation', installation] : [first, 'customer', customer]);
+  return hash.readUInt32BE() % 100 < rollout.percent;
 }
 
 function digest(parts: readonly unknown[]): Buffer {

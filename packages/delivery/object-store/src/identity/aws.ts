@@ -5,6 +5,7 @@ import { invalidSettings, parseEndpoint, type Environment } from '../settings.ts
 import { renewing } from './renewing.ts';
 import type { AwsIdentity } from './source.ts';
 
+/** The credentials that sign a request to S3. Only temporary keys have a session token. */
 export interface AwsKeys {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
@@ -26,7 +27,10 @@ interface StsRequest {
 
 /** The limits for a service on the same machine. The libraries' default of one second is too short on a busy one. */
 const LOCAL = { timeout: 3000, maxRetries: 1 } as const;
-/** The libraries would print their warnings on the console, with the errors of their requests. */
+/**
+ * A logger that drops everything. The libraries would otherwise print their warnings on the console, with the errors of
+ * their requests.
+ */
 const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** Returns a function that resolves to the current keys of an identity. */

@@ -13,6 +13,7 @@ const PUBLIC_AUTHORITY = 'https://login.microsoftonline.com';
 /** Stands for any metadata service, because an agent for plain HTTP connects directly to whichever host it is given. */
 const METADATA_SERVICE = 'http://metadata.invalid';
 
+/** Returns a credential for Azure's storage library that caches the identity's access token and renews it early. */
 export function azureIdentityCredential(identity: AzureIdentity, env: Environment, agents: Agents): TokenCredential {
   let credential: WorkloadIdentityCredential | ManagedIdentityCredential | undefined;
   const getToken = renewing<AccessToken>(identity, async () => {

@@ -11,7 +11,10 @@ export interface Expiring<T> {
 const RENEW_MS = 5 * 60_000;
 /** Credentials are not used this close to their end, because a request takes time and clocks differ. */
 const MARGIN_MS = 30_000;
-/** The least time between two early renewals. A service may fail, or return the same credentials again. */
+/**
+ * The least time between two early attempts to renew the credentials. A service may fail, or return the same
+ * credentials again.
+ */
 const PAUSE_MS = 10_000;
 const TIME_LIMIT_MS = 30_000;
 
@@ -40,20 +43,26 @@ export function renewing<T>(
   return async () => {
     const now = clock.now();
     if (current === null || current.expiresAt - now < MARGIN_MS) return shared();
-    // A failure that lasts is reported once the credentials have expired.
-    if (current.expiresAt - now < RENEW_MS && now - triedAt >= PAUSE_MS) shared().catch(() => {});
+    const isDue = current.expiresAt - now < RENEW_MS && now - triedAt >= PAUSE_MS;
+    if (isDue) {
+      // The current credentials are still valid. A failure that lasts is reported once they have expired.
+      shared().catch(() => {});
+    }
     return current.value;
   };
 }
 
-/** Not every library can abort a request, and one that hangs would hold up all later renewals. */
+/**
+ * Rejects if `work` takes too long. Not every library can abort a request, and a request that hangs would block all
+ * later attempts.
+ */
 function withinTimeLimit<T>(work: Promise<T>): Promise<T> {
   const { promise, reject } = Promise.withResolvers<never>();
   const timer = setTimeout(() => reject(new Error(`no answer within ${TIME_LIMIT_MS / 1000} s`)), TIME_LIMIT_MS);
   return Promise.race([work, promise]).finally(() => clearTimeout(timer));
 }
 
-/** The library's error is not kept as the cause, because it may hold the request with its token. */
+/** Creates HS-1827. The library's error is not kept as the cause, because it may hold the request with its token. */
 function unavailable(identity: string, thrown: unknown): HyperSyncError {
   // The message of a parser quotes the response, which may hold credentials.
   const reason = thrown instanceof SyntaxError ? 'the response is malformed' : quotable((thrown as Error).message);

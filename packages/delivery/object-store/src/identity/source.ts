@@ -1,7 +1,11 @@
-/** @file Decides whether a store is reached with keys or with an identity of the platform. It sends no request. */
+/**
+ * @file Decides whether object storage is reached with keys or with an identity of the platform. It sends no request.
+ */
 import { isLoopback, type Environment, type StoreSettings } from '../settings.ts';
 
+/** A source of temporary keys on AWS. */
 export type AwsIdentity = 'web identity token' | 'container role' | 'instance role';
+/** A source of access tokens on Azure. */
 export type AzureIdentity = 'workload identity' | 'managed identity';
 
 const AWS_HOST = /\.amazonaws\.com(\.cn)?$/;
@@ -9,7 +13,7 @@ const AZURE_HOST = /\.blob\.(core\.(windows\.net|usgovcloudapi\.net|chinacloudap
 
 const hasKey = (env: Environment, name: string): boolean => Boolean(env[name] || env[`${name}_FILE`]);
 
-/** Returns the identity to use, or null if the store needs keys. Keys that are set always come first. */
+/** Returns the identity to use, or null if the bucket needs keys. Keys that are set always come first. */
 export function identityOf(
   { service, endpoint }: Pick<StoreSettings, 'service' | 'endpoint'>,
   env: Environment,
@@ -17,7 +21,11 @@ export function identityOf(
   return service === 's3' ? awsIdentityOf(endpoint, env) : azureIdentityOf(endpoint, env);
 }
 
-/** The order is that of Amazon's own tools. An instance role is of no use to another provider's store. */
+/**
+ * Selects an AWS identity in the same order as Amazon's own tools, or returns null if keys must be used. An instance
+ * role is selected only for Amazon's endpoints or an explicit metadata service, because other providers do not accept
+ * it.
+ */
 export function awsIdentityOf(endpoint: string, env: Environment): AwsIdentity | null {
   if (hasKey(env, 'AWS_ACCESS_KEY_ID') || hasKey(env, 'AWS_SECRET_ACCESS_KEY')) return null;
   if (env['AWS_WEB_IDENTITY_TOKEN_FILE']) return 'web identity token';
@@ -27,7 +35,10 @@ export function awsIdentityOf(endpoint: string, env: Environment): AwsIdentity |
   return AWS_HOST.test(new URL(endpoint).hostname) || env['AWS_EC2_METADATA_SERVICE_ENDPOINT'] ? 'instance role' : null;
 }
 
-/** A token opens every storage account of its identity, so it is sent only to Azure or to an emulator on loopback. */
+/**
+ * Selects an Azure identity, or returns null if a key must be used. A token opens every storage account of its
+ * identity, so an identity is used only with Azure itself or with an emulator on loopback.
+ */
 export function azureIdentityOf(endpoint: string, env: Environment): AzureIdentity | null {
   if (hasKey(env, 'AZURE_STORAGE_KEY')) return null;
   const url = new URL(endpoint);

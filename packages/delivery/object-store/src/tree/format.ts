@@ -7,7 +7,9 @@
  * `sequence` is that of the commit for which the object was uploaded.
  */
 import { canonicalJsonBytes, codes, HyperSyncError, isSha512Hex, LIMITS, parseJson } from '@hypersync/base';
+import { count } from '@hypersync/base/shape';
 
+/** The key of the object that names the current index. */
 export const HEAD_KEY = 'head.json';
 
 /** Identifies an immutable object. */
@@ -16,6 +18,7 @@ export type ObjectRef = { readonly sequence: number; readonly sha512: string; re
 /** The objects of a tree's files, by path. */
 export type TreeIndex = ReadonlyMap<string, ObjectRef>;
 
+/** Returns the key under which an object is stored. */
 export function keyOf({ sequence, sha512 }: ObjectRef): string {
   return `objects/${sequence}/${sha512}`;
 }
@@ -31,18 +34,22 @@ export function isTreePath(path: string): boolean {
   return path.length <= 1024 && path.split('/').every((part) => /^[\w@+.-]+$/.test(part) && !/^\.\.?$/.test(part));
 }
 
+/** Serializes a head that points to `index`. */
 export function headBytes(index: ObjectRef): Uint8Array {
   return canonicalJsonBytes({ schemaVersion: 1, kind: 'tree-head', index });
 }
 
+/** Serializes an index. */
 export function indexBytes(files: TreeIndex): Uint8Array {
   return canonicalJsonBytes({ schemaVersion: 1, kind: 'tree-index', files: Object.fromEntries(files) });
 }
 
+/** Parses a head, and returns the reference to its index. Throws HS-1823 if the head is malformed. */
 export function parseHead(bytes: Uint8Array, source: string): ObjectRef {
   return parseRef(parseDocument(bytes, 'tree-head', source)['index'], source);
 }
 
+/** Parses an index. Throws HS-1823 if it is malformed or lists a path outside the tree. */
 export function parseIndex(bytes: Uint8Array, source: string): TreeIndex {
   const { files } = parseDocument(bytes, 'tree-index', source);
   if (typeof files !== 'object' || files === null) throw damaged(source, 'lists no files');
@@ -64,15 +71,12 @@ function parseDocument(bytes: Uint8Array, kind: string, source: string): Readonl
 
 function parseRef(value: unknown, source: string): ObjectRef {
   const { sequence, sha512, size } = (value ?? {}) as Partial<ObjectRef>;
-  if (isCount(sequence) && isSha512Hex(sha512) && isCount(size) && size <= LIMITS.storedFileBytes)
+  if (count(sequence) && isSha512Hex(sha512) && count(size) && size <= LIMITS.storedFileBytes)
     return { sequence, sha512, size };
   throw damaged(source, 'has a malformed reference to an object');
 }
 
-function isCount(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0;
-}
-
+/** Creates HS-1823. `problem` completes a sentence whose subject is `source`. */
 export function damaged(source: string, problem: string): HyperSyncError {
   return new HyperSyncError(codes.bucketTreeDamaged, `${source} ${problem}.`);
 }

@@ -14,8 +14,8 @@ export interface TreeVersion {
 }
 
 /**
- * Reads the current version of a tree, or returns null if the store holds none.
- * @param known A version that is returned as it is if it is still current, which takes one request.
+ * Reads the current version of a tree, or returns null if the bucket holds no tree.
+ * @param known A version that the caller has read before. If it is still current, it is returned after one request.
  * @throws HS-1823 if the head or the index is damaged.
  */
 export async function findVersion(store: ObjectStore, known?: TreeVersion): Promise<TreeVersion | null> {

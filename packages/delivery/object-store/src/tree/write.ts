@@ -1,4 +1,5 @@
 import { bytesEqual, codes, HyperSyncError, LIMITS, sha512Hex } from '@hypersync/base';
+import { fallbackIf } from '@hypersync/base/system-error';
 import { requireConditionalWrites } from '../open-store.ts';
 import type { ListedObject, ObjectStore } from '../store.ts';
 import { HEAD_KEY, headBytes, indexBytes, isTreePath, keyOf, sequenceIn } from './format.ts';
@@ -12,10 +13,11 @@ export interface FileSource {
   read(): Uint8Array | Promise<Uint8Array>;
 }
 
+/** The files that one commit writes, and the paths that it removes. */
 export interface TreeChange {
   readonly write: readonly FileSource[];
   readonly remove?: readonly string[];
-  /** Called before each write to the store. Tests use it to inject crashes. */
+  /** Called before each write to the bucket. Tests use it to inject crashes. */
   readonly onStep?: ((step: string) => void) | undefined;
 }
 
@@ -42,7 +44,7 @@ export async function commitChange(store: ObjectStore, base: TreeVersion, change
 /**
  * Stores a whole tree, and returns its index. Existing objects are kept only if their content is intact, so this also
  * repairs a damaged tree.
- * @param options.replace Whether the store may already hold a different tree.
+ * @param options.replace Whether the bucket may already hold a different tree.
  * @throws HS-1826 if it does and `replace` is false, or HS-1824 if another writer commits first.
  */
 export async function storeTree(
@@ -52,7 +54,7 @@ export async function storeTree(
 ): Promise<TreeIndex> {
   await requireConditionalWrites(store);
   const head = await store.get(HEAD_KEY, LIMITS.storedHeadBytes);
-  const base = head === null ? null : await findVersion(store).catch(nullIfDamage);
+  const base = head === null ? null : await findVersion(store).catch(fallbackIf(isDamage, null));
   if (head !== null && !options.replace && !(base !== null && (await hasSameFiles(base.files, sources))))
     throw new HyperSyncError(codes.storedTreeExists, `${store.location} already holds a different tree.`);
   const present = new Set((await store.list('objects/')).map(({ key }) => key));
@@ -64,7 +66,7 @@ export async function storeTree(
     const before = base?.files.get(file.path);
     const kept = before?.sha512 === ref.sha512 ? before : ref;
     const isIntact =
-      present.has(keyOf(kept)) && (await readObject(store, kept, file.path).catch(nullIfDamage)) !== null;
+      present.has(keyOf(kept)) && (await readObject(store, kept, file.path).catch(fallbackIf(isDamage, null))) !== null;
     files.set(file.path, isIntact ? kept : ref);
     if (isIntact) return;
     options.onStep?.(`upload ${file.path}`);
@@ -85,6 +87,7 @@ export async function findGarbage(store: ObjectStore): Promise<readonly ListedOb
   return objects.filter(({ key }) => (sequenceIn(key) ?? Infinity) <= index.sequence && !referenced.has(key));
 }
 
+/** Creates HS-1824, for a commit that lost the race for the head. */
 export function conflict(store: ObjectStore): HyperSyncError {
   return new HyperSyncError(codes.storedTreeConflict, `Another writer changed ${store.location} first.`);
 }
@@ -127,9 +130,4 @@ async function hasSameFiles(files: TreeIndex, sources: readonly FileSource[]): P
 
 function highestSequence(keys: ReadonlySet<string>): number {
   return keys.values().reduce((highest, key) => Math.max(highest, sequenceIn(key) ?? 0), 0);
-}
-
-function nullIfDamage(thrown: unknown): null {
-  if (isDamage(thrown)) return null;
-  throw thrown;
 }

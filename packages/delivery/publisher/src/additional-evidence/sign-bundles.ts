@@ -19,6 +19,7 @@ import type { TreeFile } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
 import { bundlesIn, type BundleReader } from './bundle-files.ts';
 
+/** The keys, policy and Sigstore services with which additional bundles are signed. */
 export interface BundleSigning {
   readonly workspace: Workspace;
   readonly keyring: Keyring;
@@ -29,9 +30,10 @@ export interface BundleSigning {
 }
 
 /**
- * Gives the versions that are not quarantined their additional bundles. Existing ones are verified and kept, so this
- * covers new versions, replaced statements, revoked keys and changed Sigstore settings alike. A version that cannot be
- * shown to be the vendor's is skipped with a note; the self-check fails if a tier needs it.
+ * Signs the missing additional bundles of the versions that are not quarantined. An existing bundle is kept only if it
+ * still verifies, so one pass covers new versions, replaced statements, revoked keys and changed Sigstore settings. A
+ * version that cannot be shown to be the vendor's is skipped with a note. The self-check then fails if a tier needs
+ * that version.
  * @param pending The files that the change has produced so far.
  * @throws HS-1761 if a Sigstore service fails.
  */
@@ -62,7 +64,7 @@ async function* newBundles(
     workspace.onProgress({ step: 'note', detail: `${id} gets no additional bundles: ${reason}` });
   const rules = workspaceRules(workspace, keyring.records, entry);
   const main = read(entry) ?? new Uint8Array();
-  if (orNull(() => verifyEvidence(entry, main, rules)) === null)
+  if (nullIfRejected(() => verifyEvidence(entry, main, rules)) === null)
     return skip('its signature bundle is missing or invalid; restore it from a backup');
   const statement = statementIn(main);
   const present = read(entry, 'ml-dsa');
@@ -92,7 +94,7 @@ function mlDsaSignature(
     rules: rules.policy.rules.map((rule) => ({ ...rule, keys: mlDsaKeys.map(({ id }) => id) })),
   };
   const listed = { ...entry, bundle: { size: bundle.length, sha512: sha512Hex(bundle) } };
-  const evidence = orNull(() => verifyEvidence(listed, bundle, { ...rules, policy }));
+  const evidence = nullIfRejected(() => verifyEvidence(listed, bundle, { ...rules, policy }));
   if (evidence === null) return null;
   const revoked = mlDsaKeys.some((key) => key.revoked && evidence.keys.includes(key.id));
   return { statement: statementIn(bundle), revoked };
@@ -112,7 +114,9 @@ function isWitnessed(
       : [{ mode: 'keyless', ...settings.keyless }];
   const demand = { timestamp: settings.timestampUrl !== null, log: settings.rekorUrl !== null };
   return signers.some((signer) => {
-    const signed = orNull(() => verifySigstoreBundle({ bundle, root, policy: { signer, ...demand } }).statement);
+    const signed = nullIfRejected(
+      () => verifySigstoreBundle({ bundle, root, policy: { signer, ...demand } }).statement,
+    );
     return signed !== null && bytesEqual(signed, statement);
   });
 }
@@ -127,7 +131,7 @@ function statementIn(bundle: Uint8Array): Uint8Array {
   return Buffer.from(dsseEnvelope.payload, 'base64');
 }
 
-function orNull<T>(verify: () => T): T | null {
+function nullIfRejected<T>(verify: () => T): T | null {
   try {
     return verify();
   } catch (thrown) {

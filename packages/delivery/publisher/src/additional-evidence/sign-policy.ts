@@ -6,7 +6,10 @@ import { newestSigner, type Keyring } from '../keyring.ts';
 import type { Signer } from '../signer.ts';
 import type { PolicyContent } from './policy.ts';
 
-/** Returns `previous` if it already has this policy and these anchor keys, so that the offline key is not needed. */
+/**
+ * Signs an evidence policy under the next version. Returns `previous` instead if the policy and the anchor keys are
+ * unchanged, so that the offline key is not needed.
+ */
 export async function signPolicy(
   content: PolicyContent,
   previous: SignedEvidence | undefined,
@@ -59,7 +62,10 @@ async function anchorChain(known: SignedEvidence['anchors'], keyring: Keyring): 
   return chain;
 }
 
-/** Opens an outgoing anchor key. The usual advice to replace a lost key does not apply to it. */
+/**
+ * Opens an outgoing anchor key. If the key is missing, the error does not advise replacing it, because only this key
+ * can endorse a replacement.
+ */
 function endorser(keyring: Keyring, id: string): Signer {
   try {
     return keyring.signer(id);

@@ -26,7 +26,7 @@ interface Change {
   readonly artifacts: readonly TreeFile[];
   readonly keyring?: Keyring;
   readonly resign?: ReadonlyMap<KeyRole, readonly Signer[]>;
-  readonly renewal?: boolean;
+  readonly isMetadataRenewal?: boolean;
   readonly isRoutine?: boolean;
   readonly signed?: readonly TreeFile[];
 }
@@ -38,7 +38,9 @@ interface Context {
   readonly dryRun: boolean;
 }
 
-/** Adds the evidence that a change needs. A renewal keeps the published evidence, so it needs no further key. */
+/**
+ * Adds the evidence that a change needs. A metadata renewal keeps the published evidence, so it needs no further key.
+ */
 export async function withEvidence<T extends Change>(
   workspace: Workspace,
   passphrase: Secret | null,
@@ -46,7 +48,7 @@ export async function withEvidence<T extends Change>(
   context: Context,
 ): Promise<T> {
   const { state, artifacts } = change;
-  if (context.dryRun || change.renewal === true || Object.keys(state.packages).length === 0) return change;
+  if (context.dryRun || change.isMetadataRenewal === true || Object.keys(state.packages).length === 0) return change;
   const current = change.keyring ?? context.keyring;
   const keyring = withMlDsaKeys(workspace, passphrase, current, context.now);
   if (keyring === null) {
@@ -76,8 +78,8 @@ export async function withEvidence<T extends Change>(
 }
 
 /**
- * Selects the versions that a channel offers or that lack a bundle. Verifying the others too would make each
- * publication slower than the one before.
+ * Selects the versions that a channel offers or that lack a bundle. Verifying every published version would make each
+ * publication slower than the previous one.
  */
 function needsCheck(
   { paths }: Workspace,

@@ -36,6 +36,7 @@ export function readBucketLocation(directory: string): BucketLocation | null {
   return { location, endpoint, region };
 }
 
+/** Records where a workspace's tree is stored. */
 export function writeBucketLocation(directory: string, { location, endpoint, region }: BucketLocation): void {
   const stored = { schemaVersion: 1, kind: 'bucket', location, endpoint, region };
   writeDurably(join(directory, FILE), toUtf8(`${JSON.stringify(stored, null, 2)}\n`));

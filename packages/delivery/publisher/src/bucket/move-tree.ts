@@ -7,6 +7,7 @@ import { readBucketLocation, writeBucketLocation, type BucketLocation } from './
 import { checkNotNewer } from './newer-tree.ts';
 import { openBucket, workingFiles } from './working-copy.ts';
 
+/** The bucket to which {@link moveTree} uploads a tree. */
 export interface MoveRequest {
   /** `s3://bucket/prefix` or `azure://container/prefix`. */
   readonly location: string;
@@ -21,6 +22,7 @@ export interface MoveRequest {
   readonly replace?: boolean;
 }
 
+/** The location of an uploaded tree, with the number and total size of its files. */
 export interface MovedTree extends BucketLocation {
   readonly files: number;
   readonly bytes: number;
@@ -67,7 +69,9 @@ export function resolveLocation({ directory, env = process.env }: Workspace, req
   return { location, endpoint, region };
 }
 
-/** A damaged record counts as none, because moving the tree is how it is repaired. */
+/**
+ * Reads the recorded location. A damaged record counts as missing, because `tree move` is the command that repairs it.
+ */
 function previousLocation(directory: string): BucketLocation | null {
   try {
     return readBucketLocation(directory);
@@ -77,7 +81,10 @@ function previousLocation(directory: string): BucketLocation | null {
   }
 }
 
-/** Hosts may already have seen an interrupted commit, so the tree must not be uploaded without it. */
+/**
+ * Completes an interrupted commit to the previous bucket. Hosts may already have seen that commit, so the tree must not
+ * be uploaded without it.
+ */
 async function completeUpload(workspace: Workspace, previous: BucketLocation, replace: boolean): Promise<void> {
   try {
     await openBucket(workspace, previous, undefined);

@@ -16,7 +16,7 @@ export async function checkNotNewer(store: ObjectStore, tree: string): Promise<v
   const paths = { root: `tuf/metadata/${own.root + 1}.root.json`, timestamp: 'tuf/metadata/timestamp.json' };
   for (const role of ['root', 'timestamp'] as const) {
     const version = signedVersion(root, role, await readIfIntact(store, paths[role]));
-    if (version <= own[role]) continue;
+    if (version === null || version <= own[role]) continue;
     throw new HyperSyncError(
       codes.workspaceOutdated,
       `${store.location} has version ${version} of the ${role} metadata, and this workspace only version ${own[role]}.`,
@@ -34,15 +34,21 @@ async function readIfIntact(store: ObjectStore, path: string): Promise<Uint8Arra
   }
 }
 
-/** Returns the version of a document that the role's keys have signed, and 0 for anything else. */
-export function signedVersion(root: Metadata<Root>, role: 'root' | 'timestamp', bytes: Uint8Array | null): number {
+/** Returns the version of a document that the role's keys have signed, or null for any other bytes. */
+export function signedVersion(
+  root: Metadata<Root>,
+  role: 'root' | 'timestamp',
+  bytes: Uint8Array | null,
+): number | null {
+  if (bytes === null) return null;
   try {
-    const json = JSON.parse(fromUtf8(bytes ?? new Uint8Array())) as Parameters<typeof Metadata.fromJSON>[1];
+    const json = JSON.parse(fromUtf8(bytes)) as Parameters<typeof Metadata.fromJSON>[1];
     const document =
       role === 'root' ? Metadata.fromJSON(MetadataKind.Root, json) : Metadata.fromJSON(MetadataKind.Timestamp, json);
     root.verifyDelegate(role, document);
     return document.signed.version;
   } catch {
-    return 0;
+    // The block does no I/O, so any error means that the bytes are malformed or are not signed by the role's keys.
+    return null;
   }
 }

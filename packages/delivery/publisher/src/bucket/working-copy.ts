@@ -1,9 +1,9 @@
 /**
  * @file Keeps the local tree and its bucket equal.
  *
- * The bucket is not trusted, because the catalog state in a tree is unsigned and decides what the next release signs.
- * The only files ever downloaded are those of this workspace's own interrupted commit, whose digests it recorded before
- * the upload. Any other difference is refused.
+ * The bucket is not trusted, because the catalog state in a tree is unsigned and decides what the next release signs. A
+ * file is downloaded only if it belongs to this workspace's own interrupted commit, whose digests the workspace
+ * recorded before the upload. Any other difference is refused.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
@@ -20,7 +20,7 @@ import type { BucketLocation } from './location.ts';
 export interface Bucket {
   /** Whether the working copy had to be completed with an interrupted commit. */
   readonly recovered: boolean;
-  /** Whether the bucket holds a file. It lacks those that have been pruned. */
+  /** Whether the bucket holds a file. The bucket lacks the files that have been pruned. */
   has(path: string): boolean;
   /**
    * Commits files to the bucket, and then to the working copy.

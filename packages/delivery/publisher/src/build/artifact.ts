@@ -31,6 +31,7 @@ export interface BuiltArtifact {
   readonly manifest: JsonObject;
 }
 
+/** The source of one package to build. */
 export interface BuildRequest {
   readonly checkout: string;
   /** The absolute directory of the source package. */
@@ -74,7 +75,7 @@ export async function buildPlugin(
     mechanism: descriptor.id,
     interface: descriptor.interfaceVersion,
   } as const;
-  return { ...(await finish(about, files)), checked };
+  return { ...(await packArtifact(about, files)), checked };
 }
 
 /**
@@ -107,13 +108,14 @@ export async function buildRuntime(
     for (const [name, text] of made.files) code.set(name, text);
   }
   const libraries = await buildLibraries({ ...request, packageName: request.name, kind: 'program', replace });
-  // Only applications install the runtime with npm. The installer goes by the version in the signed statement.
+  // `engines` matters only to applications, which install the runtime with npm. The installer reads the Node.js version
+  // from the signed manifest instead.
   const engines = { node: `>=${isPortable(source) ? OLDEST_CLIENT_NODE : OLDEST_NODE}` };
   const files = filesWithLibraries(request, subject, [...modules], libraries, { engines });
   for (const [name, text] of code) files.set(name, toUtf8(text));
   for (const [name, path] of copiedFiles(directory, copied)) files.set(name, readSourceFile(path));
   for (const name of capabilities) files.set(capabilityPath(name), toUtf8(`${name}\n`));
-  return finish({ kind: 'runtime', ...subject, mechanism: null, interface: request.interfaceRange }, files);
+  return packArtifact({ kind: 'runtime', ...subject, mechanism: null, interface: request.interfaceRange }, files);
 }
 
 /** Returns the source of a module that replaces `anchor.ts`, given the anchor as JSON. */
@@ -134,9 +136,12 @@ function offerModule(json: string): string {
 }
 
 /**
- * Reads the `hypersync` field of the runtime's package.json: the entry points by output name, those that must be single
- * files because they are evaluated from their text, the chunk groups (see `BundleRequest.together`), the files to
- * copy unchanged, by their path in the package, and the names of the capabilities that the runtime declares.
+ * Reads the `hypersync` field of the runtime's package.json.
+ * - `entries` has the entry points by output name.
+ * - `alone` names the entries that must be single files, because they are evaluated from their text.
+ * - `together` lists the chunk groups, as in `BundleRequest.together`.
+ * - `copied` has the files to copy unchanged, by their path in the package.
+ * - `capabilities` names the capabilities that the runtime declares.
  */
 function runtimeEntries(directory: string): {
   readonly entries: Readonly<Record<string, string>>;
@@ -248,7 +253,10 @@ export function commonFiles(
   ]);
 }
 
-/** A vendor's own mechanism has the vendor's license, and ours for the HyperSync code in its bundle. */
+/**
+ * Returns a package's license files. A vendor's own mechanism has the vendor's license, and also HyperSync's license
+ * for the HyperSync code in its bundle.
+ */
 function licenseFiles({ checkout, directory, entry }: BuildRequest): (readonly [string, Uint8Array])[] {
   const ours = readSourceFile(join(checkout, 'LICENSE'));
   if (entry === undefined) return [['LICENSE', ours]];
@@ -271,7 +279,7 @@ function readSourceFile(path: string): Uint8Array {
 }
 
 /** Packs the files of a package. */
-export async function finish(
+export async function packArtifact(
   about: Pick<BuiltArtifact, 'kind' | 'name' | 'version' | 'mechanism' | 'interface'>,
   files: ReadonlyMap<string, Uint8Array>,
 ): Promise<BuiltArtifact> {

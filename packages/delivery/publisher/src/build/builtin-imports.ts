@@ -5,7 +5,10 @@ const REQUIRE = '__require(';
 
 const LOADER = 'globalThis.process.getBuiltinModule';
 const PORTABLE_LOADER = '__loadBuiltin';
-/** Unlike an import, `require` tolerates the names that an old Node.js lacks, and that only other libraries use. */
+/**
+ * Defines a loader that also works without `process.getBuiltinModule`. It falls back to `require`, because an import
+ * fails if an old Node.js lacks one of the imported names, even a name that this library never uses.
+ */
 const PORTABLE_PRELUDE = `import { createRequire as __createBuiltinLoader } from "node:module";
 const ${PORTABLE_LOADER} = ${LOADER} ?? __createBuiltinLoader(globalThis.process.execPath);
 `;
@@ -18,7 +21,7 @@ const ${PORTABLE_LOADER} = ${LOADER} ?? __createBuiltinLoader(globalThis.process
  * @param isPortable Whether the code must also load on Node.js before 20.16, which lacks that function.
  */
 export async function rewriteBuiltinImports(name: string, code: string, isPortable = false): Promise<string> {
-  const taken = (id: string): string => `${isPortable ? PORTABLE_LOADER : LOADER}(${JSON.stringify(id)})`;
+  const loadExpression = (id: string): string => `${isPortable ? PORTABLE_LOADER : LOADER}(${JSON.stringify(id)})`;
   const { parseSync } = await import('rolldown/utils');
   // The parser lists dynamic imports without building the syntax tree, which takes seconds for the runtime. It is
   // therefore given a text of the same length in which each call of `require` is a dynamic import.
@@ -31,12 +34,12 @@ export async function rewriteBuiltinImports(name: string, code: string, isPortab
       const isNamed = importName.kind === 'Name' && importName.name !== 'default';
       return { local: localName.value, imported: isNamed ? (importName.name ?? localName.value) : null };
     });
-    edits.push({ start, end, text: declarations(taken(moduleRequest.value), bindings) });
+    edits.push({ start, end, text: declarations(loadExpression(moduleRequest.value), bindings) });
   }
   for (const { start, end, moduleRequest } of module.dynamicImports) {
     if (!code.startsWith(REQUIRE, start)) continue;
     const [, , id = ''] = /^(["'])([\w:/]+)\1\s*\)$/.exec(code.slice(moduleRequest.start, end)) ?? [];
-    if (isBuiltin(id)) edits.push({ start, end, text: taken(id) });
+    if (isBuiltin(id)) edits.push({ start, end, text: loadExpression(id) });
   }
   let [text, done] = [isPortable && edits.length > 0 ? PORTABLE_PRELUDE : '', 0];
   for (const edit of edits.toSorted((a, b) => a.start - b.start)) {

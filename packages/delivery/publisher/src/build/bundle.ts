@@ -14,6 +14,7 @@ export interface Bundle {
   readonly maps: ReadonlyMap<string, string>;
 }
 
+/** The entry points and options of one bundler run. */
 export interface BundleRequest {
   /**
    * The root of the checkout. Paths in the output are relative to it, so that the working directory cannot affect it.
@@ -78,7 +79,7 @@ function isUnused(id: string, importer: string): boolean {
   return UNUSED[id]?.by.test(importer) === true;
 }
 
-function leftOut(id: string): string | null {
+function stubSource(id: string): string | null {
   const name = UNUSED[id]?.name;
   if (name === undefined) return null;
   const refuses = `() => { throw new TypeError(${JSON.stringify(`${id} is not part of this bundle`)}); }`;
@@ -134,7 +135,7 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
             return isBuiltin(id) ? { id, external: true } : null;
           },
         },
-        load: { filter: { id: new RegExp(`^${LEFT_OUT}`) }, handler: (id) => leftOut(id.slice(LEFT_OUT.length)) },
+        load: { filter: { id: new RegExp(`^${LEFT_OUT}`) }, handler: (id) => stubSource(id.slice(LEFT_OUT.length)) },
       },
       {
         name: 'replace',
@@ -244,16 +245,16 @@ async function remainingImports(
   const { module, errors } = parseSync(name, text, { lang: 'js', sourceType: 'module' });
   if (errors.length > 0) return [`${name} does not parse: ${errors[0]?.message}`];
   const dynamic = module.dynamicImports.map((entry) => text.slice(entry.moduleRequest.start, entry.moduleRequest.end));
-  const static_ = module.staticImports.map((entry) => entry.moduleRequest.value);
+  const imported = module.staticImports.map((entry) => entry.moduleRequest.value);
   const reexported = module.staticExports.flatMap((entry) => entry.entries.map((item) => item.moduleRequest?.value));
   if (request.kind === 'plugin') {
-    const found = [...static_, ...reexported.filter((value) => value !== undefined), ...dynamic];
+    const found = [...imported, ...reexported.filter((value) => value !== undefined), ...dynamic];
     if (module.importMetas.length > 0) found.push('import.meta');
     return found.map((specifier) => `${name} still imports ${importText(modules, specifier.replaceAll('"', ''))}`);
   }
   const literal = dynamic.flatMap((source) => /^['"](.+)['"]$/.exec(source)?.[1] ?? []);
   const external = new Set(externalIds(request));
-  return [...static_, ...literal]
+  return [...imported, ...literal]
     .filter((specifier) => !external.has(specifier))
     .filter((specifier) => !(specifier.startsWith('./') && files.has(specifier.slice(2))))
     .map((specifier) => `${name} still imports ${specifier}`);
@@ -276,6 +277,10 @@ export interface SourcePackage {
   readonly peerDependenciesMeta?: JsonObject;
 }
 
+/**
+ * Reads the package.json in a directory.
+ * @throws HS-1713 if it is unreadable or malformed.
+ */
 export function readSourcePackage(directory: string): SourcePackage {
   const path = join(directory, 'package.json');
   try {
@@ -286,8 +291,8 @@ export function readSourcePackage(directory: string): SourcePackage {
 }
 
 /**
- * Whether a package declares that its libraries load on every Node.js that the client supports. Released sources do
- * not, and so keep their bytes.
+ * Whether a package declares that its libraries load on every Node.js that the client supports. The sources of earlier
+ * releases declare nothing, so their builds keep the same bytes.
  */
 export function isPortable(source: SourcePackage): boolean {
   return (source as { readonly hypersync?: { readonly portable?: boolean } }).hypersync?.portable === true;

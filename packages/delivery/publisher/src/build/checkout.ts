@@ -5,7 +5,10 @@ import { codes, HyperSyncError } from '@hypersync/base';
 
 /** The archive of a checkout's build inputs, relative to the root of the npm package. */
 export const SOURCES_ARCHIVE = 'deployment/dist/sources.tgz';
-/** The npm package has these sources beside the archive, which holds only what hosts need and its dependencies. */
+/**
+ * The sources that the npm package has outside the archive. The archive holds only the packages for hosts and their
+ * dependencies.
+ */
 const TESTKIT_SOURCES = 'packages/sdk/testkit/{package.json,README.md,src/**/*.ts}';
 
 /**

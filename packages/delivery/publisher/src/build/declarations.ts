@@ -33,7 +33,7 @@ export function declarationsOf(request: {
 }): Map<string, string> {
   const { checkout, folder, compiled, libraries, packageName } = request;
   const ambient = (module: string): string => `${packageName}/${module}`;
-  const source = new Declared(compiled, findPackages(checkout), { specifierOf: ambient });
+  const source = new DeclarationLinker(compiled, findPackages(checkout), { specifierOf: ambient });
   const entries = Object.entries(libraries).map(([name, path]) => [name, moduleAt(path, checkout, folder)] as const);
   const types = source.linkedFrom(entries.map(([, entry]) => entry)).map(([module, text]) => {
     // `declare` is not allowed inside an ambient module.
@@ -64,7 +64,7 @@ export function declarationFilesOf(request: {
   readonly external: ReadonlySet<string>;
 }): Map<string, string> {
   const { checkout, compiled, external } = request;
-  const source = new Declared(compiled, findPackages(checkout), {
+  const source = new DeclarationLinker(compiled, findPackages(checkout), {
     specifierOf: (module, importer) => `./${posix.relative(posix.dirname(importer), module)}.js`,
     external,
     keepsTypeModifiers: true,
@@ -93,12 +93,18 @@ interface Linking {
   readonly specifierOf: (module: string, importer: string) => string;
   /** Specifiers that are kept, and whose modules are left out. */
   readonly external?: ReadonlySet<string>;
-  /** Whether `export type` stays so. Plugins and the runtime drop it, as their published versions have done. */
+  /**
+   * Whether to keep the modifier in `export type`. Plugins and the runtime drop the modifier, as their published
+   * versions have done.
+   */
   readonly keepsTypeModifiers?: boolean;
 }
 
-/** Compiled declarations by module name, which is the path relative to the checkout, without the extension. */
-class Declared {
+/**
+ * Rewrites the specifiers in compiled declarations. A module's name is its path relative to the checkout, without the
+ * extension.
+ */
+class DeclarationLinker {
   readonly #texts: ReadonlyMap<string, string>;
   readonly #packagePaths: ReadonlyMap<string, string>;
   readonly #linking: Linking;

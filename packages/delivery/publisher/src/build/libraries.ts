@@ -33,6 +33,7 @@ function entriesIn(directory: string): Readonly<Record<string, string>> {
   return Object.fromEntries(offered.map(([name, path]) => [name.replace('./', ''), join(directory, path)]));
 }
 
+/** Bundles the libraries of a plugin or of the runtime, and generates their type declarations. */
 export async function buildLibraries(
   request: Pick<BundleRequest, 'checkout' | 'kind' | 'replace' | 'outside'> & {
     readonly directory: string;

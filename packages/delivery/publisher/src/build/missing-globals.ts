@@ -21,10 +21,10 @@ function missingNames(): readonly string[] {
 }
 
 /**
- * The compiler marks each reference to such a global, and so leaves comments, types and local variables alone. A
- * file that tests for the global with `typeof` may use it.
+ * Refuses sources that use a global which the sandbox lacks. The compiler finds the references, so comments, types and
+ * local variables do not count. A file that tests for a global with `typeof` may use that global.
  *
- * @param code The bundle. A name that it lacks was only used by code that the bundler has dropped.
+ * @param code The bundle. A name that the bundle lacks is ignored, because only dropped code has used it.
  * @throws HS-1708, with the file and line of the first use.
  */
 export async function refuseMissingGlobals(sources: readonly string[], code: string): Promise<void> {

@@ -18,6 +18,7 @@ import {
 import type { OpenWorker } from './plugin-sandbox.ts';
 import { isOwnSource, sourcePlace } from './source-place.ts';
 
+/** The source of a plugin, and the sandbox and settings with which to check it. */
 export interface PluginRequest {
   readonly checkout: string;
   /** The absolute directory of the source package. */
@@ -35,20 +36,23 @@ export interface PluginRequest {
 /** A bundle that has passed its check. */
 export interface CheckedPlugin extends PluginModule {
   readonly descriptor: Descriptor;
-  /** The contents of its `descriptor.json`. */
+  /** The contents of the plugin's `descriptor.json`. */
   readonly file: Uint8Array;
-  /** Its `checkDigest`. */
+  /** The plugin's `checkDigest`. */
   readonly checked: string;
-  /** The absolute paths of its sources. */
+  /** The absolute paths of the plugin's sources. */
   readonly modules: readonly string[];
   /** Rethrows an error of the sandbox with the place in the sources, and with this hint. */
-  readonly blame: (thrown: unknown, hint: string) => Promise<never>;
+  readonly rethrowWithSource: (thrown: unknown, hint: string) => Promise<never>;
 }
 
 const BUILD_HINT =
   'Correct the plugin, and build again. A plugin and its libraries run without a clock, randomness, code generation, or the globals of Node.js and browsers. Replace a library that needs one of those.';
 
-/** @throws HS-1708 or HS-1713, or HS-2099 if the plugin fails its check. */
+/**
+ * Bundles a plugin, stamps its version, and checks the bundle in the sandbox.
+ * @throws HS-1708 or HS-1713, or HS-2099 if the plugin fails its check.
+ */
 export async function bundlePlugin(
   { name, version }: Pick<PluginModule, 'name' | 'version'>,
   request: PluginRequest,
@@ -70,20 +74,23 @@ export async function bundlePlugin(
   const made = await bundle(bundling);
   const bytes = toUtf8(forOlderSandboxes(made.files.get('plugin.mjs') ?? ''));
   const plugin = { name, version, bytes };
-  const blame = async (thrown: unknown, hint: string): Promise<never> => {
+  const rethrowWithSource = async (thrown: unknown, hint: string): Promise<never> => {
     throw await forAuthor(thrown, bundling, request.directory, hint);
   };
-  const examined = await examine(plugin, request).catch((thrown: unknown) => blame(thrown, BUILD_HINT));
+  const examined = await examine(plugin, request).catch((thrown: unknown) => rethrowWithSource(thrown, BUILD_HINT));
   const modules = made.modules.filter((id) => id !== stamp);
   const own = modules.filter((path) => isOwnSource(path, request.directory) && /\.[cm]?[jt]s$/.test(path));
   if (request.entry !== undefined) await refuseMissingGlobals(own, fromUtf8(bytes));
-  return { ...plugin, ...examined, modules, blame };
+  return { ...plugin, ...examined, modules, rethrowWithSource };
 }
 
 /** The sandboxes of releases up to 0.4.0 refuse a plugin with this text, even in a comment or a string. */
 const IMPORT_TEXT = /\bimport(?=(?:\s|\/\*[\s\S]*?\*\/|\/\/[^\n\r\u2028\u2029]*)*[(.])/g;
 
-/** Spells that text with an escape, which means the same in strings and names. The bundle has no real import. */
+/**
+ * Writes each match of `IMPORT_TEXT` with a Unicode escape, which has the same meaning in strings and names. The bundle
+ * has no real import that this could break.
+ */
 function forOlderSandboxes(code: string): string {
   return code.replaceAll(IMPORT_TEXT, String.raw`i\u006dport`);
 }

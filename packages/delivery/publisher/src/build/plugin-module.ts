@@ -29,7 +29,7 @@ import type { OpenWorker } from './plugin-sandbox.ts';
 
 /** The bundle of a plugin. */
 export interface PluginModule {
-  /** How errors name it. */
+  /** The plugin's name in error messages. */
   readonly name: string;
   readonly version: string;
   readonly bytes: Uint8Array;
@@ -119,11 +119,15 @@ export function descriptorFile(
   return bytes;
 }
 
-/** A host compares the descriptor that the module exports with the one in the file. */
+/**
+ * Whether a value is unchanged by a round trip through JSON. A host compares the descriptor that the module exports
+ * with the descriptor in the file, so the two must be equal.
+ */
 function survivesJson(value: JsonValue): boolean {
   try {
     return canonicalJson(value) === canonicalJson(JSON.parse(JSON.stringify(value)) as JsonValue);
   } catch {
+    // The encoders throw only for a value that JSON cannot represent.
     return false;
   }
 }
@@ -160,8 +164,8 @@ async function problemsOf(
 }
 
 /**
- * Runs the sandbox's check with the settings of each tier. Without any that it accepts, the plugin runs with its own
- * defaults, and `publish` reports those that it rejects.
+ * Runs the sandbox's check with the settings of each tier. If the plugin accepts none of these settings, it runs with
+ * its own defaults. `publish` reports the rejected settings later.
  * @throws The errors of `checkPlugin`.
  */
 export async function runCheck(open: OpenWorker, plugin: PluginModule, settings: PluginSettings | null): Promise<void> {
@@ -180,7 +184,10 @@ function configsIn(settings: PluginSettings | null): readonly CatalogEntry['defa
   return [...new Map(all.map((config) => [canonicalJson(config as JsonValue), config!])).values()];
 }
 
-/** Returns a digest of what decides the result of a check. The version, which `build` stamps last, is no part of it. */
+/**
+ * Returns a digest of the code and settings that decide the result of a check. The digest leaves out the version, so
+ * that the same code needs no second check under a new number.
+ */
 export function checkDigest({ bytes, version }: PluginModule, settings: PluginSettings | null): string {
   const code = fromUtf8(bytes);
   const stamp = `version: ${JSON.stringify(version)}`;

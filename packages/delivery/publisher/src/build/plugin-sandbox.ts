@@ -1,4 +1,7 @@
-/** @file Runs built plugins in the sandbox that hosts use. The publisher's own realm holds the signing keys. */
+/**
+ * @file Runs built plugins in the sandbox that hosts use. A plugin must not run in the publisher's own realm, which
+ * holds the signing keys.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
@@ -33,7 +36,10 @@ async function readOwnCode(): Promise<SandboxCode> {
   return JSON.parse(readFileSync(join(ownCheckout(), SANDBOX_FILE), 'utf8')) as SandboxCode;
 }
 
-/** Lends `use` a worker thread, which starts when it is first needed, and again if a plugin has ended it. */
+/**
+ * Calls `use` with access to a sandbox worker, and ends the worker afterwards. The worker starts when it is first
+ * needed, and starts again if a plugin has ended it.
+ */
 export async function withSandbox<T>(use: (open: OpenWorker) => Promise<T>): Promise<T> {
   const code = await (ownCode ??= readOwnCode());
   const workers: PluginWorker[] = [];

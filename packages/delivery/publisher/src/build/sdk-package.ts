@@ -1,11 +1,12 @@
 import { join, sep } from 'node:path';
 import { codes, HyperSyncError, toUtf8, type JsonObject } from '@hypersync/base';
 import { OLDEST_CLIENT_NODE } from '@hypersync/base/old-node';
-import { commonFiles, finish, runtimeInterfaceRange, type BuiltArtifact } from './artifact.ts';
+import { commonFiles, packArtifact, runtimeInterfaceRange, type BuiltArtifact } from './artifact.ts';
 import { bundle, isPortable } from './bundle.ts';
 import { declarationFilesOf, type CompiledTypes } from './declarations.ts';
 import { specifiersOf, type SdkSource } from './sdk-sources.ts';
 
+/** The checkout from which the SDK is built, and the options of the build. */
 export interface SdkRequest {
   readonly checkout: string;
   /** All packages of the SDK. */
@@ -69,7 +70,7 @@ async function buildPackage(
   );
   for (const [name, text] of code) files.set(name, toUtf8(text));
   const about = { kind: 'library', ...subject, mechanism: null, interface: runtimeInterfaceRange(checkout) } as const;
-  return { artifact: await finish(about, files), dependencies };
+  return { artifact: await packArtifact(about, files), dependencies };
 }
 
 function entryName(subpath: string): string {

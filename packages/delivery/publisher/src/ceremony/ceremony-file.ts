@@ -14,7 +14,7 @@ import { writeDurably } from '../durable-files.ts';
 import type { OfflineRole } from './deferral.ts';
 import { openPermit, parsePermit, type PermitProposal } from './permit.ts';
 
-/** Documents are kept as text, so that their digests can be checked. */
+/** The contents of a ceremony file. Its TUF documents are kept as text, so that their digests can be checked. */
 export interface CeremonyFile {
   readonly schemaVersion: 1;
   readonly kind: 'ceremony-file';
@@ -25,7 +25,9 @@ export interface CeremonyFile {
   readonly targets: string | null;
   /** The contents of the published and the proposed top-level targets, and the documents that a permit lists. */
   readonly contents: readonly string[];
-  /** The document that each role signs, with the signatures so far. That of `targets` can be an offline permit. */
+  /**
+   * The document that each role signs, with the signatures so far. The document of `targets` can be an offline permit.
+   */
   readonly proposed: Readonly<Partial<Record<OfflineRole, string>>>;
 }
 
@@ -42,6 +44,7 @@ export interface Ceremony {
   readonly bundle: PermitProposal | null;
 }
 
+/** Creates HS-1741. */
 export function invalidCeremony(message: string, cause?: unknown): HyperSyncError {
   return new HyperSyncError(codes.ceremonyInvalid, message, { cause });
 }
@@ -55,6 +58,7 @@ export function readCeremony(path: string): Ceremony {
   }
 }
 
+/** Writes a ceremony file atomically. */
 export function writeCeremony(path: string, file: CeremonyFile): void {
   writeDurably(path, toUtf8(`${JSON.stringify(file, null, 2)}\n`));
 }
@@ -77,11 +81,12 @@ export function openCeremony(file: CeremonyFile): Ceremony {
     targets: file.proposed.targets === undefined || permit !== null ? undefined : parseTargets(file.proposed.targets),
   };
   if (proposed.root !== undefined) checkSuccessor(root, proposed.root);
-  // A recovery skips versions. The holder sees the number.
+  // The version may jump, because a recovery skips numbers. The holder sees the new version before signing.
   if (proposed.targets !== undefined && proposed.targets.signed.version <= (targets?.signed.version ?? 0))
     throw invalidCeremony('The targets version must be higher than the published one.');
   const contents = new Map(file.contents.map((text) => [sha512Hex(toUtf8(text)), JSON.parse(text) as unknown]));
-  // A bundle has only the targets that a host reads.
+  // A permit's contents are checked by `openPermit` instead, because an offline bundle has only the targets that a host
+  // reads.
   for (const document of permit === null ? [targets, proposed.targets] : []) {
     for (const { path, hashes } of Object.values(document?.signed.targets ?? {})) {
       if (!contents.has(hashes['sha512'] ?? ''))

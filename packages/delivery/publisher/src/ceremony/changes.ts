@@ -19,7 +19,8 @@ function metadataChanges({ current, proposed, contents }: Ceremony, role: Offlin
   if (role === 'targets') {
     const [before = {}, after = {}] = [current, proposed].map(({ targets }) => targets?.signed.targets);
     for (const path of Object.keys({ ...before, ...after })) {
-      // Nobody can read the archive. Its digest is shown, and so are those of its files in installers.json.
+      // The archive is too large to review. The holder sees its digest, and the digests of its files in
+      // installers.json.
       if (path === 'installer-archive.json') continue;
       const [old, next] = [before, after].map((targets) => contents.get(targets[path]?.hashes['sha512'] ?? ''));
       lines.push(...differences(path, old, next));

@@ -81,7 +81,7 @@ function addStart(ceremony: Command, add: AddCommand): void {
       const { renewOfflineRoles, startCeremony } = await import('./start.ts');
       const started = await startCeremony(await context.workspace(), async (deferred) => {
         if (command.length === 0) return renewOfflineRoles(deferred, await context.passphrase());
-        // The command would report that it wrote nothing.
+        // The inner command's output is dropped, because it would report that it wrote nothing.
         const console = { ...context.console, result: () => {}, warning: () => {} };
         return context.run(command, { ...context, console, workspace: async () => deferred });
       });
@@ -122,7 +122,7 @@ function addSign(ceremony: Command, add: AddCommand): void {
       refuseExpired(opened, context.environment.clock.now());
       const duties = dutiesOf(opened, await holderSigners(context, flags));
       const changes = [...new Set(duties.map(({ role }) => role))].flatMap((role) => changesOf(opened, role));
-      // A note would redact whatever resembles a secret, but a signer must see everything.
+      // This bypasses `console.note`, which redacts whatever resembles a secret. A signer must see everything.
       context.environment.stderr.write(
         `First root: ${opened.firstRoot}\nYou are signing these changes:\n${changes.join('\n')}\n`,
       );

@@ -1,7 +1,10 @@
 /** @file Lets a command prepare a change whose root and targets signatures are collected later. */
 import type { TierId } from '@hypersync/manifest';
 
-/** Receives a change instead of the tree. While a workspace has one, root and targets signatures are left empty. */
+/**
+ * Receives the files of a change that would otherwise be written to the tree. While a workspace has a deferral, root
+ * and targets signatures are left empty.
+ */
 export interface Deferral {
   stage(files: readonly { readonly path: string; readonly bytes: Uint8Array }[], keys: readonly object[]): void;
   /** Receives the files of an offline bundle, whose permit is not signed yet, instead of its output file. */
@@ -22,6 +25,7 @@ export interface PlannedBundle {
 export const OFFLINE_ROLES = ['root', 'targets'] as const;
 export type OfflineRole = (typeof OFFLINE_ROLES)[number];
 
+/** Whether a role's keys sign in a ceremony. */
 export function isOfflineRole(role: string): role is OfflineRole {
   return OFFLINE_ROLES.includes(role as OfflineRole);
 }
@@ -31,6 +35,7 @@ export function withDeferral<W extends object>(workspace: W, deferral: Deferral)
   return { ...workspace, deferral };
 }
 
+/** Returns the deferral that {@link withDeferral} has attached to a workspace, if any. */
 export function deferralOf(workspace: object): Deferral | undefined {
   return (workspace as { readonly deferral?: Deferral }).deferral;
 }

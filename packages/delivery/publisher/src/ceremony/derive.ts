@@ -10,10 +10,10 @@ import type { TreeFile } from '../tree/tree-transaction.ts';
  * Derives all files of a change from its state, in the order in which they must become visible. Unlike `changeCatalog`,
  * it lets the caller choose the metadata that the change builds on.
  */
-export async function deriveFiles(request: Omit<ReleaseRequest, 'renewal'>): Promise<readonly TreeFile[]> {
+export async function deriveFiles(request: Omit<ReleaseRequest, 'isMetadataRenewal'>): Promise<readonly TreeFile[]> {
   const { workspace, keyring, artifacts } = request;
   const state = { ...request.state, keys: keyListDigest(keyring.records) };
-  const metadata = await signMetadata({ ...request, state, renewal: false });
+  const metadata = await signMetadata({ ...request, state, isMetadataRenewal: false });
   const source = { tree: workspace.paths.tree, artifacts };
   const npmFiles = npmMetadataFiles(state, workspace, keyring.records, ({ entry }) =>
     readListed(source, packagePath(entry.name, entry.version, 'tgz'), entry.tarball.sha512),
@@ -30,8 +30,9 @@ export async function deriveFiles(request: Omit<ReleaseRequest, 'renewal'>): Pro
 }
 
 /**
- * Returns a state from which `revocations.json` is derived with its published bytes, if it has the same recalls.
- * Storing a state sorts the fields of each recall, and the file has them in the order in which they were first written.
+ * Replaces the state's recalls with the published list if the two are equal, so that `revocations.json` is derived with
+ * its published bytes. Storing a state sorts the fields of each recall, whereas the published file keeps their original
+ * order.
  */
 export function withRecallsAsListed(state: CatalogState, listed: CatalogState['yanked']): CatalogState {
   return canonicalJson(listed as unknown as JsonValue) === canonicalJson(state.yanked as unknown as JsonValue)

@@ -10,8 +10,8 @@ import { readPending, removePending } from './pending-change.ts';
 import { completedCeremony, signedBytes } from './signatures.ts';
 
 /**
- * Writes the offline bundle whose permit a ceremony has signed. It holds the release as it was at the start, and needs
- * no key. Returns null if the ceremony is about a change to the tree.
+ * Writes the offline bundle whose permit a ceremony has signed. The bundle holds the release as it was when the
+ * ceremony started. This step needs no key. Returns null if the ceremony is about a change to the tree.
  * @throws HS-1742 if the permit has expired or the bundle would lack a recall, or HS-1743 if a signature is missing.
  */
 export async function finishBundleCeremony(workspace: Workspace, returned: CeremonyFile): Promise<SignedBundle | null> {
@@ -31,7 +31,10 @@ export async function finishBundleCeremony(workspace: Workspace, returned: Cerem
   }
 }
 
-/** A renewal changes neither the keys in the root nor the files that the targets role lists. */
+/**
+ * Throws HS-1742 if the root's keys or the signed targets have changed since the ceremony started. A metadata renewal
+ * changes neither, so it passes.
+ */
 function checkCurrent({ current }: Ceremony, { root, targets }: TufHeads): void {
   const isSame =
     isDeepStrictEqual(current.root.signed.toJSON()['roles'], root?.document.signed.toJSON()['roles']) &&

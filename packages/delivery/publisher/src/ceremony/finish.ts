@@ -47,7 +47,9 @@ export async function finishCeremony(
   return result;
 }
 
-/** Two documents must never share a version. */
+/**
+ * Throws HS-1742 if a proposed version has been published meanwhile, because two documents must never share a version.
+ */
 function checkVersionsUnused({ proposed }: Ceremony, heads: TufHeads): void {
   const published = { root: heads.root?.document.signed.version ?? 0, targets: heads.targets?.version ?? 0 };
   for (const role of OFFLINE_ROLES) {

@@ -10,6 +10,7 @@ import { encryptPrivateKey, makePrivateKey } from '../signer.ts';
 import { tufKey } from '../tree/tuf-author.ts';
 import type { OfflineRole } from './deferral.ts';
 
+/** The files of a new key. `privateKeyFile` is null if the private key is in a token. */
 export interface HolderKey {
   /** The TUF key ID, by which `keys ceremony sign` shows the key. */
   readonly keyId: string;
@@ -39,6 +40,7 @@ export function makeHolderKey(
   return { keyId, publicKeyFile, privateKeyFile: 'token' in place ? null : privateKeyFile };
 }
 
+/** Throws HS-1730 if the path exists. */
 export function refuseOverwrite(path: string): void {
   if (existsSync(path)) throw new HyperSyncError(codes.outputExists, `${path} already exists, so nothing was written.`);
 }

@@ -5,6 +5,7 @@ import { withRecall } from '../releases/recall.ts';
 import type { ChannelRecord } from '../releases/records.ts';
 import type { CatalogState } from '../tree/catalog-state.ts';
 
+/** A ceremony's change of the catalog state. */
 export interface StateChange {
   /** The state when the ceremony started. */
   readonly base: CatalogState;
@@ -30,7 +31,10 @@ export function mergeState(current: Draft, change: StateChange): Draft | null {
   return withRolloutSteps(current, change) ?? withChangeRepeated(current, change);
 }
 
-/** Keeps the prepared releases, if rollouts have only been widened, paused, resumed or aborted. */
+/**
+ * Merges by keeping the prepared releases and taking over the current rollouts. Returns null unless the only changes
+ * since the start have widened, paused, resumed or aborted rollouts.
+ */
 function withRolloutSteps(current: Draft, { base, prepared }: StateChange): Draft | null {
   if (!isDeepStrictEqual({ ...current.state, channels: null }, { ...base, channels: null })) return null;
   const [before, now] = [base.channels ?? {}, current.state.channels ?? {}];
@@ -54,7 +58,10 @@ function mergeChannel(base?: ChannelRecord, current?: ChannelRecord, prepared?: 
   return { ...prepared, rollout: { ...current.rollout, release, earlier } };
 }
 
-/** Applies a change that signs no package to the current releases. A recall replaces those that it affects now. */
+/**
+ * Merges by applying the ceremony's change again to the current releases, so that a recall replaces the releases that
+ * it affects now. Returns null if the change signs packages, or changes releases other than by a recall.
+ */
 function withChangeRepeated(current: Draft, { base, prepared, replacesPackageKey }: StateChange): Draft | null {
   const signsPackages =
     replacesPackageKey ||

@@ -15,6 +15,7 @@ import { mergeState } from './merge-state.ts';
 import { roleOf } from './pending-change.ts';
 import { signersOf } from './rebase.ts';
 
+/** A ceremony's change after the holders have signed it. */
 export interface SignedChange {
   readonly ceremony: Ceremony;
   /** The state at the start. It is unknown for a ceremony that release 0.2.0 started. */
@@ -78,7 +79,10 @@ function withSignedTargets({ heads, now }: ChangeContext, { proposed }: Ceremony
   return { ...heads, targets, snapshot: snapshotDocument(snapshot.version, meta, now, indexDigestsIn(snapshot)) };
 }
 
-/** Even if their files are mounted, these keys must sign nothing but what the holders have seen. */
+/**
+ * Returns a keyring that refuses to sign with the root and targets keys. Even if their files are mounted, these keys
+ * must sign only what the holders have seen.
+ */
 function withoutOfflineKeys(keyring: Keyring): Keyring {
   return {
     ...keyring,

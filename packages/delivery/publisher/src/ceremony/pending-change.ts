@@ -13,6 +13,7 @@ import type { CeremonyFile } from './ceremony-file.ts';
 import type { PlannedBundle } from './deferral.ts';
 import { ceremoniesFolder, type Reservations } from './reservations.ts';
 
+/** A change that waits for the holders' signatures, as stored in `ceremonies/<id>.json`. */
 export interface PendingChange {
   /** The {@link baseDigest} at the start. */
   readonly base: string;
@@ -28,13 +29,15 @@ export interface PendingChange {
   readonly baseState?: CatalogState;
 }
 
-/** Digests everything that a change builds on: the state, the key list and the indexes. No renewal alters them. */
+/**
+ * Digests everything that a change builds on: the state, the key list and the indexes. No metadata renewal alters them.
+ */
 export function baseDigest(workspace: Workspace): string {
   const { tree } = workspace.paths;
   return digestOf([readState(tree, workspace.vendor), readKeys(workspace), indexDigestsIn(readHeads(tree).snapshot)]);
 }
 
-/** Checks that nothing but renewals has been published since a ceremony started. */
+/** Checks that nothing but metadata renewals has been published since a ceremony started. */
 export function isOnlyRenewed(workspace: Workspace, { base, ceremony }: PendingChange): boolean {
   if (baseDigest(workspace) === base) return true;
   // Release 0.2.0 also digested the version of every role, so find the snapshot that was current at the start.
@@ -59,11 +62,16 @@ function digestOf(parts: readonly unknown[]): string {
   return sha512Hex(toUtf8(JSON.stringify(parts)));
 }
 
+/** Stores a pending change under the ID of its ceremony. */
 export function writePending(workspace: Workspace, change: PendingChange): void {
   const files = change.files.map(({ path, bytes }) => ({ path, base64: Buffer.from(bytes).toString('base64') }));
   writeDurably(pendingPath(workspace, change.ceremony.id), toUtf8(JSON.stringify({ ...change, files })));
 }
 
+/**
+ * Reads the pending change of a ceremony.
+ * @throws HS-1742 if it is missing or damaged.
+ */
 export function readPending(workspace: Workspace, id: string): PendingChange {
   const path = pendingPath(workspace, id);
   const bytes = readBounded(path, LIMITS.pendingCeremonyBytes);
@@ -85,11 +93,12 @@ export function readPending(workspace: Workspace, id: string): PendingChange {
   }
 }
 
+/** Deletes the pending change of a finished ceremony. */
 export function removePending(workspace: Workspace, id: string): void {
   rmSync(pendingPath(workspace, id), { force: true });
 }
 
-/** Returns the role whose metadata a file is, if any. */
+/** Returns the TUF role of a metadata file, or undefined for any other file. */
 export function roleOf({ path }: TreeFile): string | undefined {
   return /^tuf\/metadata\/(?:\d+\.)?(root|targets|snapshot|timestamp|tier-[a-z-]+)\.json$/.exec(path)?.[1];
 }

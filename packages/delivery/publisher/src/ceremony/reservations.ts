@@ -1,7 +1,10 @@
-/** @file Keeps a routine renewal from signing the root or targets version that an open ceremony has proposed. */
+/**
+ * @file Keeps a routine metadata renewal from signing the root or targets version that an open ceremony has proposed.
+ */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, isHyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
+import { hasSystemCode } from '@hypersync/base/system-error';
 import { diskError, readBounded } from '../durable-files.ts';
 import type { OfflineRole } from './deferral.ts';
 
@@ -14,6 +17,7 @@ export const RESERVATION_MARGIN_MS = 14 * 86_400_000;
 /** Well above the nesting of any pending change. */
 const MAX_DEPTH = 64;
 
+/** Returns the folder in which a workspace keeps its pending changes. */
 export function ceremoniesFolder(directory: string): string {
   return join(directory, 'ceremonies');
 }
@@ -36,7 +40,7 @@ function listCeremonies(folder: string): readonly string[] {
       .filter((name) => name.endsWith('.json'))
       .map((name) => join(folder, name));
   } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return [];
+    if (hasSystemCode(cause, 'ENOENT')) return [];
     throw diskError(folder, cause);
   }
 }

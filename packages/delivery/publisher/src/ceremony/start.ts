@@ -30,7 +30,8 @@ export async function startCeremony(
     const ceremony = ceremonyFor(tree, files);
     const opened = openCeremony(ceremony);
     pending = { base: baseDigest(workspace), ceremony, keys, files, reserved: reservationsOf(opened) };
-    // A merge numbers the online roles anew, which would undo the numbers that a recovery skips.
+    // A recovery gets no base state, which rules out a merge. A merge would renumber the online roles, and so undo the
+    // skipped versions.
     const skipsVersions = (opened.proposed.targets?.signed.version ?? 0) > (readHeads(tree).targets?.version ?? 0) + 1;
     if (!skipsVersions) pending = { ...pending, baseState: readState(tree, workspace.vendor) };
   };
@@ -54,7 +55,7 @@ export async function renewOfflineRoles(workspace: Workspace, passphrase: Secret
   await changeCatalog(workspace, passphrase, {}, async (state, { heads }) => {
     requirePublished(heads);
     const rootVersion = (heads.root?.document.signed.version ?? 0) + 1;
-    return { state, artifacts: [], renewal: true, rootVersion, resign: new Map([['targets', []]]) };
+    return { state, artifacts: [], isMetadataRenewal: true, rootVersion, resign: new Map([['targets', []]]) };
   });
 }
 
@@ -95,6 +96,7 @@ function isSignedUnder({ root }: TufHeads, targets: string): boolean {
     root?.document.verifyDelegate('targets', Metadata.fromJSON(MetadataKind.Targets, JSON.parse(targets)));
     return true;
   } catch {
+    // The block does no I/O, so any error means that the root's targets keys have not signed this text.
     return false;
   }
 }

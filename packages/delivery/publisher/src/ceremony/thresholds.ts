@@ -19,15 +19,18 @@ export function thresholdsOf({ current, proposed }: Ceremony): readonly Threshol
   if (targets === undefined) return thresholds;
   thresholds.push(count('targets', (root ?? current.root).signed, targets));
   if (root === undefined) return thresholds;
-  // A retiring key signs too, for clients that still have the old root. A revoked key is given no place to sign.
+  // A retiring key signs too, for clients that still have the old root. The document has no signature entry for a
+  // revoked key, and the old threshold is then left out.
   const old = count('targets', current.root.signed, targets);
   return old.unsigned.every((id) => id in targets.signatures) ? [...thresholds, old] : thresholds;
 }
 
+/** Whether enough keys have signed. */
 export function isMet({ signed, threshold }: Threshold): boolean {
   return signed.length >= threshold;
 }
 
+/** Describes the progress towards a threshold, and names the keys that have yet to sign. */
 export function formatThreshold({ role, rootVersion, threshold, signed, unsigned }: Threshold): string {
   const waiting = signed.length < threshold ? `; not signed: ${unsigned.map((id) => id.slice(0, 16)).join(', ')}` : '';
   return `${role} keys of root ${rootVersion}: ${signed.length} of ${threshold} signatures${waiting}`;
@@ -44,6 +47,8 @@ function hasSigned(key: Key | undefined, document: Metadata<Root | Targets>): bo
     key?.verifySignature(document);
     return key !== undefined;
   } catch {
+    // The library reports a missing or invalid signature by throwing. A signature that cannot be verified does not
+    // count.
     return false;
   }
 }

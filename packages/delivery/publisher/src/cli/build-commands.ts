@@ -64,7 +64,9 @@ function addBuild(program: Command, add: AddCommand): void {
     .option('--version <semver>', 'version to use instead of the one in the sources');
 }
 
-/** The error for versions that were asked for explicitly. A plain `build` only reports them. */
+/**
+ * Creates the error for published versions that the command named explicitly. A plain `build` only notes such versions.
+ */
 function alreadyPublished(skipped: readonly PackageVersion[]): HyperSyncError {
   const versions = skipped.map(({ name, version }) => `${name}@${version}`).join(', ');
   return new HyperSyncError(

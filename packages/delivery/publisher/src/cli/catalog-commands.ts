@@ -8,6 +8,7 @@ import { formatPlan } from '../publication/publication-plan.ts';
 import type { PublishOptions } from '../publication/publish.ts';
 import type { AddCommand, CommandContext } from './command.ts';
 
+/** The help text of `--drop-fixes`, which several commands have. */
 export const DROP_FIXES = 'consent to dropping a fix that replaced a recalled version, or a required release';
 
 interface ChangeFlags {
@@ -223,10 +224,12 @@ function addYank(program: Command, add: AddCommand): void {
   withDryRun(command);
 }
 
+/** Adds the `--dry-run` flag to a command. */
 export function withDryRun(command: Command): void {
   command.option('--dry-run', 'show what would change, without writing anything');
 }
 
+/** Returns the options with which a command changes the catalog and prints its plan. */
 export function changeOptions(context: CommandContext, flags: ChangeFlags): ChangeOptions {
   // The plan goes to stderr before anything is written, even with JSON output.
   return { dryRun: flags.dryRun ?? false, onPlan: (plan) => context.console.note(formatPlan(plan)) };

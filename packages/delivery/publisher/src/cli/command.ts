@@ -21,7 +21,10 @@ export interface CommonFlags {
 export interface CommandContext {
   readonly environment: PublisherEnvironment;
   readonly console: Console;
-  /** Opens the workspace, with progress going to stderr. A command that writes also completes its rules for Git. */
+  /**
+   * Opens the workspace, with progress going to stderr. Unless `readOnly` is set, this also adds any missing rules to
+   * `.gitignore` and `.gitattributes`.
+   */
   workspace(options?: { readonly readOnly: boolean }): Promise<Workspace>;
   /** Reads the passphrase, or returns null if none was given. `neededPassphrase` throws HS-1706 instead. */
   passphrase(): Promise<Secret | null>;
@@ -30,6 +33,7 @@ export interface CommandContext {
   run(argv: readonly string[], context: CommandContext): Promise<void>;
 }
 
+/** The implementation of a command whose own flags have the type `F`. */
 export type Action<F> = (context: CommandContext, flags: F & CommonFlags, args: readonly string[]) => Promise<void>;
 
 /** Adds a command with the common flags, output and error handling. */

@@ -11,11 +11,13 @@ export interface PublisherEnvironment {
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
+/** The value of `--output`. */
 export type OutputForm = 'text' | 'json';
 
 /** A machine-readable result. Its schema is `output-<kind>`. */
 export type Result = Readonly<Record<string, unknown>> & { readonly kind: string };
 
+/** Prints a command's result to stdout, and everything else to stderr. */
 export interface Console {
   readonly form: OutputForm;
   /** Prints a progress note to stderr. */
@@ -26,7 +28,10 @@ export interface Console {
   error(error: HyperSyncError): void;
 }
 
-/** @param complete Completes the commands that a text for people suggests. */
+/**
+ * Creates the console of one command.
+ * @param complete Adds the workspace and passphrase flags to the commands that a message suggests.
+ */
 export function createConsole(
   environment: PublisherEnvironment,
   form: OutputForm,

@@ -9,7 +9,7 @@ import type { Workspace } from '../workspace.ts';
 import type { CommandContext } from './command.ts';
 import { checkSecretPath } from './secret-path.ts';
 
-/** `hyper-publish publish --to-npm`. A dry run lists the packages and does not contact the registry. */
+/** Runs `hyper-publish publish --to-npm`. A dry run lists the packages and does not contact the registry. */
 export async function mirrorToNpm(
   context: CommandContext,
   address: string,

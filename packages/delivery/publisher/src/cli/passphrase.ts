@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { decryptPrivateKey } from '../signer.ts';
 import { checkSecretPath } from './secret-path.ts';
 
+/** The flags that say where the passphrase comes from, and which workspace it opens. */
 export interface PassphraseFlags {
   readonly workspace: string;
   readonly passphraseFile?: string;
@@ -60,6 +61,7 @@ function opensKeys(workspace: string, passphrase: Secret): boolean {
     decryptPrivateKey(readFileSync(join(workspace, key)), passphrase);
     return true;
   } catch {
+    // This only probes for the passphrase of release 0.1.0. An unreadable key is reported when a command signs with it.
     return false;
   }
 }

@@ -9,6 +9,8 @@ import type { CommonFlags, CommandContext, AddCommand } from './command.ts';
 import { SPELLINGS } from './spellings.ts';
 import { commandCompleter } from './suggested-commands.ts';
 
+const EXIT_USAGE = 64;
+
 /** Runs `hyper-publish` and resolves to its exit code. Errors of a command are printed instead of thrown. */
 export async function runPublisher(argv: readonly string[], environment: PublisherEnvironment): Promise<number> {
   let exitCode = 0;
@@ -29,7 +31,7 @@ export async function runPublisher(argv: readonly string[], environment: Publish
     await program.parseAsync(resolveCommand(program, SPELLINGS, argv).argv, { from: 'user' });
   } catch (thrown) {
     if (!(thrown instanceof CommanderError)) throw thrown;
-    return thrown.exitCode === 0 ? 0 : 64;
+    return thrown.exitCode === 0 ? 0 : EXIT_USAGE;
   }
   return exitCode;
 }
@@ -121,7 +123,7 @@ function contextFor(environment: PublisherEnvironment, console: Console, flags: 
       try {
         if (!readOnly) writeGitRules(workspace.directory);
       } catch (thrown) {
-        // A scheduled renewal may be allowed to write only to the tree.
+        // A scheduled metadata renewal may be allowed to write only to the tree.
         console.warning(errorFrom(thrown).message);
       }
       return workspace;

@@ -2,7 +2,7 @@ import { parseTier, tierName } from '@hypersync/manifest';
 import type { Command } from 'commander';
 import { expiryPhrase, formatExpiries } from '../expiry.ts';
 import { describeChannels } from '../publication/publication-plan.ts';
-import { describeBehind } from '../releases/lines/behind-stable.ts';
+import { describeBehind } from '../releases/release-lines/behind-stable.ts';
 import type { WorkspaceStatus } from '../status.ts';
 import type { AddCommand } from './command.ts';
 

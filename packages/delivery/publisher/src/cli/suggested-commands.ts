@@ -5,6 +5,7 @@ import type { CommonFlags } from './command.ts';
 
 /** The commands that do not run in this workspace, or run on the machine of a key's holder. */
 const ELSEWHERE = /^(completion|keys ceremony (sign|keygen))$/;
+/** The commands that sign nothing, and so need neither a passphrase nor a PIN. */
 const UNSIGNED = /(^| )(build|diff|export|list|new|show|status)$|^(fleet|installer)$/;
 
 /**
@@ -28,7 +29,8 @@ export function commandCompleter(
       const path = commandPath(program, rest);
       if (path === null || ELSEWHERE.test(path) || / (--help|--workspace)\b/.test(rest)) return rest;
       const added = UNSIGNED.test(path) ? workspace : workspace + secrets;
-      // The end of a command is known only if it stands on its own or after a colon. Flags can also follow its name.
+      // The flags go to the end of a command only if that end is known, which is when the command has its own line or
+      // follows a colon. Otherwise they go directly after the command's name.
       const endsLine = /(\n +|: )hyper-publish $/.test(text.slice(0, offset)) && !/[.;,]( |$)| -- /.test(rest);
       return endsLine ? rest + added : path + added + rest.slice(path.length);
     });

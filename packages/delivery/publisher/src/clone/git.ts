@@ -4,9 +4,13 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Workspace } from '../workspace.ts';
 
+/** The exit code of `git ls-files --error-unmatch` for a file that Git does not track. */
 const NOT_TRACKED = 1;
 
-/** Checks whether a workspace is kept in Git, and so may be one of several copies. If Git cannot say, it may be. */
+/**
+ * Checks whether a workspace is kept in Git, and so may be one of several copies. If Git fails inside a work tree, the
+ * workspace is assumed to be tracked.
+ */
 export function isTracked({ directory }: Workspace): boolean {
   return isInWorkTree(directory) && listFiles(directory, '--error-unmatch', 'vendor.json').status !== NOT_TRACKED;
 }

@@ -9,8 +9,9 @@ import { isTracked } from './git.ts';
 const NETWORK = { connectTimeoutMs: 5000, idleTimeoutMs: 5000, retries: 0 };
 
 /**
- * Compares a workspace that is kept in Git with its registry, unless a bucket does that. Only a timestamp that the
- * vendor has signed counts, and a registry that is down does not block a recall.
+ * Checks that a workspace which is kept in Git is not older than what its registry serves. A workspace with a bucket is
+ * skipped, because opening the bucket makes the same check. Only a timestamp that the vendor has signed counts. An
+ * unreachable registry gives only a note, so that it cannot block a recall.
  * @throws HS-1745 if the registry serves a publication that this copy lacks.
  */
 export async function checkNotBehindRegistry(workspace: Workspace, { root, timestamp }: TufHeads): Promise<void> {
@@ -20,7 +21,7 @@ export async function checkNotBehindRegistry(workspace: Workspace, { root, times
 
   const { signedVersion } = await import('../bucket/newer-tree.ts');
   const version = signedVersion(root.document, 'timestamp', served);
-  if (version === 0) return noteUnchecked(workspace, 'Its timestamp is not signed by the current key.');
+  if (version === null) return noteUnchecked(workspace, 'Its timestamp is not signed by the current key.');
   const own = readBounded(join(workspace.paths.tree, 'tuf/metadata/timestamp.json'), LIMITS.tufTimestampBytes);
   if (version < (timestamp?.version ?? 0) || (own !== null && bytesEqual(own, served))) return;
   throw new HyperSyncError(

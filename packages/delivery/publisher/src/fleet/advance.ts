@@ -16,6 +16,7 @@ import { openRollouts, type OpenRollout } from './release-contents.ts';
 import { recordResumptions, updateLog, withSuccesses } from './rollout-log.ts';
 import { tallyReports, tallySources, type Tally } from './tally.ts';
 
+/** The policy and options of {@link advanceRollouts}. */
 export interface AdvanceRequest extends RolloutPolicy {
   /** The only channel to advance. The default is every channel. */
   readonly channel?: string | undefined;
@@ -142,7 +143,8 @@ async function widen(
   percent: number,
 ): Promise<void> {
   const { channel, release } = rollout;
-  // This runs under the tree's lock. Without it, the step could undo a change that the vendor has just made.
+  // This check runs under the tree's lock. Without the check, the step could undo a change that the vendor has just
+  // made.
   const onPlan = (): void => {
     const current = readHistory(workspace).channels[channel]?.rollout;
     if (current?.percent === rollout.percent && current.changed === rollout.changed) return;

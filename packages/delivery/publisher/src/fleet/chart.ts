@@ -1,6 +1,6 @@
+import { releaseLabel } from '@hypersync/manifest';
 import type { FleetRelease } from './fleet-status.ts';
 import { markup, type Markup } from './markup.ts';
-import { releaseLabel } from './tables.ts';
 
 const MAX_RELEASES = 20;
 const MAX_LABEL_LENGTH = 22;

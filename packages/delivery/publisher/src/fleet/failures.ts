@@ -12,11 +12,14 @@ export interface HostFailure {
   readonly code: string | null;
   /** The time according to the host. */
   readonly at: string;
-  /** Whether the host has since installed those contents after all. */
+  /** Whether the host has since installed the same contents successfully. */
   readonly recovered: boolean;
 }
 
-/** Splits a report into one for each tier. A tier that the host has left is like an uninstalled host. */
+/**
+ * Splits a report into one report for each tier in which the host has had outcomes. In a tier that the host has left,
+ * the host counts as uninstalled.
+ */
 export function splitByTier(stored: StoredReport): readonly StoredReport[] {
   const { report } = stored;
   const occurredIn = (tier: string, index: number): boolean => {
@@ -33,7 +36,7 @@ export function splitByTier(stored: StoredReport): readonly StoredReport[] {
   });
 }
 
-/** Lists a host's last failure with each distinct contents. */
+/** Lists a host's last failure for each release. Releases with the same contents count as one. */
 export function failuresIn(stored: StoredReport, contents: ReleaseContents): readonly HostFailure[] {
   const releases = new Set(stored.report.outcomes.map(({ release }) => release));
   return [...releases].flatMap((release) => {
@@ -60,7 +63,10 @@ export function rolloutFailure(
   });
 }
 
-/** Goes by the order of the outcomes, not by the host's clock. */
+/**
+ * Returns the last failure among the relevant outcomes. The order of the report decides, because the host's clock may
+ * be wrong.
+ */
 function lastFailure(
   { license, report }: StoredReport,
   contents: ReleaseContents,

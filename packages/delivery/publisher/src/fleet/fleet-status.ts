@@ -26,8 +26,8 @@ export interface FleetHost {
 }
 
 /**
- * How one release fares. Its failures include those of the same contents under other numbers. Failures from which a
- * host has recovered are counted only in `recoveredHosts`.
+ * The hosts that run one release or have failed with it. Failures with the same contents under another release number
+ * count too. A failure from which the host has recovered is counted only in `recoveredHosts`.
  */
 export interface FleetRelease {
   readonly number: number;
@@ -40,6 +40,7 @@ export interface FleetRelease {
   readonly recoveredHosts: number;
 }
 
+/** An open rollout, and what licensed customers have reported about it. */
 export interface FleetRollout {
   readonly channel: string;
   readonly release: number;
@@ -64,7 +65,7 @@ export interface FleetStatus {
   /** The published releases that a host runs or has failed to install, newest first. */
   readonly releases: readonly FleetRelease[];
   readonly hosts: readonly FleetHost[];
-  /** These include the failures of hosts that have since been uninstalled. */
+  /** The failures that hosts have reported, including hosts that have since been uninstalled. */
   readonly failures: readonly HostFailure[];
   /** The customers who have a valid license, but no stored report. */
   readonly neverReported: readonly string[];
@@ -72,10 +73,14 @@ export interface FleetStatus {
   readonly damaged: readonly string[];
 }
 
+/** The options of {@link fleetStatus}. */
 export interface FleetOptions {
   /** The folder or object store in which the registry keeps reports. */
   readonly reports?: string | undefined;
-  /** @default 30 */
+  /**
+   * Hosts that have not reported within this many days are left out.
+   * @default 30
+   */
   readonly days?: number;
 }
 
@@ -172,7 +177,7 @@ function describeReleases(
   };
   const failing = rollouts.filter(({ release }) => failuresOf(release).length > 0);
   const claimed = new Set([...hosts, ...failures, ...failing].flatMap(({ release }) => release ?? []));
-  // A host can claim any number.
+  // Reports are untrusted and can name any number, so unpublished numbers are dropped.
   return [...claimed]
     .filter((number) => number <= state.release)
     .sort((a, b) => b - a)

@@ -1,4 +1,4 @@
-/** @file Halts a rollout, and tells the vendor once. */
+/** @file Halts a rollout, and notifies the vendor once. */
 import type { Secret } from '@hypersync/registry-client';
 import { changeRollout } from '../releases/channels.ts';
 import type { Workspace } from '../workspace.ts';
@@ -10,12 +10,18 @@ import type { Tally } from './tally.ts';
 
 const REASON = 'halted after failures';
 
-/** Tells a halted rollout from one that the vendor has paused. */
+/**
+ * Whether `fleet advance` has paused a rollout, and not the vendor. The stored state has no field for this, so the
+ * stored reason decides.
+ */
 export function isHalted({ paused, reason }: OpenRollout): boolean {
   return paused && reason?.startsWith(REASON) === true;
 }
 
-/** Pauses a rollout and records why. It also completes a halt that was interrupted between the two. */
+/**
+ * Pauses a rollout and records why. If an earlier run paused the rollout and was then interrupted, this writes the
+ * missing record.
+ */
 export async function haltRollout(
   workspace: Workspace,
   passphrase: Secret | null,

@@ -29,7 +29,7 @@ interface Progress {
   readonly changed: string;
 }
 
-/** @throws HS-1002 unless the policy is usable. */
+/** Throws HS-1002 unless the policy is usable. */
 export function checkPolicy({ steps, stepMs, haltAfter }: RolloutPolicy): void {
   const isAscending = steps.every((step, i) => Number.isInteger(step) && step > (steps[i - 1] ?? 0) && step <= 100);
   if (steps.length === 0 || !isAscending)
@@ -43,7 +43,10 @@ export function checkPolicy({ steps, stepMs, haltAfter }: RolloutPolicy): void {
     throw new HyperSyncError(codes.invalidUsage, '--halt-after must be a number of customers, 1 or more.');
 }
 
-/** Decides the next step. Reports can only hold a rollout back: it widens when a step is due, and by one at most. */
+/**
+ * Decides the next step of a rollout. Reports can only hold a rollout back. A rollout widens only when its step time
+ * has passed, and by one step at most.
+ */
 export function nextStep(rollout: Progress, tally: Tally, policy: RolloutPolicy, now: number): NextStep {
   if (rollout.paused) return { action: 'paused' };
   if (tally.failedCustomers.length >= policy.haltAfter) return { action: 'halt' };

@@ -18,16 +18,18 @@ export interface HaltNotice {
   readonly failedCustomers: readonly string[];
 }
 
+/** One way to deliver the notice of a halt. */
 export interface Notifier {
   readonly kind: 'webhook' | 'command';
-  /** Finds a mistake in the settings before the day of a halt. @throws HS-1788. */
+  /** Throws HS-1788 for invalid settings. Every run calls it, so that a mistake shows before a halt needs it. */
   check?(): void;
-  /** @throws HS-1787 unless the notice was delivered. */
+  /** Delivers the notice, or throws HS-1787. */
   send(notice: HaltNotice): Promise<void>;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
+/** The `--notify-*` flags and the environment. */
 export interface NotifierSettings {
   readonly webhookFile: string | undefined;
   readonly command: string | undefined;
@@ -45,7 +47,10 @@ const ADVICE = {
   slowCommand: 'Find out what the command waits for, or raise --notify-timeout.',
 } as const;
 
-/** What a command inherits. A job may keep its signing secrets under any name, so the harmless ones are listed. */
+/**
+ * The environment variables that a notification command inherits. This is an allowlist, because a CI job may keep its
+ * signing secrets under any name.
+ */
 const INHERITED =
   /^(PATH|HOME|USER|LOGNAME|LANG|LC_\w+|TZ|TMPDIR|(HTTPS?|NO)_PROXY|SSL_CERT_(FILE|DIR)|CURL_CA_BUNDLE)$/i;
 

@@ -83,7 +83,10 @@ async function readReport(source: Source, name: string): Promise<StoredReport | 
   }
 }
 
-/** Validates the report again, because the publisher holds the keys and trusts the registry no more than the hosts. */
+/**
+ * Parses a report, or returns null if its envelope is invalid. The registry has already validated the report, but the
+ * publisher holds the keys and trusts the registry no more than it trusts hosts.
+ */
 function parseStoredReport(bytes: Uint8Array, name: string): StoredReport | null {
   const value = parseJson(bytes, { maxBytes: MAX_STORED_REPORT_BYTES, maxDepth: 5, source: name });
   const stored = (value ?? {}) as unknown as StoredReport;

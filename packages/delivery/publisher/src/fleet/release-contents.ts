@@ -11,7 +11,7 @@ import {
   type TierId,
 } from '@hypersync/manifest';
 import { manifestBytes } from '../releases/draft.ts';
-import { lineageOf } from '../releases/lines/ancestry.ts';
+import { releaseLinesOf } from '../releases/release-lines/ancestry.ts';
 import type { RolloutRecord } from '../releases/records.ts';
 import type { CatalogState } from '../tree/catalog-state.ts';
 
@@ -21,13 +21,17 @@ export interface OpenRollout extends RolloutRecord {
   readonly base: number;
 }
 
+/** Lists the rollouts of all channels, including paused rollouts. */
 export function openRollouts({ channels = {} }: CatalogState): readonly OpenRollout[] {
   return Object.entries(channels).flatMap(([channel, { release: base, rollout }]) =>
     rollout === null ? [] : [{ ...rollout, channel, base }],
   );
 }
 
-/** Compares the releases of one state. A tier of null is that of a host whose first installation has failed. */
+/**
+ * Compares the releases of one state. A `tier` of null stands for a host whose first installation has failed, and
+ * selects all tiers.
+ */
 export class ReleaseContents {
   readonly #tree: string;
   readonly #state: CatalogState;
@@ -39,7 +43,7 @@ export class ReleaseContents {
     this.#state = state;
   }
 
-  /** Checks whether two releases give the same to a tier, or without one, to every tier. */
+  /** Checks whether two releases have the same contents for a tier. Without a tier, all tiers must match. */
   areSame(tier: string | null, a: number, b: number): boolean {
     if (a === b) return true;
     const digests = (release: number): readonly string[] =>
@@ -48,7 +52,7 @@ export class ReleaseContents {
     return first.length > 0 && isDeepStrictEqual(first, digests(b));
   }
 
-  /** Checks whether a release has the change that a rollout makes to a tier, or without one, to any tier. */
+  /** Checks whether a release has the change that a rollout makes to a tier. Without a tier, any tier may match. */
   hasChange(rollout: OpenRollout, tier: string | null, release: number): boolean {
     const tiers = tiersFor(tier).filter((one) => this.#read(one, rollout.release) !== null);
     if (tiers.length === 0) return hasHadNumber(rollout, release);
@@ -63,7 +67,7 @@ export class ReleaseContents {
     const target = this.#read(tier, rollout.release);
     const candidate = this.#read(tier, release);
     if (target === null || candidate === null) return hasHadNumber(rollout, release);
-    const ancestors = ancestorsOf(lineageOf(this.#state), rollout.base);
+    const ancestors = ancestorsOf(releaseLinesOf(this.#state), rollout.base);
     const formerBases = ancestors.values().map((number) => this.#read(tier, number));
     return hasRolloutChange(candidate, { base, target }, formerBases);
   }
@@ -81,7 +85,7 @@ export class ReleaseContents {
       const bytes = manifestBytes({ tree: this.#tree, artifacts: [] }, tier, file.sha512);
       return tierContents(parseTierManifest(bytes, `${tier}/manifest.json`));
     } catch (thrown) {
-      // A host can name any release, and one whose manifest is lost must not prevent a halt.
+      // A host can name any release, and a release whose manifest is lost must not prevent a halt.
       if (isHyperSyncError(thrown) && thrown.code === codes.treeInconsistent) return null;
       throw thrown;
     }

@@ -33,6 +33,7 @@ export type Step = {
   readonly customers: readonly string[];
 };
 
+/** The contents of `fleet-halts.json`. */
 export interface RolloutLog {
   readonly halts: readonly Halt[];
   readonly steps: readonly Step[];
@@ -40,9 +41,12 @@ export interface RolloutLog {
 
 const FILE = 'fleet-halts.json';
 const MAX_BYTES = 64 * 1024 * 1024;
-/** Entries outlive their rollout, because the same contents may be rolled out again. */
+/**
+ * How many halts and steps are kept. An entry outlives its rollout, because the same contents may be rolled out again.
+ */
 const MAX_ENTRIES = 200;
 
+/** Reads the log. A missing or malformed file counts as empty, and malformed entries are dropped. */
 export function readLog({ directory }: Workspace): RolloutLog {
   const source = join(directory, FILE);
   const bytes = readBounded(source, MAX_BYTES);
@@ -64,7 +68,7 @@ export function updateLog(workspace: Workspace, change: (log: RolloutLog) => Rol
   if (Buffer.compare(bytes, serialize(log)) !== 0) writeDurably(join(workspace.directory, FILE), bytes);
 }
 
-/** Checks whether a halt is of this very rollout, and has not been accepted. */
+/** Checks whether a halt belongs to this rollout and has not been accepted. */
 export function isOpenHalt({ channel, release, salt, accepted }: Halt, rollout: OpenRollout): boolean {
   if (accepted === true || channel !== rollout.channel) return false;
   return salt === undefined ? hasHadNumber(rollout, release) : salt === rollout.salt;
@@ -76,7 +80,10 @@ export function withResumptions(log: RolloutLog, rollouts: readonly OpenRollout[
   return { ...log, halts: log.halts.map((halt) => (isResumed(halt) ? { ...halt, accepted: true } : halt)) };
 }
 
-/** Saves which halts the vendor has accepted, which the state no longer shows once the rollout has been aborted. */
+/**
+ * Saves which halts the vendor has accepted by resuming a rollout. The publisher's state no longer shows that once the
+ * rollout has been aborted.
+ */
 export function recordResumptions(workspace: Workspace): void {
   updateLog(workspace, (log) => withResumptions(log, openRollouts(readState(workspace.paths.tree, workspace.vendor))));
 }

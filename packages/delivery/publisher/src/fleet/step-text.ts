@@ -1,8 +1,9 @@
-/** @file Words the decisions of `fleet advance`. */
+/** @file Formats the decisions of `fleet advance` for the terminal. */
 import { shellWord } from '@hypersync/base';
 import type { AdvancedRollout } from './advance.ts';
 import { nameList } from '../licenses/name-text.ts';
 
+/** The options of the run that affect how its decisions are described. */
 export interface StepWording {
   readonly dryRun: boolean;
   readonly steps: readonly number[];
@@ -12,6 +13,7 @@ export interface StepWording {
 
 const MAX_NAMES = 10;
 
+/** Describes what was decided for a rollout, with the command that widens it by hand where that helps. */
 export function describeStep(rollout: AdvancedRollout, wording: StepWording): string {
   const { channel, release, percent, failedCustomers } = rollout;
   const head = `Release ${release} on ${channel}`;

@@ -1,26 +1,27 @@
 /** @file The tables that the terminal and the page both show. */
+import { releaseLabel } from '@hypersync/manifest';
 import { printable } from '../licenses/name-text.ts';
-import type { FleetHost, FleetRelease, FleetStatus } from './fleet-status.ts';
+import type { FleetHost, FleetStatus } from './fleet-status.ts';
 import { customersOf } from './failures.ts';
 
+/** The value of a table cell. A column of numbers is aligned to the right. */
 export type Cell = string | number;
 
+/** A table before it is rendered as text or HTML. */
 export interface Table {
   readonly title: string;
   readonly columns: readonly string[];
   readonly rows: readonly (readonly Cell[])[];
 }
 
-export function releaseLabel({ number, name }: Pick<FleetRelease, 'number' | 'name'>): string {
-  return name === null ? String(number) : `${number} (${name})`;
-}
-
+/** Summarizes the numbers of hosts and customers in a few sentences. */
 export function summaryOf({ hosts, days, silentHosts }: FleetStatus): string {
   const unlicensed = hosts.filter(({ customer }) => customer === null).length;
   const silent = silentHosts === 0 ? '' : ` Silent for longer, and not shown: ${silentHosts}.`;
   return `Hosts that reported in the last ${days} days: ${hosts.length}. Customers: ${customersOf(hosts).length}. Hosts without a license: ${unlicensed}.${silent}`;
 }
 
+/** Returns the tables that describe a fleet, in the order in which they are shown. */
 export function tablesOf(status: FleetStatus): readonly Table[] {
   const { hosts, failures, releases, rollouts } = status;
   const labels = new Map(releases.map((release) => [release.number, releaseLabel(release)]));
@@ -100,6 +101,7 @@ function counted(rows: readonly (readonly string[])[]): readonly (readonly Cell[
   return [...groups.values()].map((same) => [...(same[0] ?? []), same.length]);
 }
 
+/** Renders the summary and all tables for a terminal. */
 export function fleetText(status: FleetStatus): string {
   return [summaryOf(status), ...tablesOf(status).map(tableText)].join('\n\n');
 }

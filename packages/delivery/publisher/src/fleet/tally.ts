@@ -10,12 +10,13 @@ import { customersOf, rolloutFailure, splitByTier } from './failures.ts';
 import { openRollouts, ReleaseContents, type OpenRollout } from './release-contents.ts';
 import { readLog, withResumptions, type RolloutLog } from './rollout-log.ts';
 
+/** The reports and records from which the rollouts of one run are tallied. */
 export interface TallySources {
   /** The reports that came with a license that is not revoked, split by tier. */
   readonly licensed: readonly StoredReport[];
   /**
-   * Those whose license is revoked, while the customer has another. Only their failures count, because the license may
-   * have been stolen, and a forged success would widen a rollout.
+   * The reports whose license is revoked, from customers who have another valid license. Only their failures count,
+   * because the license may have been stolen, and a forged success would widen a rollout.
    */
   readonly superseded: readonly StoredReport[];
   readonly contents: ReleaseContents;
@@ -23,6 +24,7 @@ export interface TallySources {
   readonly now: number;
 }
 
+/** The licensed customers who have failed, succeeded or not yet upgraded in one rollout. */
 export interface Tally {
   /** The file names of the reports whose failures count towards a halt. */
   readonly failedReports: readonly string[];
@@ -33,6 +35,7 @@ export interface Tally {
   readonly awaitedCustomers: readonly string[];
 }
 
+/** Sorts the reports by the state of their licenses, and reads the rollout log. */
 export function tallySources(
   workspace: Workspace,
   state: CatalogState,
@@ -67,6 +70,7 @@ function ofCurrentCustomers(workspace: Workspace, reports: readonly StoredReport
   }
 }
 
+/** Counts the failures and successes of a rollout. A failure that the vendor has accepted does not count again. */
 export function tallyReports(rollout: OpenRollout, { licensed, superseded, contents, log, now }: TallySources): Tally {
   const accepted = log.halts.filter((halt) => halt.channel === rollout.channel && halt.accepted === true);
   const earlierSteps = log.steps.filter((step) => step.channel === rollout.channel && step.percent < rollout.percent);

@@ -8,6 +8,7 @@ import { installScript } from './install-script.ts';
 import type { InstallerFiles } from './installer-bundle.ts';
 import { hasNodeBinary, ONE_FILE_PLATFORMS, packSelfExtracting, type OneFilePlatform } from './self-extracting.ts';
 
+/** The files with which a registry serves `install.sh`. */
 export interface Downloads {
   /** The text of the signed file, or null if there is no platform. */
   readonly target: string | null;
@@ -16,7 +17,10 @@ export interface Downloads {
   readonly summary: readonly { readonly platform: string; readonly bytes: number; readonly sha256: string }[];
 }
 
-/** Returns the published platforms, so that none is dropped unasked. At first, it returns all that can be built. */
+/**
+ * Returns the platforms that are already published, so that none is dropped by accident. If `install.sh` is not
+ * published, it returns all platforms that can be built.
+ */
 export function defaultPlatforms({ targets }: CatalogState, source: string): readonly OneFilePlatform[] {
   const listed = targets?.[INSTALL_SCRIPT_TARGET];
   if (listed === undefined) return ONE_FILE_PLATFORMS.filter((platform) => hasNodeBinary(source, platform));
@@ -24,6 +28,7 @@ export function defaultPlatforms({ targets }: CatalogState, source: string): rea
   return ONE_FILE_PLATFORMS.filter((platform) => downloads.some((one) => one.platform === platform));
 }
 
+/** Packs a single-file installer for each platform, and generates the `install.sh` that downloads them. */
 export async function buildDownloads(
   workspace: Workspace,
   installer: InstallerFiles,

@@ -41,6 +41,7 @@ export interface InstallerPlan {
   readonly downloads: Downloads['summary'];
 }
 
+/** The options of {@link publishInstaller}. */
 export interface PublishInstallerOptions extends ChangeOptions {
   readonly source: string;
   /** The platforms of `install.sh`. The default is the published ones, and at first all that `source` can build. */

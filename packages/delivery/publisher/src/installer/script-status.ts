@@ -10,15 +10,17 @@ import type { Workspace } from '../workspace.ts';
 import { vendorLine } from './install-script.ts';
 import { INSTALLER_LIST } from './sequence.ts';
 
+/** Whether and for which platforms `install.sh` works. */
 export interface InstallScriptStatus {
   /** The platforms for which the script is published. */
   readonly platforms: readonly string[];
-  /** Why it would fail on a new host, and the command that fixes that; null if it works. */
+  /** Why the script would fail on a new host, with the command that fixes it. Null if the script works. */
   readonly problem: string | null;
 }
 
 const PUBLISH = 'hyper-publish installer publish';
 
+/** Checks the published script, its downloads and the expiry of the metadata. It sends no request. */
 export function installScriptStatus(
   workspace: Workspace,
   { release, targets = {} }: CatalogState,

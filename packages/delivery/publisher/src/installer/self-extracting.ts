@@ -63,6 +63,7 @@ export async function packSelfExtracting(
   return Buffer.concat([toUtf8(stub(payload, platform)), payload]);
 }
 
+/** Whether the Node.js of a platform is installed, which a self-extracting installer needs. */
 export function hasNodeBinary(checkout: string, platform: OneFilePlatform): boolean {
   return findNodeBinary(checkout, platform) !== undefined;
 }

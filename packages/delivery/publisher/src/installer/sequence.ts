@@ -1,10 +1,14 @@
 /** @file The sequence number of the published installer. Hosts refuse a lower one than they have accepted. */
 import type { CatalogState } from '../tree/catalog-state.ts';
 
+/** The TUF target that describes the published installer. */
 export const INSTALLER_LIST = 'installers.json';
-/** A gzipped tarball of the installer, in base64, as one JSON string, which any registry or mirror serves. */
+/**
+ * The TUF target that holds the installer as a gzipped tarball. It is a JSON string in base64, because any registry or
+ * mirror serves JSON.
+ */
 export const INSTALLER_ARCHIVE = 'installer-archive.json';
-/** Holds the number from a recovery until an installer is published. As a target, it is signed and in the tree. */
+/** The TUF target that holds the sequence number after a recovery, until an installer is published. */
 export const INSTALLER_SEQUENCE = 'installer-sequence.json';
 
 /** Returns the highest number that has been used or skipped. */
@@ -13,7 +17,10 @@ export function lastSequence({ targets }: CatalogState): number {
   return text === undefined ? 0 : (JSON.parse(text) as { readonly sequence: number }).sequence;
 }
 
-/** Gives the published installer a higher number. If there is none, the first one continues above that number. */
+/**
+ * Raises the sequence number to at least `minimum`. If no installer is published, the first one continues above that
+ * number.
+ */
 export function withSequence(state: CatalogState, minimum: number): CatalogState {
   const sequence = Math.max(minimum, lastSequence(state));
   const listed = state.targets?.[INSTALLER_LIST];

@@ -2,7 +2,7 @@ import { createHash, randomBytes, verify } from 'node:crypto';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { SignatureAlgorithm, Signer } from '../signer.ts';
 import { longestMessageOf } from './message-sizes.ts';
-import { release, withToken, type TokenSession } from './token-session.ts';
+import { runCleanup, withToken, type TokenSession } from './token-session.ts';
 import { parseTokenUri, tokenError } from './token-uri.ts';
 
 /** The location of a private key: the token's URI and the key's `CKA_ID` in hexadecimal. */
@@ -109,9 +109,12 @@ function checkSigning(session: TokenSession, key: Buffer, spki: string, { role, 
     throw tokenError(`The token’s ${algorithm} signature does not match the public key that it reports.`);
 }
 
-/** The PIN may not allow deletion, and a token may delete both halves at once. */
+/**
+ * Tries to delete both halves of a key. Either deletion may fail, because the PIN may not allow it, or because the
+ * token has deleted both halves at once.
+ */
 function destroy({ api, handle }: TokenSession, { publicKey, privateKey }: KeyPair): void {
-  for (const key of [privateKey, publicKey]) release(() => api.C_DestroyObject(handle, key));
+  for (const key of [privateKey, publicKey]) runCleanup(() => api.C_DestroyObject(handle, key));
 }
 
 /** Returns a signer for each Ed25519 key in a token, or for the one that the URI names. */

@@ -17,6 +17,7 @@ export function pinFor({ pinFile }: TokenAddress): Secret {
   throw tokenError('The token needs a PIN from --pin-file, --pin-stdin, HYPERSYNC_PKCS11_PIN or its URI’s pin-source.');
 }
 
+/** Reads a PIN from the first line of a file. */
 export function readPinFile(path: string): Secret {
   let bytes: Uint8Array;
   try {

@@ -25,7 +25,7 @@ export function withToken<T>(uri: string, use: (session: TokenSession) => T): T 
       return use({ ck, api, slot, handle });
     } finally {
       // Closing the last session also logs out. C_Finalize alone leaves one of a YubiHSM's 16 sessions allocated.
-      release(() => api.C_CloseSession(handle));
+      runCleanup(() => api.C_CloseSession(handle));
     }
   });
 }
@@ -43,11 +43,11 @@ export function isTokenAvailable(uri: string): boolean {
 }
 
 /** Runs a cleanup step. It fails if the token has been removed, which must not hide the operation's own outcome. */
-export function release(step: () => void): void {
+export function runCleanup(step: () => void): void {
   try {
     step();
   } catch {
-    // There is nothing left to release.
+    // A removed token has nothing left to release, and the caller must see the operation's own result.
   }
 }
 
@@ -66,7 +66,7 @@ function withSlot<T>(address: TokenAddress, use: (ck: typeof Binding, api: Bindi
     const name = address.selector.token ?? address.selector.serial ?? address.modulePath;
     throw tokenError(`The token ${JSON.stringify(name)} failed: ${(cause as Error).message}`, cause);
   } finally {
-    for (const step of cleanup) release(step);
+    for (const step of cleanup) runCleanup(step);
   }
 }
 
@@ -104,7 +104,7 @@ function describe(api: Binding.PKCS11, slot: Buffer): Description {
   };
 }
 
-/** PKCS#11 pads text with spaces, and some modules with zero bytes. */
+/** Removes the padding of a text field. PKCS#11 pads with spaces, and some modules pad with zero bytes. */
 function unpadded(text: string): string {
   return text.replaceAll('\0', ' ').trim();
 }

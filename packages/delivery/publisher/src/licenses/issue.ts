@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { codes, HyperSyncError, systemRandom, toHex, type Random } from '@hypersync/base';
 import { graceEnd, looksLikeTrial, type LicenseTerms } from '@hypersync/entitlement';
 import { TIERS, type TierId } from '@hypersync/manifest';
-import type { Secret } from '@hypersync/registry-client';
+import { secretOf, type Secret } from '@hypersync/registry-client';
 import { newestSigner, openKeyring, type Keyring } from '../keyring.ts';
 import { stableNumber } from '../releases/history.ts';
 import { readState } from '../tree/catalog-state.ts';
@@ -12,10 +12,11 @@ import { nameForLicense } from './customers.ts';
 import { withLedger, type AddRecord } from './ledger.ts';
 import { checkSerial, listLicenses, type IssuedLicense } from './list.ts';
 import { storeLocally, tokenDigest, tokenPath, type LicenseRecord } from './records.ts';
-import { isTrial } from './standing.ts';
+import { isTrial } from './relations.ts';
 import { contractOf, termOf } from './terms.ts';
 import { copyToken, refuseOverwrite, signToken } from './tokens.ts';
 
+/** The terms of a license to issue. */
 export interface LicenseRequest {
   readonly customer: string;
   readonly tier: TierId;
@@ -39,14 +40,17 @@ export interface LicenseRequest {
   readonly notBefore?: number;
   /** A file that also receives the token. It must be new or empty. */
   readonly out?: string | undefined;
-  /** Whether it leaves the customer's paid license valid. By default, a short license of a higher tier does. */
+  /**
+   * Whether the license is a trial, which leaves the customer's paid license valid. By default, a short license of a
+   * higher tier is a trial.
+   */
   readonly trial?: boolean | undefined;
 }
 
 /** A license that has yet to be numbered and signed. */
 interface LicenseDraft extends Pick<LicenseRecord, 'renews'>, Pick<LicenseRequest, 'trial' | 'out'> {
   readonly grant: Omit<LicenseTerms, 'vendor' | 'issuedAt' | 'sequence' | 'trial'>;
-  /** For a reissue, the place of the original, so that both supersede the same licenses. */
+  /** For a reissue, the sequence number and trial flag of the original, so that both supersede the same licenses. */
   readonly place?: Place;
 }
 
@@ -57,7 +61,7 @@ type NewLicense = IssuedLicense & { readonly token: Secret };
 const LATEST_EXPIRY = Date.UTC(9999, 0);
 
 /**
- * Issues a license, records it in the ledger and stores its token in the workspace with mode 0600.
+ * Issues a license, records it in the license ledger and stores its token in the workspace with mode 0600.
  * @throws HS-1308 for invalid terms, HS-1730 if `request.out` already has content, or an error of {@link withLedger}.
  */
 export function issueWorkspaceLicense(
@@ -82,7 +86,7 @@ export function issueWorkspaceLicense(
   });
 }
 
-/** Signs and records a license. No token is written before the ledger has its record. */
+/** Signs and records a license. No token is written before the license ledger has its record. */
 export async function issueDraft(
   workspace: Workspace,
   keyring: Keyring,
@@ -106,11 +110,13 @@ export async function issueDraft(
   const file = tokenPath(workspace, terms.serial);
   storeLocally(workspace, record, token);
   if (out !== undefined) copyToken(token, out, file);
-  const secret: Secret = { reveal: () => token, toString: () => '[secret]', toJSON: () => '[secret]' };
-  return { ...record, revoked: false, file, token: secret };
+  return { ...record, revoked: false, file, token: secretOf(token) };
 }
 
-/** A trial shares the number of the paid license, so that installers of every release accept either after the other. */
+/**
+ * Chooses a new license's sequence number, and decides whether the license is a trial. A trial shares the number of the
+ * paid license, so that installers of every release accept the two in either order.
+ */
 function placeAmong(all: readonly IssuedLicense[], draft: LicenseDraft): Place {
   const { grant } = draft;
   const own = all.filter(({ terms }) => terms.customer === grant.customer);
@@ -121,7 +127,8 @@ function placeAmong(all: readonly IssuedLicense[], draft: LicenseDraft): Place {
   if (paid === undefined || graceEnd(paid.terms) <= grant.notBefore)
     return { trial: draft.trial ?? false, sequence: next };
 
-  // The dates of a renewal also span its overlap with the license before it.
+  // A renewed license is valid from its issue, so its dates overlap with its predecessor's. The comparison uses the
+  // term that was sold instead.
   const term = Math.max(termOf(paid), termOf(contractOf(paid, own)));
   const sold = { ...paid.terms, notBefore: paid.terms.expires - term };
   const trial = draft.trial ?? looksLikeTrial(grant, sold, TIERS);
@@ -138,6 +145,7 @@ function checkUnused(workspace: Workspace, serial: string): void {
   });
 }
 
+/** Returns a new serial number, such as `L-0a1b2c3d4e5f6071`. */
 export function randomSerial(random: Random = systemRandom): string {
   return `L-${toHex(random.bytes(8))}`;
 }

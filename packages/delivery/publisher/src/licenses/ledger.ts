@@ -16,11 +16,11 @@ import { readHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import { ledgerFile, readRecords, requireRecords, unsharedRecords, type LicenseRecord } from './records.ts';
 
-/** Adds a record to the ledger. It can be called once. */
+/** Adds a record to the license ledger. It can be called once. */
 export type AddRecord = (record: LicenseRecord) => Promise<void>;
 
 /**
- * Runs a function that may issue a license.
+ * Locks the tree, checks that the workspace is current, and runs a function that may issue a license.
  * @throws HS-1745, HS-1750 or HS-1824 if the keys, the records or the tree are not current.
  */
 export function withLedger<T>(workspace: Workspace, use: (add: AddRecord) => Promise<T>): Promise<T> {
@@ -37,7 +37,7 @@ export function withLedger<T>(workspace: Workspace, use: (add: AddRecord) => Pro
 }
 
 /**
- * Adds the records in `licenses/` to the ledger, and returns the serial numbers of those that it lacked.
+ * Adds the records in `licenses/` to the license ledger, and returns the serial numbers of those that it lacked.
  * @throws HS-1750 if there are no records at all, unless `noneIssued` confirms that.
  */
 export function syncLedger(workspace: Workspace, { noneIssued = false } = {}): Promise<readonly string[]> {
@@ -61,7 +61,10 @@ async function withTree<T>(workspace: Workspace, use: () => Promise<T>): Promise
   }
 }
 
-/** A workspace outside Git keeps its `licenses/`, so it can issue without access to its bucket. */
+/**
+ * Returns the function that records a new license. A workspace outside Git may issue while its bucket is unreachable,
+ * because such a workspace keeps the record in `licenses/`.
+ */
 async function openForIssuing(workspace: Workspace): Promise<AddRecord> {
   try {
     const bucket = await bucketOf(workspace);

@@ -30,6 +30,7 @@ export function showLicense(workspace: Workspace, serial: string): IssuedLicense
   throw new HyperSyncError(codes.licenseNotFound, `There is no license with the serial ${serial}.`);
 }
 
+/** Throws HS-1715 unless a text can be a serial number. Serial numbers become file names. */
 export function checkSerial(serial: string): void {
   if (isSerial(serial)) return;
   throw new HyperSyncError(

@@ -4,11 +4,11 @@ import { parseTier, tierCovers, tierName } from '@hypersync/manifest';
 import type { Workspace } from '../workspace.ts';
 import { cleanName, resolveCustomers } from './customers.ts';
 import type { IssuedLicense } from './list.ts';
-import { isTrial, successorsOf } from './standing.ts';
+import { isTrial, successorsOf } from './relations.ts';
 import { expiryDay } from './terms.ts';
 
 /**
- * Returns a customer's newest paid license, and notes the other licenses in force that a renewal leaves out.
+ * Returns a customer's newest paid license, and notes the other licenses in force that a license renewal leaves out.
  * @throws HS-1751 if there is none or it is revoked, or HS-1752 if an older one in force grants more.
  */
 export function requirePaidLicense(

@@ -1,8 +1,9 @@
 /**
  * @file Stores what is known about issued licenses.
  *
- * The ledger lies beside the publisher's state, so it reaches every clone and the bucket. It holds no tokens. Those are
- * in `licenses/`, which Git ignores, each with a copy of its record. Releases up to 0.3.0 wrote only that folder.
+ * The license ledger is the list of all issued licenses. It is stored in the tree beside the publisher's state, so it
+ * reaches every clone and the bucket. The tokens are not in the license ledger but in `licenses/`, which Git ignores,
+ * each with a copy of its record. Releases up to 0.3.0 wrote only that folder.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,22 +24,24 @@ import { readBounded, writeDurably } from '../durable-files.ts';
 import { namesIn, type TreeFile } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
 
+/** What the vendor records about an issued license. */
 export interface LicenseRecord {
   readonly terms: LicenseTerms;
   /** The ID of the key that signed it. */
   readonly key: string;
   /** The SHA-512 of the token. Nobody can compute it for other terms without the key. */
   readonly digest?: string;
-  /** For a renewal, the license that it continues, and the time from which its days were counted. */
+  /** For a license renewal, the license that it continues, and the time from which its days were counted. */
   readonly renews?: { readonly serial: string; readonly from: number };
 }
 
+/** The path of the license ledger, relative to the tree. */
 export const LEDGER_PATH = '.publish/licenses.json';
 
 const CONFLICT_MARKER = /^(<{7}|={7}|>{7})/m;
 const NUMBERS = ['nodes', 'issuedAt', 'notBefore', 'expires', 'graceDays', 'sequence', 'floor'] as const;
 
-/** Reads the records of the ledger and of `licenses/`, oldest first. */
+/** Reads the records of the license ledger and of `licenses/`, oldest first. */
 export function readRecords(workspace: Workspace): readonly LicenseRecord[] {
   const all = [...readLedger(workspace), ...readLocalRecords(workspace)];
   const bySerial = new Map(all.map((record) => [record.terms.serial, record]));
@@ -47,13 +50,16 @@ export function readRecords(workspace: Workspace): readonly LicenseRecord[] {
   );
 }
 
-/** Lists the records that the ledger lacks, and that a clone would not see. */
+/** Lists the records that the license ledger lacks, and that a clone would not see. */
 export function unsharedRecords(workspace: Workspace): readonly LicenseRecord[] {
   const shared = new Set(readLedger(workspace).map(({ terms }) => terms.serial));
   return readLocalRecords(workspace).filter(({ terms }) => !shared.has(terms.serial));
 }
 
-/** Checks whether this may be a clone that has left its records behind. */
+/**
+ * Checks whether the workspace is kept in Git and has no license records at all. It may then be a clone of a workspace
+ * that has issued licenses.
+ */
 export function lacksRecords(workspace: Workspace): boolean {
   if (existsSync(join(workspace.paths.tree, LEDGER_PATH))) return false;
   return readLocalRecords(workspace).length === 0 && isTracked(workspace);
@@ -66,7 +72,9 @@ export function requireRecords(workspace: Workspace): void {
   throw new HyperSyncError(codes.licenseRecordsMissing, message);
 }
 
-/** Encodes the ledger. It is one line, so Git never merges two copies that have used the same sequence number. */
+/**
+ * Encodes the license ledger. It is one line, so Git never merges two copies that have used the same sequence number.
+ */
 export function ledgerFile(licenses: readonly LicenseRecord[]): TreeFile {
   const ledger = { schemaVersion: 1, kind: 'license-ledger', licenses };
   return { path: LEDGER_PATH, bytes: canonicalJsonBytes(ledger as unknown as JsonValue) };
@@ -79,7 +87,9 @@ export function storeLocally(workspace: Workspace, record: LicenseRecord, token?
   writeDurably(join(workspace.paths.licenses, `${serial}.json`), canonicalJsonBytes(record as unknown as JsonValue));
 }
 
-/** Copies to `licenses/` the records that would be lost if the ledger of another tree replaced the workspace's. */
+/**
+ * Copies to `licenses/` the records that would be lost if the license ledger of another tree replaced the workspace's.
+ */
 export function preserveRecords(workspace: Workspace, tree: string): void {
   const incoming = new Set(readLedger({ paths: { ...workspace.paths, tree } }).map(({ terms }) => terms.serial));
   for (const record of readRecords(workspace)) {
@@ -87,19 +97,23 @@ export function preserveRecords(workspace: Workspace, tree: string): void {
   }
 }
 
+/** Returns the path of a license's token in the workspace. */
 export function tokenPath({ paths }: Workspace, serial: string): string {
   return join(paths.licenses, `${serial}.jwt`);
 }
 
+/** Reads a license's token, or returns null if this copy of the workspace lacks it. */
 export function readToken(workspace: Workspace, serial: string): string | null {
   const bytes = readBounded(tokenPath(workspace, serial), LIMITS.licenseBytes);
   return bytes === null ? null : fromUtf8(bytes).trim();
 }
 
+/** Returns the `digest` field of a token's record. */
 export function tokenDigest(token: string): string {
   return sha512Hex(toUtf8(token));
 }
 
+/** Whether a text is a valid serial number, and so is safe as a file name. */
 export function isSerial(text: string): boolean {
   return /^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/.test(text);
 }

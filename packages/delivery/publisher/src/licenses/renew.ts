@@ -8,10 +8,11 @@ import { issueDraft, randomSerial, wholeSeconds } from './issue.ts';
 import { withLedger, type AddRecord } from './ledger.ts';
 import { listLicenses, showLicense, type IssuedLicense } from './list.ts';
 import { requirePaidLicense, revokedError } from './paid-license.ts';
-import { hasRevokedKey, isTrial, successorsOf } from './standing.ts';
-import { contractOf, expiryDay, latestIssue, lineageOf, termOf } from './terms.ts';
+import { hasRevokedKey, isTrial, successorsOf } from './relations.ts';
+import { contractOf, expiryDay, latestIssue, renewalChainOf, termOf } from './terms.ts';
 import { exportToken, recoverToken } from './tokens.ts';
 
+/** The license to renew, and the terms of the license renewal. */
 export interface RenewalRequest {
   readonly of: { readonly serial: string } | { readonly customer: string };
   /** The days to add, or 0 to sign the same terms again. Defaults to the term that was first issued. */
@@ -24,13 +25,14 @@ export interface RenewalRequest {
   readonly out?: string | undefined;
 }
 
+/** The result of a license renewal. */
 export interface Renewal {
   readonly license: IssuedLicense;
   /** False if the license is the result of an earlier, equal request. */
   readonly changed: boolean;
 }
 
-/** A request, with the open ledger and keys. */
+/** A request, with the open license ledger and keys. */
 interface Job {
   readonly workspace: Workspace;
   readonly keyring: Keyring;
@@ -78,8 +80,8 @@ export async function renewLicense(
 }
 
 /**
- * Finds the renewal that has already answered a request, so that a repeated job adds no second term. For a customer,
- * that is one of at least this term, until half of it has passed.
+ * Finds the license renewal that has already answered a request, so that a repeated job adds no second term. If the
+ * request names a customer, any renewed license with at least this term counts, until half of its term has passed.
  */
 function findRepeated(job: Job, license: IssuedLicense, term: number): IssuedLicense | undefined {
   const { workspace, keyring, all, request } = job;
@@ -89,7 +91,7 @@ function findRepeated(job: Job, license: IssuedLicense, term: number): IssuedLic
   }
   if ('serial' in request.of)
     return all.findLast(({ renews, revoked }) => !revoked && renews?.serial === license.terms.serial);
-  const last = lineageOf(license, all).find((one) => termOf(one) >= term);
+  const last = renewalChainOf(license, all).find((one) => termOf(one) >= term);
   return last?.renews !== undefined && workspace.clock.now() < last.renews.from + termOf(last) / 2 ? last : undefined;
 }
 
@@ -126,7 +128,9 @@ async function extend(
   return { license: await issueDraft(workspace, keyring, add, draft), changed: true };
 }
 
-/** Returns the time from which a renewal counts. A customer is not charged for a lapse beyond the grace period. */
+/**
+ * Returns the time from which a license renewal counts. A customer is not charged for a lapse beyond the grace period.
+ */
 function continuation(workspace: Workspace, old: IssuedLicense, term: number): number {
   const { terms } = old;
   const now = workspace.clock.now();
@@ -136,7 +140,7 @@ function continuation(workspace: Workspace, old: IssuedLicense, term: number): n
   return wholeSeconds(now);
 }
 
-/** The renewal of a superseded license would restore the rights that its successor removed. */
+/** Refuses to renew a superseded license, which would restore the rights that its successor removed. */
 function refuseReplaced(license: IssuedLicense, all: readonly IssuedLicense[]): void {
   const successor = successorsOf(license, all).at(-1)?.terms.serial;
   if (successor === undefined) return;

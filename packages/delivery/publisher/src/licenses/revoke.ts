@@ -18,7 +18,10 @@ export async function revokeLicense(
   });
 }
 
-/** A renewal overlaps with the license before it, so one revocation may not end a customer's access. */
+/**
+ * Names the customer's other valid licenses. A renewed license overlaps with its predecessor, so one revocation may not
+ * end the customer's access.
+ */
 function noteRemaining(workspace: Workspace, { terms: { customer, serial } }: IssuedLicense): void {
   const others = listLicenses(workspace)
     .filter(({ terms, revoked }) => !revoked && terms.customer === customer && terms.expires > workspace.clock.now())

@@ -6,7 +6,7 @@ import type { Workspace } from '../workspace.ts';
 import { cleanName } from './customers.ts';
 import { listLicenses, type IssuedLicense } from './list.ts';
 import { lacksRecords, unsharedRecords } from './records.ts';
-import { isTrial, licensesToReissue, reissueAdvice, successorsOf } from './standing.ts';
+import { isTrial, licensesToReissue, reissueAdvice, successorsOf } from './relations.ts';
 import { isReissueOf } from './terms.ts';
 
 /** How long before its expiry a license is reported as due, in days. */
@@ -21,6 +21,7 @@ export interface LicenseExpiry extends Pick<RoleExpiry, 'expires' | 'daysLeft'> 
   readonly trial?: true;
 }
 
+/** Lists the expiry and state of every issued license, oldest first. */
 export function licenseExpiries(workspace: Workspace): readonly LicenseExpiry[] {
   return listLicenses(workspace).map((license, _, all) => licenseExpiry(license, all, workspace.clock.now()));
 }

@@ -9,6 +9,7 @@ import type { Workspace } from '../workspace.ts';
 import { showLicense, type IssuedLicense } from './list.ts';
 import { readToken, tokenDigest } from './records.ts';
 
+/** Signs license terms, and returns the token. */
 export function signToken(terms: LicenseTerms, signer: Signer): Promise<string> {
   return issueLicense(terms, { kid: signer.id, sign: (message) => signer.sign(message) });
 }
@@ -58,6 +59,7 @@ export function refuseOverwrite(path: string | undefined, allowed = ''): void {
   throw new HyperSyncError(codes.outputExists, `${path} already exists, so no license was issued.`);
 }
 
+/** Writes a token to the file `out`. If that fails, the error points to the workspace's copy at `kept`. */
 export function copyToken(token: string, out: string, kept: string): void {
   try {
     writeDurably(out, toUtf8(`${token}\n`), 0o600);

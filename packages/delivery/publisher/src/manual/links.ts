@@ -1,6 +1,9 @@
 import { posix } from 'node:path';
 
-/** Code is matched first, so that what looks like a link inside it stays as it is. */
+/**
+ * Matches Markdown code or a relative link. Code is matched first, so that text inside code is never rewritten as a
+ * link.
+ */
 const CODE_OR_LINK =
   /^ *```.*?^ *```|`[^`\n]*`|(!?)\[((?:`[^`\n]*`|[^[\]`])*)\]\((?![a-z]+:)([^)#\s]+)(#[^)\s]*)?\)/gms;
 

@@ -13,6 +13,7 @@ const SETTINGS_FILES = ['*.mjs', 'theme/*'];
 const MARKER = '.hyper-publish-site';
 const BASE = /^\/(\w[\w.-]*\/)*$/;
 
+/** The options of {@link buildSite}. */
 export interface SiteOptions {
   readonly out: string;
   /** The path below which a web server serves the site, such as `/manual/`. */

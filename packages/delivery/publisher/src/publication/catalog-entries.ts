@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readUserText, LIMITS } from '@hypersync/base';
 import { tierCovers, type Catalog } from '@hypersync/manifest';
 import type { BuildFacts } from '../builds.ts';
-import { entryInLine, NOTHING_OPEN, type OpenParts } from '../releases/lines/line-entry.ts';
+import { entryInReleaseLine, NOTHING_OPEN, type OpenParts } from '../releases/release-lines/line-entry.ts';
 import type { Lineup } from '../releases/lineup.ts';
 import type { NextRelease } from '../releases/next-release.ts';
 import { placementIn, type Placement } from '../releases/placement.ts';
@@ -12,22 +12,23 @@ import type { PublishedArtifact } from '../tree/catalog-state.ts';
 import { loadWorkspaceCatalog, manifestsOf } from '../workspace-catalog.ts';
 import type { Workspace } from '../workspace.ts';
 
+/** Looks up the catalog entry, or placement, that each plugin version gets in a publication. */
 export interface CatalogEntries extends NonNullable<NextRelease['entries']> {
   readonly catalog: Catalog;
   /** Returns the entry that a new version is bound to, or null if it is in no tier. */
   ofBuild(build: BuildFacts): Placement | null;
-  /** Returns the entry that a version has by the workspace as it is now. */
+  /** Returns the entry that the workspace's current files give to a version. */
   inWorkspace(artifact: PublishedArtifact): Placement | null;
   /** Returns the entry of a version on top of `base`, without the edits that `manifests/` has had since. */
-  inLine(artifact: PublishedArtifact, base: Lineup): Placement | null;
+  inReleaseLine(artifact: PublishedArtifact, base: Lineup): Placement | null;
 }
 
 /** Returns a mechanism's entry, given the one that its version is bound to. */
 type Decide = (id: string, bound: Placement | undefined) => Placement | null;
 
 /**
- * A version has the entry that it was built with, so that building a later version changes nothing for it. What the
- * vendor's `manifests/` states takes precedence.
+ * Creates the lookup of catalog entries. A version keeps the entry that it was built with, so that building a later
+ * version does not change it. Whatever the vendor's `manifests/` states takes precedence over that entry.
  * @param given A catalog that decides for all versions.
  */
 export function catalogEntries(
@@ -55,12 +56,12 @@ export function catalogEntries(
     },
     placementOf,
     inWorkspace,
-    inLine: (artifact, base) => {
+    inReleaseLine: (artifact, base) => {
       const line = base.plugins.get(artifact.entry.name)?.placement;
       if (line === undefined || given !== undefined) return inWorkspace(artifact);
       const own = built.get(artifact.entry.tarball.sha512) ?? artifact.placement ?? line;
       if (decide === null && !base.ownTiers) return own;
-      return entryInLine(line, own, openParts?.(line.mechanism.id) ?? NOTHING_OPEN);
+      return entryInReleaseLine(line, own, openParts?.(line.mechanism.id) ?? NOTHING_OPEN);
     },
   };
 }

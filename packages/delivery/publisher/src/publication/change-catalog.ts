@@ -13,7 +13,7 @@ import { checkTreeIntact } from '../clone/intact-tree.ts';
 import { checkNotBehindRegistry } from '../clone/served-tree.ts';
 import { readBounded } from '../durable-files.ts';
 import { roleExpiries, type RoleExpiry } from '../expiry.ts';
-import { adoptKeys, keyListDigest, openKeyring, writeKeys, type KeyRole, type Keyring } from '../keyring.ts';
+import { adoptKeys, keyListDigest, openKeyring, stageKeys, type Keyring, type KeyRole } from '../keyring.ts';
 import { npmMetadataFiles, packagePath } from '../tree/npm-metadata.ts';
 import { ownCheckout } from '../own-checkout.ts';
 import { checkKeysMatchTree, checkLostVersions } from '../recovery/continuity.ts';
@@ -47,8 +47,8 @@ export interface CatalogChange {
   readonly rootVersion?: number;
   /** The keys after the change. Defaults to the current keys. */
   readonly keyring?: Keyring;
-  /** See `ReleaseRequest.renewal`. */
-  readonly renewal?: boolean;
+  /** See `ReleaseRequest.isMetadataRenewal`. */
+  readonly isMetadataRenewal?: boolean;
   /** Marks a change that cannot invalidate the additional bundles of earlier versions, unless their policy changes. */
   readonly isRoutine?: boolean;
   /** Leaves the evidence policy and the additional bundles alone, so that no offline key or service is needed. */
@@ -143,8 +143,8 @@ export async function changeCatalog(
     const outlook = { ...outlookOf(draft, complete, catalog), warnings: asked.warnings ?? [] };
     const plan = planPublication(draft, outlook, changed.catalog ?? catalog);
     options.onPlan?.(plan);
-    // A renewal does not start the history of an older tree, because it signs no index.
-    const isRenewal = changed.renewal === true && state === draft.state;
+    // A metadata renewal does not start the history of an older tree, because it signs no index.
+    const isRenewal = changed.isMetadataRenewal === true && state === draft.state;
     const wanted = withRootRenewal(workspace, isRenewal ? { ...complete, state: stored } : complete, context);
     const files = dryRun ? 0 : await writeChange(workspace, wanted, context, { ...options, bucket });
     const result = { plan, written: files > 0, files };
@@ -154,15 +154,18 @@ export async function changeCatalog(
   }
 }
 
-/** @throws HS-1745 if the keys and the tree are from different times, or HS-1703 if a lost version would change. */
+/** Throws HS-1745 if the keys and the tree are from different times, or HS-1703 if a lost version would change. */
 function checkContinuity(workspace: Workspace, change: CatalogChange, context: ChangeContext): void {
   if (change.signed !== undefined) return;
   if (!context.dryRun)
     checkKeysMatchTree(workspace, context.keyring.records, { ...context, state: context.draft.state });
-  if (change.renewal !== true) checkLostVersions(workspace, change.state);
+  if (change.isMetadataRenewal !== true) checkLostVersions(workspace, change.state);
 }
 
-/** Returns the workspace's catalog, or ours if it is invalid. An unfinished edit must not block a recall. */
+/**
+ * Returns the workspace's catalog, or the standard catalog if the workspace's is invalid. An unfinished edit must not
+ * block a recall.
+ */
 function usableCatalog(workspace: Workspace): Catalog {
   try {
     return catalogOf(workspace);
@@ -200,14 +203,25 @@ async function writeChange(
   const ring = wanted.keyring ?? keyring;
   const resign = wanted.resign ?? new Map<KeyRole, readonly Signer[]>();
   const state = { ...wanted.state, keys: keyListDigest(ring.records) };
-  const renewal = wanted.renewal ?? false;
-  const request = { workspace, keyring: ring, heads, state, artifacts: wanted.artifacts, now, resign, renewal };
+  const isMetadataRenewal = wanted.isMetadataRenewal ?? false;
+  const request = {
+    workspace,
+    keyring: ring,
+    heads,
+    state,
+    artifacts: wanted.artifacts,
+    now,
+    resign,
+    isMetadataRenewal,
+  };
   const { rootVersion } = wanted;
   const last = rootVersion === undefined ? [] : [await signedRoot(rootVersion, ring, resign.get('root') ?? [], now)];
   // A rotation before the first publication changes only the keys and the root.
   const isKeysOnly = heads.timestamp === null && wanted.keyring !== undefined && wanted.artifacts.length === 0;
   const made = { state, files: isKeysOnly || wanted.signed !== undefined ? [] : await signMetadata(request) };
-  const all = wanted.signed ?? filesToWrite(workspace, ring, { ...wanted, renewal: renewal || isKeysOnly }, made, last);
+  const all =
+    wanted.signed ??
+    filesToWrite(workspace, ring, { ...wanted, isMetadataRenewal: isMetadataRenewal || isKeysOnly }, made, last);
   const files = all.filter((file) => bucket?.has(file.path) === false || !hasContent(tree, file));
   const deferral = deferralOf(workspace);
   deferral?.stage(files, ring.records);
@@ -217,7 +231,7 @@ async function writeChange(
     await verifyAsClient(tree, workspace, files, { records: ring.records, now });
   }
   workspace.onProgress({ step: 'write', detail: `${files.length} files` });
-  if (wanted.keyring !== undefined) writeKeys(workspace, ring.records, true);
+  if (wanted.keyring !== undefined) stageKeys(workspace, ring.records);
   if (bucket === null) commitFiles(tree, files, options.onStep);
   else await bucket.commit(files);
   adoptKeys(workspace, made.state.keys);
@@ -253,7 +267,7 @@ async function signedRoot(
 function filesToWrite(
   workspace: Workspace,
   keyring: Keyring,
-  { artifacts, renewal = false }: CatalogChange,
+  { artifacts, isMetadataRenewal = false }: CatalogChange,
   made: { readonly state: CatalogState; readonly files: readonly TreeFile[] },
   last: readonly TreeFile[],
 ): readonly TreeFile[] {
@@ -265,7 +279,7 @@ function filesToWrite(
     if (bytes === null) throw new HyperSyncError(codes.treeInconsistent, `${join(tree, path)} is missing.`);
     return bytes;
   };
-  const npmFiles = renewal ? [] : npmMetadataFiles(made.state, workspace, keyring.records, tarballOf);
+  const npmFiles = isMetadataRenewal ? [] : npmMetadataFiles(made.state, workspace, keyring.records, tarballOf);
   const state = { path: STATE_PATH, bytes: stateBytes(made.state) };
   const metadata = made.files.filter((file) => file.path !== 'tuf/metadata/timestamp.json');
   const timestamp = made.files.filter((file) => file.path === 'tuf/metadata/timestamp.json');

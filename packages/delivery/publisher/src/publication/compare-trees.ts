@@ -4,13 +4,16 @@ import { STABLE, TIERS, type Catalog, type TierManifest } from '@hypersync/manif
 import { mistypedChannels } from '../releases/channel-names.ts';
 import { readManifests, type Draft } from '../releases/draft.ts';
 import { findChannel, channelStatus, requireRelease, stableRelease } from '../releases/history.ts';
-import { channelWarnings } from '../releases/lines/channel-warnings.ts';
-import { artifactsIn, yankLevel, type CatalogState } from '../tree/catalog-state.ts';
+import { channelWarnings } from '../releases/release-lines/channel-warnings.ts';
+import { artifactsIn, isYanked, type CatalogState } from '../tree/catalog-state.ts';
 import { tierContents } from '../tree/tier-contents.ts';
 import { manifestDifferences, otherChanges } from './differences.ts';
 import type { ChannelOutlook, PublicationPlan, TierOutlook } from './publication-plan.ts';
 
-/** @param catalog It says what the tiers lack. A function is called only if a tier is not published. */
+/**
+ * Describes what a change does to the releases, tiers and channels.
+ * @param catalog Tells which packages each tier lacks. A function is called only if some tier is not published.
+ */
 export function planPublication(before: Draft, after: Draft, catalog: Catalog | (() => Catalog)): PublicationPlan {
   const [from, to] = [stableRelease(before.state), stableRelease(after.state)];
   const published = compareReleases(before, from?.number ?? null, after, to?.number ?? null);
@@ -64,7 +67,10 @@ function channelOutlook(before: Draft, after: Draft, channel: string): readonly 
   return [{ channel, from, to, moves }];
 }
 
-/** A new channel is compared with the base of its release if that is new too, and otherwise with `stable`. */
+/**
+ * Returns the release with which to compare a new channel: the base of the channel's release if that release is new
+ * too, and otherwise the release of `stable`.
+ */
 function startOf(before: CatalogState, after: CatalogState, release = 0): number | undefined {
   const base = release > before.release ? requireRelease(after, release).parents?.[0] : undefined;
   return base ?? findChannel(before, STABLE)?.release;
@@ -98,7 +104,7 @@ function tierOutlook(state: CatalogState, earlier: TierManifest | undefined, man
     package: name,
     from: old.find((entry) => entry.name === name)?.version ?? null,
     to: version,
-    withdrawn: yankLevel(state, name, version) > 0,
+    withdrawn: isYanked(state, name, version),
   }));
   const details = earlier === undefined ? [] : manifestDifferences(earlier, manifest);
   const isChanged = details.length > 0 || packages.some(({ from, to }) => from !== to);

@@ -10,7 +10,7 @@ import {
 } from '@hypersync/manifest';
 import { accessOf } from '../releases/access.ts';
 import { releasesOf, requireRelease } from '../releases/history.ts';
-import { versionIn } from '../releases/lines/ancestry.ts';
+import { isReleased, versionIn } from '../releases/release-lines/ancestry.ts';
 import type { ReleaseRecord } from '../releases/records.ts';
 import { artifactsIn, type CatalogState } from '../tree/catalog-state.ts';
 import { shortName } from './package-names.ts';
@@ -125,16 +125,17 @@ function versionChanges(before: CatalogState, after: CatalogState): readonly str
     const old = before.packages[entry.name]?.[entry.version];
     if (old === undefined && stage === 'candidate' && channels === undefined)
       lines.push(`${id} is served as a candidate, and is in no release.`);
-    else if (old === undefined && facts.kind !== 'library' && before.release > 0 && !isReleased(after, entry))
+    else if (
+      old === undefined &&
+      facts.kind !== 'library' &&
+      before.release > 0 &&
+      !isReleased(after, entry.name, entry.version)
+    )
       lines.push(`${id} is in no release, because the channel has a higher version or no published tier includes it.`);
     else if (facts.kind === 'library' && old?.stage !== stage) lines.push(`${id} is served to every tier.`);
     if (old !== undefined && old.entry.bundle.sha512 !== entry.bundle.sha512) resigned++;
   }
   return resigned === 0 ? lines : [...lines, `${resigned} versions are signed again.`];
-}
-
-function isReleased({ releases = [] }: CatalogState, { name, version }: { name: string; version: string }): boolean {
-  return releases.some(({ packages }) => packages[name]?.[0] === version);
 }
 
 function yankChanges(before: readonly Revocation[], after: readonly Revocation[]): readonly string[] {

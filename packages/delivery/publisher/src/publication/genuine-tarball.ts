@@ -12,9 +12,9 @@ import { signerPolicy } from './release.ts';
 import type { Workspace } from '../workspace.ts';
 
 /**
- * Returns the tarball of a published version, if something other than a revoked key shows that this vendor published
- * it. The holder of a stolen key may have written to the tree, so the tree alone proves nothing. The proof is either a
- * build in the workspace, or the version's other signature, checked against the workspace's own key list.
+ * Returns the tarball of a published version, if evidence other than a revoked key's signature shows that this vendor
+ * published it. The holder of a stolen key may have written to the tree, so the tree alone proves nothing. The proof is
+ * either a build in the workspace, or the version's other signature, checked against the workspace's own key list.
  * @throws HS-1711 if there is no such proof.
  */
 export function genuineTarball(

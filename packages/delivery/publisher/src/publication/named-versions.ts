@@ -2,10 +2,10 @@
 import { STABLE } from '@hypersync/manifest';
 import type { BuildFacts } from '../builds.ts';
 import { refusal } from '../releases/history.ts';
-import { firstReleaseOf, sharedNumbers, versionIn } from '../releases/lines/ancestry.ts';
-import { targetsOf, versionFor, type Destination, type Offer } from '../releases/lines/targets.ts';
-import { compareVersions, yankLevel, type CatalogState } from '../tree/catalog-state.ts';
-import { chosen, findPublished, hasVersion, shortId, shortName, type PackageVersion } from './package-names.ts';
+import { firstReleaseOf, commonVersionParts, versionIn } from '../releases/release-lines/ancestry.ts';
+import { targetsOf, versionFor, type Destination, type Offer } from '../releases/release-lines/targets.ts';
+import { compareVersions, isYanked, type CatalogState } from '../tree/catalog-state.ts';
+import { selectBuilds, findPublished, hasVersion, shortId, shortName, type PackageVersion } from './package-names.ts';
 
 /**
  * Returns the versions that the names stand for. A published version needs no build.
@@ -20,11 +20,11 @@ export function namedVersions(
   return only.flatMap((id): readonly PackageVersion[] => {
     const published = findPublished(state, id);
     if (published !== undefined) return [published.entry];
-    const matching = chosen(builds, [id]);
+    const matching = selectBuilds(builds, [id]);
     if (hasVersion(id)) return matching;
     const fresh = matching.filter(({ name, version }) => state.packages[name]?.[version] === undefined);
     return fresh.length > 0
-      ? withoutOtherLines(state, fresh, destination)
+      ? withoutOtherReleaseLines(state, fresh, destination)
       : publishedVersions(state, matching, destination);
   });
 }
@@ -38,8 +38,8 @@ export function offersOf(versions: readonly PackageVersion[], { from }: Destinat
   }));
 }
 
-/** Leaves the builds for a newer line unpublished, so that a later publication can take them. */
-function withoutOtherLines(
+/** Leaves the builds for a newer release line unpublished, so that a later publication can take them. */
+function withoutOtherReleaseLines(
   state: CatalogState,
   builds: readonly BuildFacts[],
   destination: Destination,
@@ -53,8 +53,8 @@ function withoutOtherLines(
 }
 
 /**
- * Resolves a package that has no new build. With a channel or a base, it stands for the version that was released
- * last or is still a candidate. Otherwise, it stands for the version that `stable` has.
+ * Resolves a package name that has no new build. If the command names a channel or a base, the name stands for the
+ * version that was released last or is still a candidate. Otherwise, the name stands for the version in `stable`.
  */
 function publishedVersions(
   state: CatalogState,
@@ -68,7 +68,7 @@ function publishedVersions(
   const last = builds
     .filter(
       ({ name, version }) =>
-        yankLevel(state, name, version) === 0 && own(name).every((one) => compareVersions(version, one) > 0),
+        !isYanked(state, name, version) && own(name).every((one) => compareVersions(version, one) > 0),
     )
     .sort((a, b) => age(a) - age(b) || compareVersions(a.version, b.version))
     .at(-1);
@@ -77,10 +77,11 @@ function publishedVersions(
     return kept;
   const isAsked = (destination.channel ?? destination.from) !== undefined;
   if (!isAsked && kept.length > 0) return kept;
-  const leavesLine = age(last) <= state.release && own(last.name).some((one) => sharedNumbers(one, last.version) === 0);
-  if (!leavesLine || destination.channel === STABLE) return [last];
+  const leavesReleaseLine =
+    age(last) <= state.release && own(last.name).some((one) => commonVersionParts(one, last.version) === 0);
+  if (!leavesReleaseLine || destination.channel === STABLE) return [last];
   throw refusal(
-    `${shortName(last.name)} has no new build, and its version ${last.version} belongs to another line.`,
+    `${shortName(last.name)} has no new build, and its version ${last.version} belongs to another release line.`,
     `Build the fix with a new --version first, or name a published version, such as ${shortId(last)}.`,
   );
 }

@@ -3,6 +3,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { BuildFacts } from '../builds.ts';
 import { artifactOf, artifactsIn, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
 
+/** An npm package name and a version. */
 export interface PackageVersion {
   readonly name: string;
   readonly version: string;
@@ -13,21 +14,23 @@ export function shortName(name: string): string {
   return name.replace(/^@hypersync\/(mechanism-)?/, '');
 }
 
+/** Formats a version as commands accept it, such as `raft@1.1.0`. */
 export function shortId({ name, version }: PackageVersion): string {
   return `${shortName(name)}@${version}`;
 }
 
+/** Whether an argument has the form `name@version`. The `@` of a scope does not count. */
 export function hasVersion(id: string): boolean {
   return id.lastIndexOf('@') > 0;
 }
 
-/** Like {@link named}, but returns undefined if there is no such version. */
+/** Like {@link requirePublishedVersion}, but returns undefined if there is no such version. */
 export function findPublished(state: CatalogState, id: string): PublishedArtifact | undefined {
   return artifactsIn(state).find(({ entry }) => id === shortId(entry) || id === `${entry.name}@${entry.version}`);
 }
 
 /** Looks up a published `name@version`. @throws HS-1711. */
-export function named(state: CatalogState, id: string): PublishedArtifact {
+export function requirePublishedVersion(state: CatalogState, id: string): PublishedArtifact {
   const cut = id.lastIndexOf('@');
   if (cut <= 0)
     throw new HyperSyncError(
@@ -46,7 +49,7 @@ function packageName(name: string, known: readonly string[]): string {
 }
 
 /** Selects the builds that `only` names, or all. @throws HS-1711. */
-export function chosen(builds: readonly BuildFacts[], only: readonly string[]): readonly BuildFacts[] {
+export function selectBuilds(builds: readonly BuildFacts[], only: readonly string[]): readonly BuildFacts[] {
   if (only.length === 0) return builds;
   const found = new Set<BuildFacts>();
   for (const id of only) {

@@ -9,7 +9,7 @@ export interface TierChange {
   readonly package: string;
   readonly from: string | null;
   readonly to: string;
-  /** Whether `to` is yanked, which happens only if its line has no other version. */
+  /** Whether `to` is yanked, which happens only if its release line has no other version. */
   readonly withdrawn: boolean;
 }
 
@@ -64,6 +64,7 @@ export function formatPlan(plan: PublicationPlan): string {
   return [...(lines.length > 0 ? lines : ['No release or channel changes.']), ...unpublished].join('\n');
 }
 
+/** Returns one line of text for each channel, with its release and any rollout. */
 export function describeChannels(channels: Readonly<Record<string, ChannelStatus>>): readonly string[] {
   return Object.entries(channels).map(([name, channel]) => `Channel ${name}: ${describeChannel(channel)}`);
 }

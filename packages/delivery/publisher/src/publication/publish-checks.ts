@@ -124,7 +124,10 @@ async function checkNewSettings(open: OpenWorker, draft: Draft, { from, to }: Up
   }
 }
 
-/** Returns a warning, or null. */
+/**
+ * Runs two versions of a plugin together. Returns a warning if the old version is at fault or is blocked, and null if
+ * the upgrade works.
+ */
 async function checkOne(open: OpenWorker, draft: Draft, { from, to }: Upgrade): Promise<string | null> {
   const [old, next] = [moduleOf(draft, from), moduleOf(draft, to)];
   const { defaults, overrides, profile, mechanism } = from.placement;
@@ -160,7 +163,7 @@ function moduleOf(draft: Draft, { artifact: { entry } }: PlacedPlugin): PluginMo
   return { name: shortId(entry), version: entry.version, bytes: pluginModuleIn(tarball) };
 }
 
-/** The sandbox's own hints address an operator. */
+/** Copies an error of the sandbox with a hint for the vendor. The sandbox's own hints address an operator. */
 function reworded({ code, details }: HyperSyncError, message: string, hint: string): HyperSyncError {
   return new HyperSyncError(code, message, { details, hint });
 }

@@ -2,15 +2,15 @@
 import { STABLE } from '@hypersync/manifest';
 import { withWarning, type Draft } from '../releases/draft.ts';
 import { findChannel } from '../releases/history.ts';
-import { firstReleaseOf } from '../releases/lines/ancestry.ts';
-import { withHotfix, type Hotfix } from '../releases/lines/hotfix.ts';
+import { isReleased } from '../releases/release-lines/ancestry.ts';
+import { withHotfix, type Hotfix } from '../releases/release-lines/hotfix.ts';
 import { isSameLineup, type Lineup } from '../releases/lineup.ts';
 import type { Placement } from '../releases/placement.ts';
 import {
   artifactOf,
   isPreRelease,
   withArtifact,
-  yankLevel,
+  isYanked,
   type CatalogState,
   type PublishedArtifact,
   type Stage,
@@ -19,6 +19,7 @@ import type { CatalogEntries } from './catalog-entries.ts';
 import { offersOf } from './named-versions.ts';
 import { shortId, shortName, type PackageVersion } from './package-names.ts';
 
+/** A request to release named versions on top of a base release. */
 export interface NamedRelease extends Omit<Hotfix, 'offers' | 'withLimits' | 'catalog' | 'entryOf'> {
   readonly versions: readonly PackageVersion[];
   readonly entries: CatalogEntries;
@@ -29,6 +30,10 @@ export interface NamedRelease extends Omit<Hotfix, 'offers' | 'withLimits' | 'ca
   note(detail: string): void;
 }
 
+/**
+ * Adds a release with the named versions to a draft. A version that stays a candidate or is yanked gets a warning
+ * instead.
+ */
 export function withNamedRelease(start: Draft, request: NamedRelease): Draft {
   let draft = start;
   const released: PackageVersion[] = [];
@@ -41,7 +46,7 @@ export function withNamedRelease(start: Draft, request: NamedRelease): Draft {
       continue;
     }
     released.push(id);
-    if (yankLevel(draft.state, id.name, id.version) > 0 && (request.channel ?? request.from) === undefined)
+    if (isYanked(draft.state, id.name, id.version) && (request.channel ?? request.from) === undefined)
       draft = withWarning(draft, `${shortId(id)} is yanked, so it enters no new release.`);
     else if (artifact.facts.kind !== 'library') offered.push(id);
   }
@@ -55,7 +60,10 @@ export function withNamedRelease(start: Draft, request: NamedRelease): Draft {
   return { ...draft, state: released.reduce((state, id) => withUnreleased(state, id, request), draft.state) };
 }
 
-/** A pre-release or a staged version is released only if the vendor says where to. */
+/**
+ * Whether a version is kept out of the release. A pre-release or a staged version is released only if the command names
+ * a channel, a base or a stage.
+ */
 function staysCandidate({ entry, stage, channels }: PublishedArtifact, request: NamedRelease): boolean {
   if (stage === 'stable' || (request.channel ?? request.from ?? request.stage) !== undefined) return false;
   const isStaged = channels === undefined && request.before.packages[entry.name]?.[entry.version] !== undefined;
@@ -65,7 +73,7 @@ function staysCandidate({ entry, stage, channels }: PublishedArtifact, request: 
 function entryOf(artifact: PublishedArtifact, base: Lineup, request: NamedRelease): Placement | null {
   const edited = request.entries.inWorkspace(artifact);
   if (request.withSettings === true) return edited;
-  const kept = request.entries.inLine(artifact, base);
+  const kept = request.entries.inReleaseLine(artifact, base);
   const { name } = artifact.entry;
   const alone = (placement: Placement | null): Lineup => ({
     ...base,
@@ -82,7 +90,7 @@ function entryOf(artifact: PublishedArtifact, base: Lineup, request: NamedReleas
 function withUnreleased(state: CatalogState, { name, version }: PackageVersion, request: NamedRelease): CatalogState {
   const { channel = STABLE } = request;
   const artifact = artifactOf(state, name, version);
-  if (artifact.stage === 'stable' || firstReleaseOf(state, name, version) !== Infinity) return state;
+  if (artifact.stage === 'stable' || isReleased(state, name, version)) return state;
   // No release contains a library, so promoting one would never make it stable.
   const isLibrary = artifact.facts.kind === 'library' && (channel === STABLE || !isPreRelease(version));
   const isForAll = request.from === undefined && findChannel(state, channel)?.rollout === null;

@@ -6,7 +6,7 @@ import { listBuilds, withTarball, type BuildFacts } from '../builds.ts';
 import { checkChannel } from '../releases/channel-names.ts';
 import { tiersOf, type Draft } from '../releases/draft.ts';
 import { findChannel, refusal, requireRelease, stableRelease } from '../releases/history.ts';
-import { withStep } from '../releases/lines/steps.ts';
+import { withStep } from '../releases/release-lines/steps.ts';
 import { withNextRelease } from '../releases/next-release.ts';
 import { readSigstore } from '../sigstore/settings.ts';
 import {
@@ -26,15 +26,16 @@ import type { Workspace } from '../workspace.ts';
 import { catalogEntries } from './catalog-entries.ts';
 import { changeCatalog, type ChangeOptions, type ChangeResult } from './change-catalog.ts';
 import { namedVersions } from './named-versions.ts';
-import { chosen, named } from './package-names.ts';
+import { selectBuilds, requirePublishedVersion } from './package-names.ts';
 import { checkBuilds, withCheckedUpgrades } from './publish-checks.ts';
 import { withNamedRelease } from './publish-named.ts';
 import { checkFileNames, signVersion, unsignedVersion } from './sign-build.ts';
 
+/** The options of {@link publish}. */
 export interface PublishOptions extends ChangeOptions {
   /**
-   * The packages to publish, each as `name`, `name@version` or a mechanism ID. The release differs from its base only
-   * by them. Without any, it takes everything that is new in the workspace.
+   * The packages to publish, each as `name`, `name@version` or a mechanism ID. The new release differs from its base
+   * only by these packages. Without this option, the release takes everything that is new in the workspace.
    */
   readonly only?: readonly string[];
   /** The name or number of the base for `only`. The default is the channel's release, and also that of its rollout. */
@@ -84,7 +85,7 @@ export async function publish(
     const versions = hasBase ? namedVersions(before, stored, only, options) : null;
     const builds =
       versions === null
-        ? chosen(stored, only)
+        ? selectBuilds(stored, only)
         : stored.filter((build) => versions.some((one) => one.name === build.name && one.version === build.version));
     const entries = catalogEntries(workspace, builds, options.catalog);
     const { catalog } = entries;
@@ -189,7 +190,7 @@ export async function renew(
 ): Promise<ChangeResult> {
   return changeCatalog(workspace, passphrase, options, async (before, { heads }) => {
     requirePublished(heads);
-    return { state: before, artifacts: [], renewal: true };
+    return { state: before, artifacts: [], isMetadataRenewal: true };
   });
 }
 
@@ -203,7 +204,7 @@ export function requirePublished({ timestamp }: TufHeads): void {
 
 /**
  * Releases the given versions to `stable`, each with its own catalog entry. If none is given, it takes all candidates
- * that are no pre-releases and have never been in a channel.
+ * that are not pre-releases and have never been in a channel.
  * @throws HS-1711 if a version does not exist or there is no candidate.
  */
 export async function promote(
@@ -214,7 +215,9 @@ export async function promote(
 ): Promise<ChangeResult> {
   return changeCatalog(workspace, passphrase, options, async (before, { draft }) => {
     const wanted =
-      what.packages.length === 0 ? artifactsIn(before).filter(isStaged) : what.packages.map((id) => named(before, id));
+      what.packages.length === 0
+        ? artifactsIn(before).filter(isStaged)
+        : what.packages.map((id) => requirePublishedVersion(before, id));
     if (wanted.length === 0) {
       throw new HyperSyncError(codes.packageNotFound, 'There is no candidate to promote.', {
         hint: 'Name a pre-release as name@version. Promote the release of a channel with hyper-publish channel set.',

@@ -11,9 +11,9 @@ import {
 } from '@hypersync/base';
 import {
   EVIDENCE_TARGET,
-  LINEAGE_FIELD,
+  RELEASE_LINES_FIELD,
   SIGSTORE_ROOT_TARGET,
-  SINGLE_LINE,
+  SINGLE_RELEASE_LINE,
   type FileDigest,
   type SignerPolicy,
   type TierId,
@@ -26,7 +26,7 @@ import type { Signer } from '../signer.ts';
 import { manifestBytes, tiersOf } from '../releases/draft.ts';
 import { stableRelease } from '../releases/history.ts';
 import { indexFiles } from '../releases/index-files.ts';
-import { lineageOf } from '../releases/lines/ancestry.ts';
+import { releaseLinesOf } from '../releases/release-lines/ancestry.ts';
 import {
   delegationsTo,
   indexDigestsIn,
@@ -44,6 +44,10 @@ import {
 import type { TreeFile } from '../tree/tree-transaction.ts';
 import type { VendorFacts, Workspace } from '../workspace.ts';
 
+/** The length of a raw Ed25519 public key, with which its SubjectPublicKeyInfo ends. */
+const ED25519_KEY_BYTES = 32;
+
+/** The state from which {@link signMetadata} derives the metadata, and the keys that sign it. */
 export interface ReleaseRequest {
   readonly workspace: Workspace;
   readonly keyring: Keyring;
@@ -55,7 +59,7 @@ export interface ReleaseRequest {
   /** Roles to re-sign even if unchanged, with any outgoing keys that must sign in addition to the active ones. */
   readonly resign: ReadonlyMap<KeyRole, readonly Signer[]>;
   /** If true, only renews expiry dates. Published content is kept even if the catalog or this program has changed. */
-  readonly renewal: boolean;
+  readonly isMetadataRenewal: boolean;
 }
 
 /**
@@ -64,8 +68,8 @@ export interface ReleaseRequest {
  * @returns The new files, with the timestamp last. It is empty if nothing changed.
  */
 export async function signMetadata(request: ReleaseRequest): Promise<readonly TreeFile[]> {
-  const { workspace, heads, state, artifacts, renewal } = request;
-  const manifests = (renewal ? null : stableRelease(state))?.manifests ?? listedManifests(heads);
+  const { workspace, heads, state, artifacts, isMetadataRenewal } = request;
+  const manifests = (isMetadataRenewal ? null : stableRelease(state))?.manifests ?? listedManifests(heads);
   const tiers = tiersOf({ manifests });
   const files: TreeFile[] = [];
   const meta: Record<string, MetaFile> = { ...heads.snapshot?.meta };
@@ -73,7 +77,7 @@ export async function signMetadata(request: ReleaseRequest): Promise<readonly Tr
     const bytes = manifestBytes({ tree: workspace.paths.tree, artifacts }, tier, manifests[tier]?.sha512 ?? '');
     await addTier(request, tier, bytes, files, meta);
   }
-  const indexes = renewal ? indexDigestsIn(heads.snapshot) : await addIndexes(request, tiers, files);
+  const indexes = isMetadataRenewal ? indexDigestsIn(heads.snapshot) : await addIndexes(request, tiers, files);
   await addTargets(request, state, tiers, files, meta);
   await addOnline(request, files, meta, indexes);
   return files;
@@ -109,15 +113,15 @@ async function addTier(
   const role = `tier-${slug}` as KeyRole;
   const old = heads.tiers.get(slug);
   const listed = old?.targets[`${slug}/manifest.json`]?.hashes['sha512'];
-  const published = old?.unrecognizedFields[LINEAGE_FIELD] ?? SINGLE_LINE;
-  const lineage = request.renewal ? published : lineageOf(request.state);
+  const published = old?.unrecognizedFields[RELEASE_LINES_FIELD] ?? SINGLE_RELEASE_LINE;
+  const releaseLines = request.isMetadataRenewal ? published : releaseLinesOf(request.state);
   const same =
-    old !== undefined && listed === sha512Hex(bytes) && isDeepStrictEqual(lineage, published) && !resign.has(role);
+    old !== undefined && listed === sha512Hex(bytes) && isDeepStrictEqual(releaseLines, published) && !resign.has(role);
   if (same && !isRenewed(role, old, request)) return;
   const version = (old?.version ?? 0) + 1;
   const document = targetsDocument(version, new Map([[`${slug}/manifest.json`, bytes]]), 'tier', now);
-  if (!isDeepStrictEqual(lineage, SINGLE_LINE))
-    Object.assign(document.unrecognizedFields, { [LINEAGE_FIELD]: lineage });
+  if (!isDeepStrictEqual(releaseLines, SINGLE_RELEASE_LINE))
+    Object.assign(document.unrecognizedFields, { [RELEASE_LINES_FIELD]: releaseLines });
   const signed = await signDocument(document, [...keyring.signersOf(role), ...(resign.get(role) ?? [])]);
   files.push({ path: `tuf/metadata/${version}.${role}.json`, bytes: signed });
   meta[`${role}.json`] = metaOf(version, signed);
@@ -130,7 +134,7 @@ async function addTargets(
   files: TreeFile[],
   meta: Record<string, MetaFile>,
 ): Promise<void> {
-  const { heads, keyring, now, resign, renewal } = request;
+  const { heads, keyring, now, resign, isMetadataRenewal } = request;
   const top = new Map(
     [...topTargets(request, state)].map(([name, bytes]) => [name, asPublished(request, name, bytes)]),
   );
@@ -139,7 +143,7 @@ async function addTargets(
   const same =
     old !== null &&
     !resign.has('targets') &&
-    (renewal ||
+    (isMetadataRenewal ||
       ([...top].every(([path, bytes]) => old.targets[path]?.hashes['sha512'] === sha512Hex(bytes)) &&
         Object.keys(old.targets).every((path) => top.has(path)) &&
         JSON.stringify(old.delegations?.toJSON()) === JSON.stringify(delegations.toJSON())));
@@ -185,13 +189,13 @@ async function addOnline(
     snapshotMeta = metaOf(version, bytes);
   }
   const old = heads.timestamp;
-  const isFast = old !== null && !resign.has('timestamp') && isFutureDated(old, now);
-  if (isFast) {
+  const isFromFastClock = old !== null && !resign.has('timestamp') && isFutureDated(old, now);
+  if (isFromFastClock) {
     const detail =
       'the last timestamp is dated in the future; to recover hosts that accepted it, run hyper-publish keys rotate --role timestamp';
     workspace.onProgress({ step: 'note', detail });
   }
-  const renew = old === null || isFast || needsRenewal(old, 'timestamp', now) || resign.has('timestamp');
+  const renew = old === null || isFromFastClock || needsRenewal(old, 'timestamp', now) || resign.has('timestamp');
   if ((files.length === 0 && !renew) || snapshotMeta === undefined) return;
   const signers = [...keyring.signersOf('timestamp'), ...(resign.get('timestamp') ?? [])];
   const bytes = await signDocument(timestampDocument((old?.version ?? 0) + 1, snapshotMeta, now), signers);
@@ -266,6 +270,7 @@ export function signerPolicy(
   };
 }
 
+/** Builds `license-keys.json` from the license keys that are not revoked. */
 export function licenseKeys(
   vendor: VendorFacts,
   records: readonly KeyRecord[],
@@ -277,7 +282,7 @@ export function licenseKeys(
       kid: id,
       kty: 'OKP',
       crv: 'Ed25519',
-      x: Buffer.from(spki, 'base64').subarray(-32).toString('base64url'),
+      x: Buffer.from(spki, 'base64').subarray(-ED25519_KEY_BYTES).toString('base64url'),
     }));
   return { schemaVersion: 1, kind: 'license-keys', vendor: vendor.vendor, keys, revokedSerials };
 }

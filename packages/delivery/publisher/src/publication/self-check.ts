@@ -1,5 +1,6 @@
 import { join } from 'node:path';
-import { codes, fixedClock, fromUtf8, HyperSyncError } from '@hypersync/base';
+import { codes, fixedClock, fromUtf8, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { fallbackIf } from '@hypersync/base/system-error';
 import { yankOf, type TierManifest } from '@hypersync/manifest';
 import {
   memoryMetadataStore,
@@ -17,13 +18,16 @@ import { packagePath } from '../tree/npm-metadata.ts';
 import type { TreeFile } from '../tree/tree-transaction.ts';
 import type { VendorFacts } from '../workspace.ts';
 
+const MAX_METADATA_BYTES = 1024 * 1024;
+const MAX_PACKAGE_BYTES = 64 * 1024 * 1024;
+
 /**
  * Builds a trust anchor from one of the tree's roots.
  * @throws HS-1710 if that root is missing.
  */
 export function anchorFrom(tree: string, vendor: VendorFacts, rootVersion: number, floor: number): TrustAnchor {
   const path = join(tree, 'tuf', 'metadata', `${rootVersion}.root.json`);
-  const bytes = readBounded(path, 1024 * 1024);
+  const bytes = readBounded(path, MAX_METADATA_BYTES);
   if (bytes === null) throw new HyperSyncError(codes.treeInconsistent, `${path} is missing.`);
   return { vendor: vendor.vendor, root: fromUtf8(bytes), registry: vendor.registry, floor };
 }
@@ -45,9 +49,10 @@ export async function verifyAsClient(
   const mlDsaKey = records.find(({ role }) => role === 'root-ml-dsa')?.spki;
   const anchor = { ...anchorFrom(tree, vendor, 1, 0), ...(mlDsaKey === undefined ? {} : { mlDsaKey }) };
   const options = { anchor, store, clock: fixedClock(now) };
-  if ((await present.fetch('metadata/timestamp.json', 1024 * 1024)) !== null) {
-    // Expired current metadata must not block the next publication.
-    await openTrustedCatalog({ ...options, source: present }).catch(() => {});
+  if ((await present.fetch('metadata/timestamp.json', MAX_METADATA_BYTES)) !== null) {
+    // The current metadata only sets the marks against rollback. If it has expired or is damaged, that must not block
+    // the publication that repairs it.
+    await openTrustedCatalog({ ...options, source: present }).catch(fallbackIf(isHyperSyncError, null));
   }
   try {
     const catalog = await openTrustedCatalog({ ...options, source: sourceOf(tree, overlay) });
@@ -69,7 +74,7 @@ async function verifyPackages(catalog: TrustedCatalog, tree: string, files: read
   const readBundle = bundlesIn(tree, files);
   const read = (path: string): Uint8Array =>
     files.findLast((file) => file.path === path)?.bytes ??
-    readBounded(join(tree, path), 64 * 1024 * 1024) ??
+    readBounded(join(tree, path), MAX_PACKAGE_BYTES) ??
     new Uint8Array();
   const metDemands = new Map<string, readonly string[]>();
   for await (const { tier, evidence, runtime, plugins } of currentManifests(catalog)) {

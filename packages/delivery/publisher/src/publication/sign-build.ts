@@ -50,6 +50,7 @@ export function unsignedVersion(build: StoredBuild, placement: Placement | null,
   return { artifact, files: [{ path: packagePath(name, version, 'tgz'), bytes: tarball }] };
 }
 
+/** Replaces the placeholders of {@link unsignedVersion} with a Sigstore bundle and an npm signature. */
 export async function signVersion(
   { artifact, files }: NewVersion,
   build: StoredBuild,

@@ -5,9 +5,10 @@ import { withRecall } from '../releases/recall.ts';
 import { artifactOf, isQuarantined, type CatalogState } from '../tree/catalog-state.ts';
 import type { Workspace } from '../workspace.ts';
 import { changeCatalog, type ChangeOptions, type ChangeResult } from './change-catalog.ts';
-import { named } from './package-names.ts';
+import { requirePublishedVersion } from './package-names.ts';
 import { reSign } from './re-sign.ts';
 
+/** The version that {@link yank} withdraws, and what customers are told. */
 export interface YankRequest {
   /** The version to yank, as `name@version`. */
   readonly package: string;
@@ -29,7 +30,7 @@ export async function yank(
   options: ChangeOptions = {},
 ): Promise<ChangeResult> {
   return changeCatalog(workspace, passphrase, options, async (before, { draft, now, keyring, dryRun }) => {
-    const recalled = named(before, request.package);
+    const recalled = requirePublishedVersion(before, request.package);
     const { name, version } = recalled.entry;
     const { level, reason, replacement } = request;
     if (replacement !== null) checkReplacement(before, name, version, replacement);

@@ -17,6 +17,7 @@ import { unusedId, withPublishedKeys } from './published-keys.ts';
 import { forked, readSeenMetadata, recoveryRefused, type SeenMetadata } from './seen-metadata.ts';
 import { verifyState } from './verify-state.ts';
 
+/** A surviving tree that has been verified. */
 export interface AdoptedTree {
   readonly seen: SeenMetadata;
   /** The key list as the tree shows it. It has not been written. */

@@ -32,7 +32,8 @@ export function checkKeysMatchTree(
     const path = join(paths.tree, 'tuf', 'targets', `${heads.targets?.targets[name]?.hashes['sha512']}.${name}`);
     return readBounded(path, LIMITS.policyBytes) ?? undefined;
   };
-  // The digest also differs after a harmless edit, such as a new module path, so it only says when to look closer.
+  // The digest also differs after a harmless edit, such as a new module path, so a difference only triggers the full
+  // comparison.
   const isSameList = state.keys === keyListDigest(records);
   const published = publishedKeys({
     root: heads.root.document.signed,
@@ -71,6 +72,7 @@ export function checkLostVersions({ directory }: Workspace, state: CatalogState)
   }
 }
 
+/** Adds versions to the workspace's `lost-versions.json`, which {@link checkLostVersions} reads. */
 export function recordLostVersions({ directory }: Workspace, versions: LostVersions): void {
   const all = { ...readLostVersions(directory), ...versions };
   const stored = { schemaVersion: 1, kind: 'lost-versions', versions: all };

@@ -15,6 +15,7 @@ import type { Workspace } from '../workspace.ts';
 import type { LostVersions } from './continuity.ts';
 import { readSeenMetadata, type SeenMetadata } from './seen-metadata.ts';
 
+/** What hosts have seen and the restored tree lacks. */
 export interface Losses {
   readonly versions: LostVersions;
   /** Oldest first. */
@@ -25,7 +26,10 @@ export interface Losses {
 
 export const NO_LOSSES: Losses = { versions: {}, releases: [], channels: [] };
 
-/** @param seen The verified metadata of `folders`. */
+/**
+ * Compares the restored state with the metadata that has survived in `folders`.
+ * @param seen The verified metadata of `folders`.
+ */
 export async function findLosses(
   workspace: Workspace,
   folders: readonly string[],
@@ -69,7 +73,10 @@ function hasRelease({ release, releases = [] }: CatalogState, number: number): b
   return number < firstRecorded || releases.some((record) => record.number === number);
 }
 
-/** A generation keeps the metadata that it was installed from, which the host's trust store may have replaced since. */
+/**
+ * Reads the metadata of each generation in the installations. A generation keeps the metadata that it was installed
+ * from, which the host's `trust/` directory may have replaced since.
+ */
 async function readGenerations(workspace: Workspace, folders: readonly string[]): Promise<readonly SeenMetadata[]> {
   const found: SeenMetadata[] = [];
   for (const folder of folders) {
@@ -85,7 +92,7 @@ async function readGenerations(workspace: Workspace, folders: readonly string[])
   return found;
 }
 
-/** A host has only the pages that it has needed. */
+/** Lists the releases of an index as far as the source has its pages. A host has only the pages that it has needed. */
 async function entriesIn(source: SeenMetadata, index: ReleaseIndex): Promise<readonly ReleaseEntry[]> {
   const entries = [...index.current];
   for (const { page, sha512 } of index.pages) {

@@ -5,23 +5,27 @@ import { fromUtf8, LIMITS, sha512Hex } from '@hypersync/base';
 import { OFFLINE_PATHS, type MetadataSource } from '@hypersync/trust';
 import { readBounded } from '../durable-files.ts';
 
+/** A folder that is read as a TUF repository. Nothing in it has been verified. */
 export interface MetadataFolder {
   readonly fetch: MetadataSource['fetch'];
   /** The highest root version of which an installation has a file or a record. It is 0 for other folders. */
   readonly newestRoot: number;
 }
 
-/** @param tree The workspace's tree, which supplies the early roots that an installation lacks. */
+/**
+ * Opens a folder in any of the three layouts.
+ * @param tree The workspace's tree, which supplies the early roots that an installation lacks.
+ */
 export function openFolder(folder: string, tree: string): MetadataFolder {
-  // The trust store lacks the root that is compiled into the installer, but each generation has it.
+  // A host's `trust/` directory lacks the root that is compiled into the installer, but each generation has it.
   const hostRoots = globSync('{.,trust,generations/*/metadata}/[1-9]*.root.json', { cwd: folder });
   const readFirst = (paths: readonly string[], maxBytes: number): Uint8Array | null =>
     paths
       .values()
       .map((path) => readBounded(path, maxBytes))
       .find((bytes) => bytes !== null) ?? null;
-  const inTrustStore = (name: string): string[] => [join(folder, 'trust', name), join(folder, name)];
-  const marks = fromUtf8(readFirst(inTrustStore('accepted.json'), LIMITS.policyBytes) ?? new Uint8Array());
+  const inTrustFolder = (name: string): string[] => [join(folder, 'trust', name), join(folder, name)];
+  const marks = fromUtf8(readFirst(inTrustFolder('accepted.json'), LIMITS.policyBytes) ?? new Uint8Array());
   const recorded = Number(/"rootVersion":(\d{1,9})/.exec(marks)?.[1] ?? 0);
   const newestRoot = Math.max(recorded, ...hostRoots.map((path) => Number.parseInt(basename(path))));
   const fetch = async (path: string, maxBytes: number): Promise<Uint8Array | null> => {
@@ -29,12 +33,12 @@ export function openFolder(folder: string, tree: string): MetadataFolder {
     const candidates = [
       join(folder, 'tuf', path),
       join(folder, 'package', OFFLINE_PATHS.metadata(path)),
-      ...inTrustStore(local),
+      ...inTrustFolder(local),
       ...hostRoots.filter((root) => basename(root) === local).map((root) => join(folder, root)),
     ];
     if (local.endsWith('.root.json') && Number.parseInt(local) <= newestRoot) candidates.push(join(tree, 'tuf', path));
     // A host stores the manifest of a release other than stable's under another name.
-    const others = local.endsWith('.manifest.json') ? inTrustStore(local.replace('.manifest.', '.release.')) : [];
+    const others = local.endsWith('.manifest.json') ? inTrustFolder(local.replace('.manifest.', '.release.')) : [];
     const listed = others
       .map((other) => readBounded(other, LIMITS.manifestBytes))
       .find((bytes) => bytes !== null && path.includes(sha512Hex(bytes)));

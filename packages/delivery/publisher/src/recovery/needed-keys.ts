@@ -10,7 +10,10 @@ import type { RecoveryPlan } from './recovery-plan.ts';
 /** The roles whose keys the root lists. */
 export const TOP_LEVEL_ROLES: readonly KeyRole[] = ['root', 'targets', 'snapshot', 'timestamp'];
 
-/** @throws HS-1705 if a key is missing or the passphrase is wrong, or HS-1706 if there is no passphrase. */
+/**
+ * Opens every key that the plan needs, so that a recovery does not fail halfway.
+ * @throws HS-1705 if a key is missing or the passphrase is wrong, or HS-1706 if there is no passphrase.
+ */
 export function checkNeededKeys(workspace: Workspace, passphrase: Secret | null, plan: RecoveryPlan): void {
   const { records, lost } = plan;
   if (lost.length > 0 && passphrase === null)
@@ -33,7 +36,10 @@ export function checkNeededKeys(workspace: Workspace, passphrase: Secret | null,
   }
 }
 
-/** Selects the root keys that are present if they meet the threshold, and otherwise all, so that one is reported. */
+/**
+ * Selects the root keys that are present if they meet the threshold, and otherwise all root keys, so that opening them
+ * reports a missing one.
+ */
 export function signingRootKeys(workspace: Workspace, keys: readonly KeyRecord[]): readonly KeyRecord[] {
   const present = keys.filter((key) => isPresent(workspace, key));
   return deferralOf(workspace) === undefined && present.length >= shapeOf('root').threshold ? present : keys;

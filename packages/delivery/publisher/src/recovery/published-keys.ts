@@ -5,9 +5,10 @@ import type { Key, Root, Targets } from '@tufjs/models';
 import { policyIn } from '../additional-evidence/sign-policy.ts';
 import { algorithmOf, isTufRole, type KeyRecord, type KeyRole, type KeyState } from '../keyring.ts';
 
+/** A public key as signed metadata lists it. */
 export interface PublishedKey {
   readonly spki: string;
-  /** TUF metadata does not have the workspace's IDs. */
+  /** The key's ID in the workspace. It is absent for TUF keys, because TUF metadata has other IDs. */
   readonly id?: string;
   readonly revoked?: boolean;
 }
@@ -15,6 +16,7 @@ export interface PublishedKey {
 /** The keys of each role, oldest first. A role is absent if the metadata does not say. */
 export type PublishedKeys = ReadonlyMap<KeyRole, readonly PublishedKey[]>;
 
+/** The signed documents that list keys. Only the root is required. */
 export interface KeyListings {
   readonly root: Root;
   readonly targets?: Targets | undefined;
@@ -26,6 +28,7 @@ export interface KeyListings {
 const ED25519_PREFIX = Buffer.from('302a300506032b6570032100', 'hex');
 const ed25519Spki = (point: Uint8Array): string => Buffer.concat([ED25519_PREFIX, point]).toString('base64');
 
+/** Collects the keys of each role from the signed documents. */
 export function publishedKeys({ root, targets, policy, licenseKeys, evidence }: KeyListings): PublishedKeys {
   const keys = new Map<KeyRole, readonly PublishedKey[]>();
   const addRoles = (roles: Record<string, { keyIDs: string[] }>, byId: Record<string, Key>): void => {
@@ -98,6 +101,7 @@ export function withPublishedKeys(records: readonly KeyRecord[], published: Publ
   return next;
 }
 
+/** Returns the first ID of the form `<role>-<number>` that no record has. */
 export function unusedId(role: KeyRole, records: readonly KeyRecord[]): string {
   const used = new Set(records.map(({ id }) => id));
   let number = 1;

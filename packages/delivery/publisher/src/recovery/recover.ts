@@ -30,6 +30,7 @@ export type RecoverySource =
   | { readonly tree: string | BucketLocation }
   | { readonly seen: readonly string[]; readonly skip?: number | undefined };
 
+/** What {@link recoverWorkspace} recovers from, and how it replaces lost keys. */
 export interface RecoveryRequest {
   readonly source: RecoverySource;
   /** The IDs of TUF keys to replace in addition to the lost online keys. */
@@ -39,6 +40,7 @@ export interface RecoveryRequest {
   readonly allowWeakerEvidence?: boolean | undefined;
 }
 
+/** The result of a recovery. */
 export interface Recovery {
   /** The number of files that were copied into the workspace's tree. */
   readonly imported: number;
@@ -206,7 +208,10 @@ function hasLaterInstaller({ targets }: SeenMetadata, { targets: own }: TufHeads
   return own?.targets[INSTALLER_ARCHIVE] === undefined || targets.version > own.version;
 }
 
-/** A key that the newest known root does not list shows that there is a later root, whose number must not be reused. */
+/**
+ * Throws HS-1746 if the workspace has a key that the newest known root does not list. Such a key shows that a later
+ * root exists, whose version must not be reused.
+ */
 function checkNotAhead(records: readonly KeyRecord[], { keys, root }: SeenMetadata): void {
   const roles = rolesAhead(records, keys).filter((role) => role in root.roles);
   if (roles.length === 0) return;

@@ -39,6 +39,7 @@ export interface SeenMetadata {
   readonly release: number;
 }
 
+/** Creates HS-1746. */
 export function recoveryRefused(message: string, hint?: string, cause?: unknown): HyperSyncError {
   return new HyperSyncError(codes.recoveryRefused, message, { cause, ...(hint === undefined ? {} : { hint }) });
 }
@@ -58,7 +59,7 @@ export async function readSeenMetadata(workspace: Workspace, folder: string, nam
       anchor: anchorFrom(tree, workspace, 1, 0),
       source: { fetch },
       store: memoryMetadataStore(),
-      // Expiry does not matter here, and nothing has expired at this time.
+      // Expired metadata is acceptable here. With the clock at 1970, nothing has expired.
       clock: fixedClock(0),
     });
     if (catalog.rootVersion < newestRoot) {
@@ -121,7 +122,10 @@ async function contentsOf(catalog: TrustedCatalog): Promise<Omit<SeenMetadata, '
   };
 }
 
-/** A host stores one file under each local name, so it has another version of a file as often as it has none. */
+/**
+ * Loads a signed file, or returns undefined if the folder lacks it. A host keeps only one version under each local
+ * name, so a mismatch also means that the wanted version is absent.
+ */
 async function ifPresent<T>(load: () => Promise<T | null | undefined>): Promise<T | undefined> {
   const absent: readonly string[] = [codes.metadataMissing, codes.metadataMismatch, codes.metadataTooLarge];
   try {

@@ -84,7 +84,10 @@ async function recoveryChange(
   };
 }
 
-/** Starts from the newest policy that is known. Hosts refuse a lower version, so a lost tree skips some here too. */
+/**
+ * Puts the newest known evidence policy into the draft. Hosts refuse a lower policy version, so after the loss of a
+ * tree this version skips numbers too.
+ */
 async function withSeenEvidence(
   workspace: Workspace,
   draft: Draft,

@@ -55,7 +55,10 @@ export function skipReleases(start: Draft, seen: readonly SeenMetadata[], skip: 
   return draft;
 }
 
-/** The later recall of a version wins. One of a lost version is kept for the hosts that have installed it. */
+/**
+ * Repeats the recalls that hosts have seen. If a version was recalled twice, the later recall wins. The recall of a
+ * lost version is kept too, for the hosts that have installed that version.
+ */
 function withSeenRecalls(start: Draft, seen: readonly SeenMetadata[]): Draft {
   let draft = start;
   for (const recall of seen.flatMap(({ catalog }) => catalog.revocations.yanked)) {

@@ -65,8 +65,8 @@ async function findDifference(
   };
   const keyring: Keyring = { records, signer: noSigner, signersOf: () => [], missingOf: () => [] };
   const workspace = { ...copy, onProgress: () => {} };
-  const request = { workspace, keyring, heads, state, artifacts: [], resign: new Map(), renewal: false };
-  // Nothing is due for renewal at this time.
+  const request = { workspace, keyring, heads, state, artifacts: [], resign: new Map(), isMetadataRenewal: false };
+  // With the clock at 1970, no metadata is due for renewal, so only a real difference produces a file.
   const files = await signMetadata({ ...request, now: 0 });
   const hasIndexes = state.releases !== undefined || Object.keys(indexDigestsIn(heads.snapshot)).length > 0;
   const changed = files.map(({ path }) => /\.((?:targets|tier-[a-z-]+|releases)\.json)$/.exec(path)?.[1]);

@@ -3,6 +3,7 @@ import { tierCovers, type TierId } from '@hypersync/manifest';
 import { selectedVersion, versionsOf, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
 import { isStableOnly, stableRelease } from './history.ts';
 
+/** The lowest tier that may download each package and version. */
 export interface Access {
   /** The lowest tier of each package, as `stable` has it. */
   readonly packages: ReadonlyMap<string, TierId>;
@@ -11,8 +12,8 @@ export interface Access {
 }
 
 /**
- * A version is available to the tiers that any installable release gives it to. A version in no such release is never
- * available to more tiers than its package.
+ * Computes the access tables. A version is available to every tier that has it in an installable release. A version
+ * that is in no such release is never available to more tiers than its package.
  */
 export function accessOf(state: CatalogState): Access {
   const stable = stableRelease(state);

@@ -5,17 +5,20 @@ import {
   compareVersions,
   isInChannel,
   withArtifact,
-  yankLevel,
+  isYanked,
   type CatalogState,
   type PublishedArtifact,
 } from '../tree/catalog-state.ts';
 import { readLineup, tiersOf, withChannel, withCopy, withRecord, type Draft } from './draft.ts';
 import { findChannel, isStableOnly, requireRelease, stableRelease } from './history.ts';
-import { lineOf } from './lines/ancestry.ts';
+import { ancestryOf } from './release-lines/ancestry.ts';
 import type { Lineup } from './lineup.ts';
 import type { ReleaseRecord } from './records.ts';
 
-/** Throws HS-1791 unless a host can install the release while another one is the release of all of `stable`. */
+/**
+ * Throws HS-1791 if a release's runtime cannot read the release index. Such a runtime can run only as the release of
+ * all hosts of `stable`.
+ */
 export function requireIndexSupport(state: CatalogState, record: ReleaseRecord): void {
   if (!isStableOnly(state, record)) return;
   throw new HyperSyncError(
@@ -25,7 +28,10 @@ export function requireIndexSupport(state: CatalogState, record: ReleaseRecord):
   );
 }
 
-/** Throws HS-1791 if a release lacks a published tier. A TUF role cannot be removed. */
+/**
+ * Throws HS-1791 if a release lacks a published tier. A tier cannot be withdrawn, because its TUF role cannot be
+ * removed.
+ */
 export function requireAllTiers(state: CatalogState, record: ReleaseRecord): void {
   const lacking = tiersOf(stableRelease(state) ?? record).filter((tier) => record.manifests[tier] === undefined);
   if (lacking.length === 0) return;
@@ -47,11 +53,12 @@ export function withChannelAt(draft: Draft, name: string, record: ReleaseRecord)
   const next = isBehind ? withCopy(draft, record) : draft;
   const release = isBehind ? next.state.release : record.number;
   const lineup = readLineup(draft, record);
-  const line = lineOf(state, record.number);
+  const line = ancestryOf(state, record.number);
   let marked = next.state;
   for (const id of new Set([...Object.keys(old.packages), ...Object.keys(record.packages)])) {
     for (const artifact of Object.values(state.packages[id] ?? {})) {
-      // A release lacks a package because the catalog has dropped it from its line, or because the package is newer.
+      // A release lacks a package because the catalog has dropped it from its release line, or because the package is
+      // newer.
       const isDropped = record.packages[id] === undefined && line.some(({ packages }) => id in packages);
       const inChannel = isDropped ? artifact : withMembership(state, artifact, name, record);
       const changed = name === STABLE ? withStablePlacement(inChannel, lineup, isDropped) : inChannel;
@@ -72,7 +79,10 @@ export function withRolloutAt(draft: Draft, name: string, record: ReleaseRecord)
   return withChannel(corrected, name, { ...channel, rollout });
 }
 
-/** Adds a release's version to the channel, and takes higher ones out, so that going back lasts. */
+/**
+ * Adds a version to the channel if the release has it, and takes it out if it is higher than the release's version.
+ * Otherwise the channel's next release would undo a step back.
+ */
 function withMembership(
   state: CatalogState,
   artifact: PublishedArtifact,
@@ -87,7 +97,7 @@ function withMembership(
     return channel === STABLE ? { ...artifact, stage: 'stable' } : { ...artifact, channels: [...others, channel] };
   }
   const isAhead = released === undefined || compareVersions(version, released) > 0;
-  if (!isAhead || yankLevel(state, name, version) > 0 || !isInChannel(artifact, channel)) return artifact;
+  if (!isAhead || isYanked(state, name, version) || !isInChannel(artifact, channel)) return artifact;
   return { ...artifact, channels: others, stage: channel === STABLE ? 'candidate' : artifact.stage };
 }
 

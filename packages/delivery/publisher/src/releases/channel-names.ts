@@ -22,6 +22,7 @@ export function checkChannel(state: CatalogState, name: string): void {
   });
 }
 
+/** Returns the existing channel whose name is closest to `name`, or null if none is close. */
 export function similarChannel({ channels = {} }: CatalogState, name: string): string | null {
   return nearestOf(name, Object.keys(channels));
 }

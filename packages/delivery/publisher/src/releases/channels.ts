@@ -1,4 +1,4 @@
-/** @file Promotes releases to channels, and steers rollouts. All of it needs only the online keys. */
+/** @file Promotes releases to channels, and steers rollouts. These changes need only the online keys. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import { STABLE } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
@@ -21,8 +21,10 @@ interface ChannelChange {
   readonly expected?: number;
 }
 
+/** The argument of {@link setChannel}. */
 export interface ChannelRequest extends ChannelChange, Promotion {}
 
+/** The argument of {@link changeRollout}. */
 export interface RolloutRequest extends ChannelChange {
   readonly action: 'pause' | 'resume' | 'abort';
   /** Why the rollout is paused. It is not published. */

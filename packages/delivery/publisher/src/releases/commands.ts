@@ -7,6 +7,7 @@ import { addListCommands } from './list-commands.ts';
 
 const SIGNING = '--passphrase-file ~/passphrase';
 
+/** Adds the `channel` and `release` commands with their subcommands. */
 export function addReleaseCommands(program: Command, add: AddCommand): void {
   const channel = program.command('channel').description('promote releases to channels, and steer rollouts');
   const release = program.command('release').description('list, compare, require and retire releases');

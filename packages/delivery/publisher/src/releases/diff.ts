@@ -11,6 +11,7 @@ import type { ReleaseRecord } from './records.ts';
 
 type Place = Pick<Workspace, 'paths' | 'vendor'>;
 
+/** The differences between two releases. */
 export interface ReleaseDiff {
   readonly from: Pick<ReleaseRecord, 'number' | 'name'>;
   readonly to: Pick<ReleaseRecord, 'number' | 'name'>;
@@ -20,7 +21,7 @@ export interface ReleaseDiff {
 
 /** What a release changes against the one that it was made from. */
 export interface ReleaseSummary {
-  /** The previous release stands in for a base that was not recorded. It is null for the first release. */
+  /** The release's base, or the previous release if no base was recorded. Null for the first release. */
   readonly base: number | null;
   readonly changes: readonly string[];
 }

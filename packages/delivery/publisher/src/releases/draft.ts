@@ -29,6 +29,7 @@ export interface Draft {
 
 type Source = Pick<Draft, 'tree' | 'artifacts'>;
 
+/** Returns the length and digest by which metadata lists a file. */
 export function digestOf(bytes: Uint8Array): FileDigest {
   return { size: bytes.length, sha512: sha512Hex(bytes) };
 }
@@ -44,10 +45,12 @@ export function readListed({ tree, artifacts }: Source, path: string, sha512: st
   throw new HyperSyncError(codes.treeInconsistent, `${join(tree, path)} is missing or has changed.`);
 }
 
+/** Reads a tier's manifest by its digest, as {@link readListed} does. */
 export function manifestBytes(source: Source, tier: TierId, sha512: string): Uint8Array {
   return readListed(source, `tuf/${RELEASE_PATHS.manifest(tier, sha512)}`, sha512);
 }
 
+/** Lists the tiers that a release has, lowest first. */
 export function tiersOf({ manifests }: Pick<ReleaseRecord, 'manifests'>): readonly TierId[] {
   return TIERS.filter((tier) => manifests[tier] !== undefined);
 }
@@ -65,6 +68,7 @@ export function readManifests(
   });
 }
 
+/** Reads the contents of a release from its manifests. */
 export function readLineup(draft: Draft, record: ReleaseRecord): Lineup {
   return rebuildLineup(draft.state, readManifests(draft, record), record.ownTiers);
 }
@@ -86,6 +90,7 @@ export function packagesIn(manifests: readonly TierManifest[]): ReleaseRecord['p
   return Object.fromEntries(listed);
 }
 
+/** The name, notes and origin of a new release. */
 export interface ReleaseLabels {
   readonly name?: string | null;
   /** The notes as they are stored. */
@@ -103,7 +108,7 @@ export function withRelease(
   const number = draft.state.release + 1;
   const issued = isoSeconds(draft.now);
   const made = manifestsOf(lineup, number, issued);
-  const { manifests, files } = stored(made);
+  const { manifests, files } = serializeManifests(made);
   const record: ReleaseRecord = {
     number,
     name,
@@ -136,6 +141,7 @@ export function newestRelease({ state }: Draft): ReleaseRecord {
   return requireRelease(state, state.release);
 }
 
+/** Adds a warning for the vendor, unless the draft already has it. */
 export function withWarning(draft: Draft, warning: string): Draft {
   return { ...draft, warnings: [...new Set([...(draft.warnings ?? []), warning])] };
 }
@@ -148,20 +154,25 @@ export function withCurrentSignatures(draft: Draft, record: ReleaseRecord): Draf
     .every(({ name, version, bundle }) => draft.state.packages[name]?.[version]?.entry.bundle.sha512 === bundle.sha512);
   if (isCurrent) return draft;
   const lineup = rebuildLineup(draft.state, published, record.ownTiers);
-  const { manifests, files } = stored(manifestsOf(lineup, record.number, record.issued));
+  const { manifests, files } = serializeManifests(manifestsOf(lineup, record.number, record.issued));
   return { ...withRecord(draft, { ...record, manifests }), artifacts: [...draft.artifacts, ...files] };
 }
 
+/** Replaces the record of the release with the same number. */
 export function withRecord(draft: Draft, record: ReleaseRecord): Draft {
   const releases = (draft.state.releases ?? []).map((old) => (old.number === record.number ? record : old));
   return { ...draft, state: { ...draft.state, releases } };
 }
 
+/** Adds or replaces a channel, without any check. */
 export function withChannel(draft: Draft, name: string, channel: ChannelRecord): Draft {
   return { ...draft, state: { ...draft.state, channels: { ...draft.state.channels, [name]: channel } } };
 }
 
-function stored(made: readonly TierManifest[]): { manifests: ReleaseRecord['manifests']; files: readonly TreeFile[] } {
+function serializeManifests(made: readonly TierManifest[]): {
+  manifests: ReleaseRecord['manifests'];
+  files: readonly TreeFile[];
+} {
   const manifests: Partial<Record<TierId, FileDigest>> = {};
   const files = made.map((manifest) => {
     const bytes = toUtf8(JSON.stringify(manifest));

@@ -49,12 +49,14 @@ export function readHistory({ paths, vendor }: Pick<Workspace, 'paths' | 'vendor
   return { releases, channels: { ...unrecorded, ...Object.fromEntries(channels) } };
 }
 
+/** Describes a channel with the names of its releases, and without its rollout's internal fields. */
 export function channelStatus(state: CatalogState, { release, rollout }: ChannelRecord): ChannelStatus {
   if (rollout === null) return { ...namedRelease(state, release), rollout };
   const { salt: _salt, dropped: _dropped, ...shown } = rollout;
   return { ...namedRelease(state, release), rollout: { ...shown, ...namedRelease(state, rollout.release) } };
 }
 
+/** Returns a release with its own name, or else with the name of its nearest named base. */
 export function namedRelease(state: CatalogState, release: number): NamedRelease {
   let record = requireRelease(state, release);
   if (record.name !== null) return { release, name: record.name };
@@ -62,11 +64,15 @@ export function namedRelease(state: CatalogState, release: number): NamedRelease
   return record.name === null ? { release } : { release, basedOn: record.name };
 }
 
+/** Returns a channel, or null if it does not exist. */
 export function findChannel({ channels = {} }: CatalogState, name: string): ChannelRecord | null {
   return (Object.hasOwn(channels, name) ? channels[name] : undefined) ?? null;
 }
 
-/** Returns the number of the release that all of `stable` has. Released installers accept no higher floor. */
+/**
+ * Returns the number of the release that all of `stable` has. A license or trust anchor must not demand a higher
+ * number, because released installers see only this release.
+ */
 export function stableNumber(state: CatalogState): number {
   return findChannel(state, STABLE)?.release ?? state.release;
 }
@@ -108,7 +114,7 @@ export function isStableOnly(state: CatalogState, { packages }: ReleaseRecord): 
   return Object.entries(packages).some(([name, [version]]) => state.packages[name]?.[version]?.stableOnly === true);
 }
 
-/** Returns HS-1791. */
+/** Creates HS-1791, for a change that a release or channel cannot take. */
 export function refusal(message: string, hint: string): HyperSyncError {
   return new HyperSyncError(codes.releaseRefused, message, { hint });
 }

@@ -22,6 +22,7 @@ import { digestOf } from './draft.ts';
 import { isStableOnly, stableNumber } from './history.ts';
 import type { ChannelRecord } from './records.ts';
 
+/** The tier whose index {@link indexFiles} derives, and how to sign it. */
 export interface IndexRequest {
   readonly tree: string;
   readonly state: CatalogState;

@@ -7,18 +7,23 @@ import type { ReleaseRecord } from './records.ts';
 
 const MAX_NAME_LENGTH = 64;
 
+/** The name and notes of a release as the vendor has typed them. */
 export interface GivenLabels {
   readonly name?: string | undefined;
   readonly notes?: string | undefined;
 }
 
+/** The validated name and notes of a release. */
 export interface Labels {
   readonly name: string | null;
   /** The notes as they are stored. */
   readonly notes: Uint8Array | null;
 }
 
-/** @throws HS-1002 for an invalid name or invalid notes, or HS-1003 if the notes are too long. */
+/**
+ * Validates the name and the notes, and encodes the notes.
+ * @throws HS-1002 for an invalid name or invalid notes, or HS-1008 if the notes are too long.
+ */
 export function checkedLabels({ name, notes }: GivenLabels): Labels {
   return { name: checkedName(name), notes: storedNotes(notes) };
 }

@@ -4,8 +4,10 @@ import type { PluginEntry, TierManifest } from '@hypersync/manifest';
 import { artifactOf, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
 import { placementsIn, settingsIn, type Placement } from './placement.ts';
 
+/** The fields of a tier manifest that describe the tier itself. */
 export type TierFacts = Pick<TierManifest, 'tier' | 'title' | 'maxNodes' | 'support' | 'evidence'>;
 
+/** A plugin's version in a release, with its catalog entry. */
 export interface PlacedPlugin {
   readonly artifact: PublishedArtifact;
   readonly placement: Placement;
@@ -22,6 +24,7 @@ export interface Lineup {
   readonly ownTiers: boolean;
 }
 
+/** Copies only the fields of {@link TierFacts} from a larger object. */
 export function tierFacts({ tier, title, maxNodes, support, evidence }: TierFacts): TierFacts {
   return { tier, title, maxNodes, support, evidence };
 }
@@ -77,7 +80,7 @@ export function rebuildLineup(state: CatalogState, manifests: readonly TierManif
   return { tiers: manifests.map(tierFacts), runtime, plugins, ownTiers };
 }
 
-/** Checks whether hosts would get the same from both. */
+/** Checks whether hosts would get the same packages, settings and limits from both releases. */
 export function isSameLineup(a: Lineup, b: Lineup): boolean {
   const comparable = (lineup: Lineup): string => canonicalJson(manifestsOf(lineup, 0, '') as unknown as JsonValue);
   return comparable(a) === comparable(b);

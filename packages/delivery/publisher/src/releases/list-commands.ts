@@ -6,11 +6,12 @@ import { describeChannels, formatTiers } from '../publication/publication-plan.t
 import { readState } from '../tree/catalog-state.ts';
 import type { ReleaseSummary } from './diff.ts';
 import { readHistory, type ReleaseHistory } from './history.ts';
-import { channelsBehind, describeBehind } from './lines/behind-stable.ts';
+import { channelsBehind, describeBehind } from './release-lines/behind-stable.ts';
 
 const EMPTY = 'Nothing is published yet.';
 const MAX_LISTED_CHANGES = 4;
 
+/** Adds `channel list`, `release list` and `release diff`. */
 export function addListCommands(channel: Command, release: Command, add: AddCommand): void {
   add(channel, 'list', 'list the channels and their rollouts', ['hyper-publish channel list'], async (context) => {
     const workspace = await context.workspace({ readOnly: true });

@@ -7,15 +7,18 @@ import { withChannelAt } from './advance-channel.ts';
 import { newestRelease, readLineup, tiersOf, withRelease, type Draft } from './draft.ts';
 import { findChannel, requireRelease, stableNumber, stableRelease } from './history.ts';
 import { checkedLabels, hasLabels, requireUnusedName, type GivenLabels } from './labels.ts';
-import { descendsFrom } from './lines/ancestry.ts';
-import { guardFixes } from './lines/guard-fixes.ts';
+import { descendsFrom } from './release-lines/ancestry.ts';
+import { guardFixes } from './release-lines/guard-fixes.ts';
 import { isSameLineup, tierFacts, type Lineup, type PlacedPlugin, type TierFacts } from './lineup.ts';
 import type { Placement } from './placement.ts';
 import { checkSettings } from './settings-check.ts';
 
+/** The channel that gets a new release, and the catalog from which the release is made. */
 export interface NextRelease extends GivenLabels {
   readonly channel: string;
-  /** It decides which tiers are complete, and gives the limits of a tier that is published for the first time. */
+  /**
+   * The catalog decides which tiers are complete, and gives the limits of a tier that is published for the first time.
+   */
   readonly catalog: Catalog;
   /** If set, the catalog's limits replace the published ones, and these entries replace those of the plugins. */
   readonly entries?: {
@@ -79,7 +82,7 @@ export function withCompletedTiers(draft: Draft, lineup: Lineup, catalog: Catalo
   return { ...lineup, tiers: next.tiers, plugins: new Map([...added, ...lineup.plugins]) };
 }
 
-/** Returns null if there is no runtime or no complete tier yet. */
+/** Selects the contents of the channel's next release. Returns null if there is no runtime or no complete tier yet. */
 function nextLineup(draft: Draft, request: NextRelease, base: Lineup | null): Lineup | null {
   const { state } = draft;
   const select = (name: string): PublishedArtifact | null =>

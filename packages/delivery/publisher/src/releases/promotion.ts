@@ -2,17 +2,18 @@
 import { shellWord, systemRandom, toHex } from '@hypersync/base';
 import { releaseLabel, STABLE } from '@hypersync/manifest';
 import { shortId } from '../publication/package-names.ts';
-import { compareVersions, isBlocked, yankLevel, type CatalogState } from '../tree/catalog-state.ts';
+import { compareVersions, isBlocked, isYanked, type CatalogState } from '../tree/catalog-state.ts';
 import { requireAllTiers, requireIndexSupport, withChannelAt, withRolloutAt } from './advance-channel.ts';
 import { readLineup, withChannel, type Draft } from './draft.ts';
 import { findChannel, refusal, requireCorrected, requireRelease, stableNumber } from './history.ts';
-import { versionIn } from './lines/ancestry.ts';
-import { guardFixes, keepingCommand, withFixesOf, type Move } from './lines/guard-fixes.ts';
+import { versionIn } from './release-lines/ancestry.ts';
+import { guardFixes, keepingCommand, withFixesOf, type Move } from './release-lines/guard-fixes.ts';
 import { isSameLineup } from './lineup.ts';
 import type { ReleaseRecord, RolloutRecord } from './records.ts';
 
 const MAX_CUSTOMERS = 2000;
 
+/** The release that a channel gets, and which of the channel's hosts get it. */
 export interface Promotion {
   readonly channel: string;
   /** The name or number of the release. */
@@ -107,8 +108,8 @@ function isSameRelease(a: ReleaseRecord, b: ReleaseRecord): boolean {
 }
 
 /**
- * Returns the release of an open rollout if `named` stands for it, as the release before a hotfix does. It refuses to
- * replace the rollout in passing, or to widen a paused one.
+ * Returns the release of an open rollout, if `named` is that release or a predecessor that a hotfix has replaced.
+ * Throws HS-1791 if `named` is another release, or if the rollout is paused.
  */
 function continuedRelease(
   draft: Draft,
@@ -124,7 +125,7 @@ function continuedRelease(
   if (rollout.earlier.includes(named.number)) {
     const hasLost = Object.entries(named.packages).some(
       ([name, [version]]) =>
-        compareVersions(versionIn(rolling, name) ?? version, version) < 0 && yankLevel(state, name, version) > 0,
+        compareVersions(versionIn(rolling, name) ?? version, version) < 0 && isYanked(state, name, version),
     );
     if (hasLost)
       throw refusal(
@@ -150,8 +151,8 @@ function checkYanked(state: CatalogState, move: Move): void {
   const { current, record, hasConsent, accepted = [] } = move;
   for (const [name, [version]] of Object.entries(record.packages)) {
     const own = versionIn(current, name);
-    if (own === version || yankLevel(state, name, version) === 0) continue;
-    const hasFix = own !== undefined && yankLevel(state, name, own) === 0;
+    if (own === version || !isYanked(state, name, version)) continue;
+    const hasFix = own !== undefined && !isYanked(state, name, own);
     const canConsent = hasFix && !isBlocked(state, name, version);
     if (canConsent && (hasConsent || accepted.includes(shortId({ name, version: own })))) continue;
     const consent = canConsent ? 'To go on with the yanked version, add --drop-fixes. ' : '';

@@ -5,7 +5,8 @@ import { findChannel, stableRelease } from './history.ts';
 
 /**
  * Puts the signatures that a change has replaced into every release that is not retired, so that pinned hosts get them
- * too. The release of `stable` also gets a new number, which a floor can then demand.
+ * too. The release of `stable` also gets a new number, which a license or an installer can then demand as its minimum
+ * release.
  */
 export function withReplacedSignatures(start: Draft, before: CatalogState): Draft {
   const replaced = artifactsIn(start.state).filter(({ entry: { name, version, bundle } }) => {

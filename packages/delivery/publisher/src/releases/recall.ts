@@ -3,16 +3,19 @@ import { isDeepStrictEqual } from 'node:util';
 import { fromUtf8, toUtf8 } from '@hypersync/base';
 import { MAX_NOTES_BYTES, releaseLabel, STABLE } from '@hypersync/manifest';
 import { shortId, type PackageVersion } from '../publication/package-names.ts';
-import { compareVersions, yankLevel, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
+import { compareVersions, isYanked, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
 import { readLineup, readNotes, withChannel, withCopy, withRelease, withWarning, type Draft } from './draft.ts';
 import { releasesOf, requireRelease } from './history.ts';
-import { lineageOf, lineOf, sharedNumbers, versionIn } from './lines/ancestry.ts';
-import { lineupWith, replacementFor, type Pointer } from './lines/replacement.ts';
-import { withStepSuccessor } from './lines/steps.ts';
+import { releaseLinesOf, ancestryOf, commonVersionParts, versionIn } from './release-lines/ancestry.ts';
+import { lineupWith, replacementFor, type Pointer } from './release-lines/replacement.ts';
+import { withStepSuccessor } from './release-lines/steps.ts';
 import { isSameLineup } from './lineup.ts';
 import type { ReleaseRecord } from './records.ts';
 
-/** Gives everything that the yank of `recalled` affects a new release with the best other version of its line. */
+/**
+ * Gives a new release to each channel, rollout and required step that the yank of `recalled` affects. The new release
+ * has the best other version in the same release line.
+ */
 export function withRecall(start: Draft, recalled: PublishedArtifact): Draft {
   let draft = start;
   const successors = new Map<string, number>();
@@ -40,7 +43,7 @@ export function withRecall(start: Draft, recalled: PublishedArtifact): Draft {
     }
     draft = withChannel(draft, channel, { release, rollout });
   }
-  for (const { release, install } of lineageOf(start.state).steps) {
+  for (const { release, install } of releaseLinesOf(start.state).steps) {
     const successor = successorOf({ channel: null, release: install, earlier: [release] });
     draft = withStepSuccessor(draft, install, successor);
     if (successor !== install && hasLowerVersion(draft.state, successor, recalled.entry)) {
@@ -58,25 +61,28 @@ function hasLowerVersion(state: CatalogState, release: number, { name, version }
   return compareVersions(versionIn(requireRelease(state, release), name) ?? version, version) < 0;
 }
 
-/** Names the channels that had the yanked version, and whose lines lack the one that the yank recommends. */
+/** Names the channels that had the yanked version, and whose release lines lack the one that the yank recommends. */
 function unusedAdvice(before: CatalogState, after: CatalogState, { entry }: PublishedArtifact): readonly string[] {
   const { name } = entry;
   const version = after.yanked.find((yank) => yank.package === name && yank.version === entry.version)?.replacement;
   if (version == null) return [];
   const id = shortId({ name, version });
   const remedy = (channel: string): string =>
-    sharedNumbers(version, entry.version) === 2
+    commonVersionParts(version, entry.version) === 2
       ? `To add it, run:\n  hyper-publish publish ${id} --channel ${channel}`
-      : 'Build the fix for that line, and publish it by name.';
+      : 'Build the fix for that release line, and publish it by name.';
   return Object.entries(before.channels ?? {})
     .filter(([, { release }]) => versionIn(requireRelease(before, release), name) === entry.version)
     .filter(([channel, { release }]) =>
       hasLowerVersion(after, after.channels?.[channel]?.release ?? release, { name, version }),
     )
-    .map(([channel]) => `${channel} does not get ${id}, which is not in its line. ${remedy(channel)}`);
+    .map(([channel]) => `${channel} does not get ${id}, which is not in its release line. ${remedy(channel)}`);
 }
 
-/** A step keeps its version while a channel has a higher one, which may need hosts to have run it. */
+/**
+ * Whether a replacement would defeat a required step. A step does not go back to a lower version while a channel has a
+ * higher one, because the channel's version may need hosts to have run the step's version.
+ */
 function voidsStep(state: CatalogState, { channel, release }: Pointer, { entry }: PublishedArtifact): boolean {
   if (channel !== null) return false;
   const versionOf = (number: number): string => versionIn(requireRelease(state, number), entry.name) ?? entry.version;
@@ -89,12 +95,12 @@ function voidsStep(state: CatalogState, { channel, release }: Pointer, { entry }
 
 /** Says what still points to the yanked version, and how to correct that. */
 function unreplaced(state: CatalogState, { entry }: PublishedArtifact): readonly string[] {
-  if (yankLevel(state, entry.name, entry.version) === 0) return [];
+  if (!isYanked(state, entry.name, entry.version)) return [];
   const hasIt = (number: number): boolean => versionIn(requireRelease(state, number), entry.name) === entry.version;
   const advice = (flag: string, lacking: string): string =>
-    `keeps the yanked ${shortId(entry)}, because its line has no ${lacking}. Publish a fix by name with ${flag}.`;
+    `keeps the yanked ${shortId(entry)}, because its release line has no ${lacking}. Publish a fix by name with ${flag}.`;
   const channels = Object.entries(state.channels ?? {}).filter(([, channel]) => releasesOf(channel).some(hasIt));
-  const steps = lineageOf(state).steps.filter(({ install }) => hasIt(install));
+  const steps = releaseLinesOf(state).steps.filter(({ install }) => hasIt(install));
   return [
     ...channels.map(([name]) => `The channel ${name} ${advice(`--channel ${name}`, 'replacement')}`),
     ...steps.map(
@@ -117,8 +123,8 @@ function withSuccessor(draft: Draft, pointer: Pointer, replacement: PublishedArt
       .map(([id, [listed]]) => `${id}@${listed}`)
       .sort();
   const wanted = versions({ ...old.packages, [name]: [version, 'core'] });
-  // A release of its own line is preferred, because a copy also takes the name.
-  const same = [...(draft.state.releases ?? []), ...lineOf(draft.state, old.number)].findLast(
+  // A release of its own release line is preferred, because a copy also takes the name.
+  const same = [...(draft.state.releases ?? []), ...ancestryOf(draft.state, old.number)].findLast(
     (record) => record.packages[name]?.[0] === version && isDeepStrictEqual(versions(record.packages), wanted),
   );
   if (same !== undefined && same.ownTiers === lineup.ownTiers && isSameLineup(readLineup(draft, same), lineup))

@@ -1,7 +1,10 @@
 /** @file What the publisher's state records about releases and channels. */
 import type { FileDigest, TierId } from '@hypersync/manifest';
 
-/** One release. Its contents never change, and `manifests` only when a revoked key's signatures are replaced. */
+/**
+ * One release. Its contents never change. The digests in `manifests` change only when a revoked key's signatures are
+ * replaced.
+ */
 export interface ReleaseRecord {
   readonly number: number;
   readonly name: string | null;
@@ -11,7 +14,7 @@ export interface ReleaseRecord {
   readonly copyOf: number | null;
   /** The base, and then the release whose changes were merged into it. Release 0.3.0 did not record them. */
   readonly parents?: readonly number[];
-  /** The releases that it has corrected during a rollout. Their names then stand for it. */
+  /** The releases that this release has replaced during a rollout. Their names then refer to this release. */
   readonly corrects?: readonly number[];
   /** Set for a required release: what hosts install for it, which is this release or a corrected successor. */
   readonly step?: number;
@@ -23,6 +26,7 @@ export interface ReleaseRecord {
   readonly manifests: Readonly<Partial<Record<TierId, FileDigest>>>;
 }
 
+/** A channel's open rollout, including the fields that are not published. */
 export interface RolloutRecord {
   readonly release: number;
   /** The releases that recalls and hotfixes have replaced in this rollout, oldest first. */
@@ -40,6 +44,7 @@ export interface RolloutRecord {
   readonly changed: string;
 }
 
+/** The releases that a channel points to. */
 export interface ChannelRecord {
   /** The release of every host that the rollout does not include. */
   readonly release: number;

@@ -3,8 +3,9 @@ import type { ChangeOptions, ChangeResult } from '../publication/change-catalog.
 import type { Workspace } from '../workspace.ts';
 import { changeReleases } from './change-releases.ts';
 import { requireRelease } from './history.ts';
-import { withoutStep, withStep } from './lines/steps.ts';
+import { withoutStep, withStep } from './release-lines/steps.ts';
 
+/** The argument of {@link requireStep}. */
 export interface StepRequest {
   /** The name or number of the release. */
   readonly release: string;

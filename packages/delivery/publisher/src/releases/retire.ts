@@ -6,8 +6,9 @@ import type { Workspace } from '../workspace.ts';
 import { changeReleases } from './change-releases.ts';
 import { withCurrentSignatures, withRecord } from './draft.ts';
 import { refusal, requireRelease, releasesOf } from './history.ts';
-import { lineageOf } from './lines/ancestry.ts';
+import { releaseLinesOf } from './release-lines/ancestry.ts';
 
+/** The argument of {@link retireReleases}. */
 export interface RetireRequest {
   /** The names or numbers of the releases. A name stands for every release that has it. */
   readonly releases: readonly string[];
@@ -33,7 +34,7 @@ export async function retireReleases(
         releasesOf(channel).map((number) => [number, name] as const),
       ),
     );
-    const steps = new Set(lineageOf(state).steps.map(({ install }) => install));
+    const steps = new Set(releaseLinesOf(state).steps.map(({ install }) => install));
     const named = new Set(request.releases.map((release) => requireRelease(state, release).number));
     const limit = request.before === undefined ? 0 : requireRelease(state, request.before).number;
     const chosen = (state.releases ?? []).filter(

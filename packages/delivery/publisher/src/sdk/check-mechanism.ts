@@ -24,6 +24,7 @@ export interface PreviousBuild {
   readonly config: JsonObject;
 }
 
+/** A mechanism that has passed {@link checkMechanism}. */
 export interface CheckedMechanism {
   readonly id: string;
   /** The version of the previous build, if there is one. */
@@ -52,7 +53,7 @@ export async function checkMechanism(
       const check = { name: entry.id, module: built.bytes, nodes: entry.profile.minNodes };
       const { version, ...old } = await loadPrevious(sandbox(), previous, check);
       const fault = await checkUpgrade(sandbox, { ...check, previous: old }).catch((thrown: unknown) =>
-        built.blame(thrown, UPGRADE_HINT),
+        built.rethrowWithSource(thrown, UPGRADE_HINT),
       );
       if (fault !== null)
         onWarning(
@@ -63,7 +64,10 @@ export async function checkMechanism(
   );
 }
 
-/** @throws HS-1002 if the file is no build of this mechanism, or rejects the settings. */
+/**
+ * Loads the previous build, and validates its settings.
+ * @throws HS-1002 if the file is not a build of this mechanism, or rejects the settings.
+ */
 async function loadPrevious(
   worker: PluginWorker,
   { path, config: given }: PreviousBuild,
@@ -82,7 +86,8 @@ async function loadPrevious(
   const config = currentSettings(descriptor, given);
   const request = new AbiWriter(LIMITS.configBytes);
   encodeConfig(request, config, nodes);
-  // The check would take this for a broken previous build, and pass without running the two together.
+  // Rejected settings are reported here. `checkUpgrade` would take them for a broken previous build, and pass without
+  // running the two builds together.
   const [problem] = decodeProblems(await realm.call('validateConfig', request.written()));
   if (problem === undefined) return { version: descriptor.version, module, config };
   const message = `${name} ${descriptor.version} rejects the setting "${problem.key}": ${problem.reason}`;

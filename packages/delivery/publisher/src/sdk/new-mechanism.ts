@@ -8,6 +8,7 @@ import { ownCheckout } from '../own-checkout.ts';
 import type { SdkOrigin } from './origin.ts';
 import { jsonText, TOOL_SCRIPTS, toolFiles, TOOLS } from './tool-settings.ts';
 
+/** The argument of {@link createMechanism}. */
 export interface NewMechanism {
   /** The mechanism's ID, which has passed `checkMechanismName`. */
   readonly name: string;
@@ -32,7 +33,7 @@ const MAX_NAME_LENGTH = 48;
 /** Commands such as `yank` accept a mechanism's ID and these short names of other packages in the same place. */
 const RESERVED_NAMES = ['runtime', 'sdk', 'base', 'client', 'consensus-kit', 'governance', 'interface', 'testkit'];
 
-/** @throws HS-1770 if the name cannot be the ID of a vendor's own mechanism. */
+/** Throws HS-1770 if the name cannot be the ID of a vendor's own mechanism. */
 export function checkMechanismName(name: string): void {
   if (name.length < 2 || name.length > MAX_NAME_LENGTH || !/^[a-z][a-z0-9]*(-[a-z0-9]+)*$/.test(name)) {
     throw new HyperSyncError(codes.invalidMechanismName, `${JSON.stringify(name.slice(0, 64))} is not a valid ID.`);
@@ -87,7 +88,10 @@ function templateFiles({ name, keyed = false }: NewMechanism): (readonly [string
   ]);
 }
 
-/** Returns the settings of npm, git and the other tools. In the template, they would apply to this repository. */
+/**
+ * Returns the settings of npm, Git and the other tools. They are generated here, because as files of the template they
+ * would also apply to this repository.
+ */
 function projectFiles({ name, sdk }: NewMechanism): (readonly [string, string])[] {
   const own: OwnManifest = readSourcePackage(ownCheckout());
   const tools = TOOLS.map((tool) => [tool, own.dependencies?.[tool] ?? own.devDependencies?.[tool]] as const);

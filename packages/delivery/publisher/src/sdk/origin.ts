@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import about from '../../package.json' with { type: 'json' };
-import { compareVersions, readState, yankLevel } from '../tree/catalog-state.ts';
+import { compareVersions, readState, isYanked } from '../tree/catalog-state.ts';
 import type { Workspace } from '../workspace.ts';
 
 /** Where a new project installs the SDK from. */
@@ -10,7 +10,10 @@ export interface SdkOrigin {
   readonly version: string;
 }
 
-/** It depends on all other packages that a mechanism needs, so they are published in the same version. */
+/**
+ * The package whose version stands for the SDK's. It depends on all other packages that a mechanism needs, so they are
+ * published in the same version.
+ */
 const TESTKIT = '@hypersync/testkit';
 
 /**
@@ -37,7 +40,7 @@ export function originOf(workspace: Workspace, onUnpublished: () => void): SdkOr
   const origin = originAt(workspace.registry);
   const state = readState(workspace.paths.tree, workspace.vendor);
   const published = Object.keys(state.packages[TESTKIT] ?? {})
-    .filter((version) => yankLevel(state, TESTKIT, version) === 0)
+    .filter((version) => !isYanked(state, TESTKIT, version))
     .sort(compareVersions);
   const version = published.findLast((candidate) => !candidate.includes('-')) ?? published.at(-1);
   if (version === undefined) onUnpublished();

@@ -54,6 +54,7 @@ const LINTER = {
 /** The npm packages of these tools. */
 export const TOOLS = ['@types/node', 'oxlint', 'typescript'] as const;
 
+/** The npm scripts that run these tools. */
 export const TOOL_SCRIPTS = { typecheck: 'tsc -p src && tsc -p test', lint: 'oxlint src test' } as const;
 
 /** Returns the contents of the tools' files, by path. */
@@ -66,6 +67,7 @@ export function toolFiles(): (readonly [string, string])[] {
   ];
 }
 
+/** Formats a value as the content of a JSON file. */
 export function jsonText(value: object): string {
   return `${JSON.stringify(value, null, 2)}\n`;
 }

@@ -55,6 +55,7 @@ function claimsOf(token: Secret): Claims | null {
     const claims = JSON.parse(text) as Claims;
     return typeof claims.iss === 'string' ? claims : null;
   } catch {
+    // Any error means that the token is malformed. The error is dropped because its message may quote the token.
     return null;
   }
 }

@@ -24,6 +24,7 @@ export interface SigstoreSettings {
   readonly caFile: string | null;
 }
 
+/** The validated Sigstore settings of a workspace, with their trusted root. */
 export interface SigstoreConfiguration {
   readonly settings: SigstoreSettings;
   /** The trusted root as it is published. */
@@ -87,6 +88,7 @@ export function compatibilityWarnings({ settings, root }: SigstoreConfiguration)
   return warnings;
 }
 
+/** Deletes a workspace's Sigstore configuration. */
 export function removeSigstore(directory: string): void {
   rmSync(join(directory, FILE), { force: true });
 }

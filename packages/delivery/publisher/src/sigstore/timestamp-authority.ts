@@ -27,7 +27,10 @@ function timestampQuery(data: Uint8Array): Buffer {
 
 /** A GeneralizedTime with other than three fractional digits. In a reply, only the token's time can have a fraction. */
 const UNUSUAL_TIME = /\d{14}\.(?!\d{3}Z)\d+Z/;
-/** DER drops trailing zeros, so one in ten replies of an authority that counts milliseconds has fewer digits. */
+/**
+ * How often to ask for a portable time. DER drops trailing zeros, so one in ten replies of an authority that counts
+ * milliseconds has fewer than three fractional digits.
+ */
 const MAX_REQUESTS = 8;
 
 /** Whether the installers and runtimes before release 0.4.0 can read the time of a TimeStampResp. */

@@ -58,9 +58,14 @@ export interface CatalogState {
   readonly targets?: Readonly<Record<string, string>>;
 }
 
+/** The path of the publisher's state, relative to the tree. */
 export const STATE_PATH = '.publish/catalog.json';
 const MAX_STATE_BYTES = 64 * 1024 * 1024;
 
+/**
+ * Reads the publisher's state, which is empty before the first publication.
+ * @throws HS-1710 if the state belongs to another vendor.
+ */
 export function readState(tree: string, vendor: string): CatalogState {
   const path = join(tree, STATE_PATH);
   const bytes = readBounded(path, MAX_STATE_BYTES);
@@ -86,6 +91,7 @@ export function readState(tree: string, vendor: string): CatalogState {
   return value;
 }
 
+/** Serializes the state as canonical JSON. */
 export function stateBytes(state: CatalogState): Uint8Array {
   return canonicalJsonBytes(state as unknown as JsonValue);
 }
@@ -104,6 +110,7 @@ export function artifactOf(state: CatalogState, name: string, version: string): 
   });
 }
 
+/** Returns the state with a published version added or replaced. */
 export function withArtifact(state: CatalogState, artifact: PublishedArtifact): CatalogState {
   const { name, version } = artifact.entry;
   return { ...state, packages: { ...state.packages, [name]: { ...state.packages[name], [version]: artifact } } };
@@ -112,18 +119,25 @@ export function withArtifact(state: CatalogState, artifact: PublishedArtifact): 
 /** Yank levels in increasing order of severity. */
 const LEVELS: readonly string[] = ['none', 'hidden', 'warn', 'block', 'quarantine'];
 
-export function yankLevel(state: CatalogState, name: string, version: string): number {
+/** Returns the index of a version's yank level in `LEVELS`. */
+function yankSeverity(state: CatalogState, name: string, version: string): number {
   const yank = state.yanked.find((entry) => entry.package === name && entry.version === version);
   return LEVELS.indexOf(yank?.level ?? 'none');
 }
 
-/** Checks whether hosts refuse to install a version. */
-export function isBlocked(state: CatalogState, name: string, version: string): boolean {
-  return yankLevel(state, name, version) >= LEVELS.indexOf('block');
+/** Checks whether a version is yanked at any level. */
+export function isYanked(state: CatalogState, name: string, version: string): boolean {
+  return yankSeverity(state, name, version) > LEVELS.indexOf('none');
 }
 
+/** Checks whether hosts refuse to install a version. */
+export function isBlocked(state: CatalogState, name: string, version: string): boolean {
+  return yankSeverity(state, name, version) >= LEVELS.indexOf('block');
+}
+
+/** Checks whether a version is neither served nor loaded. */
 export function isQuarantined(state: CatalogState, name: string, version: string): boolean {
-  return LEVELS[yankLevel(state, name, version)] === 'quarantine';
+  return LEVELS[yankSeverity(state, name, version)] === 'quarantine';
 }
 
 /**
@@ -144,7 +158,7 @@ export function bestVersion(
     .filter(isEligible)
     .sort(
       (a, b) =>
-        yankLevel(state, name, a.entry.version) - yankLevel(state, name, b.entry.version) ||
+        yankSeverity(state, name, a.entry.version) - yankSeverity(state, name, b.entry.version) ||
         compareVersions(b.entry.version, a.entry.version),
     );
   return ranked[0] ?? null;
@@ -155,6 +169,7 @@ export function isInChannel({ stage, channels = [] }: PublishedArtifact, channel
   return stage === 'stable' || channels.includes(channel);
 }
 
+/** Whether a version has a pre-release label, as `1.2.0-rc.1` has. */
 export function isPreRelease(version: string): boolean {
   return version.includes('-');
 }

@@ -6,7 +6,7 @@ import {
   compareVersions,
   selectedVersion,
   versionsOf,
-  yankLevel,
+  isYanked,
   type CatalogState,
   type PublishedArtifact,
 } from './catalog-state.ts';
@@ -21,6 +21,7 @@ export function fileBase(name: string, version: string): string {
   return `${name.split('/').at(-1)}-${version}`;
 }
 
+/** Returns the path in the tree of a version's tarball or of one of its bundles. */
 export function packagePath(
   name: string,
   version: string,
@@ -79,7 +80,7 @@ export function npmMetadataFiles(
 /** Lists a package's stable versions that are not yanked, in ascending order. */
 function visibleVersions(state: CatalogState, name: string): readonly string[] {
   return Object.values(state.packages[name] ?? {})
-    .filter(({ entry, stage }) => stage === 'stable' && yankLevel(state, name, entry.version) === 0)
+    .filter(({ entry, stage }) => stage === 'stable' && !isYanked(state, name, entry.version))
     .map(({ entry }) => entry.version)
     .sort(compareVersions);
 }

@@ -1,6 +1,7 @@
 import type { Catalog, TierSource } from '@hypersync/manifest';
 import { selectedVersion, type CatalogState, type PublishedArtifact } from './catalog-state.ts';
 
+/** The npm name of the runtime package. */
 export const RUNTIME = '@hypersync/runtime';
 
 /** The packages that a tier would contain, and those that it lacks. */
@@ -13,6 +14,7 @@ export interface TierContent {
   readonly missing: readonly string[];
 }
 
+/** Selects the stable versions that each tier of the catalog would contain. */
 export function tierContents(state: CatalogState, catalog: Catalog): readonly TierContent[] {
   const byMechanism = new Map<string, PublishedArtifact>();
   for (const name of Object.keys(state.packages)) {

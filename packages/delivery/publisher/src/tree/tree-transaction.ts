@@ -3,6 +3,8 @@ import { dirname, join } from 'node:path';
 import { canonicalJsonBytes, codes, HyperSyncError, isSha512Hex, LIMITS, parseJson, sha512Hex } from '@hypersync/base';
 import { diskError, readBounded, writeDurably } from '../durable-files.ts';
 import { flushSync, createFileSync } from '@hypersync/base/durable-write';
+import * as shape from '@hypersync/base/shape';
+import { isSystemCallError } from '@hypersync/base/system-error';
 import { isServed, makeReadable, makeReadableParents, makeTreeReadable } from './tree-modes.ts';
 
 /** One file of a publication, with its path relative to the tree. */
@@ -36,7 +38,7 @@ export function commitFiles(tree: string, files: readonly TreeFile[], onStep: (s
     }
     flushSync(staging);
   } catch (cause) {
-    throw (cause as NodeJS.ErrnoException).syscall === undefined ? cause : diskError(staging, cause);
+    throw isSystemCallError(cause) ? diskError(staging, cause) : cause;
   }
   onStep('journal');
   writeJournal(journalPath(tree), files);
@@ -56,6 +58,7 @@ export function recoverTree(tree: string, onStep: (step: string) => void = () =>
   return true;
 }
 
+/** Whether a commit to the tree or to its bucket has started and not finished. */
 export function isInterrupted(tree: string): boolean {
   return existsSync(journalPath(tree)) || existsSync(uploadPath(tree));
 }
@@ -71,6 +74,7 @@ export function readUpload(tree: string): ReadonlyMap<string, string> {
   return new Map(files.map(({ path, sha512 }) => [path, sha512]));
 }
 
+/** Deletes the record that {@link recordUpload} wrote. */
 export function forgetUpload(tree: string): void {
   rmSync(uploadPath(tree), { force: true });
 }
@@ -120,16 +124,18 @@ function writeJournal(file: string, files: readonly TreeFile[]): void {
 
 function readJournal(path: string): Journal {
   const bytes = readBounded(path, LIMITS.tufTargetsBytes) ?? new Uint8Array();
-  const value = parseJson(bytes, { maxBytes: LIMITS.tufTargetsBytes, maxDepth: 6, source: path }) as unknown as Journal;
-  const sound =
-    Array.isArray(value.files) &&
-    value.files.every(({ path, sha512 }) => typeof path === 'string' && isSha512Hex(sha512) && isBelow(path));
-  if (!sound) throw new HyperSyncError(codes.treeInconsistent, `${path} is not the journal of a publication.`);
+  const value: unknown = parseJson(bytes, { maxBytes: LIMITS.tufTargetsBytes, maxDepth: 6, source: path });
+  if (!isJournal(value))
+    throw new HyperSyncError(codes.treeInconsistent, `${path} is not the journal of a publication.`);
   return value;
 }
 
-function isBelow(path: string): boolean {
-  return path.split('/').every((part) => part !== '' && part !== '..' && part !== '.');
+const isJournal = shape.record<Journal>({
+  files: shape.list(shape.record<Journal['files'][number]>({ path: isPathInTree, sha512: isSha512Hex })),
+});
+
+function isPathInTree(path: unknown): path is string {
+  return typeof path === 'string' && path.split('/').every((part) => part !== '' && part !== '..' && part !== '.');
 }
 
 function journalPath(tree: string): string {

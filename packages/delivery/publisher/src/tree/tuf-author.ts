@@ -40,6 +40,7 @@ export const LIFETIMES: Readonly<Record<string, number>> = {
   snapshot: 60,
   timestamp: 30,
 };
+/** One day, in ms. */
 export const DAY = 86_400_000;
 const SPEC = '1.0.31';
 
@@ -113,6 +114,7 @@ function keysOf(records: readonly KeyRecord[], role: KeyRole): readonly Key[] {
     .map((record) => tufKey(Buffer.from(record.spki, 'base64')));
 }
 
+/** Builds an unsigned root that lists the active keys of the four top-level roles. */
 export function rootDocument(version: number, records: readonly KeyRecord[], now: number): Root {
   const root = new Root({ specVersion: SPEC, version, expires: expiry('root', now), consistentSnapshot: true });
   for (const name of ['root', 'targets', 'snapshot', 'timestamp'] as const) {
@@ -142,6 +144,7 @@ export function delegationsTo(slugs: readonly string[], records: readonly KeyRec
   return new Delegations({ keys, roles });
 }
 
+/** Builds an unsigned targets role or tier role that lists `files`. */
 export function targetsDocument(
   version: number,
   files: ReadonlyMap<string, Uint8Array>,
@@ -212,10 +215,12 @@ export function isFutureDated({ unrecognizedFields }: Timestamp, now: number): b
   return typeof issued === 'string' && Date.parse(issued) > now + CLOCK_TOLERANCE;
 }
 
+/** Returns the entry by which a snapshot or timestamp lists a signed document. */
 export function metaOf(version: number, bytes: Uint8Array): MetaFile {
   return new MetaFile({ version, length: bytes.length, hashes: { sha512: sha512Hex(bytes) } });
 }
 
+/** Signs a document with every signer, and returns the serialized TUF metadata. */
 export async function signDocument(document: Signable, signers: readonly Signer[]): Promise<Uint8Array> {
   const metadata = new Metadata(document);
   let canonical = new Uint8Array();
@@ -242,6 +247,7 @@ function expiry(lifetime: string, now: number): string {
   return isoSeconds(now + (LIFETIMES[lifetime] ?? 1) * DAY);
 }
 
+/** Formats a time as TUF requires: ISO 8601 in UTC, without fractions of a second. */
 export function isoSeconds(time: number): string {
   return new Date(time).toISOString().replace(/\.\d+Z$/, 'Z');
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { fromUtf8, toUtf8 } from '@hypersync/base';
 import { PluginWorker } from '@hypersync/sandbox';
-import { finish } from '../../src/build/artifact.ts';
+import { packArtifact } from '../../src/build/artifact.ts';
 import { pluginModuleIn } from '../../src/build/tarball.ts';
 import { storeBuild } from '../../src/builds.ts';
 import { buildPackages, ownCheckout, publish, type StoredBuild } from '../../src/index.ts';
@@ -157,7 +157,7 @@ describe('a published vendor', () => {
       ['descriptor.json', toUtf8('{}')],
       ['plugin.mjs', module],
     ]);
-    storeBuild(vendor.workspace, { ...built, ...(await finish(built, files)) });
+    storeBuild(vendor.workspace, { ...built, ...(await packArtifact(built, files)) });
   }
 
   it('pays for no check of code that has passed, even under a new version', async () => {

@@ -124,7 +124,7 @@ describe('license renew', () => {
 });
 
 describe('a trial', () => {
-  it('leaves the paid license valid even if it outlasts it, and survives its renewal', async () => {
+  it('leaves the paid license valid even if it outlasts it, and survives its license renewal', async () => {
     vendor.clock.set(NOW + 350 * DAY);
     expect((await issue('trial', 'pro', '--days', '30')).json()).toMatchObject({ trial: true, sequence: 1 });
     const states = async (): Promise<unknown> =>
@@ -143,7 +143,7 @@ describe('a trial', () => {
     },
   );
 
-  it('is not assumed for a year that ends before an early renewal', async () => {
+  it('is not assumed for a year that ends before an early license renewal', async () => {
     await renew();
     expect((await issue('next', 'pro')).json()).not.toHaveProperty('trial');
   });

@@ -48,7 +48,7 @@ describe('.gitignore', () => {
     expect(readFileSync(inWorkspace('.gitignore'), 'utf8')).toBe(text);
   });
 
-  it('does not stop a renewal if it cannot be written', async () => {
+  it('does not stop a metadata renewal if it cannot be written', async () => {
     rmSync(inWorkspace('.gitignore'));
     mkdirSync(inWorkspace('.gitignore'));
     const renewal = await runSigning(vendor, 'publish', '--renew');

@@ -34,6 +34,7 @@ export function isLoopback(hostname: string): boolean {
 /** Returns a URL's host name or IP address, without the brackets around an IPv6 address. */
 export const hostOf = (url: URL): string => url.hostname.replaceAll(/[[\]]/g, '');
 
+/** Returns a URL's port, or the default port of its scheme. */
 export const portOf = (url: URL): number => Number(url.port || (url.protocol === 'https:' ? 443 : 80));
 
 /** Hides everything that could be a credential in a rejected address, which need not be a valid URL. */
@@ -64,6 +65,10 @@ export function splitName(name: string): { readonly scope: string; readonly base
   return { scope: match[1], base: match[2] };
 }
 
+/**
+ * Returns a version if it is safe to put into a URL.
+ * @throws HS-1416 otherwise.
+ */
 export function checkVersion(version: string): string {
   if (version.length > 64 || !VERSION.test(version)) throw refuseName('version', version);
   return version;

@@ -9,6 +9,7 @@ import { http, https } from './node-http.ts';
 import { proxyFor, type Environment, type HttpProxy } from './proxy.ts';
 import { openTunnel } from './tunnel.ts';
 
+/** The connection pools of one client, with one HTTP agent for each origin. */
 export interface Agents {
   /**
    * Returns the keep-alive agent for a URL's origin.
@@ -34,6 +35,7 @@ interface AgentOptions {
 /** Node.js abandons each address of a host after 250 ms by default, which is too soon on satellite and VPN links. */
 const DIALING = { autoSelectFamilyAttemptTimeout: 2000 };
 
+/** Creates connection pools that apply the proxy variables, the trusted CAs and the time limit for connecting. */
 export function createAgents({ ca, environment, connectMs, signal, lookup, maxSockets }: AgentOptions): Agents {
   const pool = { keepAlive: true, maxSockets: maxSockets ?? LIMITS.downloadParallel, scheduling: 'lifo' } as const;
   const dialing = { ...DIALING, ...(lookup && { lookup }) };

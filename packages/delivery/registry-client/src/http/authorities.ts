@@ -3,6 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { SecureContext } from 'node:tls';
+import { isSystemCallError } from '@hypersync/base/system-error';
 import { tls } from './node-http.ts';
 import type { Environment } from './proxy.ts';
 
@@ -34,8 +35,8 @@ export function parseCertificates(bytes: Uint8Array, source: string): string {
 let latest: { readonly added: string; readonly context: SecureContext } | null = null;
 
 /**
- * Returns a TLS context that trusts the Node.js roots, the system's store, the certificates that the environment names
- * and `ca`. As in curl, an intermediate CA can be the trust anchor.
+ * Returns a TLS context that trusts the Node.js roots, the system's certificates, the certificates that the environment
+ * names and `ca`. As in curl, an intermediate CA can be the trust anchor.
  */
 export function trustedContext(ca: string | undefined, environment: Environment): SecureContext {
   const own = [...certificatesNamedIn(environment), ...(ca === undefined ? [] : [ca])];
@@ -71,7 +72,8 @@ function withSystemCertificates(own: readonly string[]): string[] {
 /** Reads the files and directories in the variables of OpenSSL and curl. Like OpenSSL, it skips unreadable ones. */
 function certificatesNamedIn(environment: Environment): readonly string[] {
   const directories = environment['SSL_CERT_DIR']?.split(delimiter) ?? [];
-  // Node.js reads its own variable only at its start, and so misses one from a service's file of variables.
+  // Node.js reads NODE_EXTRA_CA_CERTS only when it starts, so it misses a value that is loaded later from a service's
+  // environment file.
   const named = ['SSL_CERT_FILE', 'CURL_CA_BUNDLE', 'NODE_EXTRA_CA_CERTS'].map((name) => environment[name]);
   const files = [...named, ...directories.flatMap(filesIn)];
   return files.flatMap((path) => (path === undefined ? [] : certificatesIn(path)));
@@ -80,8 +82,9 @@ function certificatesNamedIn(environment: Environment): readonly string[] {
 function filesIn(directory: string): readonly string[] {
   try {
     return readdirSync(directory).map((name) => join(directory, name));
-  } catch {
-    return [];
+  } catch (thrown) {
+    if (isSystemCallError(thrown)) return [];
+    throw thrown;
   }
 }
 
@@ -90,7 +93,8 @@ function certificatesIn(path: string): readonly string[] {
     const facts = statSync(path);
     if (!facts.isFile() || facts.size > LIMITS.certificateBundleBytes) return [];
     return readFileSync(path, 'latin1').match(PEM_CERTIFICATE) ?? [];
-  } catch {
-    return [];
+  } catch (thrown) {
+    if (isSystemCallError(thrown)) return [];
+    throw thrown;
   }
 }

@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { brotliDecompressSync, gunzipSync, inflateRawSync, inflateSync, zstdDecompressSync } from 'node:zlib';
+import { hasSystemCode } from '@hypersync/base/system-error';
 import { broken, tooLarge } from './failures.ts';
 
 type Decoder = (bytes: Uint8Array, options: { maxOutputLength: number }) => Uint8Array;
@@ -37,7 +38,7 @@ export function decodeBody(body: Uint8Array, codings: readonly string[], maxByte
   try {
     for (const coding of codings.toReversed()) content = DECODERS.get(coding)?.(content, options) ?? content;
   } catch (thrown) {
-    if ((thrown as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') throw tooLarge(url, maxBytes);
+    if (hasSystemCode(thrown, 'ERR_BUFFER_TOO_LARGE')) throw tooLarge(url, maxBytes);
     throw broken(url, `it is not valid ${codings.join(', ')} data`);
   }
   if (content.length > maxBytes) throw tooLarge(url, maxBytes);

@@ -40,10 +40,10 @@ export function authorizationOf(credential: Secret): string {
 }
 
 /**
- * Sends a request with a credential. If the registry denies one that may be either a token or a login, it sends the
- * request again with the login.
+ * Sends a request with a credential. A Verdaccio token and an encoded login can look alike, so if the registry denies
+ * such a credential as a token, the request is sent again with basic authentication.
  */
-export async function withEachReading<T>(
+export async function withLoginFallback<T>(
   credential: Secret | null,
   send: (credential: Secret | null) => Promise<T>,
 ): Promise<T> {

@@ -25,6 +25,7 @@ export interface Exchange {
   active(): void;
 }
 
+/** The headers of every request to a registry. */
 export const COMMON_HEADERS = { 'accept-encoding': 'identity', 'user-agent': 'hypersync' } as const;
 
 /** Applies the policy to a request whose headers are not yet sent: the credential, the limits and the abort signal. */

@@ -1,5 +1,6 @@
-import { codes, HyperSyncError, type ErrorCode } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import type { IncomingHttpHeaders } from 'node:http';
+import { systemCodeOf } from '@hypersync/base/system-error';
 
 /** Errors that are worth retrying, unless their `final` detail says otherwise. */
 const TRANSIENT: ReadonlySet<ErrorCode> = new Set([
@@ -9,6 +10,7 @@ const TRANSIENT: ReadonlySet<ErrorCode> = new Set([
   codes.registryServerError,
 ]);
 
+/** Whether a request that failed with this error is worth retrying. */
 export function isTransient({ code, details }: HyperSyncError): boolean {
   return typeof details['final'] === 'boolean' ? !details['final'] : TRANSIENT.has(code);
 }
@@ -21,8 +23,8 @@ export function failureFrom(thrown: unknown, url: URL): HyperSyncError {
   const options = { cause: thrown, details: { url: where, reason } };
   if (reason === 'ABORT_ERR') return interrupted(url, thrown);
   if (isTlsFailure(reason)) {
-    const { message } = thrown as Error;
-    if (!/wrong version number|packet length too long/.test(message))
+    const { message } = errorFrom(thrown);
+    if (!isPlainTextAnswer(message))
       return new HyperSyncError(codes.registryTlsFailed, `${where}: ${reason}, ${printable(message)}.`, options);
     return new HyperSyncError(codes.registryTlsFailed, `${where}: the server did not answer with TLS (${reason}).`, {
       ...options,
@@ -39,16 +41,25 @@ export function failureFrom(thrown: unknown, url: URL): HyperSyncError {
   });
 }
 
-/** Returns the code of a Node.js error, or its message if it has none. */
-export function reasonOf(thrown: unknown): string {
-  const { code, message } = thrown as NodeJS.ErrnoException;
-  return typeof code === 'string' ? code : printable(message);
+/**
+ * Whether a TLS handshake failed because the server answered without TLS. Node.js can report this with the general code
+ * EPROTO, so this function has to match OpenSSL's message.
+ */
+function isPlainTextAnswer(message: string): boolean {
+  return /wrong version number|packet length too long/.test(message);
 }
 
+/** Returns the code of a Node.js error, or its message if it has no code. */
+export function reasonOf(thrown: unknown): string {
+  return systemCodeOf(thrown) ?? printable(errorFrom(thrown).message);
+}
+
+/** Whether an error code of Node.js or OpenSSL reports a failed handshake or a rejected certificate. */
 export function isTlsFailure(reason: string): boolean {
   return /CERT|SELF_SIGNED|UNABLE_TO_|^INVALID_(CA|PURPOSE)$|^EPROTO$|^ERR_(TLS|SSL)_/.test(reason);
 }
 
+/** Creates the error for a request that its caller has aborted. */
 export function interrupted(url: URL, cause: unknown): HyperSyncError {
   return new HyperSyncError(codes.interrupted, `Interrupted while downloading ${displayUrl(url)}.`, {
     cause,
@@ -56,6 +67,7 @@ export function interrupted(url: URL, cause: unknown): HyperSyncError {
   });
 }
 
+/** Creates the error for a connection that did not open in time. `route` names the host, and any proxy. */
 export function connectTimeout(route: string, connectMs: number): HyperSyncError {
   return new HyperSyncError(codes.registryTimeout, `Cannot connect to ${route} within ${connectMs / 1000} s.`, {
     hint: 'If this network requires a proxy, set HTTPS_PROXY. On a slow network, raise hyper-install --connect-timeout.',
@@ -63,12 +75,14 @@ export function connectTimeout(route: string, connectMs: number): HyperSyncError
   });
 }
 
+/** Creates HS-1407, for a response that is truncated or cannot be decoded. */
 export function broken(url: URL, what: string): HyperSyncError {
   return new HyperSyncError(codes.brokenResponse, `The response from ${displayUrl(url)} is broken: ${what}.`, {
     details: { url: displayUrl(url) },
   });
 }
 
+/** Creates HS-1008, for a response that exceeds the caller's limit. */
 export function tooLarge(url: URL, maxBytes: number): HyperSyncError {
   return new HyperSyncError(codes.limitExceeded, `${displayUrl(url)} is larger than ${maxBytes} bytes.`, {
     details: { url: displayUrl(url), maxBytes },
@@ -98,7 +112,8 @@ export function printable(text: string): string {
 }
 
 /**
- * Formats a URL for messages. The query is omitted because it may be a signature, as in a presigned object store URL.
+ * Formats a URL for messages. The query is omitted because it may be a signature, as in a presigned URL of object
+ * storage.
  */
 export function displayUrl(url: URL): string {
   return `${url.origin}${url.pathname}`;

@@ -3,6 +3,7 @@ import { hostOf, isLoopback, portOf } from './address.ts';
 import { isExempt } from './no-proxy.ts';
 import { secretOf, type Secret } from './secret.ts';
 
+/** Environment variables, by name. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** An HTTP proxy. Its credentials are kept apart from its address, so that printing it reveals nothing. */
@@ -35,6 +36,7 @@ export function proxyFor(url: URL, environment: Environment): HttpProxy | null {
   return parseProxy(setting.variable, setting.value);
 }
 
+/** Formats a proxy's address and the variable that named it, without credentials. */
 export function describeProxy({ host, port, variable }: HttpProxy): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port} (from ${variable})`;
 }

@@ -3,15 +3,17 @@ import { isLoopback } from './address.ts';
 import { displayUrl } from './failures.ts';
 import type { ResponseHead } from './sink.ts';
 
+/** The status and the Location header of a redirect. */
 export interface Redirect {
   readonly status: number;
   readonly location: string;
 }
 
 const REDIRECTS = [301, 302, 303, 307, 308];
-/** Gateways that authenticate with redirects need several. This is npm's limit. */
+/** The same limit as npm's. Gateways that authenticate through redirects need several in a row. */
 const MAX_REDIRECTS = 20;
 
+/** Returns the redirect in a response, or null if the response is not a redirect. */
 export function redirectOf({ statusCode: status = 0, headers: { location } }: ResponseHead): Redirect | null {
   return REDIRECTS.includes(status) && location !== undefined ? { status, location } : null;
 }

@@ -57,7 +57,9 @@ export function refusalOf(refusal: Refusal): HyperSyncError {
   });
 }
 
-/** Registries explain a refusal in JSON, whereas firewalls and login portals send a page for people. */
+/**
+ * Whether a refusal comes from a firewall or login portal. Those send a page for people, whereas registries send JSON.
+ */
 function isFromGateway({ status, body, foreign }: Refusal, isJson: boolean): boolean {
   if (status === 451 || status === 511) return true;
   if (foreign) return status === 401 || status === 403;
@@ -101,8 +103,9 @@ function problemIn(body: Uint8Array | null): { detail?: string; facts: Record<st
   let value: unknown;
   try {
     value = JSON.parse(new TextDecoder().decode(body ?? undefined));
-  } catch {
-    return null;
+  } catch (thrown) {
+    if (thrown instanceof SyntaxError) return null;
+    throw thrown;
   }
   if (typeof value !== 'object' || value === null) return null;
   const problem = value as Readonly<Record<string, unknown>>;

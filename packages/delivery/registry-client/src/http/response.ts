@@ -16,7 +16,7 @@ export interface Reading {
 }
 
 const ERROR_BODY_BYTES = 64 * 1024;
-/** A longer response is not a login page, so its headers are checked without waiting for data. */
+/** The size above which a response cannot be a login page, so that its headers are checked without waiting for data. */
 const PAGE_BYTES = 4 * 1024 * 1024;
 
 /** Reads a response. Resolves to its redirect, or to null once the sink has the whole body. */
@@ -57,6 +57,7 @@ function isWebPage(headers: IncomingHttpHeaders, first: Uint8Array): boolean {
   return codingsOf(headers).length > 0 || !(start.startsWith('{') || isGzip(first));
 }
 
+/** Whether data starts with the magic number of gzip. */
 export const isGzip = (bytes: Uint8Array): boolean => bytes[0] === 0x1f && bytes[1] === 0x8b;
 
 /** Reads the body of an error response. Returns null if it is oversized or broken, because the status is enough. */
@@ -67,6 +68,7 @@ async function readErrorBody(response: IncomingMessage, reading: Reading): Promi
     await streamBody(response, reading, (chunk) => body.write(chunk));
     return body.bytes();
   } catch {
+    // The body only adds detail. The caller reports the status, which a failure here must not replace.
     return null;
   }
 }

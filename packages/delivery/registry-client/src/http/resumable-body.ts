@@ -4,7 +4,10 @@ import { codingsOf, wireLimit } from './content-encoding.ts';
 import { broken, displayUrl, tooLarge } from './failures.ts';
 import type { Sink } from './sink.ts';
 
-/** A sink that collects a file from one or more responses. Ranges refer to the encoded bytes, so it keeps those. */
+/**
+ * A sink that collects a file from one or more responses. Ranges refer to the encoded bytes, so the sink keeps the
+ * bytes encoded.
+ */
 export interface ResumableBody extends Sink {
   received(): number;
   bytes(): Uint8Array;
@@ -74,6 +77,7 @@ export function resumableBody(
   };
 }
 
+/** Creates HS-1408, for a download that differs from the signed manifest. */
 export function digestMismatch(url: URL, what: string): HyperSyncError {
   const message = `${displayUrl(url)} does not match the signed manifest: ${what}.`;
   return new HyperSyncError(codes.downloadDigestMismatch, message, { details: { url: displayUrl(url) } });

@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { codingsOf, decodeBody, wireLimit } from './content-encoding.ts';
 import { tooLarge } from './failures.ts';
 
+/** The status and headers of a response. */
 export type ResponseHead = Pick<IncomingMessage, 'statusCode' | 'headers'>;
 
 /** Receives the body of a successful response as it is on the wire. If a method throws, the connection is closed. */

@@ -9,6 +9,7 @@ export interface TransferTimeouts {
   readonly graceMs: number;
 }
 
+/** Tracks the progress of one transfer. The timeouts apply between `start` and `stop`. */
 export interface TransferWatch {
   start(): void;
   /** Records progress other than body data, such as an uploaded chunk or the response headers. */

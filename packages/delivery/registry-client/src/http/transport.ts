@@ -1,4 +1,4 @@
-import { withEachReading } from './credentials.ts';
+import { withLoginFallback } from './credentials.ts';
 import { COMMON_HEADERS, startExchange, type RequestPolicy } from './exchange.ts';
 import { interrupted } from './failures.ts';
 import { http, https } from './node-http.ts';
@@ -23,9 +23,10 @@ export interface Transport {
   close(): void;
 }
 
+/** Creates a transport that applies `policy` to every request. */
 export function createTransport(policy: RequestPolicy): Transport {
   return {
-    send: (url, request) => withEachReading(policy.token, (token) => send({ ...policy, token }, url, request)),
+    send: (url, request) => withLoginFallback(policy.token, (token) => send({ ...policy, token }, url, request)),
     close: () => policy.agents.close(),
   };
 }

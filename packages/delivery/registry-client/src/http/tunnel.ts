@@ -7,6 +7,7 @@ import { connectTimeout, isTlsFailure, printable, reasonOf, retryAfter } from '.
 import { http, https, tls } from './node-http.ts';
 import { describeProxy, type HttpProxy } from './proxy.ts';
 
+/** The options of {@link openTunnel}. */
 export interface TunnelOptions {
   /** The options of the connection to the proxy and of the TLS session inside the tunnel. */
   readonly socket: ConnectionOptions;

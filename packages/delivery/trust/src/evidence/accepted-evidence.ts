@@ -1,10 +1,13 @@
 /** @file What a host remembers about the evidence policies that it has accepted. */
-import { parseJson, toUtf8 } from '@hypersync/base';
+import { toUtf8 } from '@hypersync/base';
 import { isObject } from '@hypersync/base/shape';
-import { isCounter, isStrings } from '../high-water-marks.ts';
+import { isCounter, isStrings, parseStoredRecord } from '../high-water-marks.ts';
 import type { MetadataStore } from '../metadata-store.ts';
 
-/** Like the other high-water marks, a damaged record is treated as empty. The compiled-in anchor key still applies. */
+/**
+ * The contents of `accepted-evidence.json`. A damaged record is treated as empty, like the other high-water marks. The
+ * compiled-in anchor key then still applies.
+ */
 export interface AcceptedEvidence {
   /** The fingerprints of the anchor keys that signed an accepted policy, oldest first. The last one is pinned. */
   readonly anchorKeys: readonly string[];
@@ -16,17 +19,12 @@ export interface AcceptedEvidence {
 const NAME = 'accepted-evidence.json';
 const NOTHING: AcceptedEvidence = { anchorKeys: [], version: 0, demands: {} };
 
+/** Reads the record. It is empty if the file is missing or damaged, or if there is no metadata store. */
 export async function readAcceptedEvidence(store: Pick<MetadataStore, 'read'> | undefined): Promise<AcceptedEvidence> {
-  const bytes = (await store?.read(NAME)) ?? null;
-  if (bytes === null) return NOTHING;
-  try {
-    const value = parseJson(bytes, { maxBytes: 64 * 1024, maxDepth: 6, source: NAME });
-    return isAcceptedEvidence(value) ? value : NOTHING;
-  } catch {
-    return NOTHING;
-  }
+  return parseStoredRecord((await store?.read(NAME)) ?? null, NAME, isAcceptedEvidence) ?? NOTHING;
 }
 
+/** Replaces the record. */
 export async function writeAcceptedEvidence(store: MetadataStore, accepted: AcceptedEvidence): Promise<void> {
   await store.write(NAME, toUtf8(JSON.stringify(accepted)));
 }

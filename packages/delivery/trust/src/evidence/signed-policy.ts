@@ -41,6 +41,7 @@ export function openSignedPolicy(bytes: Uint8Array): ChainedPolicy {
   return { policy: parsed(parseEvidencePolicy, policy), chain: signed.anchors.map(({ key }) => fingerprintOf(key)) };
 }
 
+/** Creates HS-1221. `problem` completes a sentence whose subject is `evidence.json`. */
 export function untrustedEvidence(problem: string): HyperSyncError {
   return new HyperSyncError(codes.untrustedEvidencePolicy, `${EVIDENCE_TARGET} ${problem}.`);
 }

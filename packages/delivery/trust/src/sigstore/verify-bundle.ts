@@ -9,6 +9,7 @@ import { selectTimestampDigests } from './timestamp-digest.ts';
 import { readTimestampTimes } from './timestamp-time.ts';
 import type { SigstoreRoot } from './trusted-root.ts';
 
+/** The payload type of a DSSE envelope that holds an in-toto statement. */
 export const IN_TOTO_PAYLOAD_TYPE = 'application/vnd.in-toto+json';
 
 /**
@@ -28,6 +29,7 @@ export interface BundlePolicy {
   readonly log: boolean;
 }
 
+/** The input of {@link verifySigstoreBundle}. */
 export interface BundleRequest {
   readonly bundle: Uint8Array;
   readonly root: SigstoreRoot;
@@ -132,7 +134,10 @@ function verifyEntity(entity: SignedEntity, root: SigstoreRoot, { signer, timest
   new Verifier({ ...root, publicKey }, thresholds).verify(entity, identity);
 }
 
-/** The library treats an identity as an unanchored regular expression. */
+/**
+ * Converts an expected identity to an anchored, escaped pattern, because the library treats an identity as an
+ * unanchored regular expression.
+ */
 function identityPattern(identity: string): string {
   const literal = (text: string): string => text.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&');
   const [, prefix] = /^([^*]+@refs\/[^*]*)\*$/.exec(identity) ?? [];
@@ -146,7 +151,10 @@ const MESSAGE_DIGESTS: Partial<Record<HashAlgorithm, string>> = {
   [HashAlgorithm.SHA2_512]: 'sha512',
 };
 
-/** The library compares the artifact neither with a statement's subjects nor with the digest that was logged. */
+/**
+ * Checks that the bundle is about this artifact. The library compares the artifact neither with a statement's subjects
+ * nor with the digest that was logged.
+ */
 function checkArtifact({ content }: Bundle, artifact: Uint8Array, what: string): void {
   const refuse = (problem: string) => new HyperSyncError(codes.statementSubjectMismatch, `${what} ${problem}.`);
   const digestOf = (algorithm: string): string => createHash(algorithm).update(artifact).digest('hex');

@@ -1,16 +1,22 @@
-/** @file Reads about the releases that precede the one to install. A mirror or a bundle may lack their files. */
+/**
+ * @file Loads the notes and manifests of the releases that precede the release to install. A mirror or an offline
+ * bundle may lack these files.
+ */
 import { codes, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import {
   basesAround,
   contentDigest,
   requiredSteps,
-  SINGLE_LINE,
+  SINGLE_RELEASE_LINE,
   skippedReleases,
   type ReleaseEntry,
 } from '@hypersync/manifest';
 import type { TierReleases } from './tier-releases.ts';
 
-/** Mirrors and bundles answer a request for a file that they lack with that of another release, or not at all. */
+/**
+ * The errors that mean that a source lacks a file. A mirror or an offline bundle either refuses such a request, or
+ * answers with the file of another release.
+ */
 const ABSENT: readonly ErrorCode[] = [
   codes.metadataMissing,
   codes.registryNotFound,
@@ -27,6 +33,7 @@ const MAX_TOTAL_BYTES = 256 * 1024;
 /** Stands for a host that has passed no release. */
 const NO_RELEASE = 0;
 
+/** The release notes of the releases that an upgrade skips. */
 export interface SkippedNotes {
   /** Oldest first. */
   readonly notes: readonly { readonly release: number; readonly name: string | null; readonly text: string }[];
@@ -59,7 +66,7 @@ export async function loadSkippedNotes(
   installed: number,
   target: ReleaseEntry,
 ): Promise<SkippedNotes> {
-  const skipped = new Set(skippedReleases(releases.lineage ?? SINGLE_LINE, installed, target.number));
+  const skipped = new Set(skippedReleases(releases.releaseLines ?? SINGLE_RELEASE_LINE, installed, target.number));
   const all = skipped.size === 0 ? null : await unlessAbsent(releases.all());
   if (all === null) return { notes: [], unavailable: [...skipped], omitted: [] };
 
@@ -86,14 +93,18 @@ export async function loadSkippedNotes(
   return { notes, unavailable, omitted };
 }
 
-/** The replacement of a recalled release puts a paragraph of its own before the notes that it inherits. */
+/**
+ * Whether later notes contain `text`. The replacement of a recalled release inherits its notes, and puts a paragraph of
+ * its own before them.
+ */
 function repeats(later: string, text: string): boolean {
   return later === text || later.endsWith(`\n\n${text}`);
 }
 
 /**
- * Fetches what any host may need to know about the releases before `target`, so that a recording source can put it
- * into a bundle: their notes, and the manifests of the required steps and of its rollout.
+ * Fetches the files about earlier releases that any host may need in order to install `target`: the notes, the
+ * manifests of the required steps, and the manifests of the rollout. The caller records the fetched files and puts them
+ * into an offline bundle.
  * @returns The releases to install for those steps, in order.
  */
 export async function fetchEarlierReleases(releases: TierReleases, target: number): Promise<readonly number[]> {
@@ -101,7 +112,7 @@ export async function fetchEarlierReleases(releases: TierReleases, target: numbe
   if (entry !== null) await loadSkippedNotes(releases, NO_RELEASE, entry);
   for (const number of rolloutHistory(releases, target)) await findContents(releases, number);
   const steps: number[] = [];
-  for (const { release, install } of requiredSteps(releases.lineage ?? SINGLE_LINE, NO_RELEASE, target)) {
+  for (const { release, install } of requiredSteps(releases.releaseLines ?? SINGLE_RELEASE_LINE, NO_RELEASE, target)) {
     if ((await releases.find(install)) === null) continue;
     for (const number of new Set([release, install])) await findContents(releases, number);
     steps.push(install);
@@ -109,11 +120,17 @@ export async function fetchEarlierReleases(releases: TierReleases, target: numbe
   return steps;
 }
 
-/** Lists the releases by which a host tells whether it has declined the change that the rollout of `target` makes. */
-function rolloutHistory({ index, lineage = SINGLE_LINE }: TierReleases, target: number): ReadonlySet<number> {
+/**
+ * Lists the releases that a host compares to find out whether it has already declined the change that the rollout of
+ * `target` makes.
+ */
+function rolloutHistory(
+  { index, releaseLines = SINGLE_RELEASE_LINE }: TierReleases,
+  target: number,
+): ReadonlySet<number> {
   const numbers = Object.values(index.channels).flatMap(({ release: base, rollout }) => {
     const earlier = rollout?.release === target ? rollout.earlier.slice(-MAX_ROLLOUT_RELEASES) : [];
-    return earlier.flatMap((number) => [base, number, ...basesAround(lineage, base, number)]);
+    return earlier.flatMap((number) => [base, number, ...basesAround(releaseLines, base, number)]);
   });
   return new Set(numbers);
 }

@@ -43,6 +43,10 @@ export interface TierRole {
   readonly keys: readonly string[];
 }
 
+/**
+ * Fetches and verifies a tier's delegated role, which may list only the tier's manifest.
+ * @throws HS-1209 if the vendor does not publish the tier.
+ */
 export async function loadTierRole({ state, fetcher, reference }: TierDeps, tier: TierId): Promise<TierRole> {
   const name = `tier-${tier}`;
   const roles = state.targets.signed.delegations?.roles ?? {};
@@ -63,7 +67,7 @@ export async function loadTierRole({ state, fetcher, reference }: TierDeps, tier
   return { tier, name, document, keys: delegation.keyIDs };
 }
 
-/** Loads the manifest that a tier's role lists, which is that of the last release that reached all of `stable`. */
+/** Loads the manifest that a tier's role lists. It belongs to the last release that reached all hosts of `stable`. */
 export async function loadTierManifest(deps: TierDeps, tier: TierId, floor: number): Promise<VerifiedTierManifest> {
   const role = await loadTierRole(deps, tier);
   const path = `${tier}/manifest.json`;

@@ -3,17 +3,17 @@ import { codes, HyperSyncError, isSha512Hex, LIMITS, parseJson } from '@hypersyn
 import { isObject } from '@hypersync/base/shape';
 import {
   checkReleaseIndex,
-  isLineage,
-  LINEAGE_FIELD,
+  isReleaseLines,
+  RELEASE_LINES_FIELD,
   pageOf,
   parseReleasePage,
   parseTierManifest,
   RELEASE_PATHS,
   releaseNumberIn,
-  SINGLE_LINE,
+  SINGLE_RELEASE_LINE,
   STABLE,
   type FileDigest,
-  type Lineage,
+  type ReleaseLines,
   type ReleaseEntry,
   type ReleaseIndex,
   type TierId,
@@ -37,8 +37,8 @@ import {
 /** The verified channels and releases of one tier. */
 export interface TierReleases {
   readonly index: ReleaseIndex;
-  /** Where each release comes from, and the required steps. */
-  readonly lineage?: Lineage;
+  /** The parents of each release, and the required steps. */
+  readonly releaseLines?: ReleaseLines;
   /** Finds a release by its number or name. A name stands for the newest release that has it. */
   find(release: number | string): Promise<ReleaseEntry | null>;
   /** Lists all releases, oldest first. */
@@ -59,6 +59,7 @@ interface Loaded {
   readonly index: ReleaseIndex;
 }
 
+/** Fetches and verifies a tier's release index. Returns null if the snapshot lists no index for the tier. */
 export async function loadReleases(deps: TierDeps, tier: TierId, floor: number): Promise<TierReleases | null> {
   const role = await loadTierRole(deps, tier);
   const digest = listedIndex(deps, tier);
@@ -71,7 +72,7 @@ export async function loadReleases(deps: TierDeps, tier: TierId, floor: number):
   const loaded = { deps, role, index };
   return {
     index,
-    lineage: lineageIn(role),
+    releaseLines: releaseLinesIn(role),
     find: (release) => find(loaded, release),
     all: async () => {
       const entries: ReleaseEntry[] = [];
@@ -84,10 +85,14 @@ export async function loadReleases(deps: TierDeps, tier: TierId, floor: number):
   };
 }
 
-export function lineageIn({ name, document }: TierRole): Lineage {
-  const lineage: unknown = document.signed.unrecognizedFields[LINEAGE_FIELD] ?? SINGLE_LINE;
-  if (isLineage(lineage)) return lineage;
-  throw malformed(`${name}.json`, `has an invalid field "${LINEAGE_FIELD}"`);
+/**
+ * Returns the release lines in a tier's verified role.
+ * @throws HS-1210 if the field is malformed.
+ */
+export function releaseLinesIn({ name, document }: TierRole): ReleaseLines {
+  const releaseLines: unknown = document.signed.unrecognizedFields[RELEASE_LINES_FIELD] ?? SINGLE_RELEASE_LINE;
+  if (isReleaseLines(releaseLines)) return releaseLines;
+  throw malformed(`${name}.json`, `has an invalid field "${RELEASE_LINES_FIELD}"`);
 }
 
 /** Returns the digest that the snapshot gives for a tier's index. */
@@ -108,7 +113,8 @@ function verifyIndex({ state }: TierDeps, role: TierRole, bytes: Uint8Array): Re
   const index = withTrustError(codes.malformedMetadata, what, () => checkReleaseIndex(document.signed.toJSON(), what));
   if (index.tier !== role.tier) throw malformed(what, `is the index of ${index.tier}`);
   const stable = index.current.find(({ number }) => number === index.channels[STABLE]?.release);
-  // The online keys alone must not be able to pair the role with an index of another time.
+  // The role and the index must agree. Otherwise a holder of only the online keys could combine the role with an older
+  // or newer index.
   if (
     stable === undefined ||
     stable.manifest.sha512 !== role.document.signed.targets[`${role.tier}/manifest.json`]?.hashes['sha512']
@@ -120,7 +126,10 @@ function verifyIndex({ state }: TierDeps, role: TierRole, bytes: Uint8Array): Re
   return index;
 }
 
-/** Applies the floors and the protection against rollback to the index. They do not apply to the chosen release. */
+/**
+ * Checks the index against the minimum release numbers and the high-water marks, and raises the marks. The release that
+ * a host then chooses from the index may be older than these minimums.
+ */
 async function checkProgress(deps: TierDeps, role: TierRole, index: ReleaseIndex, floor: number): Promise<void> {
   const { tier, keys } = role;
   const stable = index.channels[STABLE]?.release ?? 0;

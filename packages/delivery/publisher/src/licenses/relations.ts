@@ -6,7 +6,10 @@ import type { Workspace } from '../workspace.ts';
 import { listLicenses, type IssuedLicense } from './list.ts';
 import { isReissueOf } from './terms.ts';
 
-/** Checks whether a license is a trial. One that does not say is compared with those that were in force before it. */
+/**
+ * Checks whether a license is a trial. A license without the `trial` field is compared with the licenses that were in
+ * force before it.
+ */
 export function isTrial({ terms }: IssuedLicense, all: readonly IssuedLicense[]): boolean {
   if (terms.trial !== undefined) return terms.trial;
   return all.some(
@@ -19,7 +22,7 @@ export function isTrial({ terms }: IssuedLicense, all: readonly IssuedLicense[])
   );
 }
 
-/** Lists the unrevoked licenses that replace one. A trial replaces only an earlier trial of its tier. */
+/** Lists the unrevoked licenses that replace `license`. A trial replaces only an earlier trial of its tier. */
 export function successorsOf(license: IssuedLicense, all: readonly IssuedLicense[]): readonly IssuedLicense[] {
   const { terms } = license;
   const own = all.filter((other) => other.terms.customer === terms.customer);

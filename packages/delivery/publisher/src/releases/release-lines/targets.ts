@@ -1,10 +1,11 @@
 /** @file Decides which releases a publication of named packages builds on, and which version each of them gets. */
 import { releaseLabel, STABLE } from '@hypersync/manifest';
-import { compareVersions, yankLevel, type CatalogState } from '../../tree/catalog-state.ts';
+import { compareVersions, isYanked, type CatalogState } from '../../tree/catalog-state.ts';
 import { findChannel, refusal, requireCorrected, requireRelease, stableNumber } from '../history.ts';
 import type { ReleaseRecord } from '../records.ts';
-import { sharedNumbers, versionIn } from './ancestry.ts';
+import { commonVersionParts, versionIn } from './ancestry.ts';
 
+/** The `--channel` and `--from` flags of a publication. */
 export interface Destination {
   readonly channel?: string | undefined;
   /** The name or number of the base. */
@@ -18,7 +19,8 @@ export interface Target {
 }
 
 /**
- * Lists the targets, the channel's own release first. Without `from`, they are both sides of an open rollout.
+ * Lists the targets, the channel's own release first. An open rollout has two sides, the channel's release and the
+ * rollout's release. Without `from`, both are targets.
  * @throws HS-1790 if `from` does not exist, or HS-1791 if it is neither side of the channel's rollout.
  */
 export function targetsOf(state: CatalogState, { channel, from }: Destination): readonly Target[] {
@@ -60,12 +62,13 @@ export function versionFor(
   // A package that only the other side has is a part of what is being rolled out.
   if (own === undefined) return other === undefined ? versions.toSorted(compareVersions).at(-1) : undefined;
   const fitting = versions.filter((version) => {
-    if (compareVersions(version, own) < 0) return allowsLower || (other === own && yankLevel(state, name, own) > 0);
-    // Between two sides, a version succeeds the higher of the versions that it does not precede.
+    if (compareVersions(version, own) < 0) return allowsLower || (other === own && isYanked(state, name, own));
+    // If the two sides have different versions, an offered version goes to the side with the highest version that is
+    // not above it.
     return other === undefined || compareVersions(other, own) <= 0 || compareVersions(version, other) < 0;
   });
   const ofStable = versionIn(requireRelease(state, stableNumber(state)), name) ?? own;
-  const isOlderLine = compareVersions(own, ofStable) < 0;
-  const nearness = (version: string): number => (isOlderLine ? sharedNumbers(version, own) : 0);
+  const isOlderReleaseLine = compareVersions(own, ofStable) < 0;
+  const nearness = (version: string): number => (isOlderReleaseLine ? commonVersionParts(version, own) : 0);
   return fitting.sort((a, b) => nearness(a) - nearness(b) || compareVersions(a, b)).at(-1);
 }

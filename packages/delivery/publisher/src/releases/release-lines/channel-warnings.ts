@@ -1,13 +1,14 @@
-/** @file Says where a change takes the hosts of each channel, whichever command has made it. */
+/** @file Warns about what a change does to the hosts of each channel, whichever command has made the change. */
 import { releaseLabel, STABLE, undoneSteps } from '@hypersync/manifest';
 import { shortId } from '../../publication/package-names.ts';
 import { isPreRelease, type CatalogState } from '../../tree/catalog-state.ts';
 import type { Draft } from '../draft.ts';
 import { findChannel, releasesOf, requireRelease } from '../history.ts';
 import type { ChannelRecord } from '../records.ts';
-import { descendsFrom, lineageOf, versionIn } from './ancestry.ts';
+import { descendsFrom, releaseLinesOf, versionIn } from './ancestry.ts';
 import { channelsBehind, describeBehind } from './behind-stable.ts';
 
+/** Lists the channels that go back, that fall behind `stable`, or that bring a pre-release to `stable`. */
 export function channelWarnings(before: Draft, after: Draft): readonly string[] {
   if (before.state.channels === after.state.channels) return [];
   const { state } = after;
@@ -37,7 +38,7 @@ function goingBack(state: CatalogState, channel: string, from: number, to: numbe
       const id = shortId({ name, version });
       return `${move}, which has the recalled ${id} (level ${level}). To replace that version, publish a fix by name with --channel ${channel}.`;
     });
-  const steps = undoneSteps(lineageOf(state), from, to).map(
+  const steps = undoneSteps(releaseLinesOf(state), from, to).map(
     ({ release }) =>
       `${move}, across the required release ${releaseLabel(requireRelease(state, release))}. Check that release ${to} can read what they have stored since.`,
   );

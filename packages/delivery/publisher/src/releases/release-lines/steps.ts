@@ -4,9 +4,9 @@ import { requireIndexSupport } from '../advance-channel.ts';
 import { withRecord, withWarning, type Draft } from '../draft.ts';
 import { refusal, releasesOf, requireRelease } from '../history.ts';
 import type { ReleaseRecord } from '../records.ts';
-import { descendsFrom, lineageOf } from './ancestry.ts';
+import { descendsFrom, releaseLinesOf } from './ancestry.ts';
 
-/** Every npm mirror carries the release of each step. */
+/** The number of steps is limited because every npm mirror carries the release of each step. */
 const MAX_STEPS = 50;
 
 /**
@@ -29,7 +29,7 @@ export function withStep(draft: Draft, required: ReleaseRecord, correction?: Rel
       `Run hyper-publish release retire ${named.number} --undo first.`,
     );
   requireIndexSupport(state, named);
-  if (record.step === undefined && lineageOf(state).steps.length >= MAX_STEPS)
+  if (record.step === undefined && releaseLinesOf(state).steps.length >= MAX_STEPS)
     throw refusal(
       `There are already ${MAX_STEPS} required releases, which is the limit.`,
       'Remove the mark of an old one with --undo.',
@@ -65,7 +65,10 @@ export function withStepSuccessor(draft: Draft, release: number, successor: numb
     .reduce((next, record) => withRecord(next, { ...record, step: successor }), draft);
 }
 
-/** A copy stands for its original, from which other lines may have started. */
+/**
+ * Returns the original of a copied release, because other release lines may have started from the original. Any other
+ * release is returned as it is.
+ */
 function originalOf({ state }: Draft, record: ReleaseRecord): ReleaseRecord {
   const { number, copyOf } = record;
   return copyOf !== null && descendsFrom(state, number, copyOf) ? requireRelease(state, copyOf) : record;

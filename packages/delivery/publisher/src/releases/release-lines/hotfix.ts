@@ -1,7 +1,7 @@
 /** @file Makes releases from a base and named versions. Nothing else of the workspace enters them. */
 import { interfaceAccepts, releaseLabel, STABLE, type Catalog } from '@hypersync/manifest';
 import { shortId } from '../../publication/package-names.ts';
-import { artifactOf, withArtifact, yankLevel, type PublishedArtifact } from '../../tree/catalog-state.ts';
+import { artifactOf, withArtifact, isYanked, type PublishedArtifact } from '../../tree/catalog-state.ts';
 import { requireIndexSupport, withChannelAt, withRolloutAt } from '../advance-channel.ts';
 import { newestRelease, readLineup, withChannel, withRelease, withWarning, type Draft } from '../draft.ts';
 import { findChannel, refusal, requireRelease } from '../history.ts';
@@ -11,19 +11,20 @@ import { withCompletedTiers } from '../next-release.ts';
 import type { Placement } from '../placement.ts';
 import type { ReleaseRecord } from '../records.ts';
 import { checkSettings } from '../settings-check.ts';
-import { lineageOf, versionIn } from './ancestry.ts';
+import { releaseLinesOf, versionIn } from './ancestry.ts';
 import { guardFixes } from './guard-fixes.ts';
 import { hotfixWarnings } from './hotfix-warnings.ts';
 import { withStepSuccessor } from './steps.ts';
 import { targetsOf, versionFor, type Destination, type Offer, type Target } from './targets.ts';
 
+/** The versions that a hotfix brings, and the channel or base that gets them. */
 export interface Hotfix extends Destination, GivenLabels {
   readonly offers: readonly Offer[];
   /** See `ChannelRequest.dropFixes`. */
   readonly dropFixes?: boolean | undefined;
   /** Whether every tier takes its limits from `catalog`. */
   readonly withLimits: boolean;
-  /** It gives the limits of a tier that these versions complete. */
+  /** The source of the limits of a tier that these versions complete. */
   readonly catalog: Catalog;
   /** Returns a plugin's entry on top of `base`, or null if it is in no tier. */
   entryOf(artifact: PublishedArtifact, base: Lineup): Placement | null;
@@ -70,7 +71,10 @@ export function withHotfix(start: Draft, request: Hotfix): Draft {
   return hotfixWarnings(start.state, draft.state, targets, request).reduce(withWarning, draft);
 }
 
-/** A tier keeps the evidence that it demands, which the packages of an older line could not supply otherwise. */
+/**
+ * Gives every tier the node limit and support level in `catalog`. A tier keeps its demands for evidence, because the
+ * packages of an older release line might not meet new demands.
+ */
 function withLimitsOf(catalog: Catalog, lineup: Lineup): Lineup {
   const tiers = lineup.tiers.map((facts) => {
     const { maxNodes, support } = catalog.tiers.find(({ id }) => id === facts.tier) ?? facts;
@@ -88,13 +92,13 @@ function withVersion(lineup: Lineup, artifact: PublishedArtifact, request: Hotfi
   return { ...lineup, plugins };
 }
 
-/** A version must be stable before it can complete a tier. */
+/** Marks versions as stable, which they must be before they can complete a tier. */
 function withStableStage(draft: Draft, versions: readonly PublishedArtifact[]): Draft {
   const state = versions.reduce((next, artifact) => withArtifact(next, { ...artifact, stage: 'stable' }), draft.state);
   return { ...draft, state };
 }
 
-/** Refuses versions that the hosts of this line could not install. */
+/** Refuses versions that the hosts of this release line could not install. */
 function checkVersions(
   { state }: Draft,
   versions: readonly PublishedArtifact[],
@@ -102,7 +106,7 @@ function checkVersions(
   lineup: Lineup,
 ): void {
   const added = versions.filter(({ entry }) => versionIn(base, entry.name) !== entry.version);
-  const yanked = added.find(({ entry }) => yankLevel(state, entry.name, entry.version) > 0);
+  const yanked = added.find(({ entry }) => isYanked(state, entry.name, entry.version));
   if (yanked !== undefined)
     throw refusal(`${shortId(yanked.entry)} is yanked.`, 'Name another version, or undo the yank with --level none.');
   const { runtime } = lineup;
@@ -158,7 +162,7 @@ function withPointer(draft: Draft, { base, pointer }: Target, record: ReleaseRec
   if (pointer === 'none') {
     requireIndexSupport(draft.state, record);
     const next = withStepSuccessor(withoutStaging(draft, record), base.number, record.number);
-    if (lineageOf(next.state).steps.some(({ install }) => install === record.number)) return next;
+    if (releaseLinesOf(next.state).steps.some(({ install }) => install === record.number)) return next;
     const text = `No channel points to release ${releaseLabel(record)}. Hosts get it with --release ${record.number}. To correct a channel, name it with --channel, and leave out --from.`;
     return withWarning(next, text);
   }

@@ -1,15 +1,16 @@
-/** @file Says where the named versions have not arrived. */
+/** @file Warns about the channels, rollouts and required steps that a hotfix does not reach. */
 import type { HyperSyncError } from '@hypersync/base';
 import { releaseLabel, STABLE } from '@hypersync/manifest';
 import { shortId, type PackageVersion } from '../../publication/package-names.ts';
 import { compareVersions, type CatalogState } from '../../tree/catalog-state.ts';
 import { similarChannel } from '../channel-names.ts';
 import { findChannel, refusal, releasesOf, requireRelease } from '../history.ts';
-import { lineageOf, sharedNumbers, versionIn } from './ancestry.ts';
+import { releaseLinesOf, commonVersionParts, versionIn } from './ancestry.ts';
 import { versionFor, type Destination, type Offer, type Target } from './targets.ts';
 
 /**
- * Lists the targets that keep their version of a named package, and the channels and steps that have a replaced one.
+ * Returns a warning for each target that keeps its old version of a named package, and for each other channel or
+ * required step that still has the replaced version.
  * @throws HS-1791 if the channel was named and gets no version of a package.
  */
 export function hotfixWarnings(
@@ -29,8 +30,8 @@ export function hotfixWarnings(
       const version = versionFor(before, target, targets, offer);
       if (own === undefined || version === own) return [];
       if (version !== undefined) {
-        // Only a patch version is suggested to other lines. They are not meant to follow a new feature.
-        const isPatch = sharedNumbers(version, own) === 2 && compareVersions(version, own) > 0;
+        // Only a patch version is suggested to other release lines. They are not meant to follow a new feature.
+        const isPatch = commonVersionParts(version, own) === 2 && compareVersions(version, own) > 0;
         const fix = { name, version };
         return isPatch
           ? [...stepsLeftBehind(after, channel, fix, own), ...channelsLeftBehind(after, channel, fix, own)]
@@ -40,7 +41,7 @@ export function hotfixWarnings(
       if (isTaken) return [unfixedSide(after, channel, target, { id, kept })];
       if (findChannel(before, channel) === null) throw newChannelRefusal(before, channel, kept);
       const problem = `${channel} has ${kept}, which is higher than ${named}.`;
-      const advice = `If it is for an older line, publish it by name to that channel. To take ${channel} back to the lower version, run:\n  hyper-publish publish ${id} --from ${target.base.number} --channel ${channel}`;
+      const advice = `If it is for an older release line, publish it by name to that channel. To take ${channel} back to the lower version, run:\n  hyper-publish publish ${id} --from ${target.base.number} --channel ${channel}`;
       if (request.channel !== undefined) throw refusal(problem, advice);
       return [`${problem} It keeps that version. ${advice}`];
     });
@@ -67,7 +68,10 @@ function newChannelRefusal(state: CatalogState, channel: string, kept: string): 
   );
 }
 
-/** Only the vendor knows whether a release corrects a step or depends on it, so no step moves by itself. */
+/**
+ * Warns about the required steps that still have the replaced version. No step is changed automatically, because only
+ * the vendor knows whether a release corrects a step or depends on it.
+ */
 function stepsLeftBehind(
   state: CatalogState,
   channel: string,
@@ -76,7 +80,7 @@ function stepsLeftBehind(
 ): readonly string[] {
   const pointers = findChannel(state, channel);
   const sides = (pointers === null ? [] : releasesOf(pointers)).map((number) => requireRelease(state, number));
-  return lineageOf(state)
+  return releaseLinesOf(state)
     .steps.filter(({ install }) => versionIn(requireRelease(state, install), fix.name) === replaced)
     .map(({ release, install }) => {
       const successor = sides.find(

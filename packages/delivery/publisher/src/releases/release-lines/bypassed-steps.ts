@@ -5,8 +5,9 @@ import type { ReleaseRecord } from '../records.ts';
 import { descendsFrom, versionIn } from './ancestry.ts';
 
 /**
- * Lists the steps that `next` does not descend from, although it goes forward from a line that has them, or goes
- * beyond a version that they brought. Going back to a release before a step does not bypass it.
+ * Lists the required steps that hosts would skip if a channel went from `current` to `next`. A step is skipped if
+ * `next` does not descend from it, although `next` has a higher version of a package that the step upgraded, or
+ * advances from a release that has passed the step. Going back to a release before a step does not skip that step.
  */
 export function bypassedSteps(
   state: CatalogState,

@@ -2,13 +2,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '@hypersync/base/shape';
 import { TIERS } from '@hypersync/manifest';
-import { compareVersions, yankLevel, type CatalogState } from '../../tree/catalog-state.ts';
+import { compareVersions, isYanked, type CatalogState } from '../../tree/catalog-state.ts';
 import { readLineup, type Draft } from '../draft.ts';
 import type { Lineup } from '../lineup.ts';
 import { settingsIn, type Placement } from '../placement.ts';
 import type { ReleaseRecord } from '../records.ts';
-import { commonAncestor, firstReleaseOf, lineOf, versionIn } from './ancestry.ts';
-import { entryInLine, NOTHING_OPEN } from './line-entry.ts';
+import { commonAncestor, firstReleaseOf, ancestryOf, versionIn } from './ancestry.ts';
+import { entryInReleaseLine, NOTHING_OPEN } from './line-entry.ts';
 
 /** A version that a channel has, and that the release which is to follow may lack. */
 export interface LaterFix {
@@ -22,18 +22,18 @@ export interface LaterFix {
   readonly recalled: string | undefined;
 }
 
-/** Lists the versions of `current` that `next` does not succeed. */
+/** Lists the versions in `current` whose fixes `next` may lack. */
 export function laterFixes(state: CatalogState, current: ReleaseRecord, next: ReleaseRecord): readonly LaterFix[] {
-  const [ours, theirs] = [lineOf(state, current.number), lineOf(state, next.number)];
+  const [ours, theirs] = [ancestryOf(state, current.number), ancestryOf(state, next.number)];
   return Object.entries(current.packages).flatMap(([name, [version]]): LaterFix[] => {
     const instead = versionIn(next, name);
-    if (instead === version || yankLevel(state, name, version) > 0) return [];
-    // A line that has had a package and no longer has it has removed it on purpose.
+    if (instead === version || isYanked(state, name, version)) return [];
+    // A release line that has had a package and no longer has it has removed it on purpose.
     if (instead === undefined && theirs.some((record) => versionIn(record, name) !== undefined)) return [];
     const replaced = recalledSinceFork(state, name, ours, theirs);
     const recommending = state.yanked.find((yank) => yank.package === name && yank.replacement === version);
     const fix = { name, version, instead, isMergeable: true, recalled: replaced.at(-1) ?? recommending?.version };
-    if (instead !== undefined && yankLevel(state, name, instead) > 0) return [{ ...fix, recalled: instead }];
+    if (instead !== undefined && isYanked(state, name, instead)) return [{ ...fix, recalled: instead }];
     if (instead === undefined || compareVersions(instead, version) < 0) return [fix];
     if (firstReleaseOf(state, name, instead) > firstReleaseOf(state, name, version)) return [];
     // If the higher version has replaced a recalled one of its own, the fix is most likely a backport of it.
@@ -42,7 +42,7 @@ export function laterFixes(state: CatalogState, current: ReleaseRecord, next: Re
   });
 }
 
-/** Lists the recalled versions that a line has had since the last release that it shares with another. */
+/** Lists the recalled versions that a release line has had since the last release that it shares with another. */
 function recalledSinceFork(
   state: CatalogState,
   name: string,
@@ -54,7 +54,7 @@ function recalledSinceFork(
   return line
     .filter((record) => record === fork || !shared.has(record))
     .flatMap((record) => versionIn(record, name) ?? [])
-    .filter((version) => yankLevel(state, name, version) > 0);
+    .filter((version) => isYanked(state, name, version));
 }
 
 /**
@@ -76,12 +76,14 @@ export function mergeFixes(draft: Draft, current: ReleaseRecord, next: ReleaseRe
     if (ours !== undefined && original !== undefined) {
       const { artifact, placement: ofVersion } = taken.has(name) ? theirs : ours;
       const merged = merge(perTier(original.placement), perTier(ours.placement), perTier(theirs.placement));
-      plugins.set(name, { artifact, placement: entryInLine(merged, ofVersion, NOTHING_OPEN) });
+      plugins.set(name, { artifact, placement: entryInReleaseLine(merged, ofVersion, NOTHING_OPEN) });
     } else if (taken.has(name)) {
       const keepsEntry = ours !== undefined && own.ownTiers;
       plugins.set(
         name,
-        keepsEntry ? { ...theirs, placement: entryInLine(ours.placement, theirs.placement, NOTHING_OPEN) } : theirs,
+        keepsEntry
+          ? { ...theirs, placement: entryInReleaseLine(ours.placement, theirs.placement, NOTHING_OPEN) }
+          : theirs,
       );
     }
   }

@@ -9,7 +9,7 @@ import { derivedName } from '../labels.ts';
 import { isSameLineup, manifestsOf } from '../lineup.ts';
 import type { ReleaseRecord } from '../records.ts';
 import { checkSettings } from '../settings-check.ts';
-import { commonAncestor, descendsFrom, lineOf } from './ancestry.ts';
+import { commonAncestor, descendsFrom, ancestryOf } from './ancestry.ts';
 import { bypassedSteps } from './bypassed-steps.ts';
 import { laterFixes, mergeFixes, type LaterFix } from './later-fixes.ts';
 
@@ -51,7 +51,7 @@ export function guardFixes(draft: Draft, move: Move): { readonly draft: Draft; r
   if (losses.length > MAX_LISTED) lines.push(`${losses.length - MAX_LISTED} more changes.`);
   const lacking =
     steps.length === losses.length
-      ? 'a required release in its line'
+      ? 'a required release among its ancestors'
       : `changes that ${channel} has in release ${releaseLabel(current)}`;
   const heading = `Release ${releaseLabel(record)} lacks ${lacking}:`;
   const message = [heading, ...lines].join('\n  ');
@@ -72,7 +72,10 @@ export function guardFixes(draft: Draft, move: Move): { readonly draft: Draft; r
   throw new HyperSyncError(codes.fixDropped, message, { hint: `To go on anyway, add --drop-fixes. ${keeping}` });
 }
 
-/** Returns the command that makes the move together with the channel's fixes. It also works after the move. */
+/**
+ * Returns the command that changes the channel's release and keeps the channel's fixes. The command also works after
+ * the change has been made without them.
+ */
 export function keepingCommand(state: CatalogState, move: Move): string {
   const { channel, current, record, named = record, reach = [] } = move;
   // A version that needs a required release cannot be kept without that release.
@@ -139,7 +142,7 @@ export function withFixesOf(
   record: ReleaseRecord,
 ): { readonly draft: Draft; readonly record: ReleaseRecord } {
   const [base, lineup] = [readLineup(draft, record), mergeFixes(draft, source, record)];
-  const hasSteps = lineOf(draft.state, source.number).every(
+  const hasSteps = ancestryOf(draft.state, source.number).every(
     ({ number, step }) => step === undefined || descendsFrom(draft.state, record.number, number),
   );
   if (isSameLineup(lineup, base) && hasSteps) return { draft, record };
