@@ -36,7 +36,7 @@ export async function createAzureDriver(settings: StoreSettings, env: Environmen
   });
   const blob = (key: string) => clients().own.getBlockBlobClient(key);
 
-  // An identity has no key of its own, so it signs URLs with one that the service lends it.
+  // An identity has no account key, so it signs URLs with a user delegation key that it requests from the service.
   let lent: UserDelegationKey | null = null;
   const delegationKey = async (until: Date, abortSignal: AbortSignal): Promise<UserDelegationKey> => {
     if (lent !== null && lent.signedExpiresOn >= until) return lent;

@@ -12,8 +12,9 @@ export interface StatementSubject {
   readonly version: string;
   readonly tarball: Uint8Array;
   /**
-   * Whether the statement replaces one whose key was revoked. It then omits its optional fields, because installers of
-   * release 0.1.0 download the bundle of an installed package again only if it has become shorter.
+   * Whether the statement replaces an earlier statement whose key was revoked. A replacement omits its optional fields,
+   * because installers of release 0.1.0 download the bundle of an installed package again only if it has become
+   * shorter.
    */
   readonly isReplacement?: boolean;
 }

@@ -20,7 +20,10 @@ export interface TierStatus {
   readonly tier: TierId;
   readonly title: string;
   readonly published: boolean;
-  /** The number of packages in `stable`, or of those that are ready for an unpublished tier, including the runtime. */
+  /**
+   * The tier's number of packages in `stable`, including the runtime. For an unpublished tier, the number that are
+   * ready.
+   */
   readonly packages: number;
   /** The IDs of the mechanisms, and `runtime`, that have no stable version. */
   readonly missing: readonly string[];
@@ -70,7 +73,7 @@ export function workspaceStatus(workspace: Workspace): WorkspaceStatus {
   const warnings = [
     ...(isInterrupted(paths.tree) ? ['A publication is running or was interrupted. The next one completes it.'] : []),
     ...expiryWarnings(expiries),
-    // A vendor may choose to offer no script, so only one that is published and fails is an alarm.
+    // A vendor may choose to offer no script, so there is a warning only if a published script would fail.
     ...(installScript.problem !== null && installScript.platforms.length > 0 ? [installScript.problem] : []),
     ...Object.entries(state.channels ?? {}).flatMap(([name, { rollout }]) =>
       rollout?.paused === true ? [`The rollout of release ${rollout.release} to ${name} is paused.`] : [],

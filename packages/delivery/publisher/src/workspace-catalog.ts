@@ -23,9 +23,9 @@ export interface SourcedEntry {
 type Place = Pick<Workspace, 'directory'>;
 
 /**
- * Returns the tiers and mechanisms that a workspace publishes: those in this program's `manifests/`, followed by the
- * vendor's own from the workspace's `catalog/`. If the workspace has a `manifests/` too, that decides. `pending`
- * entries replace stored ones with the same ID.
+ * Returns the tiers and mechanisms that a workspace publishes: the standard mechanisms, followed by the vendor's own
+ * from the workspace's `catalog/`. If the workspace has a `manifests/` folder, that folder takes precedence. An entry
+ * in `pending` replaces the stored entry with the same ID.
  */
 export function catalogOf(workspace: Place, pending: readonly SourcedEntry[] = []): Catalog {
   return loadWorkspaceCatalog(workspace, pending).catalog;

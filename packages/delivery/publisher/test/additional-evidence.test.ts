@@ -70,7 +70,7 @@ async function stripEvidence({ workspace, passphrase }: VendorBox): Promise<void
     async ({ schemaVersion, kind, vendor, release, packages, yanked, revokedSerials, keys }) => ({
       state: { schemaVersion, kind, vendor, release, packages, yanked, revokedSerials, keys },
       artifacts: [],
-      renewal: true,
+      isMetadataRenewal: true,
       resign: new Map([['targets', []]]),
       keyring: openKeyring(workspace, passphrase, records),
     }),

@@ -157,8 +157,8 @@ export interface WriteSession {
     updates: Omit<InstallerUpdates, 'active'>,
   ): Promise<void>;
   /**
-   * Removes all generations except the current one, those in use and `keep` others (first the `preferred` ones, in
-   * their order), then all unreferenced trees.
+   * Removes old generations, and then all unreferenced trees. It keeps the current generation, the generations in use,
+   * and `keep` others, which it takes from `preferred` first.
    */
   collectGarbage(keep: number, preferred?: readonly number[]): Promise<Collected>;
 }

@@ -27,7 +27,7 @@ export interface OfflineContents {
   readonly release: number;
   /** The TUF files, by their path in the repository. */
   readonly metadata: ReadonlyMap<string, Uint8Array>;
-  /** The TUF files of earlier releases. Those that `metadata` also has are ignored. */
+  /** The TUF files of earlier releases. A file that `metadata` also has is ignored. */
   readonly earlier?: ReadonlyMap<string, Uint8Array>;
   readonly artifacts: readonly {
     readonly entry: PackageVersion;

@@ -1,4 +1,7 @@
-/** @file What a build can do. Vendors choose the version numbers, so those say nothing about it. */
+/**
+ * @file Tells what a build can do. A version number says nothing about that, because each vendor chooses its own
+ * numbers.
+ */
 import { declaredCapabilities, type Build, type RuntimeCapabilities } from './declaration.ts';
 import { releasedRuntime } from './released.ts';
 

@@ -8,8 +8,8 @@ import type { PluginEntry, TierManifest } from '../tier-manifest.ts';
 import { tierCovers, tierName } from '../tier.ts';
 
 /**
- * Returns the catalog in which the installed tier is exactly what its manifest says. The limits and defaults of the
- * other tiers, and the mechanisms of the higher ones, remain those of `compiled`, because a host has no other source.
+ * Returns the catalog in which the installed tier is exactly what its manifest says. A host has no manifest for any
+ * other tier, so `compiled` still supplies the other tiers' limits and defaults, and the higher tiers' mechanisms.
  * @param capabilitiesOf Describes a plugin that `compiled` does not know, or returns null if it is not installed.
  */
 export function withSignedManifest(

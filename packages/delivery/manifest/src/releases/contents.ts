@@ -85,7 +85,7 @@ export function basesAround(releaseLines: ReleaseLines, base: number, release: n
 export interface ReleaseChange {
   /** The packages whose version or settings differ. */
   readonly packages: readonly string[];
-  /** The digest of those packages, their settings and the tier's limits. Hosts store it. */
+  /** The digest of the changed packages, their settings and the tier's limits. Hosts store this digest. */
   readonly digest: string;
 }
 

@@ -4,7 +4,7 @@
  *     head.json                     the only mutable object; it names the current index
  *     objects/<sequence>/<sha512>   the content of one file, or an index that maps every path to such an object
  *
- * `sequence` is that of the commit for which the object was uploaded.
+ * `sequence` is the number of the commit for which the object was uploaded.
  */
 import { canonicalJsonBytes, codes, HyperSyncError, isSha512Hex, LIMITS, parseJson } from '@hypersync/base';
 import { count } from '@hypersync/base/shape';
@@ -23,7 +23,7 @@ export function keyOf({ sequence, sha512 }: ObjectRef): string {
   return `objects/${sequence}/${sha512}`;
 }
 
-/** Returns the sequence number in an object's key, or null if the key is not that of a tree's object. */
+/** Returns the sequence number in an object's key, or null if the key does not belong to a tree. */
 export function sequenceIn(key: string): number | null {
   const [, sequence] = /^objects\/(\d{1,15})\/[0-9a-f]{128}$/.exec(key) ?? [];
   return sequence === undefined ? null : Number(sequence);

@@ -1,6 +1,9 @@
 const PARALLEL_REQUESTS = 8;
 
-/** Runs `action` on a few items at a time. After a failure it starts no more, and waits for those that are running. */
+/**
+ * Runs `action` on a few items at a time. After a failure it starts no further item, waits for the running actions, and
+ * throws the first error.
+ */
 export async function inParallel<T>(items: Iterable<T>, action: (item: T) => Promise<void>): Promise<void> {
   const failures: unknown[] = [];
   const queue = [...items].values();

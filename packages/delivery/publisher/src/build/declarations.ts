@@ -88,7 +88,7 @@ function withoutNodeTypes(text: string): string {
   return library + text.replaceAll(/^import .* from ['"]node:/gm, '// @ts-ignore\n$&');
 }
 
-/** How the declarations of one module refer to those of others. */
+/** The rules by which one module's declarations refer to other modules. */
 interface Linking {
   readonly specifierOf: (module: string, importer: string) => string;
   /** Specifiers that are kept, and whose modules are left out. */

@@ -40,7 +40,7 @@ export async function haltRollout(
   );
 }
 
-/** Sends the notice of a rollout's halt, if there is one that this notifier has not delivered. */
+/** Sends the notice of a rollout's open halt, unless this notifier has already delivered the notice. */
 export async function notifyOfHalt(
   workspace: Workspace,
   rollout: OpenRollout,

@@ -92,7 +92,7 @@ export class ReleaseContents {
   }
 }
 
-/** Checks whether a release is or was the one that a rollout offers. */
+/** Checks whether a rollout offers the release with this number, or offered it before a recall or hotfix. */
 export function hasHadNumber({ release, earlier }: OpenRollout, number: number): boolean {
   return number === release || earlier.includes(number);
 }

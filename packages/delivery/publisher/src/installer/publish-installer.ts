@@ -44,7 +44,10 @@ export interface InstallerPlan {
 /** The options of {@link publishInstaller}. */
 export interface PublishInstallerOptions extends ChangeOptions {
   readonly source: string;
-  /** The platforms of `install.sh`. The default is the published ones, and at first all that `source` can build. */
+  /**
+   * The platforms of `install.sh`. The default is the published platforms, or all that `source` can build if none is
+   * published.
+   */
   readonly platforms?: readonly OneFilePlatform[] | undefined;
 }
 

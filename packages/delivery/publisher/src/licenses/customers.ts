@@ -25,7 +25,7 @@ export function cleanName(name: string): string {
   return visible.replace(/ +/g, ' ').trim().normalize('NFC');
 }
 
-/** Returns the spelling for a new license: that of the existing customer, or else the cleaned name. */
+/** Returns the customer name for a new license: an existing customer's stored spelling, or else the cleaned name. */
 export function nameForLicense(workspace: Workspace, name: string): string {
   const known = knownNames(workspace);
   const existing = known.includes(name) ? name : spellingsOf(known, name).at(-1);

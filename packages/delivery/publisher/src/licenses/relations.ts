@@ -35,7 +35,10 @@ export function successorsOf(license: IssuedLicense, all: readonly IssuedLicense
   });
 }
 
-/** Lists the licenses that a revoked key has signed, except those that are revoked or replaced, and ended trials. */
+/**
+ * Lists the licenses that a revoked key has signed and that customers still need. Revoked licenses, replaced licenses
+ * and ended trials are left out.
+ */
 export function licensesToReissue(workspace: Workspace, keys = readKeys(workspace)): readonly IssuedLicense[] {
   if (!keys.some(({ role, state }) => role === 'licenses' && state === 'revoked')) return [];
   const all = listLicenses(workspace);

@@ -111,7 +111,7 @@ async function extend(
   old: IssuedLicense,
   term: number,
 ): Promise<Renewal> {
-  // As for a reissue, the recorded terms must be those that were signed.
+  // This verifies that the recorded terms are the signed terms, as `reissue` does.
   await recoverToken(workspace, keyring, old);
   if (request.days === undefined) {
     const contract = contractOf(old, all);

@@ -9,7 +9,7 @@ import { readManual } from './pages.ts';
 const SITE_FOLDER = 'packages/docs/site';
 const TOOL_FILES = ['package.json', 'package-lock.json'];
 const SETTINGS_FILES = ['*.mjs', 'theme/*'];
-/** Lists the files of a build, so that the next one can remove those and no others. */
+/** The file that lists the output of a build, so that the next build removes only files that this command wrote. */
 const MARKER = '.hyper-publish-site';
 const BASE = /^\/(\w[\w.-]*\/)*$/;
 

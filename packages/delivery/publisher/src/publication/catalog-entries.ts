@@ -23,7 +23,7 @@ export interface CatalogEntries extends NonNullable<NextRelease['entries']> {
   inReleaseLine(artifact: PublishedArtifact, base: Lineup): Placement | null;
 }
 
-/** Returns a mechanism's entry, given the one that its version is bound to. */
+/** Returns a mechanism's catalog entry. `bound` is the entry that was recorded for the version, if any. */
 type Decide = (id: string, bound: Placement | undefined) => Placement | null;
 
 /**
@@ -92,7 +92,7 @@ function decider(workspace: Workspace, given: Catalog | undefined): Decider {
   const decide: Decide = (id, bound) => {
     const source = catalog.mechanisms.find((mechanism) => mechanism.id === id);
     if (source === undefined || bound === undefined) return placementIn(catalog, id);
-    // What the folder leaves open comes from the entry of this version, not from that of the newest build.
+    // Whatever `manifests/` does not state comes from this version's entry, and not from the newest build's entry.
     const stated = Object.entries(source.defaults).filter(([key]) => inheritedSettings[id]?.includes(key) !== true);
     const open = openParts(id);
     const facts = open.tiers ? bound.mechanism : {};

@@ -110,7 +110,10 @@ function isSameCode(draft: Draft, { from, to }: Upgrade): boolean {
   return checkDigest(moduleOf(draft, from), null) === checkDigest(moduleOf(draft, to), null);
 }
 
-/** Runs a published plugin with changed settings. If it fails with the former ones too, that is only a warning. */
+/**
+ * Runs a published plugin with changed settings. If the plugin also fails with its former settings, the result is only
+ * a warning.
+ */
 async function checkNewSettings(open: OpenWorker, draft: Draft, { from, to }: Upgrade): Promise<string | null> {
   const plugin = moduleOf(draft, to);
   try {

@@ -38,7 +38,10 @@ export interface PublishOptions extends ChangeOptions {
    * only by these packages. Without this option, the release takes everything that is new in the workspace.
    */
   readonly only?: readonly string[];
-  /** The name or number of the base for `only`. The default is the channel's release, and also that of its rollout. */
+  /**
+   * The name or number of the base for `only`. By default, the channel's release and its rollout's release are both
+   * bases.
+   */
   readonly from?: string;
   /** Gives the packages in `only` the workspace's tiers and settings. Without `only`, it changes only the limits. */
   readonly withSettings?: boolean;

@@ -107,8 +107,8 @@ function newFiles(tree: string, copy: string, seen: SeenMetadata, name: string):
 }
 
 /**
- * No signed metadata lists the npm keys. If the tree names one that the workspace does not know, all count as revoked,
- * so that a new key signs every version again.
+ * Adds the tree's unknown npm keys to the key list. No signed metadata lists the npm keys, so the tree's list cannot be
+ * trusted. If the tree names an unknown key, all npm keys count as revoked, and a new key signs every version again.
  */
 function withNpmKeys(records: readonly KeyRecord[], copy: string, now: number): readonly KeyRecord[] {
   const text = fromUtf8(readBounded(join(copy, 'keys', 'npm-keys.json'), LIMITS.policyBytes) ?? new Uint8Array());

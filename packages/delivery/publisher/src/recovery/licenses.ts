@@ -10,7 +10,7 @@ import { recoveryRefused } from './seen-metadata.ts';
 
 /**
  * Verifies and stores each token, so that the license can be revoked and the customer's next one supersedes it.
- * @returns The serial numbers of those that were missing.
+ * @returns The serial numbers of the licenses that the workspace lacked.
  */
 export async function importLicenses(workspace: Workspace, files: readonly string[]): Promise<readonly string[]> {
   const keys = parseLicenseKeys(canonicalJsonBytes(licenseKeys(workspace, readKeys(workspace), [])), 'the key list');

@@ -31,9 +31,9 @@ export interface SeenMetadata {
   readonly evidence: SignedEvidence | undefined;
   /** Reads a file of the source without verifying it. */
   readonly fetch: MetadataFolder['fetch'];
-  /** The release indexes that are there. A host has only that of its own tier. */
+  /** The release indexes that the source has. A host has only its own tier's index. */
   readonly indexes: readonly ReleaseIndex[];
-  /** The manifests of `stable` that are there. */
+  /** The manifests of `stable` that the source has. */
   readonly manifests: readonly TierManifest[];
   /** The highest release number. */
   readonly release: number;

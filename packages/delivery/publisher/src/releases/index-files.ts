@@ -92,7 +92,10 @@ function entriesOf(state: CatalogState, tier: TierId): readonly ReleaseEntry[] {
   });
 }
 
-/** Returns a channel as one tier sees it. If its release is older than the tier, the tier gets that of `stable`. */
+/**
+ * Returns a channel as one tier sees it. If the channel's release predates the tier, the tier gets the release of
+ * `stable` instead.
+ */
 function channelOf(channel: ChannelRecord, numbers: ReadonlySet<number>, stable: number): Channel {
   const release = numbers.has(channel.release) ? channel.release : stable;
   if (channel.rollout === null || !numbers.has(channel.rollout.release)) return { release, rollout: null };

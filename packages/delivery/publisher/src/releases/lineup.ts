@@ -66,7 +66,10 @@ function pluginEntry({ artifact: { entry, facts }, placement }: PlacedPlugin, ti
   };
 }
 
-/** Recovers a release's contents from its manifests, lowest tier first. Signatures are those that the state has now. */
+/**
+ * Recovers a release's contents from its manifests, lowest tier first. The packages get their current signatures from
+ * the state.
+ */
 export function rebuildLineup(state: CatalogState, manifests: readonly TierManifest[], ownTiers: boolean): Lineup {
   const [first] = manifests;
   if (first === undefined) throw new HyperSyncError(codes.treeInconsistent, 'A release has no tier manifest.');

@@ -20,7 +20,9 @@ export interface NextRelease extends GivenLabels {
    * The catalog decides which tiers are complete, and gives the limits of a tier that is published for the first time.
    */
   readonly catalog: Catalog;
-  /** If set, the catalog's limits replace the published ones, and these entries replace those of the plugins. */
+  /**
+   * If set, the catalog's limits replace the published limits, and these entries replace the plugins' released entries.
+   */
   readonly entries?: {
     readonly ownTiers: boolean;
     /** Returns null for a plugin that is in no tier, and undefined for one that keeps its entry. */

@@ -18,9 +18,9 @@ export interface Promotion {
   readonly channel: string;
   /** The name or number of the release. */
   readonly release: string;
-  /** The share of the customers that get it. Without it and without `customers`, everybody does. */
+  /** The share of the customers that get the release. Without `percent` and `customers`, every host gets it. */
   readonly percent?: number;
-  /** The customers that get it, as their licenses name them, in addition to those named before. */
+  /** The customers to add to the rollout, spelled as in their licenses. */
   readonly customers?: readonly string[];
   /** Promotes a new release that also has the later fixes of the channel's release, or of the named one. */
   readonly keepFixes?: boolean | string;

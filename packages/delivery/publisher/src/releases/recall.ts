@@ -61,7 +61,7 @@ function hasLowerVersion(state: CatalogState, release: number, { name, version }
   return compareVersions(versionIn(requireRelease(state, release), name) ?? version, version) < 0;
 }
 
-/** Names the channels that had the yanked version, and whose release lines lack the one that the yank recommends. */
+/** Warns about each channel that had the yanked version, and whose release line lacks the recommended replacement. */
 function unusedAdvice(before: CatalogState, after: CatalogState, { entry }: PublishedArtifact): readonly string[] {
   const { name } = entry;
   const version = after.yanked.find((yank) => yank.package === name && yank.version === entry.version)?.replacement;
@@ -111,8 +111,9 @@ function unreplaced(state: CatalogState, { entry }: PublishedArtifact): readonly
 }
 
 /**
- * Adds a release that differs from the pointer's by one version. If an earlier release has those contents, the new one
- * is its copy, so that an installer of 0.3.0 that has rolled it back is not offered it again.
+ * Adds a release that differs from the pointer's release by one version. If an earlier release has the same contents,
+ * the new release is marked as its copy. An installer of 0.3.0 that has rolled the earlier release back then does not
+ * install those contents again.
  */
 function withSuccessor(draft: Draft, pointer: Pointer, replacement: PublishedArtifact): Draft {
   const { name, version } = replacement.entry;

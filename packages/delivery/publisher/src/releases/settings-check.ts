@@ -44,7 +44,7 @@ process.stdout.write('\\n' + JSON.stringify(rejections), () => process.exit(0));
 
 /**
  * Checks the plugins whose version or settings differ from those in `base`. The plugins run in a process without access
- * to files, because this one holds the signing keys.
+ * to files, because the publisher's own process holds the signing keys.
  * @throws HS-1792.
  */
 export function checkSettings(draft: Draft, lineup: Lineup, base: Lineup | null): void {

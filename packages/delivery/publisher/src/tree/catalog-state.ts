@@ -12,7 +12,10 @@ export type PackageFacts =
   /** A package that npm installs and no tier manifest lists. */
   | { readonly kind: 'library' };
 
-/** A version's stage. A `stable` version may be in every channel, and a `candidate` only in those that it names. */
+/**
+ * A version's stage. A `stable` version may be in every channel. A `candidate` may be only in the channels that its
+ * `channels` field lists.
+ */
 export type Stage = 'candidate' | 'stable';
 
 /** One published version. */

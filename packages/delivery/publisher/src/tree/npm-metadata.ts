@@ -85,7 +85,10 @@ function visibleVersions(state: CatalogState, name: string): readonly string[] {
     .sort(compareVersions);
 }
 
-/** Checks whether a version appears in the packument. Of yanked versions, only `warn` ones do, marked as deprecated. */
+/**
+ * Checks whether a version appears in the packument. A yanked version appears only at the level `warn`, and is then
+ * marked as deprecated.
+ */
 function isListed(state: CatalogState, artifact: PublishedArtifact): boolean {
   const yank = state.yanked.find(
     (entry) => entry.package === artifact.entry.name && entry.version === artifact.entry.version,

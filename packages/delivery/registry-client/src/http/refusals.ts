@@ -58,7 +58,8 @@ export function refusalOf(refusal: Refusal): HyperSyncError {
 }
 
 /**
- * Whether a refusal comes from a firewall or login portal. Those send a page for people, whereas registries send JSON.
+ * Whether a refusal comes from a firewall or login portal. Such gateways send a page for people, whereas registries
+ * send JSON.
  */
 function isFromGateway({ status, body, foreign }: Refusal, isJson: boolean): boolean {
   if (status === 451 || status === 511) return true;

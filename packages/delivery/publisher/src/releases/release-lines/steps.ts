@@ -49,7 +49,7 @@ export function withStep(draft: Draft, required: ReleaseRecord, correction?: Rel
     .reduce(withWarning, withRecord(draft, { ...record, step: named.number }));
 }
 
-/** Removes the mark of a step, which is named by its own release or by the one that hosts install for it. */
+/** Removes a required step. `named` is either the required release or the release that hosts install for it. */
 export function withoutStep(draft: Draft, named: ReleaseRecord): Draft {
   const original = originalOf(draft, named);
   return (draft.state.releases ?? [])
