@@ -24,7 +24,7 @@ describe.for(RELEASES.filter(isSince040))('the release lines and license records
 
   it('the host stays on its line, and must take the required step to leave it', async () => {
     using copy = stored.copy();
-    // A publication by the current publisher must carry the lineage over.
+    // A publication by the current publisher must carry the release lines over.
     await copy.publish(CURRENT, 'channel', 'set', 'beta', LINES.newest.name);
     await copy.shell.outputInProcess('hyper-registry', 'fsck', '--tree', copy.tree);
     await copy.shell.withRegistry(CURRENT, copy.tree, async (url) => {

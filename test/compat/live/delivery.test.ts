@@ -27,7 +27,7 @@ describe.for(RELEASES)('the programs of $version', (release) => {
 
   it('its installer upgrades to what the current publisher published, and rolls back', async () => {
     using vendor = (await upgradedDeployment(release)).copy();
-    // This puts a lineage into the tiers' roles.
+    // This puts release lines into the tiers' roles.
     await vendor.publish(CURRENT, 'release', 'require', '2');
     using copy = released.copy();
     await copy.shell.withRegistry(CURRENT, vendor.tree, (url) =>
