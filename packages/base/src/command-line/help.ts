@@ -14,7 +14,7 @@ export function notesOf(command: CommandNode): string {
   return notes;
 }
 
-/** Returns the lines of a command's examples. A group without any has one from each subcommand. */
+/** Returns the lines of a command's examples. A group without examples takes one from each subcommand. */
 export function examplesOf(command: CommandNode): readonly string[] {
   const [, section] = /^Examples?:\n((?: {2}.*\n)+)/m.exec(notesOf(command)) ?? [];
   if (section !== undefined)

@@ -30,7 +30,7 @@ export interface Resolved<C> {
 }
 
 /**
- * Finds the command that the arguments name, and adds its former flags to it as hidden ones. Flags may precede the name
+ * Finds the command that the arguments name, and adds the command's former flags as hidden flags. Flags may precede the name
  * of a subcommand. A wrong guess for which there is a suggestion is reported as an error of the parser.
  */
 export function resolveCommand<C extends CommandNode>(
@@ -38,12 +38,12 @@ export function resolveCommand<C extends CommandNode>(
   spellings: Spellings,
   given: readonly string[],
 ): Resolved<C> {
-  // What a flag's alias stands for depends on the command. To find that, it is enough to know which flags take a value.
+  // The meaning of a flag's alias depends on the command, so a first pass only finds the command.
   const { command } = findCommand(program, spellings, replaceFlagAliases(program, spellings, given));
   return findCommand(program, spellings, replaceFlagAliases(command, spellings, given));
 }
 
-/** Whether the arguments select JSON output. It serves to report an error that came before the flags were parsed. */
+/** Whether the arguments select JSON output. Programs ask this to report an error that precedes the parsing. */
 export function asksForJson(argv: readonly string[]): boolean {
   return /(^| )((--output|-o)[ =]?json|--json)( |$)/.test(argv.join(' '));
 }
@@ -67,6 +67,7 @@ function replaceFlagAliases(command: CommandNode, { flagAliases }: Spellings, gi
   return words;
 }
 
+/** Walks down the command tree, replacing aliases of commands and moving each flag behind the command that has it. */
 function findCommand<C extends CommandNode>(program: C, spellings: Spellings, given: readonly string[]): Resolved<C> {
   let command: CommandNode = program;
   const head: string[] = [];
@@ -176,6 +177,7 @@ function refuseGuess(command: CommandNode, word: string, suggestions: readonly s
   command.error(`error: unknown command '${word}'\nDid you mean:${lines}`);
 }
 
+/** Returns the subcommand that a group runs when the arguments name none. */
 function chooseDefault(group: CommandNode, { defaults }: Spellings, words: readonly string[]): CommandNode | undefined {
   const names = lookUp(defaults, pathOf(group).join(' '));
   if (names === undefined || words.some((word) => ANSWERED_AT_ONCE.has(word))) return undefined;
@@ -189,6 +191,7 @@ function chooseDefault(group: CommandNode, { defaults }: Spellings, words: reado
   );
 }
 
+/** Adds the flags that earlier releases accepted for this command, hidden from the help. */
 function addFormerFlags(command: CommandNode, { sharedFlags = [], unitFlags = [] }: Spellings): void {
   const has = (flag: string | undefined): boolean => command.options.some(({ long }) => long === flag);
   const { parent } = command;

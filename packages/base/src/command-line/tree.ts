@@ -42,7 +42,7 @@ export interface Spellings {
   readonly unitFlags?: readonly (readonly [command: string, former: string, current: string, unit: 's' | 'd'])[];
 }
 
-/** Returns the names that lead to a command, without that of the program. */
+/** Returns the names that lead to a command, without the program's name. */
 export function pathOf(command: CommandNode): readonly string[] {
   return command.parent === null ? [] : [...pathOf(command.parent), command.name()];
 }
@@ -54,6 +54,7 @@ export function childCommandPlaceIn({ registeredArguments }: CommandNode): numbe
   return declared.findIndex((argument) => argument.variadic && argument.name() === 'command');
 }
 
+/** Lists a command and all its subcommands, at any depth. */
 export function withDescendants<C extends { readonly commands: readonly C[] }>(command: C): readonly C[] {
   return [command, ...command.commands.flatMap((child) => withDescendants(child))];
 }

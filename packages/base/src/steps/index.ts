@@ -1,6 +1,7 @@
 /**
- * @file Gives messages the commands that work where they are printed, as in `To renew it, ${steps().renewMember}.` A
- * process has one site, which its program sets at the start.
+ * @file Gives messages the commands that work where they are printed, as in `To renew it, ${steps().renewMember}.` The
+ * commands depend on the site, which is the way in which the node is run. Errors are created deep inside every package,
+ * so the site is a property of the process, which its program sets at the start, and not an argument.
  */
 import type { HyperSyncError } from '../error.ts';
 import { codes } from '../errors/codes.ts';
@@ -23,8 +24,10 @@ export function useSite(lookUp: () => Site): Disposable {
   return { [Symbol.dispose]: () => void ([find, found] = [before, null]) };
 }
 
+/** Returns the site of this process. */
 export const site = (): Site => (found ??= find());
 
+/** Returns the operator's steps for a site. */
 export function steps(at: Site = site()): Steps {
   switch (at.kind) {
     case 'process':
@@ -40,6 +43,7 @@ export function steps(at: Site = site()): Steps {
   }
 }
 
+/** Whether this process runs under Compose or in a pod. */
 export const isInContainer = (): boolean => site().kind === 'compose' || site().kind === 'pod';
 
 /** Makes a sentence of a step. */
@@ -56,11 +60,12 @@ export function adaptInstallerAdvice(advice: string): string {
   return kind === 'compose' || kind === 'pod' ? withContainerSettings(kind, adaptCommands(advice)) : advice;
 }
 
-/** Returns an error's hint for this site. The table of errors has those for a node that was set up by hand. */
+/** Returns an error's hint for this site. The hints in the table of errors are for a node that was set up by hand. */
 export function hintHere({ code, hint }: Pick<HyperSyncError, 'code' | 'hint'>): string {
   return (hint === describeError(code)?.hint ? ownHint(code, hint) : null) ?? adaptCommands(hint);
 }
 
+/** Returns the hint that replaces the table's hint at this site, or null if the table's hint applies. */
 function ownHint(code: ErrorCode, usual: string): string | null {
   // An application's host does not show how its cluster was set up.
   if (code === codes.clientUnauthenticated && site().kind === 'process')
@@ -77,7 +82,15 @@ function ownHint(code: ErrorCode, usual: string): string | null {
 
 /** Says how to replace a cluster that has lost its quorum with one from a backup. */
 export function rebuildSteps(mechanism: string, members: number): string {
-  return `rebuild the cluster, which loses the writes that its backup lacks. Under quorum or a Byzantine mechanism, first run ${steps().hypersync('NAME')} snapshot save ${isInContainer() ? '- --local >FILE' : 'FILE --local'} for each running member that has its data, and take the newest file. Otherwise take the latest backup. Check the file with hypersync snapshot verify FILE, and copy any data directories and data keys that are left. Then ${steps().rebuild(mechanism, members)}. If you have a key backup, restore it with hypersync personal-data keys restore FILE --passphrase-file FILE`;
+  const saveLocal = `${steps().hypersync('NAME')} snapshot save ${isInContainer() ? '- --local >FILE' : 'FILE --local'}`;
+  return [
+    'rebuild the cluster, which loses the writes that its backup lacks',
+    `Under quorum or a Byzantine mechanism, first run ${saveLocal} for each running member that has its data, and take the newest file`,
+    'Otherwise take the latest backup',
+    'Check the file with hypersync snapshot verify FILE, and copy any data directories and data keys that are left',
+    `Then ${steps().rebuild(mechanism, members)}`,
+    'If you have a key backup, restore it with hypersync personal-data keys restore FILE --passphrase-file FILE',
+  ].join('. ');
 }
 
 /** Says what the operator of a node can do if too few members confirm a later epoch. */

@@ -16,6 +16,7 @@ export type Site =
   | { readonly kind: 'pod'; readonly node: string; readonly namespace: string };
 
 /**
+ * Recognizes the site by the files and variables that each way of running a node leaves on the machine.
  * @param configuration The node's configuration file; null if there is none.
  * @param systemRoot What precedes each absolute path; empty except in tests.
  */
@@ -26,7 +27,7 @@ export function findSite(
 ): Site {
   const has = (path: string): boolean => existsSync(systemRoot + path);
   const read = (path: string): string => (isReadable(systemRoot + path) ? readFileSync(systemRoot + path, 'utf8') : '');
-  // The image can also be run by hand, so these are files that only the chart and the Compose project give it.
+  // The container image can also be run by hand, so these checks look for files that only the chart or Compose adds.
   if (has('/settings/copy-identity.sh')) {
     const namespace = /-peers\.([a-z0-9-]+)\.svc/.exec(read('/settings/node.json'))?.[1] ?? 'NAMESPACE';
     return { kind: 'pod', node: env['POD_NAME'] ?? env['HOSTNAME'] ?? 'POD', namespace };

@@ -3,7 +3,7 @@
  * stop, in which "it" is the node. Words in capitals are for the operator to fill in.
  */
 export interface Steps {
-  /** Not a clause, but what starts `hypersync` with a member's credentials. The default is this node. */
+  /** Returns the words that run `hypersync` with the credentials of a member, by default this node. Not a clause. */
   readonly hypersync: (name?: string) => string;
   /** Renews the certificate of this member. */
   readonly renewMember: string;
@@ -31,7 +31,7 @@ export interface Steps {
   readonly rejoin: (options?: { readonly name?: string; readonly forgets?: boolean }) => string;
   /** Empties a node, which then joins another cluster with the same names. The default is this node. */
   readonly joinOther: (name?: string) => string;
-  /** Forces a new cluster from one member's data. `flags` are further ones for `hypersync recover`. */
+  /** Forces a new cluster from one member's data. `flags` are further flags for `hypersync recover`. */
   readonly recover: (survivor: string, flags?: string) => string;
   /** Replaces the cluster with a new one that has the content of the backup FILE. */
   readonly rebuild: (mechanism: string, members: number) => string;
@@ -39,5 +39,7 @@ export interface Steps {
   readonly installer: readonly (readonly [mention: RegExp, replacement: string])[];
 }
 
+/** Returns the command that empties a node. With `forgets`, the command also deletes the node's cluster file. */
 export const wipeCommand = (forgets = false): string => `hypersync wipe --force${forgets ? ' --forget-cluster' : ''}`;
+/** Returns the command that forces a new cluster from one member's data. */
 export const recoverCommand = (flags = ''): string => `hypersync recover --force-new-cluster ${flags}`.trim();
