@@ -78,10 +78,10 @@ function adviceFor(command: Command, advice: Guess[1]): string | undefined {
 }
 
 /** Returns a warning if flags were taken out of a command that is to be run. Released scripts may rely on that. */
-export function warnOfTakenFlags(parsed: Command, argv: readonly string[]): string {
+export function takenFlagsWarning(parsed: Command, argv: readonly string[]): string | null {
   const place = childCommandPlaceIn(parsed);
-  if (place < 0 || argv.includes('--')) return '';
+  if (place < 0 || argv.includes('--')) return null;
   const words = parsed.args.slice(place);
-  if (words.every((word, at) => word === argv.at(at - words.length))) return '';
+  if (words.every((word, at) => word === argv.at(at - words.length))) return null;
   return `Warning: The flags after the command apply to hypersync, not to that command. ${SEPARATOR_ADVICE}\n`;
 }

@@ -56,7 +56,7 @@ export async function featureVersion(
   const remote = remoteOf(context, flags);
   const inUse = await remote.call('getMechanismInUse');
   const { epoch, featureVersion: current = 1, format = 1, newestFormat = format } = inUse;
-  const print = (changed: boolean, { problems, reason }: Readiness, text: string): number => {
+  const print = ({ changed, problems, reason }: Readiness & { changed: boolean }, text: string): number => {
     const versions = changed
       ? { featureVersion: FEATURE_VERSION, format: newestFormat }
       : { featureVersion: current, format };
@@ -67,12 +67,11 @@ export async function featureVersion(
   const raise = raiseOf(inUse);
   if (raise === null)
     return print(
-      false,
-      READY,
+      { ...READY, changed: false },
       [`The cluster is at feature version ${current}, the newest.`, ...formatLines(inUse)].join('\n'),
     );
   const readiness = await readinessOf(remote, inUse, raise);
-  if (action === 'show') return print(false, readiness, readinessText(inUse, raise, readiness));
+  if (action === 'show') return print({ ...readiness, changed: false }, readinessText(inUse, raise, readiness));
   const what = current < FEATURE_VERSION ? 'feature version' : 'format';
   if (readiness.reason !== null)
     throw new HyperSyncError(codes.migrationNotPossible, `The ${what} cannot be raised: ${readiness.reason}.`, {
@@ -89,7 +88,7 @@ export async function featureVersion(
   await changeEpoch(context, flags, change, 'startMigration', {
     body: { ...raise.target, fromEpoch: epoch, allowWeaker },
   });
-  return print(true, READY, `The cluster is now at ${raise.subject}.`);
+  return print({ ...READY, changed: true }, `The cluster is now at ${raise.subject}.`);
 }
 
 /** Returns null if the cluster has the newest of both. */

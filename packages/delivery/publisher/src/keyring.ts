@@ -11,6 +11,7 @@ import {
   toUtf8,
   type JsonValue,
 } from '@hypersync/base';
+import * as shape from '@hypersync/base/shape';
 import { TIERS, type TierId } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { deferralOf, isOfflineRole } from './ceremony/deferral.ts';
@@ -98,6 +99,18 @@ export function isTufRole(role: KeyRole): role is TufRole {
   return role !== 'plugins' && role !== 'npm' && role !== 'licenses' && algorithmOf(role) !== 'ml-dsa-87';
 }
 
+const isKeyRecord = shape.record<KeyRecord>({
+  id: (id): id is string => shape.anyText(id) && /^[a-z0-9-]{1,64}$/.test(id),
+  role: shape.oneOf(...KEY_ROLES),
+  algorithm: shape.oneOf('ed25519', 'ecdsa-p256-sha256', 'ml-dsa-87'),
+  spki: shape.anyText,
+  created: shape.anyText,
+  state: shape.oneOf('active', 'accepted', 'revoked'),
+  retired: shape.nullable(shape.anyText),
+  token: shape.optional(shape.record<TokenKey>({ uri: shape.anyText, objectId: shape.anyText })),
+});
+const isKeyList = shape.record<{ keys: readonly KeyRecord[] }>({ keys: shape.list(isKeyRecord) });
+
 const INDEX = 'keys.json';
 const NEXT = 'keys.next.json';
 const MIN_PASSPHRASE_LENGTH = 12;
@@ -115,8 +128,8 @@ export function readKeys(workspace: Pick<Workspace, 'paths'>): readonly KeyRecor
     throw new HyperSyncError(codes.keyFileUnreadable, `The workspace’s key list, ${path}, is missing.`, {
       hint: 'Git ignores keys/. Restore that folder, with keys.json, from your secrets or from a backup.',
     });
-  const value = parseJson(bytes, { maxBytes: LIMITS.policyBytes, maxDepth: 6, source: path }) as { keys?: unknown };
-  if (!Array.isArray(value.keys) || !value.keys.every(isKeyRecord)) {
+  const value: unknown = parseJson(bytes, { maxBytes: LIMITS.policyBytes, maxDepth: 6, source: path });
+  if (!isKeyList(value) || value.keys.some((key) => key.algorithm !== algorithmOf(key.role))) {
     throw new HyperSyncError(codes.keyFileUnreadable, `${path} is not the key list of a workspace.`);
   }
   return value.keys;
@@ -167,24 +180,12 @@ function keyListBytes(keys: readonly KeyRecord[]): Uint8Array {
   return canonicalJsonBytes({ schemaVersion: 1, kind: 'keys', keys } as unknown as JsonValue);
 }
 
-function isKeyRecord(value: unknown): value is KeyRecord {
-  const key = (typeof value === 'object' && value !== null ? value : {}) as Partial<KeyRecord>;
-  return (
-    typeof key.id === 'string' &&
-    /^[a-z0-9-]{1,64}$/.test(key.id) &&
-    typeof key.spki === 'string' &&
-    KEY_ROLES.includes(key.role as KeyRole) &&
-    key.algorithm === algorithmOf(key.role as KeyRole) &&
-    (key.state === 'active' || key.state === 'accepted' || key.state === 'revoked')
-  );
-}
-
 /**
  * Returns a role's algorithm: Ed25519 for TUF and licenses, ECDSA P-256 for npm clients and Sigstore bundles, and
  * ML-DSA-87 for the post-quantum roles.
  */
 export function algorithmOf(role: KeyRole): SignatureAlgorithm {
-  if (ML_DSA_ROLES.includes(role as MlDsaRole)) return 'ml-dsa-87';
+  if (ML_DSA_ROLES.some((name) => name === role)) return 'ml-dsa-87';
   return role === 'plugins' || role === 'npm' ? 'ecdsa-p256-sha256' : 'ed25519';
 }
 

@@ -5,7 +5,7 @@ import type { Connection } from './connection.ts';
 import { downloadExactly, downloadUnsigned } from './download.ts';
 import { displayUrl } from './http/failures.ts';
 import { bundleFile, checkSize } from './hypersync-registry.ts';
-import { distOf, fetchPackument, matchesDist, notPackument, packumentUrl, tarballUrl } from './packument.ts';
+import { compareWithDist, distOf, fetchPackument, notPackument, packumentUrl, tarballUrl } from './packument.ts';
 import type { Registry } from './registry-interface.ts';
 import { isGzip } from './http/response.ts';
 
@@ -108,7 +108,10 @@ async function readMetadataPackage(
     throw new HyperSyncError(codes.unexpectedResponse, `${METADATA_PACKAGE} has no version tagged latest.`);
   const { dist, url } = locate(packument, METADATA_PACKAGE, checkVersion(latest), connection.base);
   // The packument is unsigned, so this is not a security check. It only gives a clear error for a damaged download.
-  const tarball = await downloadUnsigned(connection, url, (bytes) => matchesDist(dist, bytes) ?? isGzip(bytes));
+  const tarball = await downloadUnsigned(connection, url, (bytes) => {
+    const comparison = compareWithDist(dist, bytes);
+    return comparison === 'no-digest' ? isGzip(bytes) : comparison === 'same';
+  });
   if (tarball === null) {
     throw new HyperSyncError(
       codes.downloadDigestMismatch,

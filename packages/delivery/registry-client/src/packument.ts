@@ -60,16 +60,19 @@ export function tarballUrl({ tarball }: JsonObject, id: string, base: URL): URL 
 }
 
 /**
- * Compares a tarball with the strongest digest in `dist.integrity`, or else with `dist.shasum`. Returns null if the
- * packument has neither. Packuments are unsigned, so this detects accidents but not attacks.
+ * Compares a tarball with the strongest digest in `dist.integrity`, or else with `dist.shasum`.
+ * Packuments are unsigned, so this detects accidents but not attacks.
  */
-export function matchesDist({ integrity, shasum }: JsonObject, tarball: Uint8Array): boolean | null {
+export function compareWithDist(
+  { integrity, shasum }: JsonObject,
+  tarball: Uint8Array,
+): 'same' | 'different' | 'no-digest' {
   const digest = (algorithm: string): Buffer => createHash(algorithm).update(tarball).digest();
   const listed = typeof integrity === 'string' ? integrity.split(/\s+/) : [];
   for (const algorithm of ['sha512', 'sha384', 'sha256', 'sha1']) {
     if (listed.some((entry) => entry.startsWith(`${algorithm}-`)))
-      return listed.includes(`${algorithm}-${digest(algorithm).toString('base64')}`);
+      return listed.includes(`${algorithm}-${digest(algorithm).toString('base64')}`) ? 'same' : 'different';
   }
-  if (typeof shasum !== 'string' || !/^[0-9a-f]{40}$/i.test(shasum)) return null;
-  return shasum.toLowerCase() === digest('sha1').toString('hex');
+  if (typeof shasum !== 'string' || !/^[0-9a-f]{40}$/i.test(shasum)) return 'no-digest';
+  return shasum.toLowerCase() === digest('sha1').toString('hex') ? 'same' : 'different';
 }

@@ -5,7 +5,7 @@ import { appendPath, checkVersion, splitName } from './http/address.ts';
 import { createConnection, type Connection, type ConnectionOptions } from './connection.ts';
 import { downloadUnsigned } from './download.ts';
 import { npmFetch } from './npm-fetch.ts';
-import { distOf, fetchPackument, matchesDist, packumentUrl, tarballUrl } from './packument.ts';
+import { compareWithDist, distOf, fetchPackument, packumentUrl, tarballUrl } from './packument.ts';
 import { withRetries } from './retry.ts';
 
 /** A package to publish, and the npm registry to publish it to. */
@@ -86,12 +86,12 @@ async function isPublished(
   const dist = distOf(await packumentIfAny(connection, name), version);
   if (dist === null) return false;
   const id = `${name}@${version}`;
-  // If the packument has no digest, compare the tarball itself.
-  const isOffered = (held: Uint8Array): boolean => Buffer.compare(held, bytes) === 0;
-  const same =
-    matchesDist(dist, bytes) ??
-    (await downloadUnsigned(connection, tarballUrl(dist, id, connection.base), isOffered)) !== null;
-  if (same) return true;
+  const comparison = compareWithDist(dist, bytes);
+  if (comparison === 'same') return true;
+  if (comparison === 'no-digest') {
+    const isOffered = (held: Uint8Array): boolean => Buffer.compare(held, bytes) === 0;
+    if ((await downloadUnsigned(connection, tarballUrl(dist, id, connection.base), isOffered)) !== null) return true;
+  }
   throw new HyperSyncError(codes.publishConflict, `${id} is already published with different content.`, {
     details: { name, version, published: dist['integrity'] ?? dist['shasum'] ?? null, offered: integrity },
   });

@@ -51,6 +51,11 @@ export function isReplaced(thrown: unknown): boolean {
   return hasSystemCode(thrown, 'ELOOP', 'EINVAL', 'ENXIO', 'EFBIG');
 }
 
+/** Checks whether an error is the one that {@link readError} returns for an I/O error or a denial. */
+export function isReadFailure(thrown: unknown): thrown is HyperSyncError {
+  return isHyperSyncError(thrown) && (thrown.code === codes.diskError || thrown.code === codes.fileUnreadable);
+}
+
 /** Checks whether a stored file could not be read, or was rejected by a parser or a verifier. A bug gives false. */
 export function isUnusableFile(thrown: unknown): boolean {
   return codeOf(thrown) !== null || isHyperSyncError(thrown);

@@ -1,10 +1,10 @@
 /** @file What an installation remembers about updates of its installer. */
-import { parseJson, toUtf8 } from '@hypersync/base';
-import { isObject } from '@hypersync/base/shape';
-import { isUnusableFile } from './disk-error.ts';
+import { toUtf8 } from '@hypersync/base';
+import { anyText, count, decode, nullable, record } from '@hypersync/base/shape';
 import type { FileSystem } from './file-system.ts';
 import type { Layout } from './layout.ts';
 import { replaceFiles } from './metadata-files.ts';
+import { readRecord } from './records.ts';
 
 /** The record of `hyper-install self-update`. Copies of the installer are given by the names of their directories. */
 export interface InstallerUpdates {
@@ -22,22 +22,20 @@ const NAME = 'installer-updates.json';
 const MAX_BYTES = 4096;
 const NOTHING: InstallerUpdates = { sequence: 0, active: null, previous: null, declined: null };
 
-/** Reads the record. A damaged or unreadable record counts as empty, like the other high-water marks in `trust/`. */
-export function readInstallerUpdates(fs: FileSystem, layout: Layout): InstallerUpdates {
-  const source = `${layout.trust}/${NAME}`;
-  try {
-    const value = parseJson(fs.readFile(source, MAX_BYTES), { maxBytes: MAX_BYTES, maxDepth: 4, source });
-    if (!isObject(value)) return NOTHING;
-    const { sequence, active, previous, declined } = value;
-    if (typeof sequence !== 'number' || !Number.isSafeInteger(sequence)) return NOTHING;
-    return { sequence, active: textOrNull(active), previous: textOrNull(previous), declined: textOrNull(declined) };
-  } catch (thrown) {
-    if (isUnusableFile(thrown)) return NOTHING;
-    throw thrown;
-  }
-}
+const isInstallerUpdates = record<InstallerUpdates>({
+  sequence: count,
+  active: nullable(anyText),
+  previous: nullable(anyText),
+  declined: nullable(anyText),
+});
 
-const textOrNull = (value: unknown): string | null => (typeof value === 'string' ? value : null);
+/**
+ * Reads the record. A damaged record counts as empty, like the other high-water marks in `trust/`.
+ * @throws HS-1508 or HS-1004 if the record cannot be read.
+ */
+export function readInstallerUpdates(fs: FileSystem, layout: Layout): InstallerUpdates {
+  return readRecord(fs, `${layout.trust}/${NAME}`, MAX_BYTES, (bytes) => decode(bytes, isInstallerUpdates)) ?? NOTHING;
+}
 
 /** Replaces the record atomically and durably. */
 export async function writeInstallerUpdates(fs: FileSystem, layout: Layout, updates: InstallerUpdates): Promise<void> {

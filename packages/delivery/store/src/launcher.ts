@@ -1,5 +1,5 @@
 import { toUtf8 } from '@hypersync/base';
-import { codeOf } from './disk-error.ts';
+import { codeOf, isReadFailure } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { writeInstallerUpdates, type InstallerUpdates } from './installer-updates.ts';
 import {
@@ -9,6 +9,7 @@ import {
   removeOtherInstallers,
   writeInstaller,
   type InstallerBundle,
+  type KeptInstallers,
 } from './kept-installer.ts';
 import {
   installerInScript,
@@ -97,8 +98,8 @@ function readScripts(fs: FileSystem, layout: Layout): readonly string[] {
 function launcherChanges(fs: FileSystem, layout: Layout, wanted: Launcher) {
   const link = wanted.link ?? linkInScript(readScripts(fs, layout).join('\n'));
   const launcher = { ...wanted, link };
-  const kept = keptInstallers(fs, layout);
-  const installer = installerToKeep(kept, launcher.installer ?? null);
+  const kept = readableInstallers(fs, layout);
+  const installer = kept && installerToKeep(kept, launcher.installer ?? null);
   // The binary comes first, so that a script never refers to a missing one.
   const files = new Map<string, FileContent>(launcher.keepNode ? [[OWN_NODE, { copyOf: launcher.node }]] : []);
   if (launcher.entry !== null) files.set('hypersync', toUtf8(runtimeScript(launcher, launcher.entry)));
@@ -110,8 +111,19 @@ function launcherChanges(fs: FileSystem, layout: Layout, wanted: Launcher) {
     const isExecutable = ((fs.stat(path)?.mode ?? 0) & 0o100) !== 0;
     if (isExecutable && hasContent(fs, path, content)) files.delete(name);
   }
-  const isCopied = installer?.name === kept.active?.name;
-  return { files, installer, previous: isCopied ? kept.previous : null, isCopied };
+  const isCopied = installer?.name === kept?.active?.name;
+  return { files, installer, previous: isCopied ? kept?.previous : null, isCopied };
+}
+
+function readableInstallers(fs: FileSystem, layout: Layout): KeptInstallers | null {
+  try {
+    return keptInstallers(fs, layout);
+  } catch (thrown) {
+    // It is unknown which installer the operator has selected or rolled back, so the caller leaves them all as they
+    // are. A repair or rollback of the runtime can then continue, and `self-update` reports the error.
+    if (isReadFailure(thrown)) return null;
+    throw thrown;
+  }
 }
 
 /** Returns the name of the installer that `bin/hyper-install` starts, or null if that file is missing or damaged. */

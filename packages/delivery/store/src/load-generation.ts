@@ -1,4 +1,5 @@
 import { bytesEqual, codes, HyperSyncError, LIMITS, sha512Hex, isHyperSyncError } from '@hypersync/base';
+import { fallbackIf } from '@hypersync/base/system-error';
 import {
   BUNDLE_KINDS,
   bundleExtension,
@@ -24,7 +25,7 @@ import {
   type VerifiedArtifact,
   type VerifiedTierManifest,
 } from '@hypersync/trust';
-import { codeOf, isAbsent, isReplaced, readError } from './disk-error.ts';
+import { codeOf, isAbsent, isReplaced, readError, isReadFailure } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { bundleName, generationIds, layoutOf, pluginLink, readCurrent, runtimeLink, type Layout } from './layout.ts';
 import { readLicense } from './license.ts';
@@ -93,11 +94,15 @@ export async function loadGeneration(options: {
   const kept = readChecksummedFiles(fs, layout.generation(id));
   const lock = readLock(kept, layout, id);
   const { bundles, metadata } = splitBundlesFromMetadata(kept);
+  const trust = fileMetadataStore(layout.trust, fs);
   // The anchor's floor limits what a registry may offer. A newer installer still verifies what is installed.
   const catalog = await openStoredCatalog({
     anchor: { ...anchor, floor: 0 },
     files: metadata,
-    store: fileMetadataStore(layout.trust, fs),
+    // An installed generation must load even if `trust/` cannot be read. The installer has already checked it against
+    // that metadata, and whoever could alter the generation since could also delete the metadata. Loading writes
+    // nothing, so the host forgets nothing, and the next refresh reports the error.
+    store: { read: (name) => trust.read(name).catch(fallbackIf(isReadFailure, null)) },
   });
   const verified = await storedManifest(catalog, metadata, { tier: lock.tier, release: lock.manifest.release });
   checkLock(lock, verified, kept.get('manifest.json'), layout.generation(id));

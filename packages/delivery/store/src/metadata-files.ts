@@ -3,6 +3,7 @@ import type { MetadataStore } from '@hypersync/trust';
 import { codeOf, isUnusableFile, writeError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { makeFolders } from './folders.ts';
+import { readRecord } from './records.ts';
 import { removeTree } from './tree.ts';
 
 /** A `MetadataStore` backed by a directory. */
@@ -13,8 +14,8 @@ export interface FileMetadataStore extends MetadataStore {
 
 /**
  * Creates a TUF metadata store in a directory, normally `<root>/trust/`. It needs no lock, because each file is
- * replaced atomically. An unreadable file counts as absent, so verification restarts from the trust anchor (attack
- * T32).
+ * replaced atomically. A damaged file counts as absent, so that verification can restart from the trust anchor (attack
+ * T32). An I/O error or a denial is thrown, because starting afresh would give up the protection against rollback.
  */
 export function fileMetadataStore(directory: string, fs: FileSystem): FileMetadataStore {
   const pathOf = (name: string): string => {
@@ -25,15 +26,7 @@ export function fileMetadataStore(directory: string, fs: FileSystem): FileMetada
     );
   };
   return {
-    read: async (name) => {
-      const path = pathOf(name);
-      try {
-        return fs.readFile(path, LIMITS.tufTargetsBytes);
-      } catch (thrown) {
-        if (isUnusableFile(thrown)) return null;
-        throw thrown;
-      }
-    },
+    read: async (name) => readRecord(fs, pathOf(name), LIMITS.tufTargetsBytes, (bytes) => bytes),
     write: async (name, bytes) => {
       const path = pathOf(name);
       try {

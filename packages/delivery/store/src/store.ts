@@ -13,10 +13,11 @@ import { isObject } from '@hypersync/base/shape';
 import { hasSystemCode } from '@hypersync/base/system-error';
 import { parseLockFile, type ArtifactEntry, type LockFile } from '@hypersync/manifest';
 import type { VerifiedArtifact } from '@hypersync/trust';
-import { isUnusableFile, writeError } from './disk-error.ts';
+import { isReadFailure, writeError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { damagedLayout, foreignEntries, isEmptyFile, isInstallation, makeLayout, restoreLockFiles } from './folders.ts';
 import { collectGarbage, discardGeneration, type Collected } from './garbage-collection.ts';
+import { readRecord } from './records.ts';
 import { describeInterruption, recover } from './recovery.ts';
 import { readIntent } from './journal.ts';
 import type { InstallerUpdates } from './installer-updates.ts';
@@ -67,7 +68,10 @@ export interface StoreState {
    * Describes an interrupted command, which the next write recovers from. Null if there is none or it is still running.
    */
   readonly pending: string | null;
-  /** Set if `current` is not a valid link to a generation. The next switch replaces it. */
+  /**
+   * Set if `current` is not a valid link to a generation, or if an I/O error or a denial hides a generation's lock file
+   * or self-test result.
+   */
   readonly problem: string | null;
 }
 
@@ -322,16 +326,26 @@ function readState(fs: FileSystem, layout: Layout, locks: LockFiles | null, know
   try {
     current = readCurrent(fs, layout);
   } catch (thrown) {
-    // Only an invalid link is reported as `problem`. A read error must not look like an empty installation.
+    // A link that cannot be read must not look like an empty installation.
     if (!isHyperSyncError(thrown) || thrown.code !== codes.generationRecordModified) throw thrown;
     problem = thrown.message;
   }
+  // The state must be available on a failing disk, because an operator needs it to roll back or to repair.
+  const reporting = <T>(read: () => T): T | null => {
+    try {
+      return read();
+    } catch (thrown) {
+      if (!isReadFailure(thrown)) throw thrown;
+      problem ??= thrown.message;
+      return null;
+    }
+  };
   const generations = generationIds(fs, layout).map((id): GenerationSummary => {
-    const result = readHealth(fs, layout, id);
+    const result = reporting(() => readHealth(fs, layout, id)) ?? { health: 'untested' };
     return {
       id,
       current: id === current,
-      lock: readLock(fs, layout, id, known),
+      lock: reporting(() => readLock(fs, layout, id, known)),
       healthy: result.health !== 'unhealthy',
       ...result,
     };
@@ -344,37 +358,26 @@ function readState(fs: FileSystem, layout: Layout, locks: LockFiles | null, know
 
 function readLock(fs: FileSystem, layout: Layout, id: number, known: LockFileCache): LockFile | null {
   const path = `${layout.generation(id)}/lock.json`;
-  try {
-    const bytes = fs.readFile(path, LIMITS.manifestBytes);
+  return readRecord(fs, path, LIMITS.manifestBytes, (bytes) => {
     const before = known.get(id);
     if (before !== undefined && Buffer.compare(before.bytes, bytes) === 0) return before.lock;
     const lock = parseLockFile(bytes, path);
     known.set(id, { bytes, lock });
     return lock;
-  } catch (thrown) {
-    if (isUnusableFile(thrown)) return null;
-    throw thrown;
-  }
+  });
 }
 
+/** Reads the result of a generation's self-test. A damaged record counts as absent, so a repair repeats the test. */
 function readHealth(fs: FileSystem, layout: Layout, id: number): Pick<GenerationSummary, 'health' | 'testedWith'> {
-  try {
-    const path = layout.health(id);
-    const value = parseJson(fs.readFile(path, MAX_HEALTH_BYTES), {
-      maxBytes: MAX_HEALTH_BYTES,
-      maxDepth: 2,
-      source: path,
-    });
-    if (value === null) return { health: 'untested' };
-    const { healthy, node } = isObject(value) ? value : {};
-    return {
-      health: healthy === true ? 'healthy' : 'unhealthy',
-      ...(typeof node === 'string' ? { testedWith: node } : {}),
-    };
-  } catch (thrown) {
-    if (isUnusableFile(thrown)) return { health: 'untested' };
-    throw thrown;
-  }
+  const source = layout.health(id);
+  const limits = { maxBytes: MAX_HEALTH_BYTES, maxDepth: 2, source };
+  const value = readRecord(fs, source, MAX_HEALTH_BYTES, (bytes) => parseJson(bytes, limits));
+  if (value === null) return { health: 'untested' };
+  const { healthy, node } = isObject(value) ? value : {};
+  return {
+    health: healthy === true ? 'healthy' : 'unhealthy',
+    ...(typeof node === 'string' ? { testedWith: node } : {}),
+  };
 }
 
 const lockPath = (layout: Layout): string => `${layout.locks}/write`;

@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { toUtf8 } from '@hypersync/base';
-import { fileMetadataStore, nodeFileSystem, nodeLockFiles } from '@hypersync/store';
+import { fileMetadataStore, nodeFileSystem, nodeLockFiles, type FileSystem } from '@hypersync/store';
 import { faultyDisk, installFake, MemoryDisk, powerCut } from '@hypersync/testkit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { freshRoot, leftovers, sharedVendor, storeAt, verify } from './fixture.ts';
@@ -229,5 +229,45 @@ describe('the metadata store', () => {
       }
     }
     expect([...seen].sort()).toEqual(['new', 'old']);
+  });
+});
+
+describe.each([
+  ['EIO', 'HS-1508'],
+  ['EACCES', 'HS-1004'],
+])('a read that fails with %s', (systemCode, code) => {
+  const failingAt = (part: string): FileSystem => ({
+    ...nodeFileSystem,
+    readFile: (path, maxBytes) => {
+      if (!path.includes(part)) return nodeFileSystem.readFile(path, maxBytes);
+      throw Object.assign(new Error(systemCode), { code: systemCode });
+    },
+  });
+
+  it('is not taken for missing trust metadata, but lets an installed generation load', async () => {
+    const [root, vendor, fs] = [freshRoot(), await sharedVendor(), failingAt('/trust/')];
+    await installFake(vendor, 'core', root);
+    await expect(fileMetadataStore(join(root, 'trust'), fs).read('timestamp.json')).rejects.toMatchObject({ code });
+    expect((await verify(root, vendor, undefined, fs)).id).toBe(1);
+  });
+
+  it.each(['1.health.json', '1/lock.json'])('is reported for %s, and stops garbage collection', async (name) => {
+    const [root, vendor] = [freshRoot(), await sharedVendor()];
+    for (let i = 0; i < 3; i++) await installFake(vendor, 'core', root);
+    const store = storeAt(root, failingAt(name));
+    expect(store.state().problem).toContain(`${name}: ${systemCode}`);
+    await expect(store.write('gc', (session) => session.collectGarbage(1))).rejects.toMatchObject({ code });
+    expect(store.state().generations.map(({ id }) => id)).toEqual([1, 2, 3]);
+  });
+
+  it('is reported for the record of installer updates, and a repair leaves the installers alone', async () => {
+    const root = freshRoot();
+    await installFake(await sharedVendor(), 'core', root);
+    const store = storeAt(root, failingAt('installer-updates.json'));
+    expect(() => store.installers()).toThrow(expect.objectContaining({ code }) as Error);
+    const installer = { name: 'new', version: '9.0.0', release: 1, files: new Map() };
+    const launcher = { node: process.execPath, keepNode: false, entry: 'main.mjs', installer };
+    await store.write('repair', (session) => session.keepLauncher(launcher));
+    expect(readdirSync(join(root, 'bin'))).toEqual(['hypersync']);
   });
 });

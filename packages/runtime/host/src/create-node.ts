@@ -6,7 +6,7 @@ import { openTransport, type Credentials, type DiscoverySource, type GrpcTranspo
 import { CertificateCheck } from '@hypersync/network/server';
 import { KeyValue, type StateMachine } from '@hypersync/state';
 import { auditScrub } from './audit/scrub-audit.ts';
-import { openClusterFile } from './datadir/cluster-file.ts';
+import { openClusterFile, readClusterFile } from './datadir/cluster-file.ts';
 import { claimForMachine, durableStorage, lockDataFolder } from './datadir/durable-storage.ts';
 import { isLogLost } from './datadir/recovery-steps.ts';
 import { canRejoin, isBeingSetAside, setAside, withSetAside } from './datadir/set-aside.ts';
@@ -193,7 +193,7 @@ async function startOrRejoin(options: StartOptions, machine: StateMachine, hooks
     return await start(options, machine, hooks);
   } catch (thrown) {
     if (!rejoins || !isLogLost(thrown)) throw thrown;
-    const { found: remembered } = await openClusterFile(options.clusterFile, false);
+    const { found: remembered } = await readClusterFile(options.clusterFile);
     if (!(await canRejoin(dataDir, self, { remembered, hasPeers: peers.some(({ id }) => id !== self) }))) throw thrown;
 
     const directory = await setAside(dataDir, self);
@@ -235,7 +235,7 @@ async function start(
   if (latest === null && options.joins === true)
     admit({ ...epoch, members: epoch.members.filter(({ id }) => id === self) }, null);
   else admit(epoch, latest === null && identity.clusterFile.found === null ? epoch.members.length : null);
-  await claimForMachine(options.dataDir, machine, latest === null);
+  await claimForMachine(options.dataDir, machine, { isNew: latest === null });
   const node: Node = new Node(
     {
       self,

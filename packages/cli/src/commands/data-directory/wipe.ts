@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { asOwnerOf } from '@hypersync/base/foreign-folder';
-import { forgetCluster, openClusterFile, wipeNode, type WipeOptions } from '@hypersync/host';
+import { forgetCluster, readClusterFile, wipeNode, type WipeOptions } from '@hypersync/host';
 import { offerOf, type ConfigurationFlags } from '../../configuration.ts';
 import type { Context } from '../../context.ts';
 import { withInstallation } from '../../installation.ts';
@@ -33,7 +33,7 @@ export function wipe(context: Context, flags: WipeFlags): Promise<number> {
       identity?.clusterFile !== undefined && existsSync(identity.clusterFile) ? identity.clusterFile : null;
     if (forgets && clusterFile !== null) await forgetAsOwner(clusterFile);
     const { found, forgotten } = await asOwnerOf(dirname(clusterFile ?? '/'), () =>
-      openClusterFile(clusterFile ?? undefined, false),
+      readClusterFile(clusterFile ?? undefined),
     );
     const hasForgotten = forgets || (found === null && forgotten !== null);
 

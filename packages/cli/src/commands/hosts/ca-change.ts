@@ -32,7 +32,11 @@ export async function finishChange(context: Context, { yes }: EndFlags): Promise
       `On their hosts, run ${clientRenewCommand(status)}. Revoke those that are no longer in use, or cut them all off with sudo hypersync issuer retire.`,
     );
   const warning = status.untracked.join(' ');
-  if (warning !== '' && yes !== true && !(await asks(context, `${warning} Do they all have the new ca.crt?`)))
+  if (
+    status.untracked.length > 0 &&
+    yes !== true &&
+    !(await asks(context, `${warning} Do they all have the new ca.crt?`))
+  )
     throw new HyperSyncError(codes.confirmationRequired, `${warning} Nothing has changed.`, {
       hint: 'Once they all have the new ca.crt, repeat the command with --yes.',
     });
@@ -45,9 +49,9 @@ export async function retireAuthority(context: Context, { yes }: EndFlags): Prom
   const status = await requireTrust(context, 'issuer retire');
   if (status.phase !== 'clients') return reportIssuer(context);
   const known = status.clients.length === 0 ? [] : [`This cuts off these clients: ${namesOf(status)}.`];
-  const warning = [...known, ...status.untracked].join(' ');
-  if (warning !== '') {
-    context.report.warn(warning);
+  const warnings = [...known, ...status.untracked];
+  if (warnings.length > 0) {
+    context.report.warn(warnings.join(' '));
     if (yes !== true && context.environment.isInteractive?.() === true && !(await asks(context, 'Retire the old CA?')))
       throw new HyperSyncError(codes.confirmationRequired, 'The retirement was not confirmed. Nothing has changed.');
   }

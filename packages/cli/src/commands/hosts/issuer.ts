@@ -14,7 +14,7 @@ import {
   type Member,
 } from '@hypersync/enrollment';
 import { issuerAddressOf } from '@hypersync/enrollment/ports';
-import { openClusterFile } from '@hypersync/host';
+import { readClusterFile } from '@hypersync/host';
 import { certificatesIn } from '@hypersync/network/issuing';
 import { publicKeyOf } from '@hypersync/server/configuration';
 import { readConfiguration, uncheckedOffer } from '../../configuration.ts';
@@ -185,7 +185,7 @@ async function knownCluster(context: Context, node: HostNode): Promise<KnownClus
     readonly address?: string | null;
     readonly publicKey?: string | null;
   }[];
-  const known = (members: Listed, isCurrent: boolean): KnownCluster => ({
+  const known = (members: Listed): Omit<KnownCluster, 'isCurrent'> => ({
     mechanism: protocol.type ?? '',
     // The record of a founder has no address.
     members: members.map(({ id, address, publicKey }) => ({
@@ -193,16 +193,15 @@ async function knownCluster(context: Context, node: HostNode): Promise<KnownClus
       address: address || (peers.find((peer) => peer.id === id)?.address ?? ''),
       publicKey: publicKey ?? '',
     })),
-    isCurrent,
   });
   try {
     const { members, mayStillFail } = await apiOf(context, node).call('listMembers');
-    return known(members, mayStillFail >= 0);
+    return { ...known(members), isCurrent: mayStillFail >= 0 };
   } catch (thrown) {
     if (!isHyperSyncError(thrown)) throw thrown;
     refuseForeignLinks(node.clusterFile);
-    const recorded = existsSync(node.clusterFile) ? (await openClusterFile(node.clusterFile, false)).found : null;
-    return known(recorded?.members ?? peers, false);
+    const recorded = existsSync(node.clusterFile) ? (await readClusterFile(node.clusterFile)).found : null;
+    return { ...known(recorded?.members ?? peers), isCurrent: false };
   }
 }
 

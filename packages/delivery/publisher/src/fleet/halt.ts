@@ -8,14 +8,15 @@ import { isOpenHalt, readLog, updateLog, type Halt } from './rollout-log.ts';
 import { nameList, printable } from '../licenses/name-text.ts';
 import type { Tally } from './tally.ts';
 
-const REASON = 'halted after failures';
+/** The start of the reason that a halt stores. Released publishers store and test this text, so it cannot change. */
+const HALT_MARKER = 'halted after failures';
 
 /**
  * Whether `fleet advance` has paused a rollout, and not the vendor. The stored state has no field for this, so the
  * stored reason decides.
  */
 export function isHalted({ paused, reason }: OpenRollout): boolean {
-  return paused && reason?.startsWith(REASON) === true;
+  return paused && reason?.startsWith(HALT_MARKER) === true;
 }
 
 /**
@@ -30,7 +31,7 @@ export async function haltRollout(
 ): Promise<void> {
   const { channel, release, salt } = rollout;
   if (!rollout.paused) {
-    const reason = `${REASON} at ${tally.failedCustomers.length} customer(s)`;
+    const reason = `${HALT_MARKER} at ${tally.failedCustomers.length} customer(s)`;
     await changeRollout(workspace, passphrase, { channel, action: 'pause', reason, expected: release });
     workspace.onProgress({ step: 'halted', detail: `release ${release} on ${channel}` });
   }

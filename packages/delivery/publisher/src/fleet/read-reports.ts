@@ -2,7 +2,8 @@ import { readdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { codes, HyperSyncError, isHyperSyncError, parseJson } from '@hypersync/base';
 import { isReportName, MAX_STORED_REPORT_BYTES, reportName, REPORTS_MARKER } from '@hypersync/base/host-report';
-import type { StoredReport } from '@hypersync/base/host-report';
+import type { HostReport, StoredReport } from '@hypersync/base/host-report';
+import { anyText, nullable, oneOf, record } from '@hypersync/base/shape';
 import { validateDocument } from '@hypersync/manifest';
 import { inParallel, isStoreLocation, openStore } from '@hypersync/object-store';
 import { readBucketLocation } from '../bucket/location.ts';
@@ -88,11 +89,16 @@ async function readReport(source: Source, name: string): Promise<StoredReport | 
  * publisher holds the keys and trusts the registry no more than it trusts hosts.
  */
 function parseStoredReport(bytes: Uint8Array, name: string): StoredReport | null {
-  const value = parseJson(bytes, { maxBytes: MAX_STORED_REPORT_BYTES, maxDepth: 5, source: name });
-  const stored = (value ?? {}) as unknown as StoredReport;
-  validateDocument('host-report', stored.report, name);
-  const { kind, license, received } = stored;
-  const hasSender = license === null || (typeof license?.customer === 'string' && typeof license.serial === 'string');
-  const hasTime = typeof received === 'string' && !Number.isNaN(Date.parse(received));
-  return kind === 'stored-report' && hasSender && hasTime && reportName(stored) === name ? stored : null;
+  const value: unknown = parseJson(bytes, { maxBytes: MAX_STORED_REPORT_BYTES, maxDepth: 5, source: name });
+  const isStoredReport = record<StoredReport>({
+    schemaVersion: (version) => version === 1,
+    kind: oneOf('stored-report'),
+    license: nullable(record({ customer: anyText, serial: anyText })),
+    received: (time): time is string => anyText(time) && !Number.isNaN(Date.parse(time)),
+    report: (report): report is HostReport => {
+      validateDocument('host-report', report, name);
+      return true;
+    },
+  });
+  return isStoredReport(value) && reportName(value) === name ? value : null;
 }

@@ -18,6 +18,7 @@ import {
   toUtf8,
   type JsonValue,
 } from '@hypersync/base';
+import * as shape from '@hypersync/base/shape';
 import type { LicenseTerms } from '@hypersync/entitlement';
 import { isTracked } from '../clone/git.ts';
 import { readBounded, writeDurably } from '../durable-files.ts';
@@ -39,7 +40,6 @@ export interface LicenseRecord {
 export const LEDGER_PATH = '.publish/licenses.json';
 
 const CONFLICT_MARKER = /^(<{7}|={7}|>{7})/m;
-const NUMBERS = ['nodes', 'issuedAt', 'notBefore', 'expires', 'graceDays', 'sequence', 'floor'] as const;
 
 /** Reads the records of the license ledger and of `licenses/`, oldest first. */
 export function readRecords(workspace: Workspace): readonly LicenseRecord[] {
@@ -149,16 +149,27 @@ function readJson(source: string, maxBytes: number): unknown {
   return parseJson(bytes, { maxBytes, maxDepth: 6, source });
 }
 
-function isRecord(value: unknown): value is LicenseRecord {
-  const { terms, key, renews } = (value ?? {}) as Partial<LicenseRecord>;
-  if (typeof terms !== 'object' || terms === null) return false;
-  return (
-    [key, terms.vendor, terms.customer, terms.serial, terms.tier].every((text) => typeof text === 'string') &&
-    isSerial(terms.serial) &&
-    NUMBERS.every((name) => Number.isSafeInteger(terms[name])) &&
-    (renews === undefined || Number.isSafeInteger(renews?.from))
-  );
-}
+const integer = (value: unknown): value is number => Number.isSafeInteger(value);
+
+const isRecord = shape.record<LicenseRecord>({
+  terms: shape.record<LicenseTerms>({
+    vendor: shape.anyText,
+    customer: shape.anyText,
+    serial: (serial): serial is string => shape.anyText(serial) && isSerial(serial),
+    tier: shape.anyText,
+    nodes: integer,
+    issuedAt: integer,
+    notBefore: integer,
+    expires: integer,
+    graceDays: integer,
+    sequence: integer,
+    floor: integer,
+    trial: shape.optional(shape.flag),
+  }),
+  key: shape.anyText,
+  digest: shape.optional(shape.anyText),
+  renews: shape.optional(shape.record({ serial: shape.anyText, from: integer })),
+});
 
 function damaged(path: string): HyperSyncError {
   return new HyperSyncError(codes.licenseRecordDamaged, `${path} has a malformed license record.`);

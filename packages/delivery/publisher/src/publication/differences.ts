@@ -17,6 +17,15 @@ import { shortName } from './package-names.ts';
 
 /** Lists the packages that leave a tier, and its limits and settings that change. */
 export function manifestDifferences(before: TierManifest, after: TierManifest): readonly string[] {
+  const leaving = before.plugins.filter((old) => !after.plugins.some(({ name }) => name === old.name));
+  return [
+    ...settingDifferences(before, after),
+    ...leaving.map(({ name, version }) => `${name} ${version} leaves the tier`),
+  ];
+}
+
+/** Lists the limits of a tier that change, and the settings that change in the plugins that stay. */
+export function settingDifferences(before: TierManifest, after: TierManifest): readonly string[] {
   const limitsOf = ({ title, maxNodes, support, evidence }: TierManifest): object => ({
     title,
     maxNodes,
@@ -26,8 +35,7 @@ export function manifestDifferences(before: TierManifest, after: TierManifest): 
   const lines = changedFields('', limitsOf(before), limitsOf(after));
   for (const old of before.plugins) {
     const plugin = after.plugins.find(({ name }) => name === old.name);
-    if (plugin === undefined) lines.push(`${old.name} ${old.version} leaves the tier`);
-    else lines.push(...pluginDifferences(old, plugin));
+    if (plugin !== undefined) lines.push(...pluginDifferences(old, plugin));
   }
   return lines;
 }

@@ -49,12 +49,12 @@ function neededRoles({ seen, lost, skip }: RecoveryPlan, now: number): readonly 
   const replaced = lost.map(({ role }) => role);
   const roles: KeyRole[] = [];
   const hasExpired = (name: 'root' | 'targets'): boolean =>
-    skip === 0 && seen.every((one) => one[name].isExpired(new Date(now)));
+    skip === null && seen.every((one) => one[name].isExpired(new Date(now)));
   const isListedByTargets = (role: KeyRole): boolean => role !== 'npm' && !TOP_LEVEL_ROLES.includes(role);
   if (replaced.some((role) => TOP_LEVEL_ROLES.includes(role)) || hasExpired('root')) roles.push('root');
-  if (skip > 0 || replaced.includes('targets') || replaced.some(isListedByTargets) || hasExpired('targets'))
+  if (skip !== null || replaced.includes('targets') || replaced.some(isListedByTargets) || hasExpired('targets'))
     roles.push('targets');
   if (replaced.includes('plugins-ml-dsa')) roles.push('root-ml-dsa');
-  if (skip > 0 || replaced.some((role) => role !== 'root' && role !== 'npm')) roles.push('snapshot', 'timestamp');
+  if (skip !== null || replaced.some((role) => role !== 'root' && role !== 'npm')) roles.push('snapshot', 'timestamp');
   return roles;
 }

@@ -92,7 +92,7 @@ async function recover(
     const lost = lostKeys(readKeys(workspace), records, [...revoke, ...resetKeys]);
     return { seen, records, lost, skip, token, allowWeakerEvidence };
   };
-  const isSigned = ({ skip, lost }: RecoveryPlan): boolean => skip > 0 || lost.length > 0;
+  const isSigned = ({ skip, lost }: RecoveryPlan): boolean => skip !== null || lost.length > 0;
   const check = (findings: Findings): void => {
     const planned = planFor(findings);
     if (!dryRun && isSigned(planned)) checkNeededKeys(workspace, passphrase, planned);
@@ -106,7 +106,7 @@ async function recover(
   const stored = readKeys(workspace);
   const signed = isSigned(plan);
   // A dry run imports nothing, so it can show a plan only if the change builds on the workspace's own tree.
-  if (dryRun ? skip > 0 : signed) {
+  if (dryRun ? skip !== null : signed) {
     await signRecovery(workspace, passphrase, plan, options);
   } else if (!dryRun && keyListDigest(records) !== keyListDigest(stored)) {
     writeKeys(workspace, records);
@@ -136,7 +136,7 @@ interface Findings {
   readonly seen: readonly SeenMetadata[];
   readonly records: readonly KeyRecord[];
   readonly imported: number;
-  readonly skip: number;
+  readonly skip: RecoveryPlan['skip'];
   readonly losses: Losses;
   readonly lostInstaller: boolean;
   /** The IDs of keys that are replaced so that hosts forget the snapshot that they have accepted. */
@@ -156,7 +156,7 @@ async function fromTree(
     seen: [seen],
     records,
     imported: files,
-    skip: 0,
+    skip: null,
     losses: NO_LOSSES,
     lostInstaller: false,
     resetKeys: [],

@@ -9,8 +9,8 @@ export interface RecoveryPlan {
   readonly records: readonly KeyRecord[];
   /** The entries of `records` that need a successor. */
   readonly lost: readonly KeyRecord[];
-  /** How many numbers to leave unused, or 0 if the workspace has the newest tree. */
-  readonly skip: number;
+  /** How many numbers to leave unused, or null if the workspace has the newest tree. */
+  readonly skip: number | null;
   readonly token: string | undefined;
   readonly allowWeakerEvidence: boolean;
 }

@@ -36,7 +36,7 @@ export function signRecovery(
 ): Promise<ChangeResult> {
   return changeCatalog(workspace, passphrase, options, async (_state, context) => {
     requirePublished(context.heads);
-    const draft = plan.skip === 0 ? context.draft : skipReleases(context.draft, plan.seen, plan.skip);
+    const draft = plan.skip === null ? context.draft : skipReleases(context.draft, plan.seen, plan.skip);
     if (context.dryRun) return { state: draft.state, artifacts: draft.artifacts };
     const records = replaceKeys(workspace, plan.records, plan.lost, { passphrase, token: plan.token });
     try {
@@ -58,15 +58,16 @@ async function recoveryChange(
 ): Promise<CatalogChange> {
   const { seen, skip } = plan;
   const { now } = context;
-  const heads = skip === 0 ? context.heads : skipVersions(context.heads, seen, skip);
+  const heads = skip === null ? context.heads : skipVersions(context.heads, seen, skip);
   // Each installer took a version of the targets role, so no host has seen a sequence number above that version.
-  const skipped = skip === 0 ? draft : { ...draft, state: withSequence(draft.state, heads.targets?.version ?? skip) };
+  const skipped =
+    skip === null ? draft : { ...draft, state: withSequence(draft.state, heads.targets?.version ?? skip) };
   const current = await withSeenEvidence(workspace, skipped, keyring, plan);
   const reSigned = await reSign(workspace, current.state, keyring);
   const change = { state: reSigned.state, artifacts: [...current.artifacts, ...reSigned.artifacts], keyring };
   const evidenced = await withEvidence(workspace, passphrase, change, context);
   const { state, artifacts } = withReplacedSignatures({ ...current, ...evidenced }, context.draft.state);
-  const roles = skip === 0 ? plan.lost.map(({ role }) => role) : KEY_ROLES;
+  const roles = skip === null ? plan.lost.map(({ role }) => role) : KEY_ROLES;
   const files = await deriveFiles({
     workspace,
     keyring: evidenced.keyring,
@@ -99,9 +100,9 @@ async function withSeenEvidence(
   const policy = evidencePolicy(keyring.records, readSigstore(workspace.directory)?.settings ?? null);
   if (!plan.allowWeakerEvidence) checkDemands(signed, policy);
   if (signed === undefined) return draft;
-  if (plan.skip > 0 && keyring.missingOf('root-ml-dsa').length === 0) {
+  if (plan.skip !== null && keyring.missingOf('root-ml-dsa').length === 0) {
     signed = await resignPolicy(signed, policyIn(signed).version + plan.skip + 1, keyring);
-  } else if (plan.skip > 0) {
+  } else if (plan.skip !== null) {
     const detail =
       'root-ml-dsa is not mounted, so evidence.json keeps its version; hosts that saw a later one will refuse it';
     workspace.onProgress({ step: 'note', detail });

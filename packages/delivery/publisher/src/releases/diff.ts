@@ -1,13 +1,15 @@
 /** @file Compares releases for `release diff` and `release list`. */
 import { TIERS, tierName, type TierManifest } from '@hypersync/manifest';
 import { compareManifests } from '../publication/compare-trees.ts';
-import { packageChanges } from '../publication/differences.ts';
+import { packageChanges, settingDifferences } from '../publication/differences.ts';
 import type { TierOutlook } from '../publication/publication-plan.ts';
 import { readState, type CatalogState } from '../tree/catalog-state.ts';
 import type { Workspace } from '../workspace.ts';
 import { readManifests } from './draft.ts';
 import { requireRelease } from './history.ts';
 import type { ReleaseRecord } from './records.ts';
+
+const NOT_PUBLISHED = 'the tier is not published';
 
 type Place = Pick<Workspace, 'paths' | 'vendor'>;
 
@@ -54,7 +56,7 @@ export function summarizeReleases({ paths: { tree }, vendor }: Place): ReadonlyM
     if (base !== null) {
       const old = requireRelease(state, base);
       const earlier = old === previous?.record ? previous.manifests : readManifests(source, old);
-      changes = [...packageChanges(old, record), ...factChanges(changedTiers(state, earlier, manifests))];
+      changes = [...packageChanges(old, record), ...factChanges(earlier, manifests)];
     }
     summaries.set(record.number, { base, changes });
     previous = { record, manifests };
@@ -75,7 +77,7 @@ function changedTiers(
       status: 'changed',
       missing: [],
       packages: [],
-      details: ['the tier is not published'],
+      details: [NOT_PUBLISHED],
     }));
   return [...compareManifests(state, from, to), ...removed]
     .filter(({ status }) => status !== 'unchanged')
@@ -84,13 +86,19 @@ function changedTiers(
 }
 
 /** Lists the new tiers, limits and settings. A package that leaves a tier shows as removed or by its `firstTier`. */
-function factChanges(tiers: readonly TierOutlook[]): readonly string[] {
-  const facts = tiers.flatMap(({ tier, status, details = [] }) =>
-    (status === 'new' ? ['new tier'] : details.filter((line) => !line.startsWith('@'))).map((line) => ({ line, tier })),
-  );
+function factChanges(from: readonly TierManifest[], to: readonly TierManifest[]): readonly string[] {
+  const facts = TIERS.flatMap((tier) => {
+    const [before, after] = [from, to].map((manifests) => manifests.find((manifest) => manifest.tier === tier));
+    return tierFacts(before, after).map((line) => ({ line, tier }));
+  });
   return [...Map.groupBy(facts, ({ line }) => line)].map(([line, found]) =>
     found.length > 2
       ? `${line} (${found.length} tiers)`
       : `${line} (${found.map(({ tier }) => tierName(tier)).join(' and ')})`,
   );
+}
+
+function tierFacts(before: TierManifest | undefined, after: TierManifest | undefined): readonly string[] {
+  if (before === undefined) return after === undefined ? [] : ['new tier'];
+  return after === undefined ? [NOT_PUBLISHED] : settingDifferences(before, after);
 }

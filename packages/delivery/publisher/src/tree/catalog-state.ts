@@ -1,65 +1,9 @@
 import { join } from 'node:path';
-import { canonicalJsonBytes, codes, HyperSyncError, parseJson, type JsonObject, type JsonValue } from '@hypersync/base';
-import type { ArtifactEntry, Revocation, SignedEvidence } from '@hypersync/manifest';
+import { canonicalJsonBytes, codes, HyperSyncError, parseJson, type JsonValue } from '@hypersync/base';
 import { readBounded } from '../durable-files.ts';
-import type { Placement } from '../releases/placement.ts';
-import type { ChannelRecord, ReleaseRecord } from '../releases/records.ts';
+import { isCatalogState, type CatalogState, type PublishedArtifact } from './state-shape.ts';
 
-/** The properties of a package that a tier manifest lists in addition to its digests. */
-export type PackageFacts =
-  | { readonly kind: 'plugin'; readonly mechanism: string; readonly interfaceVersion: string }
-  | { readonly kind: 'runtime'; readonly entry: string; readonly interfaceRange: string; readonly node: string }
-  /** A package that npm installs and no tier manifest lists. */
-  | { readonly kind: 'library' };
-
-/**
- * A version's stage. A `stable` version may be in every channel. A `candidate` may be only in the channels that its
- * `channels` field lists.
- */
-export type Stage = 'candidate' | 'stable';
-
-/** One published version. */
-export interface PublishedArtifact {
-  readonly entry: ArtifactEntry;
-  readonly facts: PackageFacts;
-  readonly stage: Stage;
-  /** The other channels that a candidate is released to. Absent if it has never been in a release. */
-  readonly channels?: readonly string[];
-  /** A plugin's catalog entry, as it was built or as it last reached all of `stable`. Absent if it is in no tier. */
-  readonly placement?: Placement;
-  /** Set for a runtime that can load only the manifest in the tier's TUF role. */
-  readonly stableOnly?: true;
-  /** The SHA-1 of the tarball, for the packument. Releases 0.1.0 and 0.2.0 did not record it. */
-  readonly shasum?: string;
-  readonly published: string;
-  /** The ID of the key that signed the Sigstore bundle. */
-  readonly signedBy: string;
-  readonly npmSignature: { readonly keyid: string; readonly sig: string };
-  /** The package's package.json, for the packument. */
-  readonly manifest: JsonObject;
-}
-
-/** The publisher's state, from which all served files are derived. It is stored in the tree but never served. */
-export interface CatalogState {
-  readonly schemaVersion: 1;
-  readonly kind: 'publisher-state';
-  readonly vendor: string;
-  /** The highest release number. */
-  readonly release: number;
-  /** All releases, oldest first. Like `channels`, it is absent in a tree that release 0.1.0 or 0.2.0 wrote. */
-  readonly releases?: readonly ReleaseRecord[];
-  readonly channels?: Readonly<Record<string, ChannelRecord>>;
-  /** Artifacts by package name and then by version. */
-  readonly packages: Readonly<Record<string, Readonly<Record<string, PublishedArtifact>>>>;
-  readonly yanked: readonly Revocation[];
-  readonly revokedSerials: readonly string[];
-  /** The `keyListDigest` of the key list used for this state, or null before the first publication. */
-  readonly keys: string | null;
-  /** The published `evidence.json` and Sigstore trusted root. Absent in a tree that release 0.1.0 wrote. */
-  readonly evidence?: { readonly signed: SignedEvidence; readonly trustedRoot: string | null };
-  /** Further files for the `targets` role to list, such as the list of installers. Each is JSON text, by file name. */
-  readonly targets?: Readonly<Record<string, string>>;
-}
+export type { CatalogState, PackageFacts, PublishedArtifact, Stage } from './state-shape.ts';
 
 /** The path of the publisher's state, relative to the tree. */
 export const STATE_PATH = '.publish/catalog.json';
@@ -67,7 +11,7 @@ const MAX_STATE_BYTES = 64 * 1024 * 1024;
 
 /**
  * Reads the publisher's state, which is empty before the first publication.
- * @throws HS-1710 if the state belongs to another vendor.
+ * @throws HS-1710 if the state is damaged, or belongs to another vendor.
  */
 export function readState(tree: string, vendor: string): CatalogState {
   const path = join(tree, STATE_PATH);
@@ -84,8 +28,13 @@ export function readState(tree: string, vendor: string): CatalogState {
       keys: null,
     };
   }
-  const value = parseJson(bytes, { maxBytes: MAX_STATE_BYTES, maxDepth: 16, source: path }) as unknown as CatalogState;
-  if (value.kind !== 'publisher-state' || value.vendor !== vendor) {
+  const value: unknown = parseJson(bytes, { maxBytes: MAX_STATE_BYTES, maxDepth: 16, source: path });
+  if (!isCatalogState(value)) {
+    throw new HyperSyncError(codes.treeInconsistent, `${path} is damaged: a field is missing or malformed.`, {
+      hint: 'Restore the file from Git, from the bucket or from a backup.',
+    });
+  }
+  if (value.vendor !== vendor) {
     throw new HyperSyncError(
       codes.treeInconsistent,
       `${path} belongs to ${JSON.stringify(value.vendor)}, not to ${JSON.stringify(vendor)}.`,

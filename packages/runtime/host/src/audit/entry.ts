@@ -1,6 +1,7 @@
 import {
   canonicalJson,
   codes,
+  errorFrom,
   HyperSyncError,
   LIMITS,
   parseJson,
@@ -8,6 +9,7 @@ import {
   toUtf8,
   type JsonValue,
 } from '@hypersync/base';
+import { anyText, count, isObject, record } from '@hypersync/base/shape';
 
 /** One entry of the audit log, stored as one line of canonical JSON. */
 export interface AuditEntry {
@@ -29,6 +31,17 @@ export interface AuditEntry {
   readonly hash: string;
 }
 
+const isAuditEntry = record<AuditEntry>({
+  number: count,
+  at: anyText,
+  node: anyText,
+  by: anyText,
+  event: anyText,
+  facts: (facts): facts is AuditEntry['facts'] => isObject(facts),
+  previous: anyText,
+  hash: anyText,
+});
+
 /** The `previous` hash of the first entry. */
 export const ZERO_HASH = '0'.repeat(64);
 
@@ -45,17 +58,23 @@ export function hashEntry(entry: Omit<AuditEntry, 'hash'>): { readonly hash: str
  * @throws HS-2081 if the line is not a valid entry.
  */
 export function readEntry(line: Uint8Array, source: string): AuditEntry {
-  let entry: AuditEntry;
+  let entry: unknown;
   try {
-    entry = parseJson(line, { maxBytes: LIMITS.auditLineBytes, maxDepth: 8, source }) as unknown as AuditEntry;
+    entry = parseJson(line, { maxBytes: LIMITS.auditLineBytes, maxDepth: 8, source });
   } catch (cause) {
     throw new HyperSyncError(
       codes.auditLogModified,
-      `${source} is not a valid audit entry: ${(cause as Error).message}`,
+      `${source} is not a valid audit entry: ${errorFrom(cause).message}`,
       { cause },
     );
   }
-  const { hash, ...rest } = Object(entry) as AuditEntry;
+  if (!isAuditEntry(entry))
+    throw new HyperSyncError(
+      codes.auditLogModified,
+      `${source} is not a valid audit entry: a field is missing or malformed.`,
+      { details: { source } },
+    );
+  const { hash, ...rest } = entry;
   if (hash === hashOf(rest)) return entry;
   throw new HyperSyncError(
     codes.auditLogModified,

@@ -112,7 +112,7 @@ export class Continuation {
     const ids = members.map(({ id }) => id).filter((id) => !lost.includes(id));
     const staying = ids.filter((id) => next.members.some((other) => other.id === id));
     const leaving = ids.filter((id) => !staying.includes(id));
-    const ask = (id: NodeId, leaves: boolean): Promise<FrontierReply | null> =>
+    const ask = (id: NodeId, { leaves }: { leaves: boolean }): Promise<FrontierReply | null> =>
       this.#askFrontier(id, { epoch, leaves });
     while (staying.length < members.length && !(await isHandedOver(leaving, staying, ask))) {
       if (await this.#pauseUnlessOver(member)) return 'continued';

@@ -14,16 +14,16 @@ export interface FrontierRequest {
 /** A member's frontier, or `joining` if the member has no state yet and has accepted no write. */
 export type FrontierReply = VersionVector | 'joining';
 
-type Ask = (member: NodeId, leaves: boolean) => Promise<FrontierReply | null>;
+type Ask = (member: NodeId, request: Pick<FrontierRequest, 'leaves'>) => Promise<FrontierReply | null>;
 
 /** Whether a member that stays has the state, including all writes that the leaving members have. */
 export async function isHandedOver(leaving: readonly NodeId[], staying: readonly NodeId[], ask: Ask): Promise<boolean> {
-  const finals = await Promise.all(leaving.map((id) => ask(id, true)));
+  const finals = await Promise.all(leaving.map((id) => ask(id, { leaves: true })));
   const hasAll = (reply: FrontierReply | null): boolean =>
     reply !== null &&
     reply !== 'joining' &&
     finals.every((final) => final === 'joining' || (final !== null && includesWrites(reply, final)));
-  for (const id of staying) if (hasAll(await ask(id, false))) return true;
+  for (const id of staying) if (hasAll(await ask(id, { leaves: false }))) return true;
   return false;
 }
 

@@ -91,12 +91,17 @@ export async function openClusterFile(path: string | undefined, isNeeded: boolea
   };
 }
 
+/** @internal Reads the cluster file for a caller that can do without it. An unusable file counts as empty. */
+export function readClusterFile(path: string | undefined): Promise<Pick<ClusterFile, 'found' | 'forgotten'>> {
+  return openClusterFile(path, false);
+}
+
 /**
  * Lets a stopped node found another cluster. The file keeps the former cluster's ID and members, so that the node can
  * recognize those members.
  */
 export async function forgetCluster(path: string): Promise<void> {
-  const { found, forgotten } = await openClusterFile(path, false);
+  const { found, forgotten } = await readClusterFile(path);
   const own =
     found?.clusterId == null ? null : { clusterId: found.clusterId, members: found.members.map(({ id }) => id) };
   await write(path, { found: null, forgotten: own ?? forgotten });

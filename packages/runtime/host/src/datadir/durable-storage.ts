@@ -297,7 +297,11 @@ function markersIn(directory: string): readonly [string, string] {
  * @param isNew Whether no epoch has started in this directory yet.
  * @throws HS-2051 on a mismatch.
  */
-export async function claimForMachine(directory: string, machine: StateMachine, isNew: boolean): Promise<void> {
+export async function claimForMachine(
+  directory: string,
+  machine: StateMachine,
+  { isNew }: { isNew: boolean },
+): Promise<void> {
   const [marker, copy] = markersIn(directory);
   const [isMarked, isCustom] = [existsSync(marker) || existsSync(copy), !(machine instanceof KeyValue)];
   if (!isMarked && !isCustom) return;

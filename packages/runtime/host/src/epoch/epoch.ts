@@ -7,8 +7,8 @@ import {
   parseJson,
   type JsonValue,
 } from '@hypersync/base';
-import type { KeyRecord } from '@hypersync/base/key-records';
-import { isObject, list } from '@hypersync/base/shape';
+import { KEY_RECORD, type KeyRecord } from '@hypersync/base/key-records';
+import { anyText, isObject, list, optional, record } from '@hypersync/base/shape';
 import {
   AbiReader,
   AbiWriter,
@@ -167,8 +167,7 @@ const KINDS = ['nothing', 'application', 'own', 'keyed', 'awaited', 'checkpoint'
  * Encodes an epoch record as canonical JSON. From feature version 2 on, the record is nested beside its version, so
  * that a runtime which knows of no versions refuses it instead of ignoring the new fields.
  */
-export function encodeEpoch(record: Epoch): Uint8Array {
-  const { featureVersion, credentials, ...rest } = record;
+export function encodeEpoch({ featureVersion, credentials, ...rest }: Epoch): Uint8Array {
   const epoch = { ...rest, ...(credentials && { credentials: credentials.map(packKey) }) };
   return canonicalJsonBytes((featureVersion === undefined ? epoch : { featureVersion, epoch }) as unknown as JsonValue);
 }
@@ -181,52 +180,71 @@ export function encodeEpoch(record: Epoch): Uint8Array {
  * @throws HS-2025 if it has a newer feature version.
  */
 export function decodeEpoch(bytes: Uint8Array, source: string): Epoch {
-  const value = parseJson(bytes, { maxBytes: LIMITS.epochBytes, maxDepth: 7, source });
+  const value: unknown = parseJson(bytes, { maxBytes: LIMITS.epochBytes, maxDepth: 7, source });
   const { featureVersion, epoch: packed } = isObject(value) ? value : {};
-  const keys = isObject(packed) ? packed['credentials'] : undefined;
-  const epoch: unknown = Array.isArray(keys) ? { ...(packed as object), credentials: keys.map(unpackKey) } : packed;
   if (isCount(featureVersion) && featureVersion > FEATURE_VERSION)
     throw new HyperSyncError(
       codes.storageFormatTooNew,
       `${source} needs feature version ${featureVersion}, but this runtime supports only up to ${FEATURE_VERSION}.`,
     );
-  if (featureVersion === undefined && isEpoch(value) && hasNoFeatures(value)) return value;
-  if (
-    isCount(featureVersion) &&
-    hasFeature(featureVersion, 'versionedRecords') &&
-    isEpoch(epoch) &&
-    hasValidFeatures(epoch, featureVersion)
-  )
-    return { ...epoch, featureVersion };
+  if (featureVersion === undefined && isEpoch(value) && fitsFeatureVersion(value, 1)) return value;
+  if (isCount(featureVersion) && hasFeature(featureVersion, 'versionedRecords')) {
+    const epoch = withUnpackedKeys(packed);
+    if (isEpoch(epoch) && fitsFeatureVersion(epoch, featureVersion)) return { ...epoch, featureVersion };
+  }
   throw new HyperSyncError(codes.invalidEpoch, `${source} does not contain a valid epoch record.`);
 }
 
-function hasNoFeatures({ store, governance, unattended, security, chosen, format, credentials }: Epoch): boolean {
-  return [store, governance, unattended, security, chosen, format, credentials].every(
-    (feature) => feature === undefined,
-  );
+function withUnpackedKeys(epoch: unknown): unknown {
+  if (!isObject(epoch) || !Array.isArray(epoch['credentials'])) return epoch;
+  return { ...epoch, credentials: epoch['credentials'].map(unpackKey) };
 }
 
-function hasValidFeatures(epoch: Epoch, featureVersion: number): boolean {
-  const { config, store = {}, governance, unattended, security, chosen, format, credentials } = epoch;
-  if (credentials !== undefined && (!hasFeature(featureVersion, 'keyRecords') || !list(isObject)(credentials)))
-    return false;
-  const isSetting = (name: unknown): name is string => typeof name === 'string' && Object.hasOwn(config, name);
-  if (chosen !== undefined && (!hasFeature(featureVersion, 'chosenSettings') || !list(isSetting)(chosen))) return false;
-  if (format !== undefined && (!hasFeature(featureVersion, 'ownFormats') || !isCount(format))) return false;
-  if (security !== undefined && (!hasFeature(featureVersion, 'securitySettings') || !isSecurityRecord(security)))
-    return false;
-  if (unattended !== undefined && (!hasFeature(featureVersion, 'upgradePolicy') || !isUpgradePolicy(unattended)))
-    return false;
-  return isStoreSettings(store) && (governance === undefined || isGovernanceRecord(governance));
+/** The feature that each optional field of an epoch record requires. */
+const FEATURE_OF_FIELD = [
+  ['store', 'versionedRecords'],
+  ['governance', 'versionedRecords'],
+  ['unattended', 'upgradePolicy'],
+  ['security', 'securitySettings'],
+  ['chosen', 'chosenSettings'],
+  ['format', 'ownFormats'],
+  ['credentials', 'keyRecords'],
+] as const;
+
+function fitsFeatureVersion(epoch: Epoch, version: number): boolean {
+  return FEATURE_OF_FIELD.every(([field, feature]) => epoch[field] === undefined || hasFeature(version, feature));
 }
+
+const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) > 0;
+const isPlain = (value: unknown): boolean => ['string', 'number', 'boolean'].includes(typeof value);
+
+const isClusterMember = record<ClusterMember>({
+  id: anyText,
+  address: anyText,
+  hasMoved: optional((value) => value === true),
+  weight: isCount,
+  publicKey: anyText,
+});
+
+const hasEpochFields = record<Omit<Epoch, keyof EpochIdentity>>({
+  number: isCount,
+  mechanism: anyText,
+  config: (config): config is PlainConfig => isObject(config) && Object.values(config).every(isPlain),
+  chosen: optional(list(anyText)),
+  format: optional(isCount),
+  members: list(isClusterMember),
+  featureVersion: optional(isCount),
+  store: optional(isStoreSettings),
+  governance: optional(isGovernanceRecord),
+  unattended: optional(isUpgradePolicy),
+  security: optional(isSecurityRecord),
+  credentials: optional(list(KEY_RECORD)),
+});
 
 function isEpoch(value: unknown): value is Epoch {
-  if (!isObject(value) || !isCount(value['number']) || typeof value['mechanism'] !== 'string') return false;
-  const { config, members } = value;
-  if (!isEpochIdentity(value)) return false;
-  if (!isObject(config) || !Object.values(config).every(isPlain)) return false;
-  return Array.isArray(members) && members.every(isClusterMember) && areSorted(members);
+  if (!hasEpochFields(value)) return false;
+  const { members, config, chosen = [] } = value;
+  return isEpochIdentity(value) && areSorted(members) && chosen.every((name) => Object.hasOwn(config, name));
 }
 
 export function isStoreSettings(value: unknown): value is Partial<StoreSettings> {
@@ -236,18 +254,9 @@ export function isStoreSettings(value: unknown): value is Partial<StoreSettings>
   return isObject(value) && Object.entries(value).every(isInRange);
 }
 
-function isClusterMember(value: unknown): value is ClusterMember {
-  if (!isObject(value) || !isCount(value['weight'])) return false;
-  if (value['hasMoved'] !== undefined && value['hasMoved'] !== true) return false;
-  return [value['id'], value['address'], value['publicKey']].every((text) => typeof text === 'string');
-}
-
 /** Whether the members are sorted by ID, without duplicates. */
 const areSorted = (members: readonly ClusterMember[]): boolean =>
   members.every(({ id }, i) => i === 0 || members[i - 1]!.id < id);
-
-const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) > 0;
-const isPlain = (value: unknown): boolean => ['string', 'number', 'boolean'].includes(typeof value);
 
 /**
  * Encodes a genesis for storage, transfer and hashing: the epoch record as canonical JSON, the index of the state's

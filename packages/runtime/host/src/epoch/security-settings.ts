@@ -2,6 +2,7 @@
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import { canonicalJsonBytes, codes, HyperSyncError, LIMITS, sha256Hex, type JsonValue } from '@hypersync/base';
 import { EXPIRY_GRACE_MS } from '@hypersync/base/key-records';
+import * as shape from '@hypersync/base/shape';
 
 export const AUDIT_FULL_ACTIONS = ['continue', 'refuse-writes', 'refuse-all'] as const;
 
@@ -92,8 +93,11 @@ function packPolicy(text: string | null): SecurityRecord['policy'] {
 /** Converts the form in an epoch record back to the settings. */
 export function unpackSecurity({ policy, ...rest }: SecurityRecord): SecuritySettings {
   if (policy === null || typeof policy === 'string') return { ...rest, policy };
-  const bytes = brotliDecompressSync(Buffer.from(policy.brotli, 'base64'), { maxOutputLength: LIMITS.configBytes });
-  return { ...rest, policy: bytes.toString() };
+  return { ...rest, policy: decompress(policy.brotli) };
+}
+
+function decompress(base64: string): string {
+  return brotliDecompressSync(Buffer.from(base64, 'base64'), { maxOutputLength: LIMITS.configBytes }).toString();
 }
 
 /** Returns the SHA-256 that identifies these settings. */
@@ -101,30 +105,53 @@ export function securityDigest(settings: SecuritySettings): string {
   return sha256Hex(canonicalJsonBytes(settings as unknown as JsonValue));
 }
 
-export function isSecuritySettings(value: unknown): value is SecuritySettings {
-  const { policy, audit, personalData, multiSignatures, revoked = [], ...unknown } = fieldsOf(value);
-  return (
-    Object.keys(unknown).length === 0 &&
-    (policy === null || isText(policy, LIMITS.configBytes)) &&
-    isAuditRequirements(audit) &&
-    typeof personalData === 'boolean' &&
-    typeof multiSignatures === 'boolean' &&
-    Array.isArray(revoked) &&
-    revoked.length <= SECURITY_LIMITS.revokedKeys &&
-    revoked.every(isRevokedKey)
-  );
+/** Accepts an object that has no other fields. A member must refuse a security setting that it cannot enforce. */
+function exactRecord<T>(fields: shape.Fields<T>): shape.Shape<T> {
+  const hasFields = shape.record(fields);
+  return (value): value is T =>
+    shape.isObject(value) && Object.keys(value).every((name) => Object.hasOwn(fields, name)) && hasFields(value);
 }
 
-function isRevokedKey(value: unknown): boolean {
-  const { name, sha256, expires, ...unknown } = fieldsOf(value);
-  return (
-    Object.keys(unknown).length === 0 &&
-    isText(name, SECURITY_LIMITS.revokedNameLength) &&
-    /^[0-9a-f]{64}$/.test(String(sha256)) &&
-    typeof sha256 === 'string' &&
-    Number.isSafeInteger(expires)
-  );
+function textUpToBytes(maxBytes: number): shape.Shape<string> {
+  return (value): value is string =>
+    shape.anyText(value) && value.isWellFormed() && Buffer.byteLength(value) <= maxBytes;
 }
+
+function listUpTo<T>(maxLength: number, item: shape.Shape<T>): shape.Shape<readonly T[]> {
+  return (value): value is readonly T[] => shape.list(item)(value) && value.length <= maxLength;
+}
+
+const MAX_BYTES_PER_CHARACTER = 4;
+const isPrefixList = listUpTo(
+  SECURITY_LIMITS.prefixes,
+  textUpToBytes(MAX_BYTES_PER_CHARACTER * SECURITY_LIMITS.prefixLength),
+);
+
+const isAuditRequirements = exactRecord<AuditRequirements>({
+  retentionDays: shape.nullable(
+    (days): days is number => shape.count(days) && days >= 1 && days <= SECURITY_LIMITS.retentionDays,
+  ),
+  whenFull: shape.oneOf(...AUDIT_FULL_ACTIONS),
+  checkpoints: shape.flag,
+  reads: isPrefixList,
+  writes: isPrefixList,
+});
+
+const isRevokedKey = exactRecord<RevokedKey>({
+  name: textUpToBytes(SECURITY_LIMITS.revokedNameLength),
+  sha256: (digest): digest is string => shape.anyText(digest) && /^[0-9a-f]{64}$/.test(digest),
+  expires: (time): time is number => Number.isSafeInteger(time),
+});
+
+export const isSecuritySettings = exactRecord<SecuritySettings>({
+  policy: shape.nullable(textUpToBytes(LIMITS.configBytes)),
+  audit: isAuditRequirements,
+  personalData: shape.flag,
+  multiSignatures: shape.flag,
+  revoked: shape.optional(listUpTo(SECURITY_LIMITS.revokedKeys, isRevokedKey)),
+});
+
+const hasCompressedPolicy = shape.record({ policy: shape.record({ brotli: shape.anyText }) });
 
 /**
  * Adds revocations, and drops those of certificates that have long expired.
@@ -151,36 +178,14 @@ export function withRevocations(
 
 /** Checks the form of a record. Each member checks the policy itself in its preflight. */
 export function isSecurityRecord(value: unknown): value is SecurityRecord {
+  if (!hasCompressedPolicy(value)) return isSecuritySettings(value);
   try {
-    return isSecuritySettings(unpackSecurity(value as SecurityRecord));
+    return isSecuritySettings({ ...value, policy: decompress(value.policy.brotli) });
   } catch {
-    // The value has no policy in either form, or it does not decompress within the limit.
+    // The policy does not decompress within the limit.
     return false;
   }
 }
-
-function isAuditRequirements(value: unknown): boolean {
-  const { retentionDays: days, whenFull, checkpoints, reads, writes, ...unknown } = fieldsOf(value);
-  const isDays = typeof days === 'number' && Number.isInteger(days) && days >= 1;
-  return (
-    Object.keys(unknown).length === 0 &&
-    (days === null || (isDays && days <= SECURITY_LIMITS.retentionDays)) &&
-    AUDIT_FULL_ACTIONS.some((action) => action === whenFull) &&
-    typeof checkpoints === 'boolean' &&
-    [reads, writes].every(isPrefixList)
-  );
-}
-
-function isPrefixList(value: unknown): boolean {
-  const { prefixes, prefixLength } = SECURITY_LIMITS;
-  return Array.isArray(value) && value.length <= prefixes && value.every((one) => isText(one, 4 * prefixLength));
-}
-
-const isText = (value: unknown, maxBytes: number): boolean =>
-  typeof value === 'string' && value.isWellFormed() && Buffer.byteLength(value) <= maxBytes;
-
-const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null ? { ...value } : {};
 
 /**
  * Returns the settings for the header of a backup; undefined if they are the defaults.

@@ -10,18 +10,18 @@ import type { Genesis } from '../epoch/epoch.ts';
  */
 export function removedError(self: NodeId, lastEpoch: number, { epoch, convictions = [] }: Genesis): HyperSyncError {
   const isConvicted = convictions.some((one) => one.member === self && one.epoch >= lastEpoch);
-  return notMemberError(self, `it was removed in epoch ${epoch.number}`, !isConvicted);
+  return notMemberError(self, `it was removed in epoch ${epoch.number}`, { isPlanned: !isConvicted });
 }
 
 /** Returns the error for a node that infers its removal from peers' refusals, which a wrong setup can cause too. */
 export function presumedRemovedError(self: NodeId): HyperSyncError {
-  return notMemberError(self, 'the other members do not recognize it', false);
+  return notMemberError(self, 'the other members do not recognize it', { isPlanned: false });
 }
 
 /** Returns the error for a node that has found an exclusion in its data directory, or is storing one. */
 export function exclusionError(self: NodeId, cause: 'refused' | 'removed' | 'superseded'): HyperSyncError {
   if (cause === 'refused') return presumedRemovedError(self);
-  if (cause === 'removed') return notMemberError(self, 'it was removed', true);
+  if (cause === 'removed') return notMemberError(self, 'it was removed', { isPlanned: true });
   return new HyperSyncError(
     codes.nodeNotRunning,
     `Node "${self}" has stopped serving, because its cluster was founded under the names of an older one. That may be a single old host, so first run hypersync status on the members of both. Then stop the members of the cluster that you do not want, and copy their data directories if you need their writes. For each, ${steps().joinOther('NAME')}. If you keep this cluster, also delete the file "excluded" in this node's data directory, and restart it.`,
@@ -29,7 +29,7 @@ export function exclusionError(self: NodeId, cause: 'refused' | 'removed' | 'sup
   );
 }
 
-function notMemberError(self: NodeId, reason: string, isPlanned: boolean): HyperSyncError {
+function notMemberError(self: NodeId, reason: string, { isPlanned }: { isPlanned: boolean }): HyperSyncError {
   const message = `Node "${self}" is no longer a member of the cluster: ${reason}.`;
   const hint = `Use another member. To make this node a member again, ${steps().admit}.`;
   return new HyperSyncError(codes.nodeNotInCluster, message, { hint, details: isPlanned ? { planned: true } : {} });
@@ -40,7 +40,7 @@ const replaceData = (): string =>
   `Stop it, and put its current data directory back if you have that. Otherwise copy the directory if you need writes that only it has. Then ${steps().rejoin()}.`;
 
 /** Returns the error for a node that came back to an epoch after losing its state. */
-export function stateLostError(self: NodeId, epoch: number, rejoins = false): HyperSyncError {
+export function stateLostError(self: NodeId, epoch: number, { rejoins = false } = {}): HyperSyncError {
   const message = `Node "${self}" took part in epoch ${epoch} with a different data directory, or with a newer state of this one. Votes and log entries of that epoch are lost, so it cannot catch up safely.`;
   return new HyperSyncError(codes.storageCorrupt, message, {
     hint: rejoins ? REJOINS : replaceData(),
@@ -49,7 +49,7 @@ export function stateLostError(self: NodeId, epoch: number, rejoins = false): Hy
 }
 
 /** Returns the error for a node that waits for an epoch. Its code makes clients try another member. */
-export function waitingError(message: string, isRejoining: boolean): HyperSyncError {
+export function waitingError(message: string, { isRejoining }: { isRejoining: boolean }): HyperSyncError {
   const options = isRejoining ? { hint: 'Use another member meanwhile.', details: { isRejoining } } : {};
   return new HyperSyncError(codes.nodeNotRunning, message, options);
 }

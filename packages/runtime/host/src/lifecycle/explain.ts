@@ -91,9 +91,13 @@ export function waitingErrorOf(node: Lifecycle, transfer: TransferProgress | nul
   const { self } = node.setup;
   const reason = explainWaiting(node);
   if (transfer === null)
-    return waitingError(reason ?? `Node "${self}" is waiting to be added to the cluster.`, reason !== null);
+    return waitingError(reason ?? `Node "${self}" is waiting to be added to the cluster.`, {
+      isRejoining: reason !== null,
+    });
   const percent = Math.floor((100 * transfer.bytes) / transfer.totalBytes);
-  return waitingError(`Node "${self}" is waiting for its state transfer (${percent}%).`, reason !== null);
+  return waitingError(`Node "${self}" is waiting for its state transfer (${percent}%).`, {
+    isRejoining: reason !== null,
+  });
 }
 
 /**

@@ -32,7 +32,8 @@ export function withdraw(node: Draft): void {
  * a write.
  */
 export function inspectLog(node: Draft): void {
-  if (node.setup.identity === null || !hasIdentity(node.epoch!.record)) return finishWithdrawal(node, false);
+  if (node.setup.identity === null || !hasIdentity(node.epoch!.record))
+    return finishWithdrawal(node, { takesNewId: false });
   moveTo(node, { kind: 'withdrawing', isInspecting: true });
   node.effects.push({ kind: 'inspect-log' });
 }
@@ -41,7 +42,7 @@ export function inspectLog(node: Draft): void {
  * Stores the loss of the node's votes. With `takesNewId`, the node also takes a new storage ID, so that it can be
  * readmitted.
  */
-export function finishWithdrawal(node: Draft, takesNewId: boolean): void {
+export function finishWithdrawal(node: Draft, { takesNewId }: { takesNewId: boolean }): void {
   const { record } = node.epoch!;
   const last = isOldCopy(node, record) ? node.memory.cluster!.epoch : record.number;
   const lostIn = Math.max(last, node.memory.identity.lostIn);
@@ -60,8 +61,10 @@ export function waitAfterLoss(node: Draft): void {
   if (identity.replacedIdIn === identity.lostIn && exclusion?.kind !== 'outdated') {
     moveTo(node, { kind: 'awaiting-admission' });
     if (statusOf(node) === 'lost')
-      node.effects.push({ kind: 'report', error: stateLostError(self, identity.lostIn, true) });
-    const reason = waitingError(`Node "${self}" has lost its data, and waits to rejoin its cluster.`, true);
+      node.effects.push({ kind: 'report', error: stateLostError(self, identity.lostIn, { rejoins: true }) });
+    const reason = waitingError(`Node "${self}" has lost its data, and waits to rejoin its cluster.`, {
+      isRejoining: true,
+    });
     node.effects.push({ kind: 'retire', reason });
   } else {
     const error = stateLostError(self, exclusion?.epoch ?? identity.lostIn);

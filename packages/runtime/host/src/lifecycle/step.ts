@@ -226,7 +226,7 @@ function apply(node: Draft, event: LifecycleEvent): void {
     case 'inspected':
       if (node.phase.kind !== 'withdrawing') return;
       if (event.result === 'failed') return moveTo(node, { kind: 'withdrawing', isInspecting: false });
-      return finishWithdrawal(node, event.result === 'dispensable');
+      return finishWithdrawal(node, { takesNewId: event.result === 'dispensable' });
     case 'diverged':
       if (node.phase.kind === 'voting') return exclude(node, 'diverged', event.error);
       return void node.effects.push({ kind: 'retire', reason: event.error });

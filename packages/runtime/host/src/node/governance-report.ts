@@ -103,7 +103,10 @@ function memberReportsOf(node: Node, convicted: readonly Fork[], seen: readonly 
   const memberIds = genesis.epoch.members.map(({ id }) => id);
   const holders = stakes.members();
   return [...new Set([...memberIds, ...holders, ...convicted.map(({ member }) => member)])].map((id) => {
-    const evidenceIn = (forks: readonly Fork[], isConviction: boolean): MemberStanding['evidence'] =>
+    const evidenceIn = (
+      forks: readonly Fork[],
+      { isConviction }: { isConviction: boolean },
+    ): MemberStanding['evidence'] =>
       forks.filter(({ member }) => member === id).map(({ offence, epoch }) => ({ offence, epoch, isConviction }));
     return {
       id,
@@ -114,7 +117,7 @@ function memberReportsOf(node: Node, convicted: readonly Fork[], seen: readonly 
       uptime: fractionOf(genesis.ledger?.members.find((one) => one.id === id)?.uptime ?? null),
       weight: (voters.find((voter) => voter.id === id)?.weight ?? 0) / Math.max(1, total),
       isQuarantined: quarantined.includes(id),
-      evidence: [...evidenceIn(convicted, true), ...evidenceIn(seen, false)],
+      evidence: [...evidenceIn(convicted, { isConviction: true }), ...evidenceIn(seen, { isConviction: false })],
     };
   });
 }

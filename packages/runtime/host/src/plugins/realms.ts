@@ -36,7 +36,7 @@ export function realmSource(
 ): RealmSource {
   const start = (stateBytes: number): PluginWorker =>
     new PluginWorker(parts, { ...limitsForState(stateBytes, processBytes), ...overrides }, processBytes);
-  if (workers === 'shared') return sharedWorker(start, false);
+  if (workers === 'shared') return sharedWorker(start, { keepIdle: false });
   const open = new Set<PluginWorker>();
   let ended: HyperSyncError | null = null;
   const end = async (worker: PluginWorker, reason: HyperSyncError): Promise<void> => {
@@ -76,13 +76,13 @@ async function load(worker: PluginWorker, plugin: AdmittedPlugin): Promise<Realm
  * last.
  */
 export function reusableRealmSource(parts: SandboxCode, limits: PluginLimits): RealmSource {
-  return sharedWorker(() => new PluginWorker(parts, limits), true);
+  return sharedWorker(() => new PluginWorker(parts, limits), { keepIdle: true });
 }
 
 /**
  * Keeps one worker while any of its realms is in use, or until `end` with `keepIdle`. It replaces a terminated worker.
  */
-function sharedWorker(start: (stateBytes: number) => PluginWorker, keepIdle: boolean): RealmSource {
+function sharedWorker(start: (stateBytes: number) => PluginWorker, { keepIdle }: { keepIdle: boolean }): RealmSource {
   let worker: PluginWorker | null = null;
   let users = 0;
   return {

@@ -99,7 +99,7 @@ export async function salvageWith<T>(
   const entry = await storage.latest();
   if (entry === null)
     throw new HyperSyncError(codes.invalidEpoch, `The data directory ${dataDir} contains no epoch to recover.`);
-  await claimForMachine(dataDir, machine, false);
+  await claimForMachine(dataDir, machine, { isNew: false });
   const { clusterId, lostIn, replacedIdIn } = storage.storageIds.identity;
   const hasReplacedId = replacedIdIn === lostIn;
   if (entry.genesis.epoch.number === 1 && hasReplacedId && clusterId === null)

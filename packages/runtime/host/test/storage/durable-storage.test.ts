@@ -45,7 +45,9 @@ it('refuses the data directory of another node', async () => {
 
 it('refuses to open built-in state with a custom state machine', async () => {
   await durableStorage(folder, 'a');
-  await expect(claimForMachine(folder, {} as StateMachine, false)).rejects.toMatchObject({ code: 'HS-2051' });
+  await expect(claimForMachine(folder, {} as StateMachine, { isNew: false })).rejects.toMatchObject({
+    code: 'HS-2051',
+  });
 });
 
 it('refuses an epoch whose log was deleted', async () => {

@@ -45,7 +45,7 @@ async function put(disk: Disk, key: string, bytes = 10): Promise<void> {
 async function start(directory: string, ids = ['a']) {
   const storage = await durableStorage(directory, 'a');
   const latest = await storage.latest();
-  await claimForMachine(directory, {} as StateMachine, latest === null);
+  await claimForMachine(directory, {} as StateMachine, { isNew: latest === null });
   if (latest === null) await storage.begin(entryWith(ids));
   const disk = await storage.openDisk(latest?.genesis.epoch.number ?? 1);
   onTestFinished(() => disk.close());

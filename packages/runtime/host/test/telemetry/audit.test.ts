@@ -3,6 +3,7 @@ import { HyperSyncError } from '@hypersync/base';
 import type { Decision } from '@hypersync/interface';
 import { describe, expect, it, vi } from 'vitest';
 import type { AuditLog } from '../../src/audit/audit-log.ts';
+import { hashEntry, readEntry, type AuditEntry } from '../../src/audit/entry.ts';
 import { openAuditLog } from '../../src/audit/open-audit-log.ts';
 import { verifyAudit } from '../../src/audit/verify-audit.ts';
 import { systemTime } from '../../src/primitives/time.ts';
@@ -196,4 +197,9 @@ describe('the audit log', () => {
     expect(log.head.number).toBe(1);
     await log.close();
   });
+});
+
+it('refuses an audit entry that lacks a field, even if its hash matches', () => {
+  const { line } = hashEntry({ number: 1 } as AuditEntry);
+  expect(() => readEntry(Buffer.from(line), 'audit:1')).toThrow('a field is missing or malformed');
 });

@@ -1,7 +1,9 @@
 /** @file Names the members that the configuration lists only by an IP address or as `localhost`. */
-import { existsSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, HyperSyncError, LIMITS, parseJson, readUserText, toUtf8 } from '@hypersync/base';
+import { anyText, isObject } from '@hypersync/base/shape';
+import { unlessMissing } from '@hypersync/base/system-error';
 import type { Log } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { writeDurably } from './data-directory.ts';
@@ -12,6 +14,8 @@ const FILE = 'peer-names.json';
 
 /** Node IDs by address. */
 type Names = Readonly<Record<string, string>>;
+
+const isNames = (value: unknown): value is Names => isObject(value) && Object.values(value).every(anyText);
 
 interface NamingDeps {
   readonly dataDir: string;
@@ -84,7 +88,11 @@ function named(configuration: NodeConfiguration, names: Names): NodeConfiguratio
 
 function readNames(dataDir: string): Names {
   const source = join(dataDir, FILE);
-  if (!existsSync(source)) return {};
+  if (unlessMissing(() => statSync(source)) === null) return {};
   const bytes = toUtf8(readUserText(source, LIMITS.configBytes));
-  return parseJson(bytes, { maxBytes: LIMITS.configBytes, maxDepth: 2, source }) as Names;
+  const names = parseJson(bytes, { maxBytes: LIMITS.configBytes, maxDepth: 2, source });
+  if (isNames(names)) return names;
+  throw new HyperSyncError(codes.storageCorrupt, `${source} does not list the IDs of members.`, {
+    hint: "Delete the file. The node then reads the IDs from the members' certificates again.",
+  });
 }

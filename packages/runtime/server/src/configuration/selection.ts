@@ -2,11 +2,18 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Selection } from '@hypersync/api';
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
+import { anyText, flag, isObject, number, record } from '@hypersync/base/shape';
 import { hasSystemCode } from '@hypersync/base/system-error';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { dataDirOf, nodesDirOf, writeDurably } from './data-directory.ts';
 
 const FILE = 'selection.json';
+
+const isSetting = (value: unknown): boolean => anyText(value) || number(value) || flag(value);
+const isSelection = record<Selection>({
+  mechanism: anyText,
+  config: (config): config is Selection['config'] => isObject(config) && Object.values(config).every(isSetting),
+});
 
 /** Returns the mechanism that the configuration names; null if there is none. */
 export function configuredSelection({ protocol: { type, config } }: NodeConfiguration): Selection | null {
@@ -40,7 +47,11 @@ function readSelection(dataDir: string): Selection | null {
       cause: thrown,
     });
   }
-  return parseJson(bytes, { maxBytes: LIMITS.configBytes, maxDepth: 4, source }) as unknown as Selection;
+  const selection: unknown = parseJson(bytes, { maxBytes: LIMITS.configBytes, maxDepth: 4, source });
+  if (isSelection(selection)) return selection;
+  throw new HyperSyncError(codes.storageCorrupt, `${source} does not name a mechanism and its settings.`, {
+    hint: 'Delete the file, and run hypersync select again.',
+  });
 }
 
 /** Stores a selection atomically and durably, because the caller then acknowledges it. Throws if that fails. */

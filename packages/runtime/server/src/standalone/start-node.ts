@@ -10,7 +10,7 @@ import {
   loadClusterKeys,
   lockDataFolder,
   logEvents,
-  openClusterFile,
+  readClusterFile,
   pluginsLimitedTo,
   type AuditLog,
   type Host,
@@ -214,7 +214,7 @@ async function awaitSelection(
       { hint: 'Set protocol.type, or set api_address and then run hypersync select.' },
     );
   await deps.onAwaitingSelection(api.address);
-  const { found } = await openClusterFile(clusterFile, false);
+  const { found } = await readClusterFile(clusterFile);
   if (found === null || found.members.length === 1) return pending.wait(deps.signal);
 
   const rejoin = (): void => void pending.select({ mechanism: found.mechanism, config: {} }).catch(onSelectFailed);
