@@ -6,18 +6,17 @@ import { once } from 'node:events';
  * overlap.
  */
 export async function askProcess(child: ChildProcess, question: object): Promise<unknown> {
+  child.send(question);
+  // Aborting removes the listener that has lost the race. `Promise.race` handles that listener's rejection.
   const gone = new AbortController();
   const died = once(child, 'exit', { signal: gone.signal }).then(() => {
     throw new TypeError(`${child.spawnargs.join(' ')} has died`);
   });
   const answered = once(child, 'message', { signal: gone.signal });
-  child.send(question);
   try {
     const [message] = (await Promise.race([answered, died])) as [{ readonly answer: unknown }];
     return message.answer;
   } finally {
     gone.abort();
-    died.catch(() => {});
-    answered.catch(() => {});
   }
 }

@@ -39,7 +39,7 @@ function tableOf(n: number): Table {
   return system.weightTable()!;
 }
 
-/** Names are the caller's, so their bytes are not counted. */
+/** The node names are created in advance, because they belong to the caller and must not count as memory use. */
 const NAMES = Array.from({ length: 20_000 }, (_, i) => `node-${String(i).padStart(6, '0')}`);
 const idOf = (i: number): string => NAMES[i]!;
 
@@ -55,9 +55,9 @@ function weightRows(): BenchmarkRow[] {
     return () => system.calculateVoteResult(votes);
   });
   return [
-    ...grows('calculateWeights', 'n', 1, calculate),
-    ...grows('calculateVoteResult', 'v', 1, result),
-    holds('weighted voting, per node', 200, 20_000, () => {
+    ...growthRows('calculateWeights', 'n', 1, calculate),
+    ...growthRows('calculateVoteResult', 'v', 1, result),
+    memoryRow('weighted voting, per node', 200, 20_000, () => {
       const voters = votersOf(20_000);
       voters.calculateWeights();
       return voters;
@@ -82,9 +82,9 @@ function quorumRows(): BenchmarkRow[] {
   const plain = tableOf(1000);
   const manager = new AdaptiveQuorumManager(plain.members, { detectionsPerMember: 1024 });
   return [
-    ...grows('checkQuorum', '1', 0, check),
-    ...grows('evaluateThreatLevel', 'd + n', 1, evaluate),
-    holds('adaptive quorum, per detection', 150, 20_000, () => {
+    ...growthRows('checkQuorum', '1', 0, check),
+    ...growthRows('evaluateThreatLevel', 'd + n', 1, evaluate),
+    memoryRow('adaptive quorum, per detection', 150, 20_000, () => {
       for (let i = 0; i < 20_000; i++) manager.reportDetection(idOf(i % 1000), 'double-vote');
       return manager;
     }),
@@ -92,7 +92,7 @@ function quorumRows(): BenchmarkRow[] {
 }
 
 /** What comes before the key in the DER of an ML-DSA-87 public key (RFC 9881). */
-const PREFIX = Buffer.from('30820a32300b060960864801650304031303820a2100', 'hex');
+const ML_DSA_SPKI_PREFIX = Buffer.from('30820a32300b060960864801650304031303820a2100', 'hex');
 
 function signatureRows(): BenchmarkRow[] {
   const hash = new Uint8Array(32).fill(7);
@@ -142,8 +142,8 @@ function signatureRows(): BenchmarkRow[] {
     };
   });
   return [
-    ...grows('aggregation, excluding cryptography', 's', 1, aggregate),
-    ...grows('verification of an aggregate, native ML-DSA-87 on one core', 's', 1, verifyAll),
+    ...growthRows('aggregation, excluding cryptography', 's', 1, aggregate),
+    ...growthRows('verification of an aggregate, native ML-DSA-87 on one core', 's', 1, verifyAll),
     { ...plain('an aggregate of 3 of 4, on the wire', 'B', encodedSize(4, 3)), budget: null },
   ];
 }
@@ -153,13 +153,20 @@ function encodedSize(n: number, t: number): number {
   const manager = new MultiSignatureManager({ members, config: { domain: 'benchmark', threshold: t } });
   const pairs = members.ids.map((id) => ({ id, ...generateKeyPairSync('ml-dsa-87') }));
   for (const { id, publicKey } of pairs)
-    manager.registerPublicKey(id, publicKey.export({ type: 'spki', format: 'der' }).subarray(PREFIX.length));
+    manager.registerPublicKey(
+      id,
+      publicKey.export({ type: 'spki', format: 'der' }).subarray(ML_DSA_SPKI_PREFIX.length),
+    );
   const hash = new Uint8Array(32).fill(9);
   manager.openAggregation(hash);
   for (const { id, privateKey } of pairs.slice(0, t)) {
     const signature = new Uint8Array(sign(null, manager.bytesToSign(hash), privateKey));
     const request = manager.addPartialSignature(hash, { signer: id, signature }) as VerificationRequest;
-    const key = createPublicKey({ key: Buffer.concat([PREFIX, request.publicKey]), format: 'der', type: 'spki' });
+    const key = createPublicKey({
+      key: Buffer.concat([ML_DSA_SPKI_PREFIX, request.publicKey]),
+      format: 'der',
+      type: 'spki',
+    });
     manager.answerVerification(request.id, verify(null, request.message, key, request.signature));
   }
   return manager.encodeAggregated(manager.finalizeAggregation(hash)!).length;
@@ -201,8 +208,8 @@ function forkRows(): BenchmarkRow[] {
   return [
     exponent('detectFork: one vertex, relative to a Map insertion', '1', 0, insert),
     plain(`detectFork: one vertex, size ${longest}`, 'us', (inserting.at(-1)! / (2 * longest)) * 1e6),
-    ...grows('resolveFork', 'b x l', 1, resolve),
-    holds('fork detector, per active fork (two branches of four)', 2048, 2000, () => {
+    ...growthRows('resolveFork', 'b x l', 1, resolve),
+    memoryRow('fork detector, per active fork (two branches of four)', 2048, 2000, () => {
       const detector = new ForkDetector({ layout: 'chain', root: ROOT });
       for (let fork = 0; fork < 2000; fork++) {
         for (const side of ['a', 'b']) {
@@ -260,8 +267,8 @@ function measure(sizes: readonly number[], prepare: (size: number) => () => unkn
   });
 }
 
-/** The measured exponent, held against the promised one, and the time at the largest size. */
-function grows(what: string, order: string, promised: number, samples: readonly Sample[]): BenchmarkRow[] {
+/** Returns two rows: the measured exponent compared with the promised exponent, and the time at the largest size. */
+function growthRows(what: string, order: string, promised: number, samples: readonly Sample[]): BenchmarkRow[] {
   const largest = samples.at(-1)!;
   return [exponent(what, order, promised, samples), plain(`${what}, size ${largest.size}`, 'us', largest.cost * 1e6)];
 }
@@ -275,7 +282,7 @@ function exponent(what: string, order: string, promised: number, samples: readon
 }
 
 /** Measures heap bytes per item for the `count` items that `build` creates. The budget is `about` plus 25 %. */
-function holds(what: string, about: number, count: number, build: () => unknown): BenchmarkRow {
+function memoryRow(what: string, about: number, count: number, build: () => unknown): BenchmarkRow {
   const bytes = heapOf(build) / count;
   return { ...plain(what, 'B', bytes), budget: { words: `about ${about} B`, met: bytes <= 1.25 * about } };
 }

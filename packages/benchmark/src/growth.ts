@@ -8,8 +8,8 @@ export interface Sample {
 }
 
 /**
- * The exponent k of cost ~ size^k: the slope of a straight line through the logarithms (least squares). 1 is linear, 0
- * does not depend on the size.
+ * Estimates the exponent k in cost ~ size^k, as the slope of a least-squares line through the logarithms. An exponent
+ * of 1 is linear growth, and 0 means that the cost does not depend on the size.
  */
 export function growth(samples: readonly Sample[]): number {
   const points = samples.map(({ size, cost }) => ({ x: Math.log(size), y: Math.log(cost) }));
@@ -29,7 +29,7 @@ export function secondsOf(body: () => void, rounds = 9, secondsPerRound = 0.03):
     const { user, system } = process.cpuUsage(start);
     const seconds = (user + system) / 1e6;
     if (seconds < secondsPerRound && round === 0) {
-      calls *= 2; // warms up, too
+      calls *= 2; // Finding the number of calls also warms up the code.
       continue;
     }
     least = Math.min(least, seconds / calls);

@@ -16,8 +16,9 @@ const NPM = 'npm ci';
 const FLOOR = 'curl + sha512sum + tar';
 
 /**
- * A new host, empty caches. Ours also fetches and verifies signed metadata, bundles and the runtime, and syncs every
- * file; the peers do the nine plugins only. The self-test is measured by the installer itself and taken out.
+ * Measures an installation on a new host with empty caches. `hyper-install` also fetches and verifies signed metadata,
+ * signature bundles and the runtime, and syncs every file, whereas the peers install only the nine plugins. The
+ * installer reports the time of its self-test, which is subtracted for the comparison.
  */
 export function installRows(): Promise<readonly BenchmarkRow[]> {
   return withLab(measure);
@@ -59,7 +60,10 @@ function ours(lab: Lab, selfTests: number[]): Contender {
   };
 }
 
-/** A project of a stock client: same server, same license as token, same nine plugins. */
+/**
+ * Creates a project for npm or pnpm that installs the same nine plugins from the same server, with the license as its
+ * token.
+ */
 function project(lab: Lab, name: string): { folder: string; home: string; env: NodeJS.ProcessEnv } {
   const folder = join(lab.folder, name);
   const home = join(folder, '.home');
@@ -85,7 +89,7 @@ function project(lab: Lab, name: string): { folder: string; home: string; env: N
   return { folder, home, env };
 }
 
-/** Makes the lock once, and before each round removes what was installed and every cache. */
+/** Creates the lock file once. Before each round, the contender removes the installed packages and every cache. */
 function stockClient(
   lab: Lab,
   name: string,

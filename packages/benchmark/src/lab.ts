@@ -6,13 +6,17 @@ import { fileURLToPath } from 'node:url';
 
 export const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url)).replace(/\/$/, '');
 
+/** A running registry server, and the file with the token that it accepts. */
 export interface Served {
   readonly address: string;
   readonly pid: number;
   readonly tokenFile: string;
 }
 
-/** What `test/clients/lab.ts` prints: a vendor with everything published, both registries running, stock clients. */
+/**
+ * A temporary vendor, as `test/clients/lab.ts` describes it: a published registry tree, our registry and Verdaccio
+ * serving that tree, and the commands of npm and pnpm.
+ */
 export interface Lab {
   /** A temporary directory, removed when the lab stops. */
   readonly folder: string;
@@ -29,6 +33,7 @@ export interface Lab {
 export const withLab = <T>(body: (lab: Lab) => Promise<T>): Promise<T> =>
   withProgram(['test/clients/lab.ts'], (line) => body(JSON.parse(line) as Lab));
 
+/** Starts a Node.js program of the checkout, passes its first line of output to `body`, and stops the program. */
 export async function withProgram<T>(args: readonly string[], body: (firstLine: string) => Promise<T>): Promise<T> {
   const child = spawn(process.execPath, args, { cwd: CHECKOUT, stdio: ['pipe', 'pipe', 'inherit'] });
   const ended = once(child, 'close');
@@ -74,7 +79,7 @@ export function megabytesOf(pid: number, field: string): number {
 
 let ticks: number | null = null;
 
-/** User and system time of a whole process so far (proc(5): fields 14 and 15, after the name in brackets). */
+/** Returns the user and system CPU time of a process so far, from fields 14 and 15 of `/proc/<pid>/stat`. */
 export function cpuSeconds(pid: number): number {
   ticks ??= Number(mustRun(['getconf', 'CLK_TCK'], { cwd: CHECKOUT }));
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');

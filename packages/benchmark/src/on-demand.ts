@@ -33,7 +33,7 @@ function install(home: string, manifest: Uint8Array): void {
   try {
     renameSync(partial, home);
   } catch (error) {
-    // another process was first; a folder that is not empty is not replaced
+    // The rename fails if another process has finished the same installation first, which is harmless.
     rmSync(partial, { recursive: true, force: true });
     if (!existsSync(join(home, 'ready'))) throw error;
   }

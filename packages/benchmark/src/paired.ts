@@ -11,8 +11,8 @@ export interface Contender {
 export type Timings = readonly number[];
 
 /**
- * Runs all contenders in turn, round by round (A B C A B C ...), so that drift of the machine hits all alike. The first
- * round warms up and is not counted. The order alternates from round to round.
+ * Runs all contenders in turn, round by round, so that a change in the machine's speed affects all of them alike. The
+ * first round is a warm-up and is not counted. The order reverses in every round.
  */
 export async function inTurn(contenders: readonly Contender[], rounds: number): Promise<ReadonlyMap<string, Timings>> {
   const timings = new Map<string, number[]>(contenders.map(({ name }) => [name, []]));
@@ -28,7 +28,7 @@ export async function inTurn(contenders: readonly Contender[], rounds: number): 
   return timings;
 }
 
-/** The median of the ratios of each round: steadier than the ratio of medians. */
+/** Returns the median of the rounds' ratios, which varies less than the ratio of the medians. */
 export function pairedRatio(ours: Timings, peer: Timings): number {
   return median(ours.map((value, round) => value / (peer[round] ?? Number.NaN)));
 }

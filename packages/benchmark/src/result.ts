@@ -62,7 +62,7 @@ export function renderTable(rows: readonly BenchmarkRow[]): string {
     row.peer === null ? '' : `${row.peer.name} ${figure(row.peer.value, row.unit)}`,
     row.peer === null ? '' : row.peer.ratio.toFixed(2),
     row.budget?.words ?? '',
-    row.budget === null ? '' : row.budget.met ? 'met' : 'NOT MET',
+    verdictOf(row),
   ]);
   const widths = head.map((title, column) =>
     Math.max(title.length, ...body.map((cells) => cells[column]?.length ?? 0)),
@@ -79,6 +79,11 @@ export function renderTable(rows: readonly BenchmarkRow[]): string {
       : `Budgets not met: ${missed.map((row) => `${row.group}: ${row.what}`).join('; ')}.`;
   const table = [line(head), line(widths.map((width) => '-'.repeat(width))), ...body.map(line)];
   return [...table, '', verdict, ...notRun(rows), ''].join('\n');
+}
+
+function verdictOf({ budget }: BenchmarkRow): string {
+  if (budget === null) return '';
+  return budget.met ? 'met' : 'NOT MET';
 }
 
 function notRun(rows: readonly BenchmarkRow[]): string[] {

@@ -14,7 +14,7 @@ const AT_ONCE = 8;
 const HOSTS = 100;
 const VERDACCIO = 'Verdaccio';
 
-/** What the server costs, in its own CPU time: wall time would measure the client. */
+/** Measures the registry server by its own CPU time, because wall time would mostly measure the client. */
 export async function serverRows(): Promise<readonly BenchmarkRow[]> {
   if (!existsSync('/proc/self/stat')) throw new Error('The server group needs Linux, because it reads /proc.');
   return withLab(async (lab) => [await perRequest(lab), ...(await manyHosts(lab))]);
@@ -64,7 +64,7 @@ function loadOf(lab: Lab, name: string, server: Served): { contender: Contender;
   return { contender: { name, run }, cpu };
 }
 
-/** A hundred new hosts at the same moment, each with connections of its own and all checks of an installation. */
+/** Simulates a hundred new hosts at once. Each has its own connections and performs all checks of an installation. */
 async function manyHosts(lab: Lab): Promise<readonly BenchmarkRow[]> {
   const { pid } = lab.registry;
   const [memory, cpu, start] = [residentBytes(pid), cpuSeconds(pid), performance.now()];
@@ -115,18 +115,18 @@ export async function oneHost(lab: Lab, address = lab.registry.address): Promise
   }
 }
 
-interface Asking {
+interface RequestOptions {
   readonly agent: Agent;
   readonly headers: Readonly<Record<string, string>>;
 }
 
-async function fetchBytes(url: string, asking: Asking): Promise<Buffer> {
-  const body = await fetchIfThere(url, asking);
+async function fetchBytes(url: string, options: RequestOptions): Promise<Buffer> {
+  const body = await fetchIfThere(url, options);
   if (body === null) throw new Error(`404 from ${url}`);
   return body;
 }
 
-function fetchIfThere(url: string, { agent, headers }: Asking): Promise<Buffer | null> {
+function fetchIfThere(url: string, { agent, headers }: RequestOptions): Promise<Buffer | null> {
   return new Promise((resolve, reject) => {
     get(url, { agent, headers }, (response) => {
       const chunks: Buffer[] = [];

@@ -9,7 +9,7 @@ const SEEDS = [1, 2, 3];
 const NODES = 4;
 const GOAL = 150_000;
 
-/** Events and decisions per second of each mechanism that exists, four nodes, without faults, on one core. */
+/** Measures each mechanism's simulated events and decisions per second, with four nodes and no faults, on one core. */
 export async function simulatorRows(): Promise<readonly BenchmarkRow[]> {
   const rows: BenchmarkRow[] = [];
   let [events, seconds] = [0, 0];
@@ -37,7 +37,8 @@ function measure(simulation: ComplianceOptions): { events: number; decisions: nu
 }
 
 /**
- * Simulates a mechanism with its compliance configuration. Its own invariants are left out, so that they are not timed.
+ * Simulates a mechanism with its conformance suite's configuration. Its own invariants are left out, so that they are
+ * not timed.
  */
 function simulateFaultFree<G extends Guarantee>(simulation: ComplianceOptions<G>, seed: number): SimulationReport {
   const { plugin, config = {}, space } = simulation;

@@ -17,7 +17,7 @@ const KEPT = 10_000;
 const keyOf = (index: number): string => `log/${String(index).padStart(12, '0')}`;
 
 /** Writes one row per batch and resolves when all are durable. */
-type Keep = (from: number, count: number) => Promise<void>;
+type Writer = (from: number, count: number) => Promise<void>;
 
 /** Compares the cost of durable writes in the write-ahead log and in node:sqlite with full durability. */
 export async function storageRows(): Promise<readonly BenchmarkRow[]> {
@@ -25,8 +25,8 @@ export async function storageRows(): Promise<readonly BenchmarkRow[]> {
   const disk = await openDisk({ directory: join(folder, 'log') });
   const database = openDatabase(join(folder, 'sqlite.db'));
   try {
-    const ours = logKeeper(disk);
-    const peer = sqliteKeeper(database);
+    const ours = logWriter(disk);
+    const peer = sqliteWriter(database);
     const alone = await measure(ours, peer, ALONE, 1);
     const together = await measure(ours, peer, TOGETHER, GROUP);
     return [
@@ -41,25 +41,25 @@ export async function storageRows(): Promise<readonly BenchmarkRow[]> {
   }
 }
 
-/** Ours and the peer's, round by round, ms. */
+/** The times in ms of each round, for the write-ahead log and for SQLite. */
 type Pair = readonly [Timings, Timings];
 
-async function measure(ours: Keep, peer: Keep, count: number, group: number): Promise<{ wall: Pair; cpu: Pair }> {
+async function measure(ours: Writer, peer: Writer, count: number, group: number): Promise<{ wall: Pair; cpu: Pair }> {
   const cpu: [number[], number[]] = [[], []];
-  const contender = (name: string, keep: Keep, spent: number[]) => {
+  const contender = (name: string, write: Writer, spent: number[]) => {
     let from = 0;
     return {
       name,
       run: async () => {
         const start = process.cpuUsage();
-        for (const end = from + count; from < end; from += group) await keep(from, group);
+        for (const end = from + count; from < end; from += group) await write(from, group);
         const { user, system } = process.cpuUsage(start);
         spent.push((user + system) / 1000);
       },
     };
   };
   const timings = await inTurn([contender('ours', ours, cpu[0]), contender('peer', peer, cpu[1])], ROUNDS);
-  // The first round warms up, here as there.
+  // The first round is a warm-up, which `inTurn` also leaves out of the wall times.
   for (const spent of cpu) spent.shift();
   return { wall: [timings.get('ours') ?? [], timings.get('peer') ?? []], cpu };
 }
@@ -77,7 +77,7 @@ function row(what: string, batches: number, [ours, peer]: Pair): BenchmarkRow {
   };
 }
 
-function logKeeper(disk: Disk): Keep {
+function logWriter(disk: Disk): Writer {
   let token = 0;
   return async (from, count) => {
     for (let index = from; index < from + count; index++)
@@ -99,7 +99,7 @@ function openDatabase(path: string): DatabaseSync {
   return database;
 }
 
-function sqliteKeeper(database: DatabaseSync): Keep {
+function sqliteWriter(database: DatabaseSync): Writer {
   const put = database.prepare('INSERT INTO image VALUES (?, ?) ON CONFLICT DO UPDATE SET value = excluded.value');
   const forget = database.prepare('DELETE FROM image WHERE key < ?');
   return async (from, count) => {

@@ -22,7 +22,7 @@ const ROUNDS = 30;
 
 /** Measures verification time for one plugin at installation, and for all nine at host startup. */
 export async function verificationRows(): Promise<readonly BenchmarkRow[]> {
-  // Comments of the size that real plugins have; incompressible enough not to flatter the archive.
+  // The padding gives each plugin the size of a real plugin.
   const padding = Array.from({ length: 60_000 }, (_, index) => String.fromCharCode(97 + ((index * 7919) % 26))).join(
     '',
   );

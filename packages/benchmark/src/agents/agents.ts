@@ -1,4 +1,7 @@
-/** @file The `agents` group: the registry's memory and lookup time, and routing beside raw NATS. */
+/**
+ * @file The `agents` group: the memory of the registry of messaging agents and its lookup time, and routing compared
+ * with raw NATS.
+ */
 import { execFileSync } from 'node:child_process';
 import type { BenchmarkRow } from '../result.ts';
 import { routingRows } from './routing.ts';

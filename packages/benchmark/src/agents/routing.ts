@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fallbackIf, isMissingFile } from '@hypersync/base/system-error';
 import { openGateway } from '@hypersync/agents';
 import { connect } from '@nats-io/transport-node';
 import { inTurn, pairedRatio } from '../paired.ts';
@@ -15,13 +16,13 @@ const WINDOW = 2000;
 const PAYLOAD = new Uint8Array(128);
 const IDS = Array.from({ length: AGENTS }, (_, i) => `agent-${i}`);
 
-/** Returns no rows if `nats-server` is not installed. */
+/** Measures the rate of direct messages. Returns no rows if `nats-server` is not installed. */
 export async function routingRows(): Promise<readonly BenchmarkRow[]> {
   const folder = mkdtempSync(join(tmpdir(), 'bench-nats-'));
   const server = spawn('nats-server', ['-a', '127.0.0.1', '-p', '-1', '-js', '-sd', folder], {
     env: { PATH: `${process.env['PATH']}:/usr/sbin` },
   });
-  const closed = once(server, 'close').catch(() => null);
+  const closed = once(server, 'close').catch(fallbackIf(isMissingFile, null));
   const listening = new Promise<string>((resolve) => {
     let log = '';
     server.stderr.on('data', (text: Buffer) => {

@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { installCheckout } from '../cluster/installation.ts';
-import { inTurns, measureRound, miscount, placesOf, type Round } from '../cluster/rounds.ts';
+import { inTurns, measureRound, miscount, roundMembersOf, type Round } from '../cluster/rounds.ts';
 import { entryOf, oneForEachCluster, startSides, type Side } from '../cluster/sides.ts';
 import type { BenchmarkRow } from '../result.ts';
 import type { Completed, Order } from './orders.ts';
@@ -27,8 +27,8 @@ export async function applicationRows(): Promise<readonly BenchmarkRow[]> {
 }
 
 /**
- * The rows of lists and watches make too few writes to get the code of a single write JIT-compiled, and would pay for
- * the compiler in every round. With only one watch, writes follow each other quickly.
+ * Makes single writes until V8 has compiled their code. The rows of lists and watches make too few writes for that, and
+ * would pay for the compiler in every round. The warm-up uses one watch, so that writes follow each other quickly.
  */
 async function warmUpWrites({ sizes, warmUpMs }: ApplicationPlan, side: Side): Promise<void> {
   console.error(`bench: warming up the writes of ${side.name}`);
@@ -63,16 +63,19 @@ async function measure(plan: ApplicationPlan, row: RowId, all: readonly Side[]):
 }
 
 async function runRound(side: Side, ms: number): Promise<Round> {
-  const places = await placesOf(side);
-  const readRevision = async (): Promise<number> => (await send(side, { action: 'revision' }, places.other)) as number;
+  const members = await roundMembersOf(side);
+  const readRevision = async (): Promise<number> => (await send(side, { action: 'revision' }, members.other)) as number;
   const before = await readRevision();
-  const load = async (): Promise<Completed> => (await send(side, { action: 'run', ms }, places.entry)) as Completed;
-  return measureRound(side, places, load, async ({ writes }) => miscount(writes, (await readRevision()) - before));
+  const load = async (): Promise<Completed> => (await send(side, { action: 'run', ms }, members.entry)) as Completed;
+  return measureRound(side, members, load, async ({ writes }) => miscount(writes, (await readRevision()) - before));
 }
 
-/** @param place By default, the member that takes the load. */
-async function send(side: Side, order: Order, place?: number): Promise<unknown> {
-  const answer = side.client.ask(order, [place ?? (await entryOf(side))]);
+/**
+ * Sends an order to a system's load generator.
+ * @param memberIndex The member to connect to. The default is the member that takes the load.
+ */
+async function send(side: Side, order: Order, memberIndex?: number): Promise<unknown> {
+  const answer = side.client.ask(order, [memberIndex ?? (await entryOf(side))]);
   return answer.catch((cause: unknown) => {
     throw new Error(`The client of ${side.name} has failed.`, { cause });
   });

@@ -17,6 +17,7 @@ export interface GuardedWrite {
   readonly lease?: number | undefined;
 }
 
+/** The result of a guarded write. */
 export interface Outcome {
   readonly succeeded: boolean;
   readonly revision: number;
@@ -39,11 +40,11 @@ export interface EtcdCalls extends StoreClient {
 
 type Send = (message: Buffer) => void;
 
-/** All watches share one stream, and so do all lease renewals, as in etcd's Go client. */
+/** A client of the etcd API. All watches share one stream, and so do all lease renewals, as in etcd's Go client. */
 export class EtcdClient implements EtcdCalls {
   readonly #connection: GrpcConnection;
   readonly #watchers = new Map<number, Watcher>();
-  /** The server confirms watches in the order of their requests. */
+  /** The watches that await confirmation. The server confirms watches in the order of their requests. */
   readonly #unconfirmed: { readonly watcher: Watcher; readonly confirmed: PromiseWithResolvers<void> }[] = [];
   readonly #renewals = new Map<number, PromiseWithResolvers<number>>();
   readonly #sendWatch: Send;

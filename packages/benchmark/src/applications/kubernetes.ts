@@ -9,7 +9,7 @@ import { currentRevision, type Change, type Entry } from './store-client.ts';
 import { swap } from './transactions.ts';
 import { forEachIndex, numbered, randomValue, requireEntry, uniquePrefix, type Workload } from './workload.ts';
 
-/** Each namespace has one request in flight, and nothing else changes its objects. */
+/** The number of namespaces. Each has one request in flight, and nothing else changes its objects. */
 export const NAMESPACES = 16;
 const POD_BYTES = 2048;
 const PODS_PER_NODE = 25;
@@ -88,7 +88,10 @@ interface Namespace {
   step: number;
 }
 
-/** An operation is one of `MIX`. A round also compacts the history, and ends once the watches have caught up. */
+/**
+ * The workload of a Kubernetes API server, whose operations are drawn from `MIX`. A round also compacts the history,
+ * and ends once the watches have caught up.
+ */
 export class KubernetesMix implements Workload {
   readonly #client: EtcdCalls;
   readonly #root = `/${uniquePrefix('registry')}`;
@@ -199,7 +202,7 @@ export class KubernetesMix implements Workload {
     requireEntry('A list', undefined, pods[count]);
   }
 
-  /** API servers agree on who compacts through the version of one key, and keep the history of one interval. */
+  /** Compacts the history up to the previous round. API servers elect who compacts through the version of one key. */
   async #compact(): Promise<void> {
     const key = `${this.#root}compact_rev_key`;
     const claim = { key, guard: 'version', expected: this.#compactions++, value: String(this.#compactTo) } as const;

@@ -5,13 +5,13 @@ import { forEachIndex, type Workload } from './workload.ts';
 
 export const LEASES = 1000;
 export const RENEWALS_IN_FLIGHT = 64;
-/** No lease expires during a run. */
+/** The TTL of every lease, which is long enough that no lease expires during a run. */
 export const TTL_SECONDS = 3600;
 
-/** Returns an ID that leaves room for consecutive ones. */
+/** Returns a random lease ID that is small enough for the following IDs to be safe integers too. */
 export const randomLeaseId = (): number => randomInt(1, 2 ** 47);
 
-/** An operation is the renewal of the lease that has waited longest. */
+/** Creates a workload in which each operation renews the lease that has waited longest. */
 export async function renewals(client: EtcdCalls): Promise<Workload> {
   const first = randomLeaseId();
   await forEachIndex(LEASES, RENEWALS_IN_FLIGHT, (index) => client.grant(first + index, TTL_SECONDS));

@@ -25,6 +25,7 @@ function contentOf({ prefix, keys }: Collection): readonly Pair[] {
   });
 }
 
+/** Writes the keys of a collection. */
 export async function fill(client: StoreClient, collection: Collection): Promise<void> {
   const content = contentOf(collection);
   // The values are hashes, so their order is unrelated to that of the keys.
@@ -60,7 +61,7 @@ class ListCheck {
   }
 }
 
-/** An operation is a whole list. */
+/** Creates a workload in which each operation lists the whole collection. */
 export function wholeLists(client: StoreClient, collection: Collection): Workload {
   const content = contentOf(collection);
   const list = async (): Promise<void> => {
@@ -72,8 +73,9 @@ export function wholeLists(client: StoreClient, collection: Collection): Workloa
 }
 
 /**
- * An operation is a page, but a round ends only with a list, because a page's cost may depend on its position. The last
- * key is rewritten after each first page, so that the others must be read at a revision of the past.
+ * Creates a workload in which each operation reads one page. A round ends only after a complete list, because a page's
+ * cost may depend on its position. The last key is rewritten after each first page, so that the server must read the
+ * other pages at a past revision.
  */
 export function pagedLists(client: StoreClient, collection: Collection): Workload {
   const content = contentOf(collection);

@@ -3,6 +3,7 @@ import type { Timed } from '../cluster/timing.ts';
 import type { Collection } from './lists.ts';
 import type { RowId, Sizes } from './plan.ts';
 
+/** A command to the load generator. */
 export type Order =
   | { readonly action: 'fill'; readonly collection: Collection }
   /** Prepares a row's workload, so that its rounds include no handshakes. */
@@ -14,6 +15,7 @@ export type Order =
   /** Returns the store's revision. */
   | { readonly action: 'revision' };
 
+/** The result of one round. */
 export interface Completed extends Timed {
   /** The number of acknowledged writes. */
   readonly writes: number;

@@ -8,6 +8,7 @@ import { PAGE_SIZE, type Collection } from './lists.ts';
 import { SWAPS_IN_FLIGHT } from './transactions.ts';
 import { VALUE_BYTES } from './workload.ts';
 
+/** The sizes of the workloads. */
 export interface Sizes {
   /** The keys of a list. */
   readonly keys: number;
@@ -18,12 +19,13 @@ export interface Sizes {
   readonly connections: number;
 }
 
+/** One row of the group. */
 export interface Scenario {
-  /** Starts with the operation that the rate counts. */
+  /** Returns the row's title, which starts with the operation that the rate counts. */
   readonly title: (sizes: Sizes) => string;
-  /** The kinds of client that can run it. */
+  /** The kinds of client that can run the scenario. */
   readonly kinds: readonly Contestant['kind'][];
-  /** The keys that it lists. */
+  /** The prefix of the keys that the scenario lists. */
   readonly prefix?: Collection['prefix'];
   /** Whether the servers' CPU time should be at most etcd's. */
   readonly hasCpuBudget?: boolean;
@@ -71,7 +73,7 @@ const scenarios = {
 } satisfies Record<string, Scenario>;
 
 export type RowId = keyof typeof scenarios;
-/** In the order in which they run. The mix is last, because it compacts the history. */
+/** The scenarios, in the order in which they run. The Kubernetes mix is last, because it compacts the history. */
 export const SCENARIOS: Readonly<Record<RowId, Scenario>> = scenarios;
 
 export interface ApplicationPlan extends Plan<RowId> {

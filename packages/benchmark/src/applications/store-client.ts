@@ -1,5 +1,6 @@
 /** @file What the workloads need from a client. Keys and values are ASCII, which every API carries as it is. */
 
+/** A key with its value. */
 export interface Entry {
   readonly key: string;
   readonly value: string;
@@ -7,26 +8,28 @@ export interface Entry {
   readonly revision: number;
 }
 
+/** One page of a list. */
 export interface Page {
   readonly entries: readonly Entry[];
   /** The revision of the first page, at which all pages are read. */
   readonly revision: number;
 }
 
-/** The entry of a delete has an empty value. */
+/** A watch event. The event of a delete has an empty value. */
 export interface Change extends Entry {
   readonly isDelete?: boolean;
   /** The entry that was replaced, if the watch asked for it. */
   readonly previous?: Entry | undefined;
 }
 
+/** The callbacks of a watch. */
 export interface Watcher {
   readonly onChange: (change: Change) => void;
   /** Reports that the watch has ended. It may also be called when the client is closed. */
   readonly onError: (error: unknown) => void;
 }
 
-/** One connection to a store. Each prefix ends with a slash. */
+/** One connection to HyperSync's or etcd's key-value store. Every prefix must end with a slash. */
 export interface StoreClient {
   /** Returns the revision of the write. */
   put(key: string, value: string): Promise<number>;

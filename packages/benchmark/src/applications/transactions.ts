@@ -20,7 +20,10 @@ export async function swap(
   return { key, value, revision };
 }
 
-/** An operation is a transaction. Each of those in flight has a key of its own, so that its outcome is known. */
+/**
+ * Creates a workload of compare-and-swap transactions. Each transaction in flight has its own key, so that its outcome
+ * is known in advance.
+ */
 export async function swaps(client: EtcdCalls): Promise<Workload> {
   const prefix = uniquePrefix('swapped');
   const create = async (index: number): Promise<{ entry: Entry }> => ({

@@ -4,7 +4,7 @@ import type { Change, StoreClient } from './store-client.ts';
 import { forEachIndex, numbered, randomValue, requireEntry, uniquePrefix, type Workload } from './workload.ts';
 
 const KEYS = 100;
-/** A server limits the connections that have not authenticated yet. */
+/** Watches are opened in batches, because a server limits the connections that have not authenticated yet. */
 const OPENED_AT_ONCE = 32;
 
 /** A write on its way to the watches. */
@@ -17,8 +17,9 @@ interface Broadcast {
 }
 
 /**
- * An operation is the delivery of one event to one watch, timed from the start of its write. The next write starts once
- * every watch has the event, so no backlog builds up and no server can batch the events of several writes.
+ * A workload in which each operation is the delivery of one event to one watch, timed from the start of its write. The
+ * next write starts once every watch has the event, so no backlog builds up and no server can batch the events of
+ * several writes.
  */
 export class FanOut implements Workload {
   readonly #prefix = uniquePrefix('watched');

@@ -26,6 +26,7 @@ export interface Load {
   readonly bytes?: number;
 }
 
+/** The result of a `Load`. */
 export interface Measured extends Timed {
   /** The last key that was used. */
   readonly key: string;
@@ -40,6 +41,7 @@ export interface Inspected {
   readonly value: Uint8Array | undefined;
 }
 
+/** A command to the load generator. */
 export type Order =
   | Load
   /** Opens this many connections and closes any others, so that a load does not include handshakes. */
@@ -48,7 +50,7 @@ export type Order =
   /** Kills a member, makes this many writes in sequence, and returns the time in ms that the slowest one took. */
   | { readonly action: 'failover'; readonly pid: number; readonly writes: number }
   | Fill
-  /** Starts to overwrite those keys in the background. */
+  /** Starts to overwrite the keys of a fill in the background. */
   | { readonly action: 'keep-writing'; readonly keys: number; readonly bytes: number; readonly depth: number }
   /** Returns the longest time in ms without an acknowledged background write, since the last such order. */
   | { readonly action: 'gap' };
@@ -60,27 +62,27 @@ export class ClientProcess implements AsyncDisposable {
 
   /**
    * @param profiles The directory for its CPU profile.
-   * @param program The load generator. One other than `cluster-load.ts` takes its orders through `ask`.
+   * @param program The load generator. A program other than `cluster-load.ts` takes its orders through `ask`.
    */
   constructor(cluster: Contestant, profiles?: string, program = LOAD) {
     this.#cluster = cluster;
     this.#child = fork(program, [cluster.kind], { serialization: 'advanced', env: environmentFor(profiles) });
   }
 
-  async measure(load: Load, place: number): Promise<Measured> {
-    return (await this.order(load, [place])) as Measured;
+  async measure(load: Load, memberIndex: number): Promise<Measured> {
+    return (await this.order(load, [memberIndex])) as Measured;
   }
 
-  async inspect(place: number, key = 'key'): Promise<Inspected> {
-    return (await this.order({ action: 'inspect', key }, [place])) as Inspected;
+  async inspect(memberIndex: number, key = 'key'): Promise<Inspected> {
+    return (await this.order({ action: 'inspect', key }, [memberIndex])) as Inspected;
   }
 
-  order(order: Order, places: readonly number[]): Promise<unknown> {
-    return this.ask(order, places);
+  order(order: Order, memberIndexes: readonly number[]): Promise<unknown> {
+    return this.ask(order, memberIndexes);
   }
 
-  ask(order: object, places: readonly number[]): Promise<unknown> {
-    return askProcess(this.#child, [order, this.#cluster.target(places)]);
+  ask(order: object, memberIndexes: readonly number[]): Promise<unknown> {
+    return askProcess(this.#child, [order, this.#cluster.target(memberIndexes)]);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -68,6 +68,7 @@ async function failover({ write }: Target, pid: number, writes: number): Promise
 /** Keeps sending until one request succeeds, because an early request may hang while a later one is accepted. */
 async function untilAccepted(request: () => Promise<unknown>): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<unknown>();
+  // Any failure is expected while the cluster has no leader, and the next attempt follows anyway.
   const ask = (): void => void request().then(resolve, () => {});
   const asking = setInterval(ask, ASK_MS);
   ask();
@@ -81,6 +82,7 @@ let [answeredAt, longestGap] = [0, 0];
 function keepWriting({ write }: Target, keys: number, value: Buffer, depth: number): null {
   const work = async (): Promise<never> => {
     for (;;) {
+      // Any failure counts as a missing answer, which lengthens the measured gap.
       const isWritten = await write(keyAt(randomInt(keys)), value).then(
         () => true,
         () => false,

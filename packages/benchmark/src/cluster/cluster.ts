@@ -55,7 +55,10 @@ async function measure(plan: Plan<RowId>, sides: readonly Side[]): Promise<reado
   return rows;
 }
 
-/** Code that runs once per batch is JIT-compiled only after thousands of batches, which takes a shallow queue. */
+/**
+ * Warms a system up. V8 compiles the code that runs once per batch only after thousands of batches, so half of the time
+ * is spent with one request in flight, which makes many small batches.
+ */
 async function warmUp(side: Side, action: 'write' | 'read', ms: number): Promise<void> {
   console.error(`bench: warming up the ${action}s of ${side.name}`);
   for (const depth of [64, 1]) await runRound(side, { action, depth, ms: ms / 2 });
@@ -81,7 +84,7 @@ async function idleRows(clusters: readonly Side[]): Promise<readonly BenchmarkRo
   );
 }
 
-/** Each row is compared with the first system that `isComparedWith` allows. */
+/** Returns the peak memory of each cluster, compared with the first system that `isComparedWith` allows. */
 function memoryRows(clusters: readonly Side[], keys: number): readonly BenchmarkRow[] {
   const measured = clusters.map((side) => ({ side, result: memoryRow(side, keys) }));
   return measured.map(({ side, result }) => {

@@ -11,7 +11,7 @@ import { mustRun } from '../lab.ts';
 import { freeAddresses, isRunning, startServer } from './processes.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
-/** The place of the member that `join` adds. */
+/** The index of the member that `join` adds. */
 export const JOINER = 3;
 const POLL_MS = 20;
 const ELECTION_LIMIT_MS = 60_000;
@@ -24,31 +24,33 @@ export interface Contestant {
   readonly kind: 'hypersync' | 'etcd' | 'rest';
   readonly processes: ChildProcess[];
   /** Starts the member with this index and waits until it responds. */
-  readonly start: (place: number) => Promise<ChildProcess>;
+  readonly start: (memberIndex: number) => Promise<ChildProcess>;
   /** Waits until there is a leader, and returns its index. */
   readonly leader: () => Promise<number>;
   /** Returns these members' client addresses and the directory with the credentials, which is null without TLS. */
-  readonly target: (places: readonly number[]) => readonly [addresses: string, folder: string | null];
+  readonly target: (memberIndexes: readonly number[]) => readonly [addresses: string, folder: string | null];
 }
 
 /** A cluster that can grow and be backed up. */
-export interface Store extends Contestant {
-  /** `flags` are for etcd. */
-  readonly start: (place: number, flags?: readonly string[]) => Promise<ChildProcess>;
+export interface ManagedCluster extends Contestant {
+  /** Starts a member. Only etcd uses the `flags`. */
+  readonly start: (memberIndex: number, flags?: readonly string[]) => Promise<ChildProcess>;
   /** Adds and starts a fourth member. */
   readonly join: () => Promise<ChildProcess>;
   /** Returns the URL of a member's HTTP API. */
-  readonly api: (place: number) => string;
+  readonly api: (memberIndex: number) => string;
 }
 
-export interface OurStore extends Store {
-  readonly target: (places: readonly number[]) => readonly [addresses: string, folder: string];
-  /** The same processes as etcd clients see them. It needs `servesEtcdApi`. */
+/** A cluster of `hypersync serve` processes. */
+export interface HyperSyncCluster extends ManagedCluster {
+  readonly target: (memberIndexes: readonly number[]) => readonly [addresses: string, folder: string];
+  /** The same processes as etcd clients see them. This view needs the option `servesEtcdApi`. */
   readonly etcdApi: Contestant;
   /** The same processes as REST clients see them. An address is a URL without TLS. */
   readonly restApi: Contestant;
 }
 
+/** The options of `ours`. */
 export interface OurOptions {
   /** @default Three members */
   readonly members?: readonly string[];
@@ -61,8 +63,8 @@ export interface OurOptions {
   readonly environment?: NodeJS.ProcessEnv | undefined;
 }
 
-/** A cluster run from the installation in `root`. */
-export async function ours(root: string, folder: string, options: OurOptions = {}): Promise<OurStore> {
+/** Prepares a HyperSync cluster that runs from the installation in `root`, without starting its members. */
+export async function ours(root: string, folder: string, options: OurOptions = {}): Promise<HyperSyncCluster> {
   const { members = NODES, mechanism = 'raft', servesEtcdApi = false, profiles, environment } = options;
   const names = [...members, 'joiner'];
   const peers = await freeAddresses(names.length);
@@ -81,24 +83,28 @@ export async function ours(root: string, folder: string, options: OurOptions = {
       const named = await Promise.all([...apis.values()].map(leaderAt));
       return names.findIndex((name) => named.filter((one) => one === name).length > named.length / 2);
     });
-  const start = (place: number): Promise<ChildProcess> => {
-    const node = names[place]!;
+  const start = (memberIndex: number): Promise<ChildProcess> => {
+    const node = names[memberIndex]!;
     const command = [program, 'serve', '--config', join(folder, node, 'node.yaml'), '--output', 'json'];
-    command.push('--data-dir', join(folder, `data-${node}`), '--client-address', clients[place]!);
-    command.push('--api-address', '127.0.0.1:0', ...(servesEtcdApi ? ['--etcd-address', etcdClients[place]!] : []));
+    command.push('--data-dir', join(folder, `data-${node}`), '--client-address', clients[memberIndex]!);
+    command.push(
+      '--api-address',
+      '127.0.0.1:0',
+      ...(servesEtcdApi ? ['--etcd-address', etcdClients[memberIndex]!] : []),
+    );
     const files = { log: join(folder, `${node}.log`), profiles: profiles && join(profiles, node) };
     return startServer(command, { ...files, environment }, async (child) => {
       const [line] = (await once(createInterface({ input: child.stdout! }), 'line')) as [string];
       const { api } = JSON.parse(line) as { readonly api?: string };
       if (api === undefined) throw new Error(`${node} did not start: ${line}`);
-      apis.set(place, api);
+      apis.set(memberIndex, api);
     });
   };
   const shared = { processes: [], start, leader };
   return {
     ...shared,
     kind: 'hypersync',
-    api: (place) => apis.get(place)!,
+    api: (memberIndex) => apis.get(memberIndex)!,
     async join() {
       const member = `joiner=${peers[JOINER]}`;
       const [, key] = /--public-key (\w+)/.exec(mustRun([program, 'certs', '--nodes', member, '--out', folder]))!;
@@ -106,16 +112,16 @@ export async function ours(root: string, folder: string, options: OurOptions = {
       await promisify(execFile)(program, ['members', 'add', member, '--public-key', key!, '--api', apis.get(0)!]);
       return child;
     },
-    target: (places) => [places.map((place) => clients[place]).join(), credentials],
-    etcdApi: { ...shared, kind: 'etcd', target: (places) => [etcdClients[places[0]!]!, credentials] },
-    restApi: { ...shared, kind: 'rest', target: (places) => [apis.get(places[0]!)!, null] },
+    target: (memberIndexes) => [memberIndexes.map((memberIndex) => clients[memberIndex]).join(), credentials],
+    etcdApi: { ...shared, kind: 'etcd', target: (memberIndexes) => [etcdClients[memberIndexes[0]!]!, credentials] },
+    restApi: { ...shared, kind: 'rest', target: (memberIndexes) => [apis.get(memberIndexes[0]!)!, null] },
   };
 }
 
 async function untilLeader(find: () => Promise<number>): Promise<number> {
   for (const deadline = performance.now() + ELECTION_LIMIT_MS; performance.now() < deadline;) {
-    const place = await find();
-    if (place >= 0) return place;
+    const memberIndex = await find();
+    if (memberIndex >= 0) return memberIndex;
     await setTimeout(POLL_MS);
   }
   throw new Error('The cluster has no leader.');
@@ -149,45 +155,48 @@ export interface EtcdOptions {
   readonly credentials?: string;
 }
 
-/** A cluster of Debian's etcd. */
-export async function etcd(folder: string, { flags = [], credentials }: EtcdOptions = {}): Promise<Store> {
+/** Prepares a cluster of Debian's etcd, without starting its members. */
+export async function etcd(folder: string, { flags = [], credentials }: EtcdOptions = {}): Promise<ManagedCluster> {
   const names = [...NODES, 'joiner'];
   const [scheme, tls] = credentials === undefined ? ['http', []] : ['https', etcdTlsFlags(credentials)];
   const peers = (await freeAddresses(names.length)).map((address) => `${scheme}://${address}`);
   const clients = await freeAddresses(names.length);
   const metrics = await freeAddresses(names.length);
   const members = names.map((node, i) => `${node}=${peers[i]}`);
-  const isSet = async (place: number, gauge: string): Promise<boolean> =>
-    (await (await fetch(`http://${metrics[place]}/metrics`)).text()).includes(`\netcd_server_${gauge} 1\n`);
+  const isSet = async (memberIndex: number, gauge: string): Promise<boolean> =>
+    (await (await fetch(`http://${metrics[memberIndex]}/metrics`)).text()).includes(`\netcd_server_${gauge} 1\n`);
   mkdirSync(folder, { recursive: true });
-  const cluster: Store = {
+  const cluster: ManagedCluster = {
     kind: 'etcd',
     processes: [],
-    api: (place) => `${scheme}://${clients[place]}`,
+    api: (memberIndex) => `${scheme}://${clients[memberIndex]}`,
     async join() {
       const body = JSON.stringify({ peerURLs: [peers[JOINER]] });
       const answer = await fetch(`${cluster.api(0)}/v3/cluster/member/add`, { method: 'POST', body });
       if (!answer.ok) throw new Error(await answer.text());
       return cluster.start(JOINER);
     },
-    start: (place, more = []) => {
-      const [name, peer, client] = [names[place]!, peers[place], cluster.api(place)];
-      const [initial, state] = place === JOINER ? [members, 'existing'] : [members.slice(0, JOINER), 'new'];
+    start: (memberIndex, more = []) => {
+      const [name, peer, client] = [names[memberIndex]!, peers[memberIndex], cluster.api(memberIndex)];
+      const [initial, state] = memberIndex === JOINER ? [members, 'existing'] : [members.slice(0, JOINER), 'new'];
       const args = `--name ${name} --listen-peer-urls ${peer} --initial-advertise-peer-urls ${peer}
         --listen-client-urls ${client} --advertise-client-urls ${client} --initial-cluster ${initial.join()}
-        --initial-cluster-state ${state} --listen-metrics-urls http://${metrics[place]}`.split(/\s+/);
+        --initial-cluster-state ${state} --listen-metrics-urls http://${metrics[memberIndex]}`.split(/\s+/);
       const command = ['etcd', ...args, ...tls, ...flags, ...more, '--data-dir', join(folder, name)];
       return startServer(command, { log: join(folder, `${name}.log`) }, async (child) => {
         const deadline = performance.now() + ETCD_START_LIMIT_MS;
-        while (isRunning(child) && !(await isSet(place, 'has_leader').catch(() => false))) {
+        // The request fails until etcd listens. The deadline ends the wait if the failure has another cause.
+        while (isRunning(child) && !(await isSet(memberIndex, 'has_leader').catch(() => false))) {
           if (performance.now() > deadline) throw new Error('etcd does not answer.');
           await setTimeout(POLL_MS);
         }
       });
     },
     leader: () =>
-      untilLeader(async () => (await Promise.all(NODES.map((_, place) => isSet(place, 'is_leader')))).indexOf(true)),
-    target: (places) => [clients[places[0]!]!, credentials ?? null],
+      untilLeader(async () =>
+        (await Promise.all(NODES.map((_, memberIndex) => isSet(memberIndex, 'is_leader')))).indexOf(true),
+      ),
+    target: (memberIndexes) => [clients[memberIndexes[0]!]!, credentials ?? null],
   };
   return cluster;
 }

@@ -15,7 +15,7 @@ const MEBIBYTES = Number(process.env['BENCH_IMPORT_MIB'] ?? 2048);
 const KEPT_FILE = process.env['BENCH_IMPORT_FILE'];
 const VALUE_BYTES = 1024;
 const TARGET_SECONDS = 300;
-const PLACES = [0, 1, 2];
+const MEMBER_INDEXES = [0, 1, 2];
 const SAMPLE_MS = 200;
 /** A short log keeps the memory of the three members small during the fill. */
 const ETCD_FLAGS = ['--quota-backend-bytes', String(8 * 2 ** 30), '--snapshot-count', '3125'];
@@ -34,7 +34,7 @@ export async function etcdImportRows(): Promise<readonly BenchmarkRow[]> {
 async function saveFilledEtcd(folder: string, file: string): Promise<void> {
   const cluster = await etcd(folder, { flags: ETCD_FLAGS });
   try {
-    cluster.processes.push(...(await Promise.all(PLACES.map((place) => cluster.start(place)))));
+    cluster.processes.push(...(await Promise.all(MEMBER_INDEXES.map((memberIndex) => cluster.start(memberIndex)))));
     const leader = await cluster.leader();
     await using client = new ClientProcess(cluster);
     await client.order({ action: 'fill', keys: 1024 * MEBIBYTES, bytes: VALUE_BYTES }, [leader]);
@@ -49,10 +49,10 @@ async function measure(root: string, folder: string, file: string): Promise<read
   const cluster = await ours(root, folder, { servesEtcdApi: true });
   const program = join(root, 'bin/hypersync');
   try {
-    cluster.processes.push(...(await Promise.all(PLACES.map((place) => cluster.start(place)))));
+    cluster.processes.push(...(await Promise.all(MEMBER_INDEXES.map((memberIndex) => cluster.start(memberIndex)))));
     await run(program, 'status', '--wait', '60', '--api', cluster.api(0));
     await run(program, 'quota', '4GiB', '--api', cluster.api(0));
-    const [clients, member] = cluster.target(PLACES);
+    const [clients, member] = cluster.target(MEMBER_INDEXES);
     const tls = ['--cert', join(member, 'node.crt'), '--key', join(member, 'node.key')];
     const ca = join(member, 'ca.crt');
     const fileMebibytes = statSync(file).size / 2 ** 20;

@@ -17,7 +17,10 @@ const PARALLEL_RANGES = 4;
 const CONNECTIONS = 10_000;
 const CHANGE_BYTES = 100_000;
 const CONNECTING_AT_ONCE = 100;
-/** The heap bounds a client's connections, and the default one allows fewer than half of these. */
+/**
+ * A node derives its limit on a client's connections from its heap size. The default heap would allow fewer than half
+ * of `CONNECTIONS`.
+ */
 const LARGE_HEAP = { NODE_OPTIONS: '--max-old-space-size=10240' };
 const TARGET_MIB = 1024;
 /** The fields of a range request that sort it by mod revision, descending. */
@@ -112,7 +115,7 @@ async function watchRows(server: Server): Promise<BenchmarkRow[]> {
 
 /** Returns the time of some work, and the node's peak resident memory during it. */
 async function measured({ pid }: Server, what: string, work: () => Promise<unknown>): Promise<BenchmarkRow[]> {
-  // This makes the kernel forget the peak so far.
+  // Writing 5 resets the kernel's record of the peak resident memory.
   writeFileSync(`/proc/${pid}/clear_refs`, '5');
   const start = performance.now();
   await work();

@@ -17,6 +17,7 @@ const WINDOW = 2 ** 30;
 /** The index of the newest entry in HPACK's dynamic table. */
 const FIRST_DYNAMIC = 62;
 
+/** The callbacks of a gRPC stream. */
 export interface Listener {
   readonly onMessage: (message: Buffer) => void;
   /** The error is null if the server ended the stream after a complete message, or without any. */
@@ -25,7 +26,7 @@ export interface Listener {
 
 interface Call extends Listener {
   readonly path: string;
-  /** The ID of its stream, or 0 until its headers are sent. */
+  /** The ID of the call's stream. It is 0, which HTTP/2 gives to no stream, until the headers are sent. */
   stream: number;
   /** The server's window updates minus the bytes sent. */
   credit: number;
@@ -47,9 +48,11 @@ interface Outgoing {
 const EMPTY: Buffer = Buffer.alloc(0);
 
 /**
- * One connection. The messages of one turn of the event loop are sent in one write. It does not decode the server's
- * headers: a unary call that fails has no reply message, so a call succeeds if its stream ends with a complete one. It
- * expects a header table of at least the default size, and no padding.
+ * One gRPC connection. The messages of one turn of the event loop are sent in one write.
+ *
+ * The connection does not decode the server's headers. A unary call that fails has no reply message, so a call counts
+ * as successful if its stream ends with a complete message. The server must keep a header table of at least the default
+ * size, and must not pad its frames.
  */
 export class GrpcConnection {
   readonly #socket: Socket;

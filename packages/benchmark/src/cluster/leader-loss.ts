@@ -12,7 +12,10 @@ import { isComparedWith } from './systems.ts';
 const IN_FLIGHT = 16;
 /** The duration of the load before and after an orderly stop. */
 const LOAD_MS = 1000;
-/** A write needs a new block, so in this many rounds of all members a rotating leader has several turns. */
+/**
+ * The number of writes per member after the kill. Each write needs a new block, so every member gets several turns as a
+ * rotating leader.
+ */
 const ROTATIONS = 3;
 /** The time in which a cluster finishes the rounds that follow its last write. */
 const QUIET_MS = 300;
@@ -51,34 +54,34 @@ export async function handoverRow({ name, cluster }: Side, trials: number): Prom
   return row(what, 'ms', Math.max(...stalls));
 }
 
-/** Ends the leader, and returns its place and a time in ms. */
+/** A trial stops the leader, and returns the leader's index and the measured pause in ms. */
 type Trial = (cluster: Contestant, client: ClientProcess) => Promise<{ readonly leader: number; readonly ms: number }>;
 
 /**
- * A request can pass the turn to another member. So the client connects to all members first, and the leader is
- * determined once the cluster is idle again.
+ * Kills the leader. A request can make a rotating leadership move on, so the client first connects to all members, and
+ * the leader is determined once the cluster is idle again.
  */
 const failover: Trial = async (cluster, client) => {
   const { processes } = cluster;
-  for (const place of processes.keys()) await client.order({ action: 'write', depth: 1, ms: 0 }, [place]);
+  for (const memberIndex of processes.keys()) await client.order({ action: 'write', depth: 1, ms: 0 }, [memberIndex]);
   await setTimeout(QUIET_MS);
   const leader = await cluster.leader();
   const order = { action: 'failover', pid: processes[leader]!.pid!, writes: ROTATIONS * processes.length } as const;
   return { leader, ms: (await client.order(order, [(leader + 1) % processes.length])) as number };
 };
 
-/** The client starts at the leader, so the stall includes its move to another member. */
+/** Stops the leader with SIGTERM. The client starts at the leader, so the stall includes the client's failover. */
 const handover: Trial = async (cluster, client) => {
   const { processes } = cluster;
   const leader = await cluster.leader();
-  const places = processes.map((_, i) => (leader + i) % processes.length);
-  await client.order({ action: 'keep-writing', keys: FEW_KEYS, bytes: VALUE_BYTES, depth: IN_FLIGHT }, places);
-  await client.order({ action: 'write', depth: 1, ms: LOAD_MS }, places);
-  await client.order({ action: 'gap' }, places);
+  const memberIndexes = processes.map((_, i) => (leader + i) % processes.length);
+  await client.order({ action: 'keep-writing', keys: FEW_KEYS, bytes: VALUE_BYTES, depth: IN_FLIGHT }, memberIndexes);
+  await client.order({ action: 'write', depth: 1, ms: LOAD_MS }, memberIndexes);
+  await client.order({ action: 'gap' }, memberIndexes);
   await stop(processes[leader]!, 'SIGTERM');
   // This returns only once writes succeed again, so the stall is never cut short.
-  await client.order({ action: 'write', depth: 1, ms: LOAD_MS }, places);
-  return { leader, ms: (await client.order({ action: 'gap' }, places)) as number };
+  await client.order({ action: 'write', depth: 1, ms: LOAD_MS }, memberIndexes);
+  return { leader, ms: (await client.order({ action: 'gap' }, memberIndexes)) as number };
 };
 
 /** Runs a trial with a new client, and then restarts the old leader and waits until it has caught up. */
@@ -88,7 +91,7 @@ async function withLeaderLost(cluster: Contestant, trial: Trial): Promise<number
   await stop(processes[leader]!);
   processes[leader] = await cluster.start(leader);
   await withClient(cluster, (client) => client.inspect(leader));
-  // The other members reconnect to it after a backoff.
+  // The other members reconnect to the restarted member after a backoff.
   await setTimeout(LOAD_MS);
   return ms;
 }

@@ -9,6 +9,7 @@ import { clientOf, credentialsIn } from './contestants.ts';
 import { putRequest, rangeRequest, rangeResponse, txnRequest } from './etcd-messages.ts';
 import { GrpcConnection } from './grpc-client.ts';
 
+/** One connection of the load generator, with the same operations for either protocol. */
 export interface Target {
   readonly write: (key: string, value: Buffer) => Promise<unknown>;
   readonly put: Target['write'];
@@ -69,4 +70,5 @@ export async function backUpEtcd(address: string): Promise<void> {
   if (status['grpc-status'] !== '0') throw new Error(String(status['grpc-message']));
 }
 
+/** The functions that open a connection, by protocol. */
 export const TARGETS = { hypersync: ours, etcd };

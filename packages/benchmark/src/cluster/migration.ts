@@ -12,12 +12,16 @@ const ROUNDS = 10;
 /** Duration of load before the first migration and after each one. */
 const SETTLE_MS = 2000;
 
-/** Four processes with mutual TLS and synced disks go from raft to pbft and back, while a client writes. */
+/**
+ * Measures the write pauses while four processes with mutual TLS and synced disks migrate from raft to pbft and back.
+ */
 export async function migrationRows(): Promise<readonly BenchmarkRow[]> {
   const { root, folder } = await installCheckout();
   const { start, target } = await ours(root, join(folder, 'migration'), { members: NODES });
-  const processes = await Promise.all(NODES.map((_, place) => start(place)));
-  const clients = NODES.map((_, place) => target([place])).map(([address, keys]) => clientOf([address], keys));
+  const processes = await Promise.all(NODES.map((_, memberIndex) => start(memberIndex)));
+  const clients = NODES.map((_, memberIndex) => target([memberIndex])).map(([address, keys]) =>
+    clientOf([address], keys),
+  );
   try {
     return await thereAndBack(clients);
   } finally {
@@ -52,7 +56,8 @@ async function thereAndBack(clients: readonly Client[]): Promise<readonly Benchm
 }
 
 /**
- * Each writer counts a key up by compare-and-set: a write that is lost, or takes effect twice, makes a comparison fail.
+ * Concurrent writers that each increment a key by compare-and-set. A write that is lost or takes effect twice makes the
+ * next comparison fail.
  */
 class Counters {
   readonly #writers: Promise<unknown>;
@@ -65,10 +70,11 @@ class Counters {
   constructor(clients: readonly Client[]) {
     const writers = Array.from({ length: IN_FLIGHT }, (_, i) => this.#count(clients[i % clients.length]!, `key-${i}`));
     this.#writers = Promise.all(writers);
-    this.#writers.catch(() => {}); // `stop` throws it
+    // `stop` throws any failure later, so the rejection must not count as unhandled until then.
+    this.#writers.catch(() => {});
   }
 
-  /** The longest time without an answer since the last call, milliseconds. */
+  /** Returns the longest time in ms without an answer since the last call. */
   takeGap(): number {
     const gap = Math.max(this.#gap, performance.now() - this.#lastAnswer);
     this.#gap = 0;

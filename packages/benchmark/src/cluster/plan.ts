@@ -6,6 +6,7 @@ import { Variables, type Plan } from './variables.ts';
 /** A target is met by this multiple of the rate of another system, or else by an absolute `rate`. */
 export type Targets = Partial<Record<System, { readonly ratio: number; readonly rate?: number }>>;
 
+/** One load, with the targets of each system against each other system. */
 export interface Scenario extends Required<Omit<Load, 'ms' | 'bytes'>> {
   readonly targets: Partial<Record<System, Targets>>;
 }
@@ -23,7 +24,7 @@ const times = (withTls: number, withoutTls: number): Targets => ({
 
 const ETCD_API_TARGET: Targets = { 'etcd-tls': { ratio: 1.3 } };
 
-/** In the order in which they run. The large key space is last, because its keys stay in the store. */
+/** The loads, in the order in which they run. The large key space is last, because its keys stay in the store. */
 export const SCENARIOS = {
   'writes-1': scenario('write', 1, { targets: { raft: times(1, 0.8) } }),
   'writes-16': scenario('write', 16, { targets: { raft: times(2.5, 1.6) } }),

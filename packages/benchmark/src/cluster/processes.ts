@@ -4,11 +4,12 @@ import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { constants } from 'node:os';
+import { hasSystemCode } from '@hypersync/base/system-error';
 import { cleanEnvironment } from '../lab.ts';
 
 /**
- * These ports are below Linux's ephemeral range, so no outgoing connection takes one while its member restarts.
- * Benchmarks that run at the same time start at different ones.
+ * The next port to try. The ports are below Linux's ephemeral range, so no outgoing connection takes a member's port
+ * while the member restarts. The process ID gives concurrent benchmarks different ranges.
  */
 let nextPort = 10_000 + (process.pid % 100) * 200;
 
@@ -23,7 +24,7 @@ export async function freeAddresses(count: number): Promise<readonly string[]> {
       await once(server.close(), 'close');
       addresses.push(`127.0.0.1:${port}`);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error;
+      if (!hasSystemCode(error, 'EADDRINUSE')) throw error;
     }
   }
   return addresses;
@@ -44,14 +45,17 @@ interface ServerOptions {
 
 const servers: ChildProcess[] = [];
 
-/** Starts a server that ends with this process, and waits for `untilReady`. If it exits before, this throws its log. */
+/**
+ * Starts a server that ends with this process, and waits for `untilReady`.
+ * @throws If the server exits first. The error contains the end of the server's log.
+ */
 export async function startServer(
   [program = '', ...args]: readonly string[],
   { log, profiles, environment }: ServerOptions,
   untilReady: (child: ChildProcess) => Promise<void>,
 ): Promise<ChildProcess> {
   if (servers.length === 0) {
-    // This runs before any listener that removes their files.
+    // The listener is prepended, so that the servers are killed before other listeners remove their files.
     process.prependOnceListener('exit', () => servers.forEach((server) => server.kill('SIGKILL')));
     for (const name of ['SIGINT', 'SIGTERM'] as const)
       process.once(name, () => process.exit(128 + constants.signals[name]));

@@ -9,6 +9,7 @@ import { isComparedWith, MECHANISMS, type System } from './systems.ts';
 /** Row labels by Linux thread name. */
 const THREADS = { MainThread: 'main thread', WorkerThread: 'plugin', V8Worker: 'GC and JIT', 'libuv-worker': 'disk' };
 
+/** Returns a row of the `cluster` group without a peer or a budget. */
 export function row(what: string, unit: string, value: number): BenchmarkRow {
   return { group: 'cluster', what, unit, ours: value, peer: null, budget: null };
 }
@@ -43,6 +44,7 @@ export function costRow(title: string, series: Series): BenchmarkRow {
   return row(`${title}: ${series.name}, ${costs}`, '/s', median(ratesOf(series)));
 }
 
+/** Returns a row that compares the rates of two systems, round by round. */
 export function rateComparison(
   title: string,
   one: Series,
@@ -64,6 +66,7 @@ export function threadRows(scenario: Scenario, { name, rounds }: Series): readon
   });
 }
 
+/** Describes a load in the words with which its rows start. */
 export function titleOf({ action, depth, connections, keys }: Scenario): string {
   const what = action === 'read' ? 'linearizable reads' : `${action}s of ${VALUE_BYTES} B`;
   const load = connections > 1 ? `${connections} connections` : `${depth} in flight`;

@@ -1,6 +1,7 @@
 /** @file Measures the systems in alternating rounds, and checks each round against the store. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
+import { hasSystemCode } from '@hypersync/base/system-error';
 import { cpuSeconds } from '../lab.ts';
 import type { Inspected, Load, Measured } from './client-process.ts';
 import type { Contestant } from './contestants.ts';
@@ -22,7 +23,7 @@ export interface Round {
   readonly latencies: Float64Array;
   readonly clientCpu: number;
   readonly serverCpu: number;
-  /** Of the member that took the load, and of one other. */
+  /** The CPU times of the member that took the load, and of one other member. */
   readonly threads: readonly [ThreadTimes, ThreadTimes];
 }
 
@@ -46,13 +47,13 @@ export async function inTurns(
   return all;
 }
 
-/** The member that takes the load, and another one at which it is checked. */
-export interface Places {
+/** The indexes of the member that takes the load, and of another member at which the result is checked. */
+export interface RoundMembers {
   readonly entry: number;
   readonly other: number;
 }
 
-export async function placesOf(side: Side): Promise<Places> {
+export async function roundMembersOf(side: Side): Promise<RoundMembers> {
   const entry = await entryOf(side);
   return { entry, other: (entry + 1) % side.cluster.processes.length };
 }
@@ -64,7 +65,7 @@ export async function placesOf(side: Side): Promise<Places> {
  */
 export async function measureRound<Result extends Timed>(
   { name, cluster }: Side,
-  { entry, other }: Places,
+  { entry, other }: RoundMembers,
   load: () => Promise<Result>,
   check: (result: Result) => Promise<string | null>,
 ): Promise<Round> {
@@ -85,15 +86,15 @@ export async function measureRound<Result extends Timed>(
 /** Runs one round of the `cluster` group. */
 export async function runRound(side: Side, load: Load): Promise<Round> {
   const { client } = side;
-  const places = await placesOf(side);
-  await client.order({ action: 'connect', connections: load.connections ?? 1 }, [places.entry]);
-  const before = await client.inspect(places.other);
+  const members = await roundMembersOf(side);
+  await client.order({ action: 'connect', connections: load.connections ?? 1 }, [members.entry]);
+  const before = await client.inspect(members.other);
   const check = async (measured: Measured): Promise<string | null> => {
-    const after = await client.inspect(places.other, measured.key);
+    const after = await client.inspect(members.other, measured.key);
     if (load.action === 'read') return miscount(0, after.revision - before.revision);
     return discrepancy(before, measured, after);
   };
-  return measureRound(side, places, () => client.measure(load, places.entry), check);
+  return measureRound(side, members, () => client.measure(load, members.entry), check);
 }
 
 /**
@@ -126,8 +127,9 @@ function threadTimes(pid: number, since: ThreadTimes = {}): ThreadTimes {
     try {
       const name = read('comm').trim();
       times[name] = (times[name] ?? -(since[name] ?? 0)) + Number.parseInt(read('schedstat'), 10) / 1000;
-    } catch {
-      // The thread has exited.
+    } catch (error) {
+      // A thread may have exited since the directory was listed.
+      if (!hasSystemCode(error, 'ENOENT', 'ESRCH')) throw error;
     }
   }
   return times;

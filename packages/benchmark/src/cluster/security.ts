@@ -6,7 +6,7 @@ import { median, type BenchmarkRow } from '../result.ts';
 import { clientOf, ours } from './contestants.ts';
 import { installCheckout } from './installation.ts';
 
-const PLACES = [0, 1, 2];
+const MEMBER_INDEXES = [0, 1, 2];
 const ROUNDS = 8;
 const ROUND_MS = 3000;
 /** Load before each measurement, because a change of the settings starts the mechanism afresh. */
@@ -18,12 +18,17 @@ const group = 'security';
 
 type Change = (settings: object) => Promise<void>;
 
-/** Three Raft processes with mutual TLS and synced disks: the cost of auditing writes, and the delay of a policy. */
+/**
+ * Measures the cost of auditing writes, and the time until a policy is in force, on three Raft processes with mutual
+ * TLS and synced disks.
+ */
 export async function securityRows(): Promise<readonly BenchmarkRow[]> {
   const { root, folder } = await installCheckout();
   const { start, target, api, leader } = await ours(root, join(folder, 'security'));
-  const processes = await Promise.all(PLACES.map((place) => start(place)));
-  const clients = PLACES.map((place) => target([place])).map(([address, keys]) => clientOf([address], keys));
+  const processes = await Promise.all(MEMBER_INDEXES.map((memberIndex) => start(memberIndex)));
+  const clients = MEMBER_INDEXES.map((memberIndex) => target([memberIndex])).map(([address, keys]) =>
+    clientOf([address], keys),
+  );
   const change: Change = (settings) => changeSecuritySettings(api(0), settings);
   const atLeader = async (): Promise<Client> => clients[await leader()]!;
   try {
@@ -49,7 +54,7 @@ async function auditRow(change: Change, atLeader: () => Promise<Client>, inFligh
   const rates = { on: [] as number[], off: [] as number[] };
   for (let round = 0; round < ROUNDS; round++) {
     for (const audit of round % 2 === 0 ? (['on', 'off'] as const) : (['off', 'on'] as const)) {
-      // A setting without effect makes every measurement start in a new epoch.
+      // `retentionDays` does not affect the rate. It changes so that every measurement starts in a new epoch.
       await change({ audit: { writes: audit === 'on' ? [''] : [], retentionDays: 1 + round } });
       const client = await atLeader();
       await writeRate(client, inFlight, WARM_UP_MS);

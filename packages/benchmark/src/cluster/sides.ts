@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { mustRun } from '../lab.ts';
 import { ClientProcess } from './client-process.ts';
-import { clientOf, etcd, isEtcdInstalled, ours, type Contestant, type OurStore } from './contestants.ts';
+import { clientOf, etcd, isEtcdInstalled, ours, type Contestant, type HyperSyncCluster } from './contestants.ts';
 import type { Installation } from './installation.ts';
 import { stop } from './processes.ts';
 import {
@@ -46,7 +46,7 @@ export function oneForEachCluster(sides: readonly Side[]): readonly Side[] {
   return sides.filter((side) => sides.find(({ cluster }) => cluster.processes === side.cluster.processes) === side);
 }
 
-/** What starting a system needs. `running` stops its processes. */
+/** The installation and plan from which systems are started. Disposing of `running` stops their processes. */
 export interface Setup extends Installation {
   readonly plan: Plan;
   readonly running: AsyncDisposableStack;
@@ -91,7 +91,7 @@ async function startOurs(
   mechanism: Mechanism,
   variant: Variant,
   servesEtcdApi: boolean,
-): Promise<Omit<Side, 'id' | 'client'> & { readonly cluster: OurStore }> {
+): Promise<Omit<Side, 'id' | 'client'> & { readonly cluster: HyperSyncCluster }> {
   const { size, leadership } = MECHANISMS[mechanism];
   const { environment } = VARIANTS[variant];
   const id = mechanism + variant;
@@ -104,7 +104,7 @@ async function startOurs(
   // Node writes a profile only if it exits by itself.
   const signal = profiles === undefined ? 'SIGKILL' : 'SIGTERM';
   running.defer(async () => void (await Promise.all(processes.map((one) => stop(one, signal)))));
-  processes.push(...(await Promise.all(members.slice(1).map((_, place) => start(place)))));
+  processes.push(...(await Promise.all(members.slice(1).map((_, memberIndex) => start(memberIndex)))));
   const begun = performance.now();
   processes.push(await start(size - 1));
   const startMs = performance.now() - begun;
@@ -117,7 +117,7 @@ async function startOurs(
  * Returns the size of a write's commit certificate. Throws unless PBFT is configured to sign its votes and the
  * certificate has room for a quorum's signatures.
  */
-async function signedCertificateBytes(cluster: OurStore): Promise<number> {
+async function signedCertificateBytes(cluster: HyperSyncCluster): Promise<number> {
   const [address, folder] = cluster.target([await cluster.leader()]);
   const client = clientOf([address], folder);
   const { certificate } = await client.propose('key', 'value').finally(() => void client.close());
@@ -137,6 +137,6 @@ async function startEtcd({ root, folder, running, etcdFlags: flags = [] }: Setup
   if (id === 'etcd-tls') mustRun([join(root, 'bin/hypersync'), 'certs', '--nodes', nodes, '--out', `${home}-certs`]);
   const cluster = await etcd(home, id === 'etcd-tls' ? { flags, credentials: join(`${home}-certs`, 'n1') } : { flags });
   running.defer(async () => void (await Promise.all(cluster.processes.map((one) => stop(one)))));
-  cluster.processes.push(...(await Promise.all([0, 1, 2].map((place) => cluster.start(place)))));
+  cluster.processes.push(...(await Promise.all([0, 1, 2].map((memberIndex) => cluster.start(memberIndex)))));
   return cluster;
 }

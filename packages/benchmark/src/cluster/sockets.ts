@@ -1,19 +1,14 @@
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
+import { unlessMissing } from '@hypersync/base/system-error';
 
 /**
- * Throws unless this process has that many TCP connections to the port of an address. A library may share one
- * connection among its clients.
+ * Throws unless this process has at least `count` TCP connections to the port of an address. A library might share one
+ * connection among its clients, which would falsify a measurement of many connections.
  */
 export function requireSockets(address: string, count: number): void {
   const port = Number(address.split(':').at(-1));
-  // One of the listed descriptors is that of the listing, which is closed by now.
-  const files = readdirSync('/proc/self/fd').map((fd) => {
-    try {
-      return readlinkSync(`/proc/self/fd/${fd}`);
-    } catch {
-      return null;
-    }
-  });
+  // The listing includes the descriptor that was used to read the directory, which is closed by now.
+  const files = readdirSync('/proc/self/fd').map((fd) => unlessMissing(() => readlinkSync(`/proc/self/fd/${fd}`)));
   const rows = readFileSync('/proc/self/net/tcp', 'utf8').trim().split('\n').slice(1);
   const sockets = rows
     .map((row) => row.trim().split(/\s+/))

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { ClientProcess } from './client-process.ts';
-import { etcd, isEtcdInstalled, JOINER, ours, type Store } from './contestants.ts';
+import { etcd, isEtcdInstalled, JOINER, ours, type ManagedCluster } from './contestants.ts';
 import { stateSize, VALUE_BYTES, type StateSize } from './data/size.ts';
 import { installCheckout } from './installation.ts';
 import { megabytesOf } from '../lab.ts';
@@ -20,7 +20,7 @@ const FILL_RANGES = VARIABLES.count('FILL_RANGES', 1);
 /** HyperSync's backup is cut off after this long. The default is a day. */
 const BACKUP_LIMIT_MS = 1000 * VARIABLES.count('BACKUP_SECONDS', 86_400);
 const IN_FLIGHT = 16;
-/** The most that both systems accept by default. */
+/** The largest transaction that both systems accept by default. */
 const KEYS_PER_TRANSACTION = 128;
 /** Long enough for many snapshots, and for the members to write their index. */
 const STEADY_MS = 30_000;
@@ -55,7 +55,7 @@ export async function stateRows(): Promise<readonly BenchmarkRow[]> {
   const data = join(folder, 'state');
   const rows: BenchmarkRow[] = [];
   for (const size of SIZES_MIB.map(stateSize)) {
-    const run = (cluster: Store): Promise<Figures> =>
+    const run = (cluster: ManagedCluster): Promise<Figures> =>
       measure(cluster, size, join(root, 'bin/hypersync')).finally(() => rmSync(data, { recursive: true }));
     // etcd's quota counts its whole database file.
     const flags = ['--quota-backend-bytes', String(2 * size.quotaBytes)];
@@ -66,7 +66,7 @@ export async function stateRows(): Promise<readonly BenchmarkRow[]> {
   return rows;
 }
 
-async function measure(cluster: Store, size: StateSize, program: string): Promise<Figures> {
+async function measure(cluster: ManagedCluster, size: StateSize, program: string): Promise<Figures> {
   const { keys, quotaBytes, catchUpLimitMs } = size;
   const { kind, processes } = cluster;
   const hypersync = (...args: string[]): Promise<unknown> =>
@@ -76,8 +76,8 @@ async function measure(cluster: Store, size: StateSize, program: string): Promis
   running.defer(async () => {
     for (const one of processes) await stop(one);
   });
-  processes.push(...(await Promise.all([0, 1, 2].map((place) => cluster.start(place, fillFlags)))));
-  const untilServing = (place: number): Promise<boolean> => untilReadable(cluster, place, catchUpLimitMs);
+  processes.push(...(await Promise.all([0, 1, 2].map((memberIndex) => cluster.start(memberIndex, fillFlags)))));
+  const untilServing = (memberIndex: number): Promise<boolean> => untilReadable(cluster, memberIndex, catchUpLimitMs);
   await untilServing(0);
   if (kind === 'hypersync') await hypersync('quota', `${quotaBytes / 2 ** 20}MiB`);
   await untilServing(0);
@@ -95,11 +95,11 @@ async function measure(cluster: Store, size: StateSize, program: string): Promis
   };
   record({ fillTime: await secondsOf(() => fill(cluster, keys)) });
   if (fillFlags.length > 0) await restartAll(cluster, untilServing);
-  const places = await placesOf(cluster);
-  const follower = (places[0]! + 1) % 3;
+  const memberIndexes = await writeTargetsOf(cluster);
+  const follower = (memberIndexes[0]! + 1) % 3;
   const client = running.use(new ClientProcess(cluster));
-  await client.order({ action: 'keep-writing', keys, bytes: VALUE_BYTES, depth: IN_FLIGHT }, places);
-  const takeStall = async (): Promise<number> => (await client.order({ action: 'gap' }, places)) as number;
+  await client.order({ action: 'keep-writing', keys, bytes: VALUE_BYTES, depth: IN_FLIGHT }, memberIndexes);
+  const takeStall = async (): Promise<number> => (await client.order({ action: 'gap' }, memberIndexes)) as number;
   /** Returns the longest stall during some work and shortly after it, and the duration of the work. */
   const stallDuring = async (work: () => Promise<unknown>): Promise<[number, number]> => {
     await takeStall();
@@ -137,13 +137,12 @@ async function measure(cluster: Store, size: StateSize, program: string): Promis
 }
 
 /**
- * Samples the stalls until a member has been added. Those that end while it is still fetching belong to the transfer,
- * and not to the change of epoch.
- *
+ * Samples the write stalls until a member has been added. A stall that ends while the new member is still fetching
+ * state is attributed to the transfer, and not to the epoch change.
  * @param takeStall Returns the longest stall since its last call.
  */
 async function stallsOfJoining(
-  cluster: Store,
+  cluster: ManagedCluster,
   joined: Promise<unknown>,
   takeStall: () => Promise<number>,
 ): Promise<Figures> {
@@ -158,32 +157,37 @@ async function stallsOfJoining(
   return figures;
 }
 
-/** Returns the members to write to, with the leader first. Our client fails over by itself; that for etcd does not. */
-async function placesOf(cluster: Store): Promise<number[]> {
+/**
+ * Returns the members to write to, with the leader first. Our client fails over by itself; the etcd client does not.
+ */
+async function writeTargetsOf(cluster: ManagedCluster): Promise<number[]> {
   const leader = await cluster.leader();
   return (cluster.kind === 'hypersync' ? [0, 1, 2] : [0]).map((offset) => (leader + offset) % 3);
 }
 
-async function fill(cluster: Store, keys: number): Promise<void> {
+async function fill(cluster: ManagedCluster, keys: number): Promise<void> {
   await using client = new ClientProcess(cluster);
   const batching = { keysPerTransaction: KEYS_PER_TRANSACTION, ranges: FILL_RANGES };
-  await client.order({ action: 'fill', keys, bytes: VALUE_BYTES, ...batching }, await placesOf(cluster));
+  await client.order({ action: 'fill', keys, bytes: VALUE_BYTES, ...batching }, await writeTargetsOf(cluster));
 }
 
-async function restartAll(cluster: Store, untilServing: (place: number) => Promise<boolean>): Promise<void> {
+async function restartAll(
+  cluster: ManagedCluster,
+  untilServing: (memberIndex: number) => Promise<boolean>,
+): Promise<void> {
   const { processes } = cluster;
   for (const one of processes) await stop(one);
-  processes.splice(0, 3, ...(await Promise.all([0, 1, 2].map((place) => cluster.start(place)))));
-  for (const place of [0, 1, 2]) await untilServing(place);
+  processes.splice(0, 3, ...(await Promise.all([0, 1, 2].map((memberIndex) => cluster.start(memberIndex)))));
+  for (const memberIndex of [0, 1, 2]) await untilServing(memberIndex);
 }
 
 /** Returns false if the backup was cut off. */
-async function backUp(cluster: Store, place: number): Promise<boolean> {
+async function backUp(cluster: ManagedCluster, memberIndex: number): Promise<boolean> {
   if (cluster.kind === 'etcd') {
-    await backUpEtcd(cluster.target([place])[0]);
+    await backUpEtcd(cluster.target([memberIndex])[0]);
     return true;
   }
-  const answer = await fetch(`${cluster.api(place)}/v1/snapshot`);
+  const answer = await fetch(`${cluster.api(memberIndex)}/v1/snapshot`);
   if (!answer.ok) throw new Error(await answer.text());
   const signal = AbortSignal.timeout(BACKUP_LIMIT_MS);
   try {
@@ -195,11 +199,12 @@ async function backUp(cluster: Store, place: number): Promise<boolean> {
   }
 }
 
-async function untilReadable({ kind, api }: Store, place: number, limitMs: number): Promise<boolean> {
+async function untilReadable({ kind, api }: ManagedCluster, memberIndex: number, limitMs: number): Promise<boolean> {
   const [path, request] =
     kind === 'etcd' ? ['/v3/kv/range', { method: 'POST', body: '{"key":"aw=="}' }] : ['/v1/values/k', {}];
   for (const deadline = performance.now() + limitMs; performance.now() < deadline; await setTimeout(20)) {
-    const answer = await fetch(api(place) + path, request).catch(() => null);
+    // The request fails until the member listens. The deadline ends the wait if the failure has another cause.
+    const answer = await fetch(api(memberIndex) + path, request).catch(() => null);
     await answer?.arrayBuffer();
     if (answer?.ok === true) return true;
   }

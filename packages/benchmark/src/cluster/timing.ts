@@ -1,5 +1,6 @@
 /** @file Times a load inside a load generator. */
 
+/** The measurements of one round. */
 export interface Timed {
   /** Operations per second. */
   readonly rate: number;

@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import type { System } from './systems.ts';
 
+/** The rows, systems and durations that a run of a group uses. */
 export interface Plan<Row extends string = string> {
   readonly rows: readonly Row[];
   readonly systems: readonly System[];
@@ -16,7 +17,7 @@ export interface Plan<Row extends string = string> {
   readonly profiles: string | undefined;
 }
 
-/** What a group offers. */
+/** The rows and systems that a group can run, and its defaults. */
 interface Choices<Row extends string> {
   readonly rows: readonly Row[];
   readonly systems: readonly System[];

@@ -24,17 +24,20 @@ interface Agent {
 
 type Usage = () => Promise<ForgeUsage>;
 
-/** Measures one forge process with 1,000 simulated agents, each with its own connection. Any failed request aborts. */
+/**
+ * Measures one forge process with 1,000 simulated federation agents, each with its own connection. Any failed request
+ * aborts.
+ */
 export async function federationRows(): Promise<readonly BenchmarkRow[]> {
   const folder = mkdtempSync(join(tmpdir(), 'hypersync-bench-federation-'));
-  const seal = randomUUID();
-  const child = fork(join(import.meta.dirname, 'forge-process.ts'), [folder], { env: { DOMINION_SEAL: seal } });
+  const secret = randomUUID();
+  const child = fork(join(import.meta.dirname, 'forge-process.ts'), [folder], { env: { DOMINION_SEAL: secret } });
   const exited = once(child, 'exit');
   const usage: Usage = async () => (await askProcess(child, {})) as ForgeUsage;
   const agents: Agent[] = [];
   try {
     const { url } = await usage();
-    for (let i = 0; i < AGENTS; i++) agents.push(agentOf(i, url, seal));
+    for (let i = 0; i < AGENTS; i++) agents.push(agentOf(i, url, secret));
     const joinMs = await timed(() => Promise.all(agents.map(elect)));
     const steady = await steadyRows(agents, usage);
     const bursts: number[] = [];
@@ -92,9 +95,9 @@ async function elect({ client, heartbeat }: Agent): Promise<string | null> {
   return (await client.report({ ...heartbeat, leader: peers[0]!.nodeId })).leader.leader;
 }
 
-function agentOf(index: number, address: string, seal: string): Agent {
+function agentOf(index: number, address: string, secret: string): Agent {
   return {
-    client: new ForgeClient({ address, seals: new Seals([seal]), timeoutMs: 60_000 }),
+    client: new ForgeClient({ address, seals: new Seals([secret]), timeoutMs: 60_000 }),
     heartbeat: {
       environment: 'bench',
       nodeId: `agent-${index}`,

@@ -28,7 +28,7 @@ export class AgreementCluster {
   readonly #ids: readonly string[];
   readonly #nodes: ReadonlyMap<string, ConsensusMechanism<G>>;
   /** In-flight messages by arrival hop and recipient. */
-  readonly #air = new Map<number, Map<string, Flight[]>>();
+  readonly #inFlight = new Map<number, Map<string, Flight[]>>();
   /** The latest arrival hop on each link. */
   readonly #lastOn = new Map<string, number>();
   readonly #draw: (most: number) => number;
@@ -67,7 +67,7 @@ export class AgreementCluster {
     }
     const cpu = spentSince(start);
     const rounds = this.#rounds();
-    while (this.#air.size > 0) this.#hop();
+    while (this.#inFlight.size > 0) this.#hop();
     return { cpu, firstRound: firstRound ?? cpu, rounds };
   }
 
@@ -77,8 +77,8 @@ export class AgreementCluster {
 
   #hop(): void {
     this.#hops++;
-    const arriving = this.#air.get(this.#hops);
-    this.#air.delete(this.#hops);
+    const arriving = this.#inFlight.get(this.#hops);
+    this.#inFlight.delete(this.#hops);
     for (const [id, node] of this.#nodes) {
       const deadline = node.nextDeadline();
       const inputs: Input<G>[] = (arriving?.get(id) ?? []).map(({ from, bytes }) => ({ t: 'message', from, bytes }));
@@ -88,12 +88,12 @@ export class AgreementCluster {
   }
 
   #step(id: string, inputs: readonly Input<G>[]): void {
-    this.#carryOut(id, this.#nodes.get(id)!.step(this.#hops * HOP, inputs));
+    this.#perform(id, this.#nodes.get(id)!.step(this.#hops * HOP, inputs));
   }
 
-  #carryOut(id: string, effects: Effects<G>): void {
+  #perform(id: string, effects: Effects<G>): void {
     for (const { to, bytes } of effects.send)
-      for (const peer of to === 'all' ? this.#ids : [to]) if (peer !== id) this.#fly(id, peer, bytes);
+      for (const peer of to === 'all' ? this.#ids : [to]) if (peer !== id) this.#send(id, peer, bytes);
     for (const { outcome } of effects.resolve) {
       if (outcome.kind !== 'committed') throw new TypeError(`${id} answers ${outcome.kind}`);
       this.#open--;
@@ -102,12 +102,12 @@ export class AgreementCluster {
     if (last !== undefined) this.#step(id, [{ t: 'durable', token: last.token }]);
   }
 
-  #fly(from: string, to: string, bytes: Uint8Array): void {
+  #send(from: string, to: string, bytes: Uint8Array): void {
     const link = `${from} ${to}`;
     const at = Math.max(this.#lastOn.get(link) ?? 0, this.#hops + 1 + this.#draw(MOST_LATENCY));
     this.#lastOn.set(link, at);
-    const arriving = this.#air.get(at) ?? new Map<string, Flight[]>();
-    this.#air.set(at, arriving);
+    const arriving = this.#inFlight.get(at) ?? new Map<string, Flight[]>();
+    this.#inFlight.set(at, arriving);
     const flights = arriving.get(to) ?? [];
     arriving.set(to, flights);
     flights.push({ from, bytes });

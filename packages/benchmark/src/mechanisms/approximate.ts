@@ -3,6 +3,7 @@ import { AgreementCluster } from './agreement-cluster.ts';
 import { writeApproximatePage, type Cell, type Curves } from './approximate-page.ts';
 import { pluginOf } from '../plugins.ts';
 import { median, type BenchmarkRow } from '../result.ts';
+import { seededIntegers } from '../random.ts';
 
 type Plugin = MechanismPlugin<'approximate'>;
 
@@ -117,17 +118,9 @@ function measure(
   return { nodes, milliseconds: median(times), rounds: median(counts) };
 }
 
-let state = 9;
+const draw = seededIntegers(9);
 
-/**
- * Returns a deterministic pseudorandom integer from 0 to `most` - 1 (Lehmer generator with the Park-Miller multiplier).
- */
-function draw(most: number): number {
-  state = (state * 48_271) % 2_147_483_647;
-  return state % most;
-}
-
-/** Coordinates of either sign, up to `most`. */
+/** Draws `count` readings whose coordinates lie between -`most` and `most`. */
 function readings(count: number, dimension: number, most: number): number[][] {
   const coordinate = (): number => most * ((2 * draw(GRAINS)) / GRAINS - 1);
   return Array.from({ length: count }, () => Array.from({ length: dimension }, coordinate));

@@ -2,6 +2,7 @@ import { collectGarbage } from '@hypersync/testkit/consensus';
 import { inTurn, pairedRatio } from '../paired.ts';
 import { importPeer, nameOfPeer, type Peer } from '../peers.ts';
 import { median, type BenchmarkRow } from '../result.ts';
+import { seededIntegers } from '../random.ts';
 
 /** A common interface to the CRDT libraries: documents that exchange binary updates. */
 interface Library {
@@ -10,7 +11,7 @@ interface Library {
 }
 
 interface Document {
-  /** Each returns the update for the others. */
+  /** `put`, `insert` and `delete` return the update to send to the other documents. */
   put(field: string, value: number): Uint8Array;
   insert(index: number, text: string): Uint8Array;
   delete(index: number, length: number): Uint8Array;
@@ -23,7 +24,7 @@ interface Document {
 }
 
 const ROUNDS = 3;
-/** 20 times the square root of 6,000, as dmonad/crdt-benchmarks has it. */
+/** The number of clients in dmonad/crdt-benchmarks, which is 20 times the square root of 6,000. */
 const CLIENTS = 1_540;
 const INSERTS = 6_000;
 
@@ -78,7 +79,7 @@ function mergeClients(library: Library): () => void {
 
 function insertAtRandom(library: Library): () => void {
   const [writer, reader] = [library.document(0, 2), library.document(1, 2)];
-  const draw = sequence();
+  const draw = editSequence();
   const edits = Array.from({ length: INSERTS }, (_, length) => [draw(length + 1), letter(draw(26))] as const);
   return () => {
     for (const [index, text] of edits) reader.apply(writer.insert(index, text));
@@ -93,7 +94,7 @@ const LEFT = 600;
 /** Builds a text that two members have mostly deleted in small pieces, fully synchronized. */
 function deletedText(library: Library, written: number = WRITTEN): readonly Document[] {
   const documents = [library.document(0, 2), library.document(1, 2)];
-  const draw = sequence();
+  const draw = editSequence();
   let length = 0;
   const edit = (change: (document: Document) => Uint8Array): void => {
     const at = draw(2);
@@ -134,8 +135,8 @@ function sizes(ours: Library, peers: readonly Library[]): BenchmarkRow[] {
   });
   const own = measure(ours, WRITTEN);
   const longer = measure(ours, 4 * WRITTEN);
-  // A character alone among deleted ones is a run of its own: flags, author, counter, unit and at most its neighbour's
-  // dot.
+  // In the worst case each remaining character forms its own run, which stores flags, an author, a counter, the code
+  // unit and at most one neighbor's dot.
   const words = `at most ${MOST_BYTES} B for any history length`;
   const proportional = { words, met: longer <= MOST_BYTES };
   return [
@@ -171,19 +172,10 @@ function memory(ours: Library, peer: Library): BenchmarkRow[] {
   ];
 }
 
-const letter = (index: number): string => String.fromCharCode(97 + index);
+/** Every library draws from the same sequence, and so gets the same edits. */
+const editSequence = (): ((bound: number) => number) => seededIntegers(7);
 
-/**
- * A deterministic generator of integers below a bound (Lehmer, Park-Miller multiplier), so all libraries get the same
- * edits.
- */
-function sequence(): (bound: number) => number {
-  let state = 7;
-  return (bound) => {
-    state = (state * 48_271) % 2_147_483_647;
-    return state % bound;
-  };
-}
+const letter = (index: number): string => String.fromCharCode(97 + index);
 
 interface OurDocument {
   readonly vector: readonly number[];

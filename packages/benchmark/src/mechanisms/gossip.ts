@@ -1,7 +1,8 @@
 import type { ConsensusMechanism, Effects, Input, MechanismPlugin, Micros } from '@hypersync/interface';
-import { allOf, someOf, type Acquaintances } from './acquaintances.ts';
+import { fullViews, partialViews, type MemberViews } from './member-views.ts';
 import { pluginOf } from '../plugins.ts';
 import { median, type BenchmarkRow } from '../result.ts';
+import { seededIntegers } from '../random.ts';
 
 type G = 'convergent';
 
@@ -24,12 +25,18 @@ export async function gossipRows(): Promise<readonly BenchmarkRow[]> {
 }
 
 /**
- * Rounds until a rumour is everywhere, one round per hop. Theory: a push to six random others per round needs
- * log7(n) + ln(n)/6 + O(1) rounds (Pittel 1987, for this fan-out); two more rounds are allowed for the constant.
+ * Measures the rounds, of one hop each, until a published value has reached every member. In theory, pushing to six
+ * random members per round takes log7(n) + ln(n)/6 + O(1) rounds (Pittel 1987). The budget allows two rounds for the
+ * constant.
  */
 function spreadRow(plugin: MechanismPlugin<G>, size: number): BenchmarkRow {
   const listed = size <= LISTED;
-  const cluster = new Lab(plugin, listed ? allOf(size) : someOf(size, KNOWN, sequence()), size, MESH_ALONE);
+  const cluster = new GossipCluster(
+    plugin,
+    listed ? fullViews(size) : partialViews(size, KNOWN, sequence()),
+    size,
+    MESH_ALONE,
+  );
   cluster.run(4 * SECOND); // Four heartbeats let the mesh stabilize.
   const rounds: number[] = [];
   for (let spread = 0; spread < SPREADS; spread++) {
@@ -56,14 +63,14 @@ function spreadRow(plugin: MechanismPlugin<G>, size: number): BenchmarkRow {
 const MEMBERS = 48;
 const STALLED = 8;
 const STALL_TIME = 300 * SECOND;
-/** As memberlist has it: about six seconds to refute a suspicion among 48. */
+/** The suspicion timeout of HashiCorp's memberlist, which gives one of 48 members about six seconds to refute. */
 const SUSPICION = { suspicionMultiplier: 1 };
 const PLAIN_SWIM = { ...SUSPICION, suspicionStretch: 1, maxSelfDoubt: 0 };
 
 /**
- * Lifeguard's own experiment (Dadgar et al. 2018, section V): some members are starved of processor time again and
- * again, and accuse the others when they wake. Counted is how often anybody declares a member dead that was never
- * stalled.
+ * Repeats the experiment of the Lifeguard paper (Dadgar et al. 2018, section V). Some members are repeatedly starved of
+ * CPU time, and suspect the others when they resume. The result counts how often a member that never stalled is
+ * declared dead.
  */
 function lifeguardRows(plugin: MechanismPlugin<G>): readonly BenchmarkRow[] {
   const [withIt, without] = [SUSPICION, PLAIN_SWIM].map((config) => falsePositives(plugin, config)) as [number, number];
@@ -92,39 +99,36 @@ function lifeguardRows(plugin: MechanismPlugin<G>): readonly BenchmarkRow[] {
 }
 
 function falsePositives(plugin: MechanismPlugin<G>, config: Readonly<Record<string, number>>): number {
-  const lab = new Lab(plugin, allOf(MEMBERS), MEMBERS, config);
+  const cluster = new GossipCluster(plugin, fullViews(MEMBERS), MEMBERS, config);
   const draw = sequence();
-  lab.run(10 * SECOND);
-  const until = Array.from({ length: STALLED }, () => lab.now);
-  for (const end = lab.now + STALL_TIME; lab.now < end; lab.run(HOP)) {
+  cluster.run(10 * SECOND);
+  const until = Array.from({ length: STALLED }, () => cluster.now);
+  for (const end = cluster.now + STALL_TIME; cluster.now < end; cluster.run(HOP)) {
     for (let member = 0; member < STALLED; member++) {
-      if (lab.now < until[member]!) continue;
+      if (cluster.now < until[member]!) continue;
       const stall = draw(2_000, 16_000) * HOP;
-      lab.stall(member, lab.now + stall);
-      until[member] = lab.now + stall + draw(1, 4) * HOP;
+      cluster.stall(member, cluster.now + stall);
+      until[member] = cluster.now + stall + draw(1, 4) * HOP;
     }
   }
-  lab.run(10 * SECOND);
-  return lab.deaths.filter(({ of }) => of >= STALLED).length;
+  cluster.run(10 * SECOND);
+  return cluster.deaths.filter(({ of }) => of >= STALLED).length;
 }
 
-/** A deterministic generator of integers in [low, high] (Lehmer, Park-Miller multiplier). */
+/** Returns a function that draws deterministic integers from `low` to `high`, inclusive. */
 function sequence(): (low: number, high: number) => number {
-  let state = 9;
-  return (low, high) => {
-    state = (state * 48_271) % 2_147_483_647;
-    return low + (state % (high - low + 1));
-  };
+  const draw = seededIntegers(9);
+  return (low, high) => low + draw(high - low + 1);
 }
 
 /** The median time, in seconds, for the other members to declare a crashed member dead. */
 function detectionTime(plugin: MechanismPlugin<G>, config: Readonly<Record<string, number>>): number {
-  const lab = new Lab(plugin, allOf(MEMBERS), MEMBERS, config);
-  lab.run(10 * SECOND);
-  const start = lab.now;
-  lab.stall(0, Number.MAX_SAFE_INTEGER);
-  lab.run(120 * SECOND);
-  const times = lab.deaths.filter(({ of }) => of === 0).map(({ at }) => (at - start) / SECOND);
+  const cluster = new GossipCluster(plugin, fullViews(MEMBERS), MEMBERS, config);
+  cluster.run(10 * SECOND);
+  const start = cluster.now;
+  cluster.stall(0, Number.MAX_SAFE_INTEGER);
+  cluster.run(120 * SECOND);
+  const times = cluster.deaths.filter(({ of }) => of === 0).map(({ at }) => (at - start) / SECOND);
   if (times.length !== MEMBERS - 1) throw new TypeError(`${times.length} of ${MEMBERS - 1} have noticed a crash`);
   return median(times);
 }
@@ -134,13 +138,13 @@ interface Flight {
   readonly bytes: Uint8Array;
 }
 
-/** Members in one process, in virtual time: a disk without delay, and links that all take one hop. */
-class Lab {
-  readonly #known: Acquaintances;
+/** A gossip cluster in one process and in virtual time. Disks have no delay, and every message takes one hop. */
+class GossipCluster {
+  readonly #known: MemberViews;
   readonly #nodes: readonly ConsensusMechanism<G>[];
   readonly #places: ReadonlyMap<string, number>;
   /** In-flight messages by arrival hop and recipient. */
-  readonly #air = new Map<number, Map<number, Flight[]>>();
+  readonly #inFlight = new Map<number, Map<number, Flight[]>>();
   readonly #stalledUntil: Micros[];
   readonly #backlog: Flight[][];
   readonly #due: Micros[];
@@ -151,12 +155,7 @@ class Lab {
   /** Members that do not have the newest rumour. */
   readonly #lacking = new Set<number>();
 
-  constructor(
-    plugin: MechanismPlugin<G>,
-    known: Acquaintances,
-    size: number,
-    config: Readonly<Record<string, number>>,
-  ) {
+  constructor(plugin: MechanismPlugin<G>, known: MemberViews, size: number, config: Readonly<Record<string, number>>) {
     this.#known = known;
     this.#places = new Map(known.names.map((id, i) => [id, i]));
     const members = known.names.map((id) => ({ id, weight: 1 }));
@@ -195,8 +194,8 @@ class Lab {
   run(time: Micros): void {
     for (const end = this.now + time; this.now < end;) {
       this.now += HOP;
-      const arriving = this.#air.get(this.now);
-      this.#air.delete(this.now);
+      const arriving = this.#inFlight.get(this.now);
+      this.#inFlight.delete(this.now);
       for (const [member, flights] of arriving ?? []) this.#backlog[member]!.push(...flights);
       for (let member = 0; member < this.#nodes.length; member++) {
         const waiting = this.#backlog[member]!;
@@ -220,24 +219,24 @@ class Lab {
 
   #step(member: number, inputs: readonly Input<G>[]): void {
     const node = this.#nodes[member]!;
-    this.#carryOut(member, node.step(this.now, inputs));
+    this.#perform(member, node.step(this.now, inputs));
     this.#due[member] = node.nextDeadline() ?? Number.POSITIVE_INFINITY;
     this.#observe(member, String(node.status().detail['members']));
   }
 
-  #carryOut(member: number, effects: Effects<G>): void {
+  #perform(member: number, effects: Effects<G>): void {
     for (const { to, bytes } of effects.send)
-      this.#fly(member, this.#known.meant(member, this.#places.get(to)!), bytes);
+      this.#send(member, this.#known.memberOf(member, this.#places.get(to)!), bytes);
     if (effects.deliver.length > 0) this.#lacking.delete(member);
     const last = effects.persist.at(-1);
     if (last === undefined) return;
-    this.#carryOut(member, this.#nodes[member]!.step(this.now, [{ t: 'durable', token: last.token }]));
+    this.#perform(member, this.#nodes[member]!.step(this.now, [{ t: 'durable', token: last.token }]));
   }
 
-  #fly(from: number, to: number, bytes: Uint8Array): void {
+  #send(from: number, to: number, bytes: Uint8Array): void {
     const at = this.now + HOP;
-    const arriving = this.#air.get(at) ?? new Map<number, Flight[]>();
-    this.#air.set(at, arriving);
+    const arriving = this.#inFlight.get(at) ?? new Map<number, Flight[]>();
+    this.#inFlight.set(at, arriving);
     const flights = arriving.get(to) ?? [];
     arriving.set(to, flights);
     flights.push({ from, bytes });

@@ -1,4 +1,5 @@
 import { createHash, hash } from 'node:crypto';
+import { seededIntegers } from '../random.ts';
 import type { ConsensusMechanism, Effects, Input, MechanismPlugin } from '@hypersync/interface';
 import { inTurn, pairedRatio } from '../paired.ts';
 import { importPeer, nameOfPeer } from '../peers.ts';
@@ -45,7 +46,10 @@ const LEAVES = 100_000;
 const PROOFS = 1_000;
 const ROUNDS = 5;
 
-/** Build and proofs beside merkletreejs, and what it costs to find a hundred differences among a million keys. */
+/**
+ * Compares building a tree and proving inclusion with merkletreejs, and measures the traffic that repairs a few
+ * differences among a million keys.
+ */
 export async function merkleTreeRows(): Promise<readonly BenchmarkRow[]> {
   const library = (await import(nameOf('merkle-tree'))) as Library;
   const peer = (await importPeer('merkletreejs')) as Peer;
@@ -68,13 +72,12 @@ function makeRows(): readonly Row[] {
   }));
 }
 
-/** The same pairs in another order (Fisher, Yates, with the factor of Park and Miller). */
+/** Returns the items in a deterministic random order, by a Fisher-Yates shuffle. */
 function shuffled<T>(items: readonly T[]): readonly T[] {
   const all = [...items];
-  let state = 9;
+  const draw = seededIntegers(9);
   for (let i = all.length - 1; i > 0; i--) {
-    state = (state * 48_271) % 2_147_483_647;
-    const j = state % (i + 1);
+    const j = draw(i + 1);
     [all[i], all[j]] = [all[j]!, all[i]!];
   }
   return all;
@@ -209,7 +212,7 @@ interface ClusterMessage {
 class Pair {
   readonly #plugin: MechanismPlugin<G>;
   readonly #nodes: readonly ConsensusMechanism<G>[];
-  #letters: ClusterMessage[] = [];
+  #messages: ClusterMessage[] = [];
   #now = 0;
   #ticket = 0;
   /** Bytes sent to replicate the initial million keys. */
@@ -226,22 +229,22 @@ class Pair {
   fill(): void {
     for (let at = 0; at < KEYS; at += PUTS_PER_STEP) {
       this.#put(Array.from({ length: PUTS_PER_STEP }, (_, i) => at + i));
-      this.bytes += this.#letters.reduce((sum, { bytes }) => sum + bytes.length, 0);
+      this.bytes += this.#messages.reduce((sum, { bytes }) => sum + bytes.length, 0);
       this.#deliver();
     }
     this.#until(() => this.#areEqual());
   }
 
-  /** Rounds are the reader's requests, each answered once. */
+  /** Makes member b miss some writes, and measures the repair. Each request of b counts as one round. */
   repair(differences: number): { readonly bytes: number; readonly rounds: number } {
     this.#put(Array.from({ length: differences }, (_, i) => (i * 611_953 + 17) % KEYS));
-    this.#letters = []; // Drop the updates, so that b misses them.
+    this.#messages = []; // Drop the updates, so that b misses them.
     let [bytes, rounds] = [0, 0];
     this.#until(
       () => this.#areEqual(),
-      (letter) => {
-        bytes += letter.bytes.length;
-        if (this.#plugin.describeMessage(letter.bytes).startsWith('ask')) rounds++;
+      (message) => {
+        bytes += message.bytes.length;
+        if (this.#plugin.describeMessage(message.bytes).startsWith('ask')) rounds++;
       },
     );
     return { bytes, rounds };
@@ -264,13 +267,13 @@ class Pair {
     return a!.root === b!.root && Object.values(a!.frontier).join() === Object.values(b!.frontier).join();
   }
 
-  #until(done: () => boolean, seen: (letter: ClusterMessage) => void = () => undefined): void {
+  #until(done: () => boolean, seen: (message: ClusterMessage) => void = () => undefined): void {
     for (let steps = 0; !done(); steps++) {
       if (steps > 10_000) throw new TypeError('The two members did not converge.');
-      const letter = this.#letters.shift();
-      if (letter !== undefined) {
-        seen(letter);
-        this.#step(letter.to, [{ t: 'message', from: letter.to === 0 ? 'b' : 'a', bytes: letter.bytes }]);
+      const message = this.#messages.shift();
+      if (message !== undefined) {
+        seen(message);
+        this.#step(message.to, [{ t: 'message', from: message.to === 0 ? 'b' : 'a', bytes: message.bytes }]);
         continue;
       }
       this.#now = Math.max(this.#now, Math.min(...this.#nodes.map((node) => node.nextDeadline()!)));
@@ -280,8 +283,8 @@ class Pair {
   }
 
   #deliver(): void {
-    for (let letter = this.#letters.shift(); letter !== undefined; letter = this.#letters.shift())
-      this.#step(letter.to, [{ t: 'message', from: letter.to === 0 ? 'b' : 'a', bytes: letter.bytes }]);
+    for (let message = this.#messages.shift(); message !== undefined; message = this.#messages.shift())
+      this.#step(message.to, [{ t: 'message', from: message.to === 0 ? 'b' : 'a', bytes: message.bytes }]);
   }
 
   #step(index: number, inputs: readonly Input<G>[]): void {
@@ -295,7 +298,7 @@ class Pair {
   }
 
   #absorb(index: number, { send, resolve }: Effects<G>): void {
-    for (const { bytes } of send) this.#letters.push({ to: 1 - index, bytes });
+    for (const { bytes } of send) this.#messages.push({ to: 1 - index, bytes });
     const refused = resolve.find(({ outcome }) => outcome.kind !== 'committed');
     if (refused !== undefined) throw new TypeError(`a put was answered ${JSON.stringify(refused.outcome)}`);
   }

@@ -2,7 +2,9 @@ import { bftSmartRate } from './bft-smart.ts';
 import { median, type BenchmarkRow } from '../result.ts';
 import { runCluster, type ClusterFigures, type ClusterRun } from './process-cluster.ts';
 
-/** Young and old generation of a replica's heap, MiB: without a limit V8 takes as much as the machine has. */
+/**
+ * Limits on the young and old generations of a replica's heap, in MiB. Without them, V8 sizes the heap by the machine.
+ */
 const HEAP = ['--max-semi-space-size=4', '--max-old-space-size=96'];
 const SECOND = 1000;
 const MEBIBYTE = 1024 * 1024;
@@ -21,31 +23,32 @@ const FOUR: ClusterRun = {
   execArgv: HEAP,
 };
 /** A load light enough that no queue forms, so that latency excludes queueing. */
-const UNHURRIED: ClusterRun = { ...FOUR, clients: 16 };
+const LIGHT_LOAD: ClusterRun = { ...FOUR, clients: 16 };
 /** Ten processes need a longer JIT warm-up. */
 const TEN: ClusterRun = { ...FOUR, nodes: 10, clients: 20, warmUpMs: 12 * SECOND };
 const MACS = { sessionMacs: true, config: { authentication: 'channel' } } as const;
 
 /**
- * Real processes, TCP on loopback, Ed25519 of node:crypto, clients in a closed loop beside every replica; the disk is
- * memory. Variants run in turn, so that drift of the machine hits all alike.
+ * Measures PBFT replicas as real processes, with TCP on loopback, Ed25519 from `node:crypto`, in-memory storage and
+ * closed-loop clients at every replica. The variants take turns, so that a change in the machine's speed affects all of
+ * them alike.
  */
 export async function pbftRows(): Promise<readonly BenchmarkRow[]> {
-  const [signed, maced] = await inTurns([FOUR, { ...FOUR, ...MACS }]);
-  const [unhurried, unhurriedMaced] = await inTurns([UNHURRIED, { ...UNHURRIED, ...MACS }]);
-  const [tenSigned, tenMaced] = await inTurns([TEN, { ...TEN, ...MACS }]);
+  const [signed, withMacs] = await inTurns([FOUR, { ...FOUR, ...MACS }]);
+  const [lightSigned, lightWithMacs] = await inTurns([LIGHT_LOAD, { ...LIGHT_LOAD, ...MACS }]);
+  const [tenSigned, tenWithMacs] = await inTurns([TEN, { ...TEN, ...MACS }]);
   return [
-    ...fourRows(signed!, maced!),
-    ...unhurriedRows(unhurried!, unhurriedMaced!),
+    ...fourRows(signed!, withMacs!),
+    ...lightLoadRows(lightSigned!, lightWithMacs!),
     ...(await peerRows()),
-    ...tenRows(tenSigned!, tenMaced!),
+    ...tenRows(tenSigned!, tenWithMacs!),
     ...(await wireRows()),
     ...(await guardRows()),
     await memoryRow(),
   ];
 }
 
-/** All runs in turn, `ROUNDS` times; the figures of each run. */
+/** Performs the runs in turn, `ROUNDS` times, and returns the figures of each run by round. */
 async function inTurns(runs: readonly ClusterRun[]): Promise<ClusterFigures[][]> {
   const figures: ClusterFigures[][] = runs.map(() => []);
   for (let round = 0; round < ROUNDS; round++) {
@@ -55,12 +58,12 @@ async function inTurns(runs: readonly ClusterRun[]): Promise<ClusterFigures[][]>
   return figures;
 }
 
-type Pick = (figures: ClusterFigures) => number;
-const PER_SECOND: Pick = ({ perSecond }) => perSecond;
-const P50: Pick = ({ p50 }) => p50;
-const P99: Pick = ({ p99 }) => p99;
-const PROCESSORS: Pick = ({ processors }) => processors;
-const CPU: Pick = ({ cpuMicrosPerOperation }) => cpuMicrosPerOperation;
+type Metric = (figures: ClusterFigures) => number;
+const PER_SECOND: Metric = ({ perSecond }) => perSecond;
+const P50: Metric = ({ p50 }) => p50;
+const P99: Metric = ({ p99 }) => p99;
+const PROCESSORS: Metric = ({ processors }) => processors;
+const CPU: Metric = ({ cpuMicrosPerOperation }) => cpuMicrosPerOperation;
 
 function row(
   what: string,
@@ -72,20 +75,20 @@ function row(
   return { group: 'pbft', what, unit, ours, peer, budget };
 }
 
-/** `name` is the other variant; ratios pair by pair. */
+/** Compares a figure with that of the variant called `name`. The ratio is the median of the rounds' ratios. */
 function against(
   name: string,
   ours: readonly ClusterFigures[],
   theirs: readonly ClusterFigures[],
-  pick: Pick,
+  pick: Metric,
 ): NonNullable<BenchmarkRow['peer']> {
   const ratio = median(ours.map((figures, i) => pick(figures) / pick(theirs[i]!)));
   return { name, value: median(theirs.map(pick)), ratio };
 }
 
-function fourRows(signed: readonly ClusterFigures[], maced: readonly ClusterFigures[]): BenchmarkRow[] {
+function fourRows(signed: readonly ClusterFigures[], withMacs: readonly ClusterFigures[]): BenchmarkRow[] {
   const rate = median(signed.map(PER_SECOND));
-  const versus = (pick: Pick): BenchmarkRow['peer'] => against('session MACs', signed, maced, pick);
+  const versus = (pick: Metric): BenchmarkRow['peer'] => against('session MACs', signed, withMacs, pick);
   return [
     row(
       'n=4, 256 B, every message signed',
@@ -104,19 +107,19 @@ function fourRows(signed: readonly ClusterFigures[], maced: readonly ClusterFigu
   ];
 }
 
-function unhurriedRows(signed: readonly ClusterFigures[], maced: readonly ClusterFigures[]): BenchmarkRow[] {
+function lightLoadRows(signed: readonly ClusterFigures[], withMacs: readonly ClusterFigures[]): BenchmarkRow[] {
   const [rate, delay] = [median(signed.map(PER_SECOND)), median(signed.map(P50))];
-  const what = `n=4, 256 B, ${UNHURRIED.clients * UNHURRIED.nodes} clients`;
-  const versus = (pick: Pick): BenchmarkRow['peer'] => against('session MACs', signed, maced, pick);
+  const what = `n=4, 256 B, ${LIGHT_LOAD.clients * LIGHT_LOAD.nodes} clients`;
+  const versus = (pick: Metric): BenchmarkRow['peer'] => against('session MACs', signed, withMacs, pick);
   return [
     row(`${what}: rate`, 'op/s', rate, { words: 'over 1,000', met: rate > 1000 }, versus(PER_SECOND)),
     row(`${what}: p50`, 'ms', delay, { words: 'below 50', met: delay < 50 }, versus(P50)),
   ];
 }
 
-function tenRows(signed: readonly ClusterFigures[], maced: readonly ClusterFigures[]): BenchmarkRow[] {
+function tenRows(signed: readonly ClusterFigures[], withMacs: readonly ClusterFigures[]): BenchmarkRow[] {
   const slow = median(signed.map(P99));
-  const versus = (pick: Pick): BenchmarkRow['peer'] => against('session MACs', signed, maced, pick);
+  const versus = (pick: Metric): BenchmarkRow['peer'] => against('session MACs', signed, withMacs, pick);
   return [
     row('n=10, 256 B, every message signed', 'op/s', median(signed.map(PER_SECOND)), null, versus(PER_SECOND)),
     row('n=10, 256 B, p99', 'ms', slow, { words: 'below 500', met: slow < 500 }, versus(P99)),
@@ -125,15 +128,15 @@ function tenRows(signed: readonly ClusterFigures[], maced: readonly ClusterFigur
   ];
 }
 
-/** In turn with BFT-SMaRt, where `BFT_SMART_HOME` says where it is. */
+/** Compares the rate with BFT-SMaRt's. Returns no rows unless `BFT_SMART_HOME` names an installation of BFT-SMaRt. */
 async function peerRows(): Promise<BenchmarkRow[]> {
   const home = process.env['BFT_SMART_HOME'];
   if (home === undefined) return [];
-  const clients = UNHURRIED.clients * UNHURRIED.nodes;
+  const clients = LIGHT_LOAD.clients * LIGHT_LOAD.nodes;
   const pairs: { readonly ours: number; readonly theirs: number }[] = [];
   for (let round = 0; round < ROUNDS; round++) {
-    const ours = (await runCluster(UNHURRIED)).perSecond;
-    pairs.push({ ours, theirs: await bftSmartRate(home, { clients, valueBytes: UNHURRIED.valueBytes }) });
+    const ours = (await runCluster(LIGHT_LOAD)).perSecond;
+    pairs.push({ ours, theirs: await bftSmartRate(home, { clients, valueBytes: LIGHT_LOAD.valueBytes }) });
   }
   const ratio = median(pairs.map(({ ours, theirs }) => ours / theirs));
   const value = median(pairs.map(({ theirs }) => theirs));

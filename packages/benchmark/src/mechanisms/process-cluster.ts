@@ -11,14 +11,15 @@ export interface Setup {
   readonly place: number;
   readonly mechanism: string;
   readonly config: Readonly<Record<string, unknown>>;
-  /** Every frame carries an HMAC under a key of its two ends. */
+  /** Whether every frame carries an HMAC, under a key that only the two ends of its link share. */
   readonly sessionMacs: boolean;
-  /** False takes the Byzantine guard out, to see what it costs. */
+  /** Whether the Byzantine guard runs. The benchmark disables the guard to measure its cost. */
   readonly guard: boolean;
   /** Whether this replica sends every message sixteen times with invalid signatures. */
   readonly attacks: boolean;
 }
 
+/** A command that the benchmark sends to a replica process. */
 export type Command =
   | { readonly t: 'setup'; readonly setup: Setup }
   | { readonly t: 'join'; readonly contacts: readonly Contact[] }
@@ -46,15 +47,16 @@ export interface Figures {
   readonly detail: Readonly<Record<string, number | string | boolean>>;
 }
 
+/** The cluster and the load of one measurement. */
 export interface ClusterRun {
   readonly mechanism: string;
   readonly nodes: number;
   readonly config?: Readonly<Record<string, unknown>>;
   readonly sessionMacs?: boolean;
   readonly guard?: boolean;
-  /** The last member attacks, and has no clients. */
+  /** Whether the last member floods the others with invalid signatures. That member then has no clients. */
   readonly attack?: boolean;
-  /** In a closed loop, at each honest replica. */
+  /** The number of closed-loop clients at each honest replica. */
   readonly clients: number;
   readonly valueBytes: number;
   readonly warmUpMs: number;
@@ -65,11 +67,12 @@ export interface ClusterRun {
   readonly execArgv?: readonly string[];
 }
 
+/** The results of one measurement. */
 export interface ClusterFigures {
   readonly operations: number;
   readonly seconds: number;
   readonly perSecond: number;
-  /** Milliseconds, of the clients of all replicas. */
+  /** Latency percentiles in ms, over the clients of all replicas. */
   readonly p50: number;
   readonly p99: number;
   /** CPU of all processes together. */
@@ -77,11 +80,11 @@ export interface ClusterFigures {
   /** Average number of CPU cores used. On a shared machine, fewer may be available than it has. */
   readonly processors: number;
   readonly wireBytes: number;
-  /** What the payloads alone take, once to each other replica. */
+  /** The bytes needed to send each payload once to every other replica. */
   readonly payloadBytes: number;
   readonly signedPerOperation: number;
   readonly verifiedPerOperation: number;
-  /** Largest of the replicas, at the end. */
+  /** The memory use in bytes of the largest replica, at the end of the run. */
   readonly rss: number;
   readonly heapUsed: number;
   readonly rejected: number;
@@ -99,7 +102,7 @@ export async function runCluster(run: ClusterRun): Promise<ClusterFigures> {
   try {
     return await measure(run, children);
   } finally {
-    await Promise.all(children.map(endOf));
+    await Promise.all(children.map(stopReplica));
   }
 }
 
@@ -167,11 +170,11 @@ function summary(
 
 const ask: (child: ChildProcess, command: Command) => Promise<unknown> = askProcess;
 
-async function endOf(child: ChildProcess): Promise<void> {
+async function stopReplica(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
   const gone = once(child, 'exit');
   child.disconnect();
-  const hurry = setTimeout(() => child.kill('SIGKILL'), 3000);
+  const killTimer = setTimeout(() => child.kill('SIGKILL'), 3000);
   await gone;
-  clearTimeout(hurry);
+  clearTimeout(killTimer);
 }

@@ -7,11 +7,11 @@ const NODES = ['a', 'b', 'c'];
 /** Take the median of several rounds, because the machine may be shared. */
 const ROUNDS = 7;
 const PROPOSALS = 50_000;
-/** Until the engine has compiled everything. */
+/** The number of proposals before the measurement, which lets V8 compile all the code. */
 const WARM_UP = 200_000;
 const VALUE = new Uint8Array(16);
 const GOAL = 100_000;
-/** An application snapshots now and then; without it the log only grows. */
+/** The number of entries between snapshots. Without snapshots, the log would only grow. */
 const COMPACT_EVERY = 5000;
 
 type G = 'total-order';
@@ -69,7 +69,7 @@ interface ClusterMessage {
 class Trio {
   readonly #nodes: readonly ConsensusMechanism<G>[];
   readonly #ids = new Map(NODES.map((id, index) => [id, index]));
-  readonly #letters: ClusterMessage[] = [];
+  readonly #messages: ClusterMessage[] = [];
   #sent = 0;
   #now = 0;
   #ticket = 0;
@@ -78,7 +78,7 @@ class Trio {
   readonly #leader: number;
   readonly #session: number;
 
-  /** `session` of all proposals; 0 for none. */
+  /** @param session The session of all proposals. The mechanism interface uses 0 for proposals without a session. */
   constructor(plugin: MechanismPlugin<G>, session: number) {
     this.#session = session;
     const members = NODES.map((id) => ({ id, weight: 1 }));
@@ -96,7 +96,7 @@ class Trio {
   propose(count: number): void {
     const before = this.#committed;
     for (let i = 0; i < count; i++) {
-      this.#now += 10; // 100,000 a second: heartbeats come at their rate
+      this.#now += 10; // At 100,000 proposals a second, heartbeats keep their real share of the work.
       const due = this.#nodes[this.#leader]!.nextDeadline();
       if (due !== null && due <= this.#now) this.#step(this.#leader, { t: 'time' });
       const op = { kind: 'append', value: VALUE } as const;
@@ -109,7 +109,7 @@ class Trio {
 
   #settle(): void {
     for (let next = 0; next < this.#sent; next++) {
-      const { from, to, bytes } = this.#letters[next]!;
+      const { from, to, bytes } = this.#messages[next]!;
       this.#step(to, { t: 'message', from: NODES[from]!, bytes });
     }
     this.#sent = 0;
@@ -129,7 +129,7 @@ class Trio {
   /** Uses plain loops and reuses message slots to keep the harness overhead low. */
   #absorb(index: number, { send, resolve, deliver }: Effects<G>): void {
     for (let i = 0; i < send.length; i++)
-      this.#letters[this.#sent++] = { from: index, to: this.#ids.get(send[i]!.to)!, bytes: send[i]!.bytes };
+      this.#messages[this.#sent++] = { from: index, to: this.#ids.get(send[i]!.to)!, bytes: send[i]!.bytes };
     for (let i = 0; i < resolve.length; i++) if (resolve[i]!.outcome.kind === 'committed') this.#committed++;
     if (deliver.length === 0) return;
     const applied = (this.#applied[index] = deliver.at(-1)!.position.index);

@@ -2,11 +2,11 @@ import { createHmac, diffieHellman, hkdfSync, timingSafeEqual, type KeyObject } 
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 
-/** Where a replica listens and what the others must know of it. */
+/** A replica's port and public keys. */
 export interface Contact {
   readonly id: string;
   readonly port: number;
-  /** SPKI, base64: Ed25519 for signatures, X25519 for session keys. */
+  /** The Ed25519 key for signatures and the X25519 key for session keys, each as SPKI in base64. */
   readonly signingKey: string;
   readonly exchangeKey: string;
 }
@@ -25,9 +25,11 @@ interface Session {
 }
 
 /**
- * A full mesh of TCP connections on loopback: frames of four bytes of length and a message. With session keys each
- * frame ends in an HMAC-SHA-256 tag of 128 bits over its number and content, under a key that only its two ends have:
- * what Castro and Liskov's authenticators give each receiver, and the records of a TLS session too.
+ * A full mesh of TCP connections on loopback. A frame consists of a four-byte length and a message.
+ *
+ * With session keys, each frame ends in a 128-bit HMAC-SHA-256 tag over its sequence number and content. Only the two
+ * ends of a link have its key, so a receiver gets the same assurance as from Castro and Liskov's authenticators or from
+ * TLS.
  */
 export class ReplicaLinks {
   readonly #self: string;
@@ -63,14 +65,14 @@ export class ReplicaLinks {
         socket.once('data', (name) => {
           const peer = name.toString();
           socket.write('.');
-          this.#take(peer, socket, sessionKey(peer));
+          this.#addSession(peer, socket, sessionKey(peer));
           check();
         });
       });
       for (const { id, port } of contacts.slice(0, place)) {
         const socket = connect(port, '127.0.0.1', () => socket.write(this.#self));
         socket.once('data', () => {
-          this.#take(id, socket, sessionKey(id));
+          this.#addSession(id, socket, sessionKey(id));
           check();
         });
       }
@@ -79,9 +81,10 @@ export class ReplicaLinks {
     await complete;
   }
 
-  #take(peer: string, socket: Socket, key: Buffer | null): void {
+  #addSession(peer: string, socket: Socket, key: Buffer | null): void {
     const session: Session = { socket, key, sent: 0, received: 0, pending: [], pendingBytes: 0 };
     socket.setNoDelay(true);
+    // Replicas exit one after another at the end of a run, which resets the connections of the others.
     socket.on('error', () => {});
     socket.on('data', (chunk) => this.#read(peer, session, chunk));
     this.#sessions.set(peer, session);
@@ -97,14 +100,14 @@ export class ReplicaLinks {
       const length = bytes.readUInt32BE(0);
       if (length > MAX_FRAME) return void session.socket.destroy();
       if (bytes.length < HEADER + length) break;
-      this.#open(peer, session, bytes.subarray(HEADER, HEADER + length));
+      this.#receiveFrame(peer, session, bytes.subarray(HEADER, HEADER + length));
       bytes = bytes.subarray(HEADER + length);
     }
     session.pending = bytes.length === 0 ? [] : [bytes];
     session.pendingBytes = bytes.length;
   }
 
-  #open(peer: string, session: Session, frame: Buffer): void {
+  #receiveFrame(peer: string, session: Session, frame: Buffer): void {
     if (session.key === null) return this.#onMessage(peer, new Uint8Array(frame));
     const content = frame.subarray(0, Math.max(0, frame.length - TAG_BYTES));
     const tag = tagOf(session.key, session.received++, content);
@@ -142,7 +145,7 @@ function tagOf(key: Buffer, number: number, content: Uint8Array): Buffer {
   return createHmac('sha256', key).update(place).update(content).digest().subarray(0, TAG_BYTES);
 }
 
-/** X25519 and HKDF: the same for both ends of a pair, and for nobody else. */
+/** Derives the session key of two replicas with X25519 and HKDF. Both replicas derive the same key. */
 export function sessionKeyOf(privateKey: KeyObject, publicKey: KeyObject, pair: readonly [string, string]): Buffer {
   const secret = diffieHellman({ privateKey, publicKey });
   return Buffer.from(hkdfSync('sha256', secret, '', `session ${[...pair].sort().join(' ')}`, 32));

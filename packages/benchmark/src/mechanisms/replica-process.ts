@@ -1,5 +1,5 @@
-// One replica as a process of its own: drives a mechanism over TCP with real signatures, and puts load on it. A child
-// of process-cluster.ts, which speaks to it over IPC.
+// Runs one replica as its own process. It drives a mechanism over TCP with real signatures, and generates the replica's
+// load. `process-cluster.ts` forks this program and sends it commands over IPC.
 import { createPublicKey, generateKeyPairSync, sign, verify, type KeyObject } from 'node:crypto';
 import type { ConsensusMechanism, Effects, Input, MechanismPlugin, Send } from '@hypersync/interface';
 import { ByzantineGuard } from '@hypersync/governance';
@@ -9,11 +9,11 @@ import { ReplicaLinks, sessionKeyOf, type Contact } from './replica-links.ts';
 
 type G = 'total-order';
 
-/** The application: a running sum of what it was given, snapshot now and then at indexes all replicas agree on. */
+/** The number of entries between snapshots, which all replicas take at the same indexes. The state is a checksum. */
 const COMPACT_EVERY = 20_000;
 const MICROS = 1000;
 /** How many copies of each message an attacker sends, with invalid signatures. */
-const ECHOES = 16;
+const INVALID_COPIES = 16;
 
 class ReplicaProcess {
   readonly #setup: Setup;
@@ -140,10 +140,10 @@ class ReplicaProcess {
     if (!this.#setup.attacks) return this.#links.send(to, bytes);
     const broken = bytes.slice();
     broken[broken.length - 1]! ^= 1;
-    for (let i = 0; i < ECHOES; i++) this.#links.send(to, broken);
+    for (let i = 0; i < INVALID_COPIES; i++) this.#links.send(to, broken);
   }
 
-  /** The disk is memory, done a turn later: whatever was written meanwhile is flushed with it. */
+  /** Simulates a flush that completes in the next turn of the event loop, and that covers all writes up to then. */
   #flushSoon(sync: boolean): void {
     if (!sync || this.#unflushed.wanted) return;
     this.#unflushed.wanted = true;
@@ -237,7 +237,7 @@ class Load {
 
 let replica: ReplicaProcess | null = null;
 
-async function obey(command: Command): Promise<unknown> {
+async function runCommand(command: Command): Promise<unknown> {
   if (command.t === 'setup') {
     replica = new ReplicaProcess(command.setup);
     return await replica.contact();
@@ -256,10 +256,10 @@ async function obey(command: Command): Promise<unknown> {
 }
 
 process.on('message', (command: Command) => {
-  void obey(command).then((answer) => {
+  void runCommand(command).then((answer) => {
     if (process.connected) process.send!({ answer: answer ?? null });
   });
 });
 
-// The parent is gone, or done with us.
+// The parent disconnects when it exits or when the measurement is over.
 process.on('disconnect', () => process.exit(0));

@@ -1,8 +1,9 @@
+/** The data of `lineChart`. `x` and `y` are the labels of the axes. */
 export interface Chart {
   readonly title: string;
   readonly x: string;
   readonly y: string;
-  /** In order of x; all above zero. */
+  /** The points, sorted by x. All coordinates must be above zero. */
   readonly points: readonly { readonly x: number; readonly y: number }[];
 }
 
@@ -10,7 +11,7 @@ const [WIDTH, HEIGHT] = [560, 320];
 const MARGIN = { left: 64, right: 24, top: 40, bottom: 48 };
 
 /**
- * One line, with marks and values, as an SVG picture that reads on light and dark pages alike. Both axes are
+ * Draws one line with labeled points as an SVG image that is legible on light and dark pages. Both axes are
  * logarithmic.
  */
 export function lineChart({ title, x, y, points }: Chart): string {
@@ -45,6 +46,7 @@ export function lineChart({ title, x, y, points }: Chart): string {
   ].join('\n');
 }
 
+/** The data of a chart with several named lines. `x` and `y` are the labels of the axes. */
 export interface Lines {
   readonly title: string;
   readonly x: string;
@@ -59,7 +61,7 @@ export interface Lines {
 const LEGEND = 200;
 const LEGEND_LINE = 16;
 
-/** Several lines with a legend, otherwise as `lineChart`; the axis to the left shows powers of ten. */
+/** Draws several lines with a legend, on logarithmic axes. The y axis is labeled with powers of ten. */
 export function linesChart({ title, x, y, lines }: Lines): string {
   const height = Math.max(HEIGHT, MARGIN.top + LEGEND_LINE * lines.length + MARGIN.bottom);
   const [bottom, right] = [height - MARGIN.bottom, WIDTH - MARGIN.right];
@@ -96,6 +98,7 @@ export function linearChart({ lines, ...labels }: Lines): string {
   ]);
 }
 
+/** The data of `barChart`. */
 export interface Bars {
   readonly title: string;
   readonly columns: readonly string[];

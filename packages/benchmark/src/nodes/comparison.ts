@@ -8,7 +8,9 @@ import { percentile } from '../result.ts';
 import { operationOf, type Operation } from './operations.ts';
 import { MIB, pipeline, RunningCluster } from './running-cluster.ts';
 
-/** Latencies are in ms. Memory is the peak resident memory of the largest member, in MiB. */
+/**
+ * The results of one mechanism. Latencies are in ms. Memory is the peak resident memory of the largest member, in MiB.
+ */
 export interface Compared extends Pick<Operation, 'kind' | 'depth'> {
   readonly id: string;
   readonly nodes: number;
@@ -45,7 +47,8 @@ async function measure(cluster: RunningCluster, mechanism: MechanismSource, ms: 
   await pipeline(lightCount, depth, run);
   const lightMemory = cluster.memory('VmHWM') / MIB;
 
-  // This warms up. The checks also wait for replication, so that its CPU time counts toward the load that caused it.
+  // The first load is a warm-up. Each check waits for replication, so that the CPU time of replication counts toward
+  // the load that caused it.
   await load(depth);
   await check();
   const single = await load(1);

@@ -86,7 +86,10 @@ async function fill(cluster: RunningCluster, { depth, write }: Shape): Promise<n
   return (await cluster.client().kv.count({ prefix: 'key-' })).count;
 }
 
-/** On an overloaded machine a write can time out, and the client does not repeat it under these mechanisms. */
+/**
+ * Repeats a write that has timed out. That can happen on an overloaded machine, and the client library does not repeat
+ * writes under these mechanisms.
+ */
 async function withRepeats(write: () => Promise<unknown>, repeats = 3): Promise<unknown> {
   try {
     return await write();
@@ -97,7 +100,7 @@ async function withRepeats(write: () => Promise<unknown>, repeats = 3): Promise<
   }
 }
 
-/** The command stops waiting after 30 s, while the migration goes on. */
+/** Migrates to raft and waits for the end. The command stops waiting after 30 s, while the migration goes on. */
 async function migrate(cluster: RunningCluster): Promise<void> {
   try {
     await cluster.command('migrate', 'start', '--to', 'raft', '--allow-weaker');
@@ -106,7 +109,8 @@ async function migrate(cluster: RunningCluster): Promise<void> {
     console.error('bench:   the migration has outlasted its command');
   }
   const deadline = performance.now() + MIGRATION_LIMIT_MS;
-  // Only the built-in store has revisions.
+  // A revision above zero shows that the migration is over, because only the built-in store has revisions. Any request
+  // may fail during the migration, and the deadline ends the wait.
   const hasArrived = (): Promise<boolean> =>
     cluster
       .client()

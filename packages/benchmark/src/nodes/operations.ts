@@ -10,6 +10,7 @@ import type { RunningCluster } from './running-cluster.ts';
 
 export const OPERATION_KINDS = ['Ordered put', 'Quorum put', 'Local put', 'Local publication', 'Agreement'] as const;
 
+/** The operation that a mechanism is measured with, and the check that it replicates. */
 export interface Operation {
   readonly kind: (typeof OPERATION_KINDS)[number];
   /** The operations in flight under full load. */
@@ -26,8 +27,9 @@ const VALUE = randomBytes(VALUE_BYTES);
 const SPREAD_LIMIT_MS = 60_000;
 const POLL_MS = 50;
 
+/** Chooses the operation that suits a mechanism's guarantee, and binds it to a running cluster. */
 export async function operationOf(cluster: RunningCluster, mechanism: MechanismSource): Promise<Operation> {
-  const clients = cluster.store.processes.map((_, place) => cluster.client(place));
+  const clients = cluster.store.processes.map((_, memberIndex) => cluster.client(memberIndex));
   if (mechanism.guarantee === 'approximate') return agreement(clients, Number(mechanism.defaults['dimension']));
   if (!usageOf(mechanism).operations.includes('put')) return publication(clients);
   const hasStableLeader = MECHANISM_IDS.some((id) => id === mechanism.id && MECHANISMS[id].leadership === 'stable');
@@ -79,7 +81,8 @@ function publication(clients: readonly Client[]): Operation {
 
 async function agreement(clients: readonly Client[], dimension: number): Promise<Operation> {
   const randomPoint = (): number[] => Array.from({ length: dimension }, () => Math.random() / 10);
-  // The first agreement of a new cluster can outlast the deadline of a proposal. A reading has none.
+  // The first agreement of a new cluster can outlast a proposal's deadline, so it uses readings, which have no
+  // deadline.
   await Promise.all(clients.map((client) => client.agreement.submit(randomPoint())));
   await untilAll(clients, async (client) => (await client.agreement.result()).status === 'agreed');
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { Client } from '@hypersync/client';
-import { clientOf, ours, type OurOptions, type OurStore } from '../cluster/contestants.ts';
+import { clientOf, ours, type OurOptions, type HyperSyncCluster } from '../cluster/contestants.ts';
 import type { Installation } from '../cluster/installation.ts';
 import { stop } from '../cluster/processes.ts';
 import { serverCpu } from '../cluster/rounds.ts';
@@ -17,12 +17,12 @@ const MAX_QUIET_POLLS = 100;
 
 /** The `hypersync serve` processes of one mechanism, with its default settings. Commands go to the first member. */
 export class RunningCluster implements AsyncDisposable {
-  readonly store: OurStore;
+  readonly store: HyperSyncCluster;
   readonly folder: string;
   readonly #root: string;
   readonly #clients = new Map<number, Client>();
 
-  private constructor(store: OurStore, root: string, folder: string) {
+  private constructor(store: HyperSyncCluster, root: string, folder: string) {
     this.store = store;
     this.folder = folder;
     this.#root = root;
@@ -37,23 +37,23 @@ export class RunningCluster implements AsyncDisposable {
     const folder = mkdtempSync(join(installation.folder, `${mechanism}-`));
     const members = Array.from({ length: size }, (_, i) => `n${i + 1}`);
     const store = await ours(installation.root, folder, { ...options, mechanism, members });
-    store.processes.push(...(await Promise.all(members.map((_, place) => store.start(place)))));
+    store.processes.push(...(await Promise.all(members.map((_, memberIndex) => store.start(memberIndex)))));
     return new RunningCluster(store, installation.root, folder);
   }
 
-  client(place = 0): Client {
-    const [address, credentials] = this.store.target([place]);
-    const client = this.#clients.get(place) ?? clientOf([address], credentials);
-    this.#clients.set(place, client);
+  client(memberIndex = 0): Client {
+    const [address, credentials] = this.store.target([memberIndex]);
+    const client = this.#clients.get(memberIndex) ?? clientOf([address], credentials);
+    this.#clients.set(memberIndex, client);
     return client;
   }
 
-  dataDirectory(place: number): string {
-    return join(this.folder, `data-n${place + 1}`);
+  dataDirectory(memberIndex: number): string {
+    return join(this.folder, `data-n${memberIndex + 1}`);
   }
 
-  logFile(place: number): string {
-    return join(this.folder, `n${place + 1}.log`);
+  logFile(memberIndex: number): string {
+    return join(this.folder, `n${memberIndex + 1}.log`);
   }
 
   async command(...args: readonly string[]): Promise<void> {
@@ -89,7 +89,7 @@ export class RunningCluster implements AsyncDisposable {
 
   /** Returns the logs' lines on failures of the mechanism, which a restart can hide from clients. */
   failures(): readonly string[] {
-    const logs = this.store.processes.map((_, place) => readFileSync(this.logFile(place), 'utf8'));
+    const logs = this.store.processes.map((_, memberIndex) => readFileSync(this.logFile(memberIndex), 'utf8'));
     const lines = logs.flatMap((log) => log.split('\n'));
     return lines.filter((line) => /node\.failed|FATAL/.test(line));
   }

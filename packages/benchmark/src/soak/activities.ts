@@ -7,7 +7,7 @@ import { LibraryClient } from '../applications/library-client.ts';
 import { RestClient } from '../applications/rest-client.ts';
 import type { Change, StoreClient } from '../applications/store-client.ts';
 import { numbered, randomValue, requireEntry } from '../applications/workload.ts';
-import { clientOf, type OurStore } from '../cluster/contestants.ts';
+import { clientOf, type HyperSyncCluster } from '../cluster/contestants.ts';
 import { etcdConnection } from '../cluster/load-targets.ts';
 
 const TTL_SECONDS = 30;
@@ -44,7 +44,7 @@ export async function useLease({ kv, leases }: Client, turn: number, end: 'revok
 }
 
 /** Opens a new client, watches its own write, and disconnects with the watch still open. */
-export async function useConnection(store: OurStore, turn: number): Promise<void> {
+export async function useConnection(store: HyperSyncCluster, turn: number): Promise<void> {
   const prefix = `${numbered('connections/', turn % CONNECTION_KEYS)}/`;
   const [key, value] = [`${prefix}key`, randomValue()];
   const event = Promise.withResolvers<Change>();
@@ -61,11 +61,11 @@ export async function useConnection(store: OurStore, turn: number): Promise<void
 }
 
 /** Goes through each listener of each member. */
-function connectInTurn(store: OurStore, turn: number): StoreClient {
-  const place = Math.floor(turn / 3) % store.processes.length;
-  if (turn % 3 === 0) return new RestClient(store.api(place));
-  if (turn % 3 === 1) return new EtcdClient(etcdConnection(...store.etcdApi.target([place])));
-  const [address, credentials] = store.target([place]);
+function connectInTurn(store: HyperSyncCluster, turn: number): StoreClient {
+  const memberIndex = Math.floor(turn / 3) % store.processes.length;
+  if (turn % 3 === 0) return new RestClient(store.api(memberIndex));
+  if (turn % 3 === 1) return new EtcdClient(etcdConnection(...store.etcdApi.target([memberIndex])));
+  const [address, credentials] = store.target([memberIndex]);
   return new LibraryClient(clientOf([address], credentials));
 }
 

@@ -23,7 +23,7 @@ function largest(field: keyof Usage): Series['read'] {
   return ({ members }) => Math.max(...members.map((usage) => usage[field]));
 }
 
-/** It is kept for its whole retention period, so it cannot level off within a run. */
+/** The audit log is kept for its whole retention period, so its size cannot level off within a run. */
 const AUDIT_LOG: Series = { name: 'Audit log', chart: 'disk', read: largest('auditLog') };
 
 const SERIES: readonly Series[] = [

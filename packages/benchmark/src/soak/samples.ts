@@ -1,6 +1,7 @@
 /** @file Reads what the members use, from their metrics and their data directories. */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { isMissingFile } from '@hypersync/base/system-error';
 import { MIB, type RunningCluster } from '../nodes/running-cluster.ts';
 
 /** The files of a data directory by kind. The first match counts. */
@@ -26,9 +27,9 @@ export interface Sample {
 }
 
 /** Returns a function that looks up a member's current metrics by their name after `hypersync_`. */
-export async function readMetrics(cluster: RunningCluster, place: number): Promise<(name: string) => number> {
+export async function readMetrics(cluster: RunningCluster, memberIndex: number): Promise<(name: string) => number> {
   // A connection that is kept for reuse may time out just when the next request is sent.
-  const response = await fetch(`${cluster.store.api(place)}/metrics`, { headers: { connection: 'close' } });
+  const response = await fetch(`${cluster.store.api(memberIndex)}/metrics`, { headers: { connection: 'close' } });
   const text = await response.text();
   return (name) => {
     const [, value] = new RegExp(`^hypersync_${name} (.+)$`, 'm').exec(text) ?? [];
@@ -37,9 +38,9 @@ export async function readMetrics(cluster: RunningCluster, place: number): Promi
   };
 }
 
-export async function readUsage(cluster: RunningCluster, place: number): Promise<Usage> {
-  const metric = await readMetrics(cluster, place);
-  const files = listFiles(cluster.dataDirectory(place));
+export async function readUsage(cluster: RunningCluster, memberIndex: number): Promise<Usage> {
+  const metric = await readMetrics(cluster, memberIndex);
+  const files = listFiles(cluster.dataDirectory(memberIndex));
   const disk = { index: 0, segments: 0, consensusLog: 0, auditLog: 0, otherFiles: 0 };
   for (const { kind, bytes } of files) disk[kind] += bytes / MIB;
   return {
@@ -71,8 +72,8 @@ function listFiles(directory: string, path = ''): readonly DataFile[] {
     if (stats.isDirectory()) return readdirSync(location).flatMap((name) => listFiles(directory, join(path, name)));
     return [{ path, kind: KINDS.find((kind) => FILE_KINDS[kind].test(path))!, bytes: stats.size }];
   } catch (error) {
-    // The member has deleted it since it was listed.
-    if (path !== '' && (error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+    // The member has deleted the file since its directory was listed.
+    if (path !== '' && isMissingFile(error)) return [];
     throw error;
   }
 }

@@ -14,13 +14,14 @@ import { KEYS, Overwrites } from './overwrites.ts';
 import { listFullSegments, readMetrics, readUsage, type Sample } from './samples.ts';
 import { Schedule } from './schedule.ts';
 
-const PLACES = [0, 1, 2];
+const MEMBER_INDEXES = [0, 1, 2];
 const WRITES_AT_ONCE = 25;
-/** Samples do not keep step with compactions or epochs, so they see every phase of those. */
+/** The interval of each activity. Samples are out of step with compactions and epochs, so they catch every phase. */
 const INTERVALS_MS = { writes: 250, read: 1000, lease: 2000, connection: 1000, compaction: 45_000, sample: 7000 };
 
 type Counted = 'writes' | 'leases' | 'connections' | 'compactions' | 'cleanings' | 'segments' | 'epochs';
 
+/** The results of a long run. */
 export interface Soak {
   readonly minutes: number;
   /** The CPU time of all nodes and the client, as a share of one core. */
@@ -38,11 +39,14 @@ export async function measureSoak(): Promise<Soak> {
   writeFileSync(file, '');
   console.error(`bench: writing samples to ${file} for ${minutes} min`);
   const installation = await installCheckout();
-  await using cluster = await RunningCluster.start(installation, 'raft', PLACES.length, { servesEtcdApi: true });
+  await using cluster = await RunningCluster.start(installation, 'raft', MEMBER_INDEXES.length, {
+    servesEtcdApi: true,
+  });
   try {
     return await new SoakRun(cluster, file).measure(minutes, epochMs);
   } finally {
-    for (const place of PLACES) copyFileSync(cluster.logFile(place), `${file}.n${place + 1}.log`);
+    for (const memberIndex of MEMBER_INDEXES)
+      copyFileSync(cluster.logFile(memberIndex), `${file}.n${memberIndex + 1}.log`);
   }
 }
 
@@ -69,7 +73,8 @@ class SoakRun {
     await this.#load(new Schedule(60_000 * minutes), epochMs);
     const cores = (this.#cpuMs() - used) / (performance.now() - began);
 
-    for (const place of PLACES) await pipeline(KEYS, 32, (index) => this.#values.check(this.#client(place), index));
+    for (const memberIndex of MEMBER_INDEXES)
+      await pipeline(KEYS, 32, (index) => this.#values.check(this.#client(memberIndex), index));
     if ((await this.#client(0).leases.list()).length > 0) throw new Error('A lease is left over.');
     const [failure] = this.#cluster.failures();
     if (failure !== undefined) throw new Error(`A mechanism has failed: ${failure}`);
@@ -101,7 +106,7 @@ class SoakRun {
   }
 
   #client(turn: number): Client {
-    return this.#cluster.client(turn % PLACES.length);
+    return this.#cluster.client(turn % MEMBER_INDEXES.length);
   }
 
   async #write(turn: number, dueAt: number): Promise<void> {
@@ -127,7 +132,7 @@ class SoakRun {
   async #sample(seconds: number): Promise<void> {
     // If no write has completed, the stall has lasted for the whole interval.
     const p99 = this.#latencies.length === 0 ? INTERVALS_MS.sample : percentile(this.#latencies.splice(0), 0.99);
-    const members = await Promise.all(PLACES.map((place) => readUsage(this.#cluster, place)));
+    const members = await Promise.all(MEMBER_INDEXES.map((memberIndex) => readUsage(this.#cluster, memberIndex)));
     const sample = { seconds, p99, members };
     this.#samples.push(sample);
     appendFileSync(this.#file, `${JSON.stringify({ ...sample, counts: this.#counts })}\n`);

@@ -4,6 +4,7 @@ export interface Tolerance {
   readonly amount: number;
 }
 
+/** The levels of a series in its middle and last thirds, the growth that is allowed, and the verdict. */
 export interface Trend {
   readonly middle: number;
   readonly last: number;
@@ -20,7 +21,10 @@ export function trendOf(values: readonly number[], { share, amount }: Tolerance)
   return { middle, last, allowed, isLevel: last <= middle + allowed };
 }
 
-/** Leaves out the highest and the lowest tenth. A median would jump between the sizes of a file that grows in steps. */
+/**
+ * Returns the mean without the highest and the lowest tenth. A median would jump between the sizes of a file that grows
+ * in steps.
+ */
 function trimmedMean(values: readonly number[]): number {
   const tenth = Math.floor(values.length / 10);
   const kept = values.toSorted((a, b) => a - b).slice(tenth, values.length - tenth);

@@ -7,7 +7,10 @@ export async function register(client: Client, service: string, instance: string
   return lease;
 }
 
-/** Yields the addresses of a service, now and after each change. It outlasts any outage, and reports it. */
+/**
+ * Yields the addresses of a service, now and after each change. The generator waits through an outage of any length,
+ * and reports the outage to `onOutage`.
+ */
 export async function* discover(
   client: Client,
   service: string,

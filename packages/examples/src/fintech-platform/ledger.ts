@@ -1,5 +1,6 @@
 import type { Client } from '@hypersync/client';
 
+/** A request to move money between two accounts. */
 export interface Transfer {
   /** Chosen by the requester and used to detect duplicate requests. */
   readonly id: string;
@@ -15,10 +16,12 @@ interface Book {
 
 const KEY = 'ledger';
 
+/** Creates the accounts with their opening balances, unless they exist already. */
 export async function open(client: Client, balances: Book['balances']): Promise<void> {
   await client.propose(KEY, { balances, booked: [] }, { expected: null });
 }
 
+/** Returns the balances and the IDs of the booked transfers. */
 export async function readBook(client: Client): Promise<Book> {
   return (await client.read(KEY)).value?.json() as Book;
 }

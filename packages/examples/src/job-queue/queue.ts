@@ -1,10 +1,11 @@
 import { compare, errorCodes, isHyperSyncError, mayHaveTakenEffect, op } from '@hypersync/client';
 import type { Client, CommandOptions, Keys, Lease, Transaction, Value, Writable } from '@hypersync/client';
 
+/** A job that a worker has claimed. */
 export interface Job {
   readonly id: string;
   readonly payload: Value;
-  /** Aborts if the worker may have lost the job to another one. */
+  /** Aborts if the worker may have lost the job to another worker. */
   readonly signal: AbortSignal;
 }
 
@@ -21,13 +22,13 @@ export class JobQueue {
   readonly #client: Client;
   readonly #prefix: string;
   readonly #ttlSeconds: number;
-  readonly #patient: CommandOptions;
+  readonly #waitOptions: CommandOptions;
 
   constructor(client: Client, name: string, { ttlSeconds = 30, ...listeners }: QueueOptions = {}) {
     this.#client = client;
     this.#prefix = `${name}/`;
     this.#ttlSeconds = ttlSeconds;
-    this.#patient = { ...listeners, timeoutMs: Infinity };
+    this.#waitOptions = { ...listeners, timeoutMs: Infinity };
   }
 
   /** Adds a job, unless one with this ID is waiting, running or done. */
@@ -41,7 +42,7 @@ export class JobQueue {
   async result(id: string, signal?: AbortSignal): Promise<Value> {
     const key = this.#key('results', id);
     for (;;) {
-      const { entries, revision } = await this.#client.kv.list(key, { ...this.#patient, signal });
+      const { entries, revision } = await this.#client.kv.list(key, { ...this.#waitOptions, signal });
       if (entries[0] !== undefined) return entries[0].value;
       await this.#awaitChange(key, revision, signal);
     }
@@ -54,7 +55,7 @@ export class JobQueue {
   async work(run: (job: Job) => Promise<Writable>, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
-        await using lease = await this.#client.leases.grant(this.#ttlSeconds, { ...this.#patient, signal });
+        await using lease = await this.#client.leases.grant(this.#ttlSeconds, { ...this.#waitOptions, signal });
         await this.#workUnder(lease, run, signal);
       } catch (error) {
         // If only the lease or its grant was lost, the worker starts again with a new one.
@@ -84,14 +85,14 @@ export class JobQueue {
   /** Waits for a job that no other worker has claimed, and claims it with a key that ends with the lease. */
   async #claimNext(lease: Lease, signal: AbortSignal): Promise<Job> {
     const { kv } = this.#client;
-    const options = { ...this.#patient, signal };
+    const options = { ...this.#waitOptions, signal };
     const [jobs, claims] = [this.#key('jobs', ''), this.#key('claims', '')];
     for (;;) {
       const { entries: taken, revision } = await kv.list({ prefix: claims }, options);
       const owners = new Map(taken.map((claim) => [claim.key.text().slice(claims.length), claim.lease]));
       const { entries } = await kv.list({ prefix: jobs }, { ...options, limit: owners.size + 1 });
       const waiting = entries.map(({ key, value }) => ({ id: key.text().slice(jobs.length), payload: value, signal }));
-      // The listing decides, not the answer to the claim, which an outage may have swallowed.
+      // The listing shows whether this worker has a claim, because an outage may have lost the reply to the claim.
       const own = waiting.find(({ id }) => owners.get(id) === lease.id);
       if (own !== undefined) return own;
       const id = waiting.find((job) => !owners.has(job.id))?.id;
@@ -108,7 +109,7 @@ export class JobQueue {
     for (;;) {
       signal?.throwIfAborted();
       try {
-        await transaction.commit({ ...this.#patient, signal });
+        await transaction.commit({ ...this.#waitOptions, signal });
         return;
       } catch (error) {
         if (!mayHaveTakenEffect(error)) throw error;
@@ -119,7 +120,11 @@ export class JobQueue {
   /** Resolves when the keys may have changed after a revision. */
   async #awaitChange(keys: Keys, revision: number, signal: AbortSignal | undefined): Promise<void> {
     try {
-      for await (const { changes } of this.#client.kv.watch(keys, { ...this.#patient, signal, revision: revision + 1 }))
+      for await (const { changes } of this.#client.kv.watch(keys, {
+        ...this.#waitOptions,
+        signal,
+        revision: revision + 1,
+      }))
         if (changes.length > 0) return;
     } catch (error) {
       if (!isHyperSyncError(error) || error.code !== errorCodes.revisionCompacted) throw error;

@@ -13,6 +13,7 @@ interface Settings {
   readonly peers: readonly { readonly id: string; readonly address: string; readonly public_key: string }[];
 }
 
+/** The node processes of the robots whose configurations are in one folder. */
 export class Fleet implements AsyncDisposable {
   readonly #folder: string;
   readonly #nodes = new Map<string, ChildProcess>();

@@ -10,6 +10,7 @@ import { multiSignatureDriver, type MultiSignatureDriver } from '@hypersync/host
 
 const hashOf = (decision: Uint8Array): Uint8Array => createHash('sha512').update(decision).digest();
 
+/** One service's part in attestations: it signs decisions, and collects and verifies the services' signatures. */
 export class Attestor {
   readonly #client: Client;
   readonly #service: string;

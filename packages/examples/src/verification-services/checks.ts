@@ -1,3 +1,4 @@
+/** A statement that the services check. Its dates are in ISO 8601, so they can be compared as strings. */
 export interface Claim {
   readonly id: string;
   readonly parts: readonly number[];

@@ -5,7 +5,7 @@ import { runInNewContext } from 'node:vm';
 export function collectGarbage(): void {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
-  // Otherwise every new VM context would get a `prune` global, and sandboxed plugins would fail to load.
+  // Otherwise every new VM context would get a `gc` global, and sandboxed plugins would fail to load.
   setFlagsFromString('--no-expose-gc');
   collect();
 }

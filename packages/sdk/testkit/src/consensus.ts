@@ -1,5 +1,5 @@
 /**
- * @file Tools for testing a mechanism: deterministic simulator, compliance suite, explorer, attackers and
+ * @file Tools for testing a mechanism: deterministic simulator, conformance suite, explorer, attackers and
  * linearizability checker. This entry point does not load the fake vendor or registry.
  */
 export { convictedBy, endEpoch } from './clusters/convictions.ts';

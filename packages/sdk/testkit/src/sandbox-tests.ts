@@ -1,6 +1,6 @@
 /**
- * @file Tests a mechanism's folder in the real sandbox. They call `hyper-publish check`, because that program has the
- * bundler and the sandbox.
+ * @file Tests a mechanism's folder in the real sandbox. The tests call `hyper-publish check`, because that program has
+ * the bundler and the sandbox.
  */
 import assert from 'node:assert/strict';
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from './test-runner.ts';
 
+/** The options of `sandboxTests`. */
 export interface SandboxTestOptions {
   /** The mechanism's folder. The default is the working directory, which `npm test` sets to it. */
   readonly folder?: string;

@@ -38,14 +38,14 @@ it('a format that the build does not declare is refused', () => {
   expect(() => runSimulation({ plugin: toySynod(), ...BRIEF, format: 2 })).toThrow('cannot run format 2');
 });
 
-it('the compliance suite spreads its seeds over the declared formats, and gives most to the newest', () => {
+it('the conformance suite spreads its seeds over the declared formats, and gives most to the newest', () => {
   const toy = toySynod();
   const plugin = { ...toy, descriptor: { ...toy.descriptor, formats: { min: 2, max: 4 } } };
   const formats = Array.from({ length: 15 }, (_, i) => simulationOf({ plugin }, 3, i + 1).format);
   expect(formats.join('')).toBe('444334442244433');
 });
 
-it('the compliance suite names the missing field of a descriptor', () => {
+it('the conformance suite names the missing field of a descriptor', () => {
   const { descriptor } = toySynod();
   const faults = { ...descriptor.faults, safety: undefined as never };
   expect(descriptorProblems({ ...descriptor, faults })).toEqual([expect.stringContaining('faults.safety is missing')]);

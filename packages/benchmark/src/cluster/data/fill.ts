@@ -41,7 +41,7 @@ export async function fill(writeAll: WriteAll, order: Fill): Promise<null> {
   return null;
 }
 
-/** Unlike `take`, this leaves the iterator open. */
+/** Returns up to `limit` keys. Unlike `Iterator.take`, this function leaves the iterator open. */
 function next(keys: Iterator<string>, limit: number): string[] {
   const batch: string[] = [];
   while (batch.length < limit) {

@@ -17,9 +17,9 @@ const delaying = attacker('delaying', <G extends Guarantee>({ random }: { random
   return {
     effects(effects: Effects<G>, now: Micros): Effects<G> {
       for (const send of effects.send) held.push({ at: now + random.between(10_000, 400_000), send });
-      const ripe = held.filter(({ at }) => at <= now).map(({ send }) => send);
+      const due = held.filter(({ at }) => at <= now).map(({ send }) => send);
       held = held.filter(({ at }) => at > now);
-      return { ...effects, send: ripe };
+      return { ...effects, send: due };
     },
     nextDeadline: () =>
       held.reduce<Micros | null>((least, { at }) => (least === null ? at : Math.min(least, at)), null),
@@ -28,7 +28,7 @@ const delaying = attacker('delaying', <G extends Guarantee>({ random }: { random
 
 /** Drops each outgoing message with probability 1/2, independently for each peer. */
 const selective = attacker('selective', ({ random, peers }) => ({
-  effects: (effects) => ({ ...effects, send: singly(effects.send, peers).filter(() => random.chance(1, 2)) }),
+  effects: (effects) => ({ ...effects, send: splitBroadcasts(effects.send, peers).filter(() => random.chance(1, 2)) }),
 }));
 
 /** Resends messages that it sent or received earlier, to random peers at random times. */
@@ -48,7 +48,9 @@ const replaying = attacker('replaying', ({ random, peers, init }) => {
       for (const { bytes } of effects.send) remember(bytes);
       if (now < next || memory.length === 0) return effects;
       next = now + random.between(2000, 40_000);
-      const again = Array.from({ length: random.between(1, 4) }, () => stray(random.pick(peers), random.pick(memory)));
+      const again = Array.from({ length: random.between(1, 4) }, () =>
+        controlMessage(random.pick(peers), random.pick(memory)),
+      );
       return { ...effects, send: [...effects.send, ...again] };
     },
     nextDeadline: () => next,
@@ -69,7 +71,7 @@ const mutating = attacker('mutating', ({ random, peers }) => {
         if (mutations.push({ original: request.message, mutated }) > 64) mutations.shift();
         return { ...request, message: mutated };
       });
-      const send = singly(effects.send, peers).map((one) => {
+      const send = splitBroadcasts(effects.send, peers).map((one) => {
         const forged = withMutatedPayload(one.bytes, mutations);
         if (forged !== null) return { ...one, bytes: forged };
         return random.chance(1, 8) ? { ...one, bytes: mutateBytes(one.bytes, random) } : one;
@@ -86,7 +88,7 @@ const garbage = attacker('garbage', ({ random, peers, init }) => {
     effects(effects, now) {
       if (now < next) return effects;
       next = now + random.between(2000, 30_000);
-      return { ...effects, send: [...effects.send, stray(random.pick(peers), randomBytes(random))] };
+      return { ...effects, send: [...effects.send, controlMessage(random.pick(peers), randomBytes(random))] };
     },
     nextDeadline: () => next,
   };
@@ -118,7 +120,7 @@ const oversized = attacker('oversized', ({ random, peers, init }) => {
       if (now < next || effects.send.length === 0) return effects;
       next = now + random.between(5000, 60_000);
       const { bytes } = random.pick(effects.send);
-      return { ...effects, send: [...effects.send, stray(random.pick(peers), enlarge(bytes))] };
+      return { ...effects, send: [...effects.send, controlMessage(random.pick(peers), enlarge(bytes))] };
     },
     nextDeadline: () => next,
   };
@@ -147,7 +149,7 @@ const withholding = attacker('withholding', <G extends Guarantee>({ random, peer
         held.push(...send);
         return { ...effects, send: [] };
       }
-      if (mode === 'one-peer') send = singly(send, peers).filter(({ to }) => to === favoured);
+      if (mode === 'one-peer') send = splitBroadcasts(send, peers).filter(({ to }) => to === favoured);
       return { ...effects, send };
     },
     nextDeadline: () => turn,
@@ -172,14 +174,15 @@ export const ATTACKERS = {
   oversized,
   impersonating,
 } as const satisfies Record<string, Attacker>;
+/** The name of a built-in attacker. */
 export type AttackerName = keyof typeof ATTACKERS;
 
-function stray(to: string, bytes: Uint8Array): Send {
+function controlMessage(to: string, bytes: Uint8Array): Send {
   return { to, bytes, lane: 'control' };
 }
 
 /** Expands broadcasts into one send per peer, so that each can be handled separately. */
-function singly(sends: readonly Send[], peers: readonly string[]): Send[] {
+function splitBroadcasts(sends: readonly Send[], peers: readonly string[]): Send[] {
   return sends.flatMap((send) => (send.to === 'all' ? peers.map((to) => ({ ...send, to })) : [send]));
 }
 

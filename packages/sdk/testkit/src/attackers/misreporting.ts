@@ -2,12 +2,13 @@ import { ByteWriter } from '@hypersync/consensus-kit';
 import { attacker } from './wrapper.ts';
 
 /**
- * Falsifies its replies to the queries of quorum reads. It mostly reports that it has not voted at all, which helps a
- * lagging node to a stale read, and otherwise a position that no node will reach.
+ * Falsifies its replies to the queries of quorum reads. Three in four replies claim that the attacker has not voted at
+ * all, which could let a lagging node serve a stale read. The others claim a position that no node will reach.
  */
 export const misreporting = attacker('misreporting', ({ honest, random }) => ({
   effects(effects) {
     const send = effects.send.map((message) => {
+      // The test kit cannot decode a mechanism's messages, so it recognizes a reply by the mechanism's description.
       if (!honest.describeMessage(message.bytes).startsWith('read reply')) return message;
       return { ...message, bytes: withLastVarint(message.bytes, random.chance(3, 4) ? 0 : 2 ** 40) };
     });

@@ -17,9 +17,10 @@ export interface TwinRouting {
 }
 
 type Context = Pick<AttackContext<never>, 'init' | 'random' | 'peers'>;
+/** Creates the routing for one attacker's twins. */
 export type MakeRouting = (context: Context) => TwinRouting;
 
-const PLAIN: Pick<TwinRouting, 'wrap' | 'unwrap'> = { wrap: (_peer, _half, bytes) => bytes, unwrap: () => null };
+const UNTAGGED: Pick<TwinRouting, 'wrap' | 'unwrap'> = { wrap: (_peer, _half, bytes) => bytes, unwrap: () => null };
 
 /** Assigns each peer to one twin, and reassigns them periodically. The split may be uneven or leave one side empty. */
 export const split: MakeRouting = ({ init, random, peers }) => {
@@ -33,11 +34,11 @@ export const split: MakeRouting = ({ init, random, peers }) => {
     sides = new Map(order.map((id, i) => [id, i < cut ? 0 : 1]));
   };
   turn(init.now);
-  return { ...PLAIN, turn, hears: (peer, half) => (sides.get(peer) ?? 0) === half };
+  return { ...UNTAGGED, turn, hears: (peer, half) => (sides.get(peer) ?? 0) === half };
 };
 
 /** Connects every peer to both twins. */
-export const open: MakeRouting = () => ({ ...PLAIN, turn: () => {}, hears: () => true });
+export const open: MakeRouting = () => ({ ...UNTAGGED, turn: () => {}, hears: () => true });
 
 /**
  * Routing for several colluding nodes. Their first twins all talk to one half of the honest nodes, and their second

@@ -58,6 +58,7 @@ export function attacker(
   };
 }
 
+/** Returns the context of an attack on the node that `init` describes. */
 export function contextOf<G extends Guarantee>(honest: MechanismPlugin<G>, init: MechanismInit): AttackContext<G> {
   const peers = init.members.map((member) => member.id).filter((id) => id !== init.self);
   return { init, honest, peers, random: new Prng(init.seed, 77) };
@@ -67,7 +68,7 @@ class AttackWrapper<G extends Guarantee> implements ConsensusMechanism<G> {
   readonly descriptor: Descriptor<G>;
   #inner: ConsensusMechanism<G>;
   readonly #attack: Attack<G>;
-  /** Extra inputs of the first step. No client gives an attacker the reading that approximate agreement needs. */
+  /** Extra inputs of the first step. Approximate agreement needs a reading, which no client gives to an attacker. */
   #first: readonly Input<G>[];
 
   constructor(

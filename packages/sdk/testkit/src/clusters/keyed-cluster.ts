@@ -16,7 +16,7 @@ import { Cluster, type ClusterOptions } from './log-cluster.ts';
 
 type Proposal<G extends Guarantee> = Parameters<Cluster<G>['propose']>[1];
 
-const PATIENCE = 20_000_000;
+const REQUEST_TIMEOUT = 20_000_000;
 
 /** A scripted cluster of a keyed mechanism. Its requests advance time until they are answered. */
 export class KeyedCluster<G extends Guarantee> extends Cluster<G> {
@@ -28,7 +28,7 @@ export class KeyedCluster<G extends Guarantee> extends Cluster<G> {
   }
 
   /** Returns the outcome of a request, or `unknown` if there is none within `micros`. */
-  wait(id: NodeId, ticket: Ticket, micros = PATIENCE): Outcome<G> {
+  wait(id: NodeId, ticket: Ticket, micros = REQUEST_TIMEOUT): Outcome<G> {
     const end = this.now + micros;
     while (this.outcome(id, ticket) === undefined && this.now < end) this.run(5_000);
     return this.outcome(id, ticket) ?? { kind: 'unknown' };
@@ -89,6 +89,7 @@ export class KeyedCluster<G extends Guarantee> extends Cluster<G> {
   }
 }
 
+/** Whether an outcome tells the client that its request has succeeded. */
 export function isAcknowledged({ kind }: Outcome): boolean {
   return kind === 'committed' || kind === 'result';
 }

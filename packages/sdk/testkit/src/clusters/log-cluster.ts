@@ -23,6 +23,7 @@ import { extendLineage, startLineage } from '@hypersync/interface';
 import { Prng } from '@hypersync/consensus-kit';
 import { featuresAt, formatAt } from '../feature-version.ts';
 import { SignatureOracle } from '../simulator/environment/crypto.ts';
+import { applyWrites } from '../simulator/environment/disk.ts';
 
 /** A message between two nodes. `text` is the output of `describeMessage`. */
 export interface ClusterMessage {
@@ -62,6 +63,7 @@ export interface SimulatedNode<G extends Guarantee> {
   applied: number;
 }
 
+/** The settings of a scripted `Cluster`. */
 export interface ClusterOptions {
   readonly config?: Readonly<Record<string, unknown>>;
   readonly seed?: number;
@@ -99,13 +101,13 @@ export class Cluster<G extends Guarantee> {
   passes: (message: ClusterMessage) => boolean = () => true;
   /** Every message sent, including dropped ones. */
   log: ClusterMessage[] = [];
-  /** In the order of arrival, and for equal times in that of sending. */
+  /** The messages in flight, sorted by arrival time. Messages with equal times stay in the order of sending. */
   #inFlight: { readonly at: number; readonly message: ClusterMessage }[] = [];
   #nextTicket = 1;
-  #incarnation = 1;
+  #runNumber = 1;
   readonly #rng: Prng;
   readonly #founders: readonly NodeId[];
-  /** The latest epoch from `continueEpoch`, and the one that each node has entered. */
+  /** The latest epoch that `continueEpoch` has started. `#entered` holds the epoch that each node has entered. */
   #latest: ContinuedEpoch | null = null;
   readonly #entered = new Map<NodeId, ContinuedEpoch>();
   readonly oracle: SignatureOracle;
@@ -132,7 +134,7 @@ export class Cluster<G extends Guarantee> {
 
   #initOf(id: NodeId): MechanismInit {
     const members = this.#founders.map((member) => ({ id: member, weight: 1 }));
-    const seed = (this.#options.seed ?? 1) * 1000 + this.#incarnation;
+    const seed = (this.#options.seed ?? 1) * 1000 + this.#runNumber;
     const { config = {}, epoch = 1, featureVersion } = this.#options;
     return {
       self: id,
@@ -156,14 +158,14 @@ export class Cluster<G extends Guarantee> {
     const node = this.site(id);
     const image = new Map([...node.disk].sort(([a], [b]) => (a < b ? -1 : 1)));
     node.mechanism = this.#plugin.create(this.#initOf(id), image);
-    this.#incarnation++;
+    this.#runNumber++;
     node.alive = true;
     this.step(id, []);
   }
 
   /**
-   * Starts an epoch with these members that continues the current one, as a majority of hosts does. The `absent` nodes
-   * stay in their epoch until `enter` is called. Other nodes that are no longer members stop.
+   * Starts an epoch with these members that continues the current epoch, as a majority of real hosts would. The
+   * `absent` nodes stay in their epoch until `enter` is called. Other nodes that are no longer members stop.
    */
   continueEpoch(
     ids: readonly NodeId[],
@@ -224,7 +226,7 @@ export class Cluster<G extends Guarantee> {
     const node = this.site(id);
     while (node.alive && node.buffered.length > 0) {
       const { token, writes } = node.buffered.shift()!;
-      for (const write of writes) apply(node.disk, write);
+      applyWrites(node.disk, writes);
       const released = node.gated.filter((waiting) => waiting.after <= token);
       node.gated = node.gated.filter((waiting) => waiting.after > token);
       for (const { letter: message } of released) this.#send(message);
@@ -405,12 +407,6 @@ function blankNode<G extends Guarantee>(id: NodeId): SimulatedNode<G> {
     installed: [],
     applied: 0,
   };
-}
-
-function apply(disk: Map<string, Uint8Array>, write: StoreOp): void {
-  if (write.op === 'put') disk.set(write.key, write.value);
-  else if (write.op === 'delete') disk.delete(write.key);
-  else for (const key of disk.keys()) if (key >= write.from && key < write.to) disk.delete(key);
 }
 
 /**

@@ -12,6 +12,7 @@ import type {
   StoreOp,
 } from '@hypersync/interface';
 import { formatAt } from '../feature-version.ts';
+import { applyWrites } from '../simulator/environment/disk.ts';
 
 interface Flight {
   readonly from: string;
@@ -97,7 +98,7 @@ export class Cluster<G extends Guarantee> {
   /** Makes all of a node's pending writes durable. */
   sync(id: string): void {
     const batches = this.unsynced.get(id)!.splice(0);
-    for (const { writes } of batches) apply(this.images.get(id)!, writes);
+    for (const { writes } of batches) applyWrites(this.images.get(id)!, writes);
     const last = batches.findLast((batch) => batch.sync);
     if (last === undefined) return;
     const ready = this.#gated.filter((flight) => flight.from === id && flight.after <= last.token);
@@ -164,13 +165,5 @@ export class Cluster<G extends Guarantee> {
     for (const { ticket, outcome } of effects.resolve) this.outcomes.set(ticket, outcome);
     if (effects.sealed !== null) this.sealed.set(id, effects.sealed);
     if (effects.persist.length > 0 && !this.manualDisk.has(id)) this.sync(id);
-  }
-}
-
-function apply(image: Map<string, Uint8Array>, writes: readonly StoreOp[]): void {
-  for (const write of writes) {
-    if (write.op === 'put') image.set(write.key, write.value);
-    else if (write.op === 'delete') image.delete(write.key);
-    else for (const key of image.keys()) if (key >= write.from && key < write.to) image.delete(key);
   }
 }

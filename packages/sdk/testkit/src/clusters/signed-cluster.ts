@@ -15,6 +15,7 @@ import type {
   Send,
 } from '@hypersync/interface';
 import { mock } from 'node:test';
+import { applyWrites } from '../simulator/environment/disk.ts';
 import { ByteWriter, ServingBudget } from '@hypersync/consensus-kit';
 import { featuresAt } from '../feature-version.ts';
 
@@ -64,9 +65,8 @@ export function verifyAs(signer: NodeId, message: Uint8Array, signature: Uint8Ar
 
 /**
  * Base class of scripted clusters for mechanisms that sign their messages. By default, links deliver immediately and in
- * order, and disks flush immediately.
- * A subclass supplies the message codec and calls `begin` once it is initialized. Members passed to `begin` as
- * The `byzantine` members are not run. The test sends messages in their name.
+ * order, and disks flush immediately. A subclass supplies the message codec and calls `begin` once it is initialized.
+ * The members that are passed to `begin` as `byzantine` do not run, and the test sends messages in their name.
  */
 export abstract class SignedCluster<M, R extends ConsensusMechanism<G> = ConsensusMechanism<G>> {
   readonly hosts = new Map<NodeId, Host<R>>();
@@ -287,11 +287,7 @@ export abstract class SignedCluster<M, R extends ConsensusMechanism<G> = Consens
   flush(id: NodeId): void {
     const host = this.host(id);
     for (const batch of host.unflushed.splice(0)) {
-      for (const write of batch.writes) {
-        if (write.op === 'put') host.image.set(write.key, write.value);
-        else if (write.op === 'delete') host.image.delete(write.key);
-        else for (const key of host.image.keys()) if (key >= write.from && key < write.to) host.image.delete(key);
-      }
+      applyWrites(host.image, batch.writes);
       host.durable = batch.token;
       if (batch.sync) host.inputs.push({ t: 'durable', token: batch.token });
       for (const { after, send } of host.gated) if (after <= batch.token) this.#transmit(host, send);

@@ -5,7 +5,7 @@ import { VIOLATION_KINDS } from '../simulator/failures/violation.ts';
 import { sizeWithFaulty } from './campaign.ts';
 import { scaled, simulationOf, type ComplianceOptions } from './options.ts';
 
-/** The interval in which the halves of the honest nodes are partitioned. They use the rest of the run to find proof. */
+/** The interval in which the honest nodes are split into two halves. The rest of the run lets them find proof. */
 const PARTITION_WINDOW: readonly [Micros, Micros] = [50_000, 1_500_000];
 const DURATION: Micros = 3_000_000;
 const RECOVERY_TIME: Micros = 3_000_000;

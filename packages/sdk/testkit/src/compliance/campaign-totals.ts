@@ -36,7 +36,7 @@ export function runCampaign<G extends Guarantee>(
   from: number,
   seeds: number,
 ): CampaignTotals {
-  let totals = NOTHING;
+  let totals = EMPTY_TOTALS;
   const watched = { ...options, sometimes: options.sometimes ?? [] };
   for (let seed = from; seed < from + seeds && totals.broken === null; seed++) {
     const { mix, variation, options: run } = campaignRun(watched, seed);
@@ -54,7 +54,7 @@ export function runCampaign<G extends Guarantee>(
   return totals;
 }
 
-const NOTHING: CampaignTotals = {
+const EMPTY_TOTALS: CampaignTotals = {
   seeds: 0,
   events: 0,
   messages: 0,

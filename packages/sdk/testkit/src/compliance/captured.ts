@@ -52,7 +52,7 @@ class Recorder<G extends Guarantee> {
   #applied = 0;
   #written: Token = 0;
 
-  /** Whether it has recorded as many steps and messages as it keeps. */
+  /** Whether the limits on recorded steps and messages have been reached. */
   get isFull(): boolean {
     return this.steps.length === STEPS_KEPT && this.wire.length === MESSAGES_KEPT;
   }
@@ -83,7 +83,7 @@ class Recorder<G extends Guarantee> {
  */
 export function capture<G extends Guarantee>(options: ComplianceOptions<G>, nodes: number, seed: number): Captured<G> {
   const run = simulationOf(options, nodes, seed);
-  // Most mechanisms take the recorded steps early in a run.
+  // The short form first tries a quarter of the run, because most mechanisms take enough steps in that time.
   const brief = options.short === true ? record(options, { ...run, duration: Math.ceil(run.duration! / 4) }) : null;
   const { copied, seen, steps, wire } = brief?.isFull === true ? brief : record(options, run);
   if (copied === null)

@@ -33,7 +33,7 @@ export function mechanismCompliance<G extends Guarantee>(options: ComplianceOpti
   const { plugin } = options;
   describe(`${plugin.descriptor.id} compliance`, () => {
     const malformed = descriptorProblem(plugin.descriptor);
-    // The descriptor selects the other tests, so none of them can run.
+    // The descriptor selects the other tests, so none of them can run if the descriptor is malformed.
     if (malformed !== null)
       return it('has a valid descriptor', () => assert.fail(`The descriptor is invalid: ${malformed.message}`));
     staticTests(options);

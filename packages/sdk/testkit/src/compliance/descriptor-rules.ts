@@ -1,7 +1,10 @@
 import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
 import { descriptorProblem } from '@hypersync/manifest/descriptor';
 
-/** Returns the first thing for which a build would refuse a descriptor, or else every promise that it cannot keep. */
+/**
+ * Returns the problems of a descriptor. A malformed descriptor gives only its first problem. A well-formed descriptor
+ * gives every combination of properties that no mechanism can provide.
+ */
 export function descriptorProblems(descriptor: Descriptor): string[] {
   const malformed = descriptorProblem(descriptor);
   if (malformed !== null) return [malformed.message];
@@ -19,7 +22,7 @@ export function descriptorProblems(descriptor: Descriptor): string[] {
     `The version "${descriptor.version}" is not a semantic version.`,
   );
   need(
-    sameMajor(descriptor.interfaceVersion),
+    isCompatibleVersion(descriptor.interfaceVersion),
     `interfaceVersion ${descriptor.interfaceVersion} is not compatible with ${INTERFACE_VERSION}.`,
   );
   need(new Set(operations).size === operations.length, 'An operation is listed twice.');
@@ -49,7 +52,7 @@ export function descriptorProblems(descriptor: Descriptor): string[] {
   return problems;
 }
 
-function sameMajor(version: string): boolean {
+function isCompatibleVersion(version: string): boolean {
   const [major, minor] = version.split('.').map(Number);
   const [hostMajor, hostMinor] = INTERFACE_VERSION.split('.').map(Number);
   return major === hostMajor && (minor ?? Number.NaN) <= hostMinor!;

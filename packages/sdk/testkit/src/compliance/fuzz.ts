@@ -35,7 +35,7 @@ export interface FuzzLimits {
 
 const MAX_GROWTH = 64 << 20;
 const LONGEST_STEP: Micros = 500_000;
-const LOOK_EVERY = 50_000;
+const INPUTS_PER_MEMORY_CHECK = 50_000;
 const SIGNATURE = new Uint8Array(32);
 
 /**
@@ -50,7 +50,7 @@ export function fuzz<G extends Guarantee>(
   limits: FuzzLimits = {},
 ): FuzzReport {
   const captured = capture(options, smallestSize(options), 11);
-  const victim = new Victim(options, captured, seed);
+  const victim = new FuzzedNode(options, captured, seed);
   const before = memoryInUse();
   let growth = 0;
   let done = 0;
@@ -60,7 +60,7 @@ export function fuzz<G extends Guarantee>(
     if (victim.slowest > (limits.step ?? LONGEST_STEP))
       problem ??= `Processing message ${victim.slowestMessage} took ${(victim.slowest / 1000).toFixed(0)} ms.`;
     done++;
-    if (done % LOOK_EVERY !== 0 && done < inputs) continue;
+    if (done % INPUTS_PER_MEMORY_CHECK !== 0 && done < inputs) continue;
     growth = memoryInUse() - before;
     if (growth > (limits.growth ?? MAX_GROWTH))
       problem ??= `Memory use grew by ${growth} bytes after ${done} fuzzed messages.`;
@@ -74,7 +74,7 @@ function memoryInUse(): number {
   return heapUsed + arrayBuffers;
 }
 
-class Victim<G extends Guarantee> {
+class FuzzedNode<G extends Guarantee> {
   readonly #options: ComplianceOptions<G>;
   readonly #captured: Captured<G>;
   readonly #mechanism: ConsensusMechanism<G>;

@@ -6,10 +6,11 @@ import { it } from '../test-runner.ts';
 import { smallestSize } from './campaign.ts';
 import type { ComplianceOptions } from './options.ts';
 
-/** In the order of their UTF-8 bytes. In UTF-16, the last two change places. */
+/** Keys in the order of their UTF-8 bytes. The last two would sort the other way round in UTF-16. */
 const KEYS = ['a', 'a/1', 'a/2', 'b', 'é', '\uff5e', '\u{1f600}'];
 const SETTLE = 10_000_000;
 
+/** Returns the names of the members with which a scripted cluster starts. */
 export function foundersOf(options: ComplianceOptions): string[] {
   return Array.from({ length: Math.max(3, smallestSize(options)) }, (_, i) => `n${i + 1}`);
 }
@@ -22,6 +23,7 @@ function clusterWith<G extends Guarantee>(options: ComplianceOptions<G>, keys: r
   return cluster;
 }
 
+/** Registers the conformance tests of scans, deletes, imports and watches. */
 export function keyedTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
   it('scans a half-open range in the order of UTF-8 bytes, in pages of at least one key', () => {
     const cluster = clusterWith(options, KEYS);

@@ -29,7 +29,10 @@ class History<G extends Guarantee> {
   readonly #options: ComplianceOptions<G>;
   readonly #cluster: KeyedCluster<G>;
   readonly #prng: Prng;
-  /** The keys whose fate is certain, with the member that acknowledged it. Each is written once, as its own value. */
+  /**
+   * The keys that must exist or must be deleted, each with the member that acknowledged the last change. Each key is
+   * written once, and its value is the key itself.
+   */
   readonly #expected = new Map<string, { readonly exists: boolean; readonly by: NodeId | null }>();
   readonly #digestByFrontier = new Map<string, string>();
   #members: readonly NodeId[];
@@ -90,7 +93,9 @@ class History<G extends Guarantee> {
     }
   }
 
-  /** Adds or removes a member, which may reuse the name of a removed one. One other member may miss the change. */
+  /**
+   * Adds or removes a member. An added member may reuse a removed member's name. Another member may miss the change.
+   */
   #continueEpoch(): void {
     const cluster = this.#cluster;
     if (this.#absent !== null && this.#prng.nextInt(2) === 0) {
@@ -108,7 +113,10 @@ class History<G extends Guarantee> {
     cluster.continueEpoch(this.#members, { absent: this.#absent === null ? [] : [this.#absent] });
   }
 
-  /** Removes a member. What only it has is lost with it, unless a quorum stands behind every acknowledgement. */
+  /**
+   * Removes a member. Writes that only this member acknowledged may be lost with it, so they are no longer expected. A
+   * register is the exception, because a quorum stores each write before it is acknowledged.
+   */
   #remove(id: NodeId): void {
     this.#members = this.#members.filter((member) => member !== id);
     if (this.#absent === id) this.#absent = null;

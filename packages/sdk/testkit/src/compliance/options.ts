@@ -26,7 +26,7 @@ export type SmallWorld = Pick<
   'nodes' | 'budget' | 'proposers' | 'timers' | 'atOnce' | 'order' | 'config' | 'operations'
 >;
 
-/** Describes how to test a mechanism, for the compliance suite, the long searches and the explorer. */
+/** Describes how to test a mechanism, for the conformance suite, the long searches and the explorer. */
 export interface ComplianceOptions<G extends Guarantee = Guarantee> extends Shared<G> {
   /** Configurations that `validateConfig` must reject. A configuration with an unknown key is always tested as well. */
   readonly badConfigs?: readonly Readonly<Record<string, unknown>>[];
@@ -133,8 +133,9 @@ export function seedsOf(count: number): readonly number[] {
 }
 
 /**
- * Returns the format of a seed's run. Two seeds in five take turns on the older formats, an even and an odd one on
- * each, because other choices depend on a seed's remainders by 2 and 3.
+ * Returns the format of a seed's run. Three seeds in five use the newest format, and the other two take turns on the
+ * older formats. Each older format gets an even and an odd seed, because the suite derives other choices from a seed's
+ * remainders by 2 and 3.
  * @internal
  */
 export function formatOfSeed({ plugin }: Pick<ComplianceOptions, 'plugin'>, seed: number): number {
@@ -148,6 +149,7 @@ export function scaled({ short }: Pick<ComplianceOptions, 'short'>, time: Micros
   return short === true ? Math.ceil(time / 2) : time;
 }
 
+/** Returns the options of one simulated run of the conformance suite. */
 export function simulationOf<G extends Guarantee>(
   options: ComplianceOptions<G>,
   nodes: number,

@@ -24,6 +24,7 @@ export const STATE_CHECKS = [
   'image',
   'cost',
 ] as const;
+/** The name of a check that `stateProblem` can run. */
 export type StateCheck = (typeof STATE_CHECKS)[number];
 
 /** The seed of the run from which the mechanism's state is captured. */
@@ -64,10 +65,11 @@ export function cloneProblem<G extends Guarantee>({
   if (toHex(a.fingerprint()) !== before) return 'A clone has a different fingerprint than its original.';
   for (const [i, { now, inputs }] of steps.entries()) {
     const untouched = toHex(b.fingerprint());
-    const effects = plain(a.step(now, inputs));
+    const effects = serializeEffects(a.step(now, inputs));
     if (toHex(b.fingerprint()) !== untouched)
       return `A step of one clone changed another clone (inputs: ${inputs.map(({ t }) => t).join(', ')}).`;
-    if (plain(b.step(now, inputs)) !== effects) return `Two equal clones returned different effects in step ${i}.`;
+    if (serializeEffects(b.step(now, inputs)) !== effects)
+      return `Two equal clones returned different effects in step ${i}.`;
     if (toHex(a.fingerprint()) !== toHex(b.fingerprint()))
       return `Two equal clones have different fingerprints after step ${i}.`;
   }
@@ -88,7 +90,7 @@ export function fingerprintProblem<G extends Guarantee>({ mechanism, steps }: Ca
     if (toHex(without.fingerprint()) !== toHex(state.fingerprint())) continue;
     const changed = state.clone();
     for (const { now: later, inputs: next } of steps.slice(i + 1))
-      if (plain(without.step(later, next)) !== plain(changed.step(later, next)))
+      if (serializeEffects(without.step(later, next)) !== serializeEffects(changed.step(later, next)))
         return `The fingerprint omits state that a step changed (inputs: ${inputs.map(({ t }) => t).join(', ')}), and that state affected a later step.`;
   }
   return null;
@@ -180,7 +182,7 @@ export function imageProblem<G extends Guarantee>(
       else damaged.set(key, bytes);
       const started = attempt(() => plugin.create(init, damaged));
       if ('error' in started) {
-        if (isRefusal(started.error)) continue;
+        if (isDeliberateError(started.error)) continue;
         return `Record "${key}" (${damage}): create failed with ${String(started.error)} instead of a deliberate error.`;
       }
       const problem = restartProblem(started, init, steps);
@@ -190,7 +192,7 @@ export function imageProblem<G extends Guarantee>(
 }
 
 /** Distinguishes a deliberate error from an accidental one, such as a property access on undefined. */
-function isRefusal(error: unknown): boolean {
+function isDeliberateError(error: unknown): boolean {
   return error instanceof Error && !(error instanceof TypeError) && !(error instanceof ReferenceError);
 }
 
@@ -203,7 +205,7 @@ function restartProblem<G extends Guarantee>(
   const first: Captured<G>['steps'][number] = { now: init.now, inputs: [{ t: 'time' }] };
   for (const { now, inputs } of [first, ...steps]) {
     const effects = attempt(() => mechanism.step(now, inputs));
-    if ('error' in effects) return isRefusal(effects.error) ? null : `step threw ${String(effects.error)}`;
+    if ('error' in effects) return isDeliberateError(effects.error) ? null : `step threw ${String(effects.error)}`;
     if (effects.install !== null) applied = effects.install.index;
     for (const { position } of effects.deliver) {
       if (position.class !== 'total-order') continue;
@@ -224,6 +226,6 @@ function attempt<T>(run: () => T): T | { readonly error: unknown } {
 }
 
 /** Serializes effects for comparison, with byte arrays in hex. */
-function plain<G extends Guarantee>(effects: Effects<G>): string {
+function serializeEffects<G extends Guarantee>(effects: Effects<G>): string {
   return JSON.stringify(effects, (_key, value: unknown) => (value instanceof Uint8Array ? toHex(value) : value));
 }

@@ -85,7 +85,7 @@ function checkInvariants(
   if (invariants.length === 0) return;
   const views = state.nodes.map((node, i): NodeView => ({
     id: state.members[i]!.id,
-    incarnation: node.incarnation,
+    incarnation: node.runNumber,
     up: true,
     status: node.status,
     sealed: node.sealed,

@@ -6,7 +6,7 @@ import type { Disk } from '../simulator/environment/disk.ts';
 export class ExploredNode {
   readonly mechanism: ConsensusMechanism;
   readonly disk: Disk;
-  readonly incarnation: number;
+  readonly runNumber: number;
   now: Micros;
   gated: readonly { readonly after: number; readonly send: Send }[] = [];
   /** The last index that the application has applied. Used only for total order. */
@@ -16,17 +16,17 @@ export class ExploredNode {
   #status: Status | null = null;
   #digest: string | null = null;
 
-  constructor(mechanism: ConsensusMechanism, disk: Disk, incarnation: number, now: Micros, applied: number) {
+  constructor(mechanism: ConsensusMechanism, disk: Disk, runNumber: number, now: Micros, applied: number) {
     this.mechanism = mechanism;
     this.disk = disk;
-    this.incarnation = incarnation;
+    this.runNumber = runNumber;
     this.now = now;
     this.applied = applied;
   }
 
   clone(): ExploredNode {
-    const { mechanism, disk, incarnation, now, applied } = this;
-    const copy = new ExploredNode(mechanism.clone(), disk.clone(), incarnation, now, applied);
+    const { mechanism, disk, runNumber, now, applied } = this;
+    const copy = new ExploredNode(mechanism.clone(), disk.clone(), runNumber, now, applied);
     copy.gated = this.gated;
     copy.sealed = this.sealed;
     return copy;
@@ -41,7 +41,7 @@ export class ExploredNode {
     return (this.#digest ??= createHash('sha256')
       .update(this.mechanism.fingerprint())
       .update(this.disk.digest())
-      .update(`${this.incarnation}/${this.now}/${this.applied}/${this.sealed !== null}/`)
+      .update(`${this.runNumber}/${this.now}/${this.applied}/${this.sealed !== null}/`)
       .update(JSON.stringify(this.gated.map(({ after, send }) => [after, send.to, [...send.bytes]])))
       .digest('base64'));
   }

@@ -9,6 +9,7 @@ import { ExploredNode } from './explored-node.ts';
 import type { Budget, ExploreOptions } from './options.ts';
 import { pathOracleFor, type PathOracle } from './oracles/index.ts';
 
+/** A message that has been sent but not yet delivered. `from` and `to` are node indexes. */
 export interface InFlight {
   readonly from: number;
   readonly to: number;
@@ -19,7 +20,7 @@ export interface InFlight {
   readonly isFromTwin?: true;
 }
 
-const NOTHING: Budget = {
+const EMPTY_BUDGET: Budget = {
   proposals: 0,
   timeouts: 0,
   crashes: 0,
@@ -75,7 +76,7 @@ export class WorldState {
       members.map((member) => member.id),
     );
     const oneClock = plugin.descriptor.timing === 'synchronous-slots';
-    const budget = { ...NOTHING, proposals: 1, timeouts: 2, ...options.budget };
+    const budget = { ...EMPTY_BUDGET, proposals: 1, timeouts: 2, ...options.budget };
     const state = new WorldState(
       { plugin, members, config, signatures, atOnce, oneClock },
       budget,
@@ -83,7 +84,8 @@ export class WorldState {
     );
     for (const index of members.keys()) state.#start(index, 1, new Disk(), 0, 0);
     if (oneClock) for (const index of members.keys()) state.#step(index, []);
-    // An agreement needs most members' readings. The first member's completes them, and the last member has none.
+    // An agreement needs readings from most members, so every member except the first and the last starts with a
+    // reading. A proposal at the first member then completes the agreement.
     if (plugin.descriptor.guarantee === 'approximate')
       for (let index = 1; index < members.length - 1; index++) state.#step(index, [state.#oracle.propose(index)]);
     if (budget.lies > 0) state.#startTwin();
@@ -117,12 +119,12 @@ export class WorldState {
     return index !== this.faultyLeader && index < this.members.length;
   }
 
-  #start(index: number, incarnation: number, disk: Disk, now: Micros, applied: number): void {
+  #start(index: number, runNumber: number, disk: Disk, now: Micros, applied: number): void {
     const { members, config, plugin } = this.#world;
     const slot = index < members.length ? index : this.faultyLeader!;
     const init = { self: members[slot]!.id, members, epoch: 1, seed: slot + 1, now, config, applied };
     const mechanism = plugin.create({ ...init, ...formatAt(plugin.descriptor) }, disk.image());
-    this.#nodes[index] = new ExploredNode(mechanism, disk, incarnation, now, applied);
+    this.#nodes[index] = new ExploredNode(mechanism, disk, runNumber, now, applied);
     this.#own.add(index);
     this.#settleDisk(index);
   }
@@ -265,7 +267,7 @@ export class WorldState {
   /** Makes all of a node's writes durable. */
   flush(index: number): void {
     const node = this.#cloneNode(index);
-    if (node.disk.beginFlush() === 0) return;
+    if (!node.disk.beginFlush()) return;
     const tokens = node.disk.endFlush();
     const { durable } = node.disk;
     const ready = node.gated.filter(({ after }) => after <= durable);
@@ -280,10 +282,10 @@ export class WorldState {
   /** Crashes a node and restarts it immediately. It loses its memory and its unflushed writes. */
   crash(index: number): void {
     this.#spend('crashes');
-    const { disk, incarnation, now, applied } = this.#cloneNode(index);
+    const { disk, runNumber, now, applied } = this.#cloneNode(index);
     disk.crash(0);
     this.#oracle.crashed?.(this.members[index]!.id);
-    this.#start(index, incarnation + 1, disk, now, applied);
+    this.#start(index, runNumber + 1, disk, now, applied);
   }
 
   #step(index: number, inputs: readonly Input[]): void {
@@ -336,8 +338,8 @@ export class WorldState {
   /** Queues a message from the twin, unless the leader has an identical one in flight. */
   #sendFromTwin(to: number, bytes: Uint8Array): void {
     const from = this.faultyLeader!;
-    const isSaid = this.inFlight.some((one) => one.from === from && one.to === to && bytesEqual(one.bytes, bytes));
-    if (!isSaid) this.inFlight.push({ from, to, bytes, isLate: true, isFromTwin: true });
+    const isDuplicate = this.inFlight.some((one) => one.from === from && one.to === to && bytesEqual(one.bytes, bytes));
+    if (!isDuplicate) this.inFlight.push({ from, to, bytes, isLate: true, isFromTwin: true });
   }
 
   #enqueue(inFlight: InFlight): void {

@@ -12,7 +12,7 @@ import { memoryMetadataStore, openTrustedCatalog, verifyArtifact, type AdmittedE
 import { memoryLockFiles } from './memory-disk.ts';
 import type { FakeVendor } from './vendor.ts';
 
-/** Returns what the installer would pass to the store for the vendor's current release of a tier. */
+/** Returns what the installer would pass to the package store for the vendor's current release of a tier. */
 export async function generationContent(vendor: FakeVendor, tier: TierId): Promise<GenerationContent> {
   const catalog = await openTrustedCatalog({
     anchor: vendor.anchor,

@@ -18,6 +18,7 @@ export interface FakeSigningKey {
   sign(bytes: Uint8Array): Uint8Array;
 }
 
+/** Generates a key for a TUF role. */
 export function fakeTufKey(): FakeTufKey {
   const { publicKey, privateKey } = generateKeyPairSync('ed25519');
   const raw = publicKey.export({ format: 'der', type: 'spki' }).subarray(-32).toString('hex');
@@ -27,6 +28,7 @@ export function fakeTufKey(): FakeTufKey {
   return { key, sign: (bytes) => sign(null, bytes, privateKey).toString('hex') };
 }
 
+/** Generates a key for signing packages or licenses. */
 export function fakeSigningKey(
   id: string,
   algorithm: FakeSigningKey['algorithm'] = 'ecdsa-p256-sha256',

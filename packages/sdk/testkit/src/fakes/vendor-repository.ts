@@ -20,6 +20,7 @@ export interface RepositoryEdit {
   readonly served?: Readonly<Record<string, (bytes: Uint8Array) => Uint8Array | null>>;
 }
 
+/** The target files of one publication. */
 export interface RepositoryContent {
   /** The targets of the top-level `targets` role, by path. */
   readonly top: ReadonlyMap<string, Uint8Array>;
@@ -178,6 +179,7 @@ export class FakeRepository {
   }
 }
 
+/** Formats a time in ms since the Unix epoch as ISO 8601 without fractions of a second, as TUF requires. */
 export function isoSeconds(time: number): string {
   return new Date(time).toISOString().replace(/\.\d+Z$/, 'Z');
 }

@@ -1,4 +1,4 @@
-/** Minimal working sources for the packages that the fake vendor signs. */
+/** @file Minimal working sources for the packages that the fake vendor signs. */
 
 /**
  * Returns the source of a single-node plugin that commits every proposal immediately. It follows the interface (one

@@ -25,6 +25,7 @@ import { fakeSigningKey, type FakeSigningKey } from './vendor-keys.ts';
 import { FakeRepository, isoSeconds, type RepositoryEdit } from './vendor-repository.ts';
 import { idleRuntimeSource, soloPluginSource } from './vendor-sources.ts';
 
+/** What a fake vendor publishes. */
 export interface FakeVendorOptions {
   /**
    * The time of the first publication, in ms since the Unix epoch.
@@ -60,7 +61,7 @@ export interface PublishEdit extends RepositoryEdit {
   readonly top?: (targets: Map<string, Uint8Array>) => void;
 }
 
-/** Loaded once per process, because it reads about forty files and every test creates a vendor. */
+/** The catalog is loaded once per process, because it consists of about forty files and every test creates a vendor. */
 let sharedCatalog: Catalog | undefined;
 
 const BUILDER = 'https://vendor.example/builders/release';

@@ -4,6 +4,7 @@ import type { Guarantee, MechanismPlugin, Micros, NodeId, Op, ReadLevel } from '
 import type { ScriptNode } from './script-node.ts';
 import { ScriptWorld } from './script-world.ts';
 
+/** The mechanism that golden scripts run against. */
 export interface GoldenOptions<G extends Guarantee> {
   readonly plugin: MechanismPlugin<G>;
   /** The base configuration. Settings given to the `cluster` command override it. */
@@ -249,13 +250,12 @@ function operationOf({ descriptor }: MechanismPlugin, words: readonly string[]):
 
 function settingOf(word: string): readonly [string, number | string | boolean] {
   const at = word.indexOf('=');
-  const text = word.slice(at + 1);
-  const value = /^-?\d+(\.\d+)?$/.test(text)
-    ? Number(text)
-    : text === 'true' || text === 'false'
-      ? text === 'true'
-      : text;
-  return [word.slice(0, at), value];
+  return [word.slice(0, at), parseValue(word.slice(at + 1))];
+}
+
+function parseValue(text: string): number | string | boolean {
+  if (/^-?\d+(\.\d+)?$/.test(text)) return Number(text);
+  return text === 'true' || text === 'false' ? text === 'true' : text;
 }
 
 function linkOf<G extends Guarantee>(session: Session<G>, word = ''): readonly [NodeId, NodeId] {

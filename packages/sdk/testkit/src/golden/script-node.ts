@@ -6,7 +6,7 @@ export class ScriptNode<G extends Guarantee> {
   readonly id: NodeId;
   readonly disk = new Disk();
   mechanism: ConsensusMechanism<G> | null = null;
-  incarnation = 0;
+  runNumber = 0;
   /** Pending inputs that result from the last step: completed flushes and signature operations. */
   todo: Input<G>[] = [];
   gated: { readonly after: Token; readonly send: Send }[] = [];
@@ -14,7 +14,7 @@ export class ScriptNode<G extends Guarantee> {
   holdsDisk = false;
   applied = 0;
   /** The role, term and leader that were last printed. */
-  standing = '';
+  roleLine = '';
 
   constructor(id: NodeId) {
     this.id = id;
@@ -26,6 +26,6 @@ export class ScriptNode<G extends Guarantee> {
     this.disk.crash(0);
     this.todo = [];
     this.gated = [];
-    this.standing = '';
+    this.roleLine = '';
   }
 }

@@ -34,6 +34,7 @@ interface Message<G extends Guarantee> {
 /** The level of output: everything, or only deliveries, outcomes and leadership changes. */
 export type Detail = 'all' | 'outcomes';
 
+/** The mechanism, members and settings of a script's `cluster` command. */
 export interface ScriptWorldOptions<G extends Guarantee> {
   readonly plugin: MechanismPlugin<G>;
   readonly ids: readonly NodeId[];
@@ -82,12 +83,12 @@ export class ScriptWorld<G extends Guarantee> {
     const { plugin, ids, config, seed } = this.#options;
     const members = ids.toSorted().map((id) => ({ id, weight: 1 }));
     const image = node.disk.image();
-    node.incarnation++;
+    node.runNumber++;
     const init = {
       self: node.id,
       members,
       epoch: 1,
-      seed: seed * 1000 + [...this.nodes.keys()].indexOf(node.id) * 100 + node.incarnation,
+      seed: seed * 1000 + [...this.nodes.keys()].indexOf(node.id) * 100 + node.runNumber,
       now: this.now,
       config,
       applied: node.applied,
@@ -106,11 +107,11 @@ export class ScriptWorld<G extends Guarantee> {
   /** Passes an input from a script command to a node, and prints it at every level of detail. */
   ask(node: ScriptNode<G>, input: Input<G>, header: string): void {
     this.print(`${node.id} ${header}`);
-    this.#give(node, input);
+    this.#passInput(node, input);
   }
 
   /** Steps a node, then processes the resulting flushes and signature operations. */
-  #give(node: ScriptNode<G>, input: Input<G>): void {
+  #passInput(node: ScriptNode<G>, input: Input<G>): void {
     if (node.mechanism === null) this.#printDetail(`${node.id} is down`);
     else this.#settle(node, [input]);
   }
@@ -139,7 +140,7 @@ export class ScriptWorld<G extends Guarantee> {
   }
 
   #flush(node: ScriptNode<G>): void {
-    if (node.disk.beginFlush() === 0) return;
+    if (!node.disk.beginFlush()) return;
     for (const token of node.disk.endFlush()) node.todo.push({ t: 'durable', token });
     const ready = node.gated.filter(({ after }) => after <= node.disk.durable);
     node.gated = node.gated.filter(({ after }) => after > node.disk.durable);
@@ -160,7 +161,7 @@ export class ScriptWorld<G extends Guarantee> {
               valid: this.#oracle.verify(request.signer, request.message, request.signature),
             },
       );
-    this.#handOver(node, effects);
+    this.#printResults(node, effects);
     for (const send of effects.send) {
       if (send.after === undefined) continue;
       if (send.after <= node.disk.durable) this.#send(node, send);
@@ -172,7 +173,7 @@ export class ScriptWorld<G extends Guarantee> {
     }
   }
 
-  #handOver(node: ScriptNode<G>, effects: Effects<G>): void {
+  #printResults(node: ScriptNode<G>, effects: Effects<G>): void {
     if (effects.install !== null) {
       node.applied = effects.install.index;
       this.print(
@@ -224,10 +225,10 @@ export class ScriptWorld<G extends Guarantee> {
 
   /** Prints a node's role, term and leader if they have changed. */
   #printRole(node: ScriptNode<G>, { role, leader, term }: Status<G>): void {
-    const standing = `${role}, term ${term}${leader === null ? '' : `, leader ${leader}`}`;
-    if (standing === node.standing) return;
-    node.standing = standing;
-    this.print(`  ${node.id} is ${standing}`);
+    const roleLine = `${role}, term ${term}${leader === null ? '' : `, leader ${leader}`}`;
+    if (roleLine === node.roleLine) return;
+    node.roleLine = roleLine;
+    this.print(`  ${node.id} is ${roleLine}`);
   }
 
   /** Returns the messages in flight, oldest first, optionally for one link only. */
@@ -249,7 +250,7 @@ export class ScriptWorld<G extends Guarantee> {
     this.drop([message]);
     const { from, to, bytes } = message;
     if (this.detail === 'all') this.print(`${to.id} gets from ${from.id}: ${this.#describe({ bytes })}`);
-    this.#give(to, { t: 'message', from: from.id, bytes });
+    this.#passInput(to, { t: 'message', from: from.id, bytes });
   }
 
   /** Delivers messages until none is in flight, without advancing time. */
@@ -267,13 +268,13 @@ export class ScriptWorld<G extends Guarantee> {
   /** Partitions the network, so that nodes can reach only their own group. */
   partition(groups: readonly (readonly NodeId[])[]): void {
     this.#sides = new Map(groups.flatMap((group, side) => group.map((id) => [id, side] as const)));
-    this.#loseUnreachable();
+    this.#dropUnreachable();
   }
 
   /** Cuts the link between two nodes in both directions. */
   cut(a: NodeId, b: NodeId): void {
     this.#cut.add(linkName(a, b));
-    this.#loseUnreachable();
+    this.#dropUnreachable();
   }
 
   heal(): void {
@@ -285,7 +286,7 @@ export class ScriptWorld<G extends Guarantee> {
     return this.#sides.get(a) === this.#sides.get(b) && !this.#cut.has(linkName(a, b));
   }
 
-  #loseUnreachable(): void {
+  #dropUnreachable(): void {
     this.#inFlight = this.#inFlight.filter(({ from, to }) => this.#reaches(from.id, to.id));
   }
 
@@ -311,7 +312,7 @@ export class ScriptWorld<G extends Guarantee> {
 
   #fire(node: ScriptNode<G>): void {
     if (this.detail === 'all') this.print(`${node.id}'s time is up, at ${this.now / 1000} ms`);
-    this.#give(node, { t: 'time' });
+    this.#passInput(node, { t: 'time' });
   }
 
   #nextTimer(): { readonly at: Micros; readonly node: ScriptNode<G> } | null {

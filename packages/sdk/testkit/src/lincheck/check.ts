@@ -3,6 +3,7 @@ import { byKey, type KeyHistory } from './key-history.ts';
 import { minimizeCounterexample, type Counterexample } from './minimize.ts';
 import { searchOrder } from './search.ts';
 
+/** The limits at which `checkHistory` gives up. */
 export interface CheckLimits {
   /** Polled periodically. Returning true aborts the check. */
   readonly expired: () => boolean;
@@ -13,6 +14,7 @@ export interface CheckLimits {
   readonly maxStates?: number;
 }
 
+/** The result of `checkHistory`. */
 export interface HistoryVerdict {
   readonly verdict: 'linearizable' | 'not-linearizable' | 'undecided';
   readonly operations: number;
@@ -47,8 +49,9 @@ export function checkHistory(operations: readonly RecordedOperation[], limits: C
     });
     if (maxStates >= most || limits.expired()) break;
   }
+  const verdictWithoutViolation = open.length > 0 ? 'undecided' : 'linearizable';
   return {
-    verdict: broken.length > 0 ? 'not-linearizable' : open.length > 0 ? 'undecided' : 'linearizable',
+    verdict: broken.length > 0 ? 'not-linearizable' : verdictWithoutViolation,
     operations: operations.length,
     keys: histories.length,
     broken: broken.map(({ key }) => key),

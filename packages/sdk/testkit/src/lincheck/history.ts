@@ -1,5 +1,6 @@
 import { codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
 
+/** The operations that a history can contain. `cas` is a compare-and-swap. */
 export type OperationKind = 'read' | 'write' | 'cas' | 'append';
 
 /** One recorded client operation. Times can use any unit, because only their order matters. */
@@ -71,22 +72,24 @@ type Fields = Readonly<Record<string, JsonValue | undefined>>;
 function parseLine(row: Uint8Array, line: number): RecordedOperation | null {
   const fields = parseJson(row, { maxBytes: LIMITS.historyLineBytes, maxDepth: MAX_DEPTH, source: `line ${line}` });
   if (typeof fields !== 'object' || fields === null || Array.isArray(fields))
-    return wrong(line, 'The line must be a JSON object.');
+    return throwInvalidLine(line, 'The line must be a JSON object.');
   return operationOf(fields as Fields, line);
 }
 
 function operationOf(fields: Fields, line: number): RecordedOperation | null {
   for (const name of Object.keys(fields))
-    if (!KEYS.includes(name)) wrong(line, `The key "${name}" is unknown. Valid keys are ${KEYS.join(', ')}.`);
+    if (!KEYS.includes(name))
+      throwInvalidLine(line, `The key "${name}" is unknown. Valid keys are ${KEYS.join(', ')}.`);
   const { op, info = false, fail = false, call, from, value } = fields;
   const kind = typeof op === 'string' && Object.hasOwn(KINDS, op) ? KINDS[op] : undefined;
-  if (kind === undefined) return wrong(line, `"op" must be one of ${Object.keys(KINDS).join(', ')}.`);
-  if (typeof info !== 'boolean' || typeof fail !== 'boolean') wrong(line, '"info" and "fail" must be true or false.');
-  if (typeof call !== 'number') return wrong(line, '"call" must be a number.');
+  if (kind === undefined) return throwInvalidLine(line, `"op" must be one of ${Object.keys(KINDS).join(', ')}.`);
+  if (typeof info !== 'boolean' || typeof fail !== 'boolean')
+    throwInvalidLine(line, '"info" and "fail" must be true or false.');
+  if (typeof call !== 'number') return throwInvalidLine(line, '"call" must be a number.');
   const answered = returnOf(fields, call, line);
   if (fail || (kind === 'read' && answered === null)) return null;
-  if (kind !== 'read' && value === undefined) wrong(line, `"value" is required for ${kind} operations.`);
-  if (kind === 'cas' && from === undefined) wrong(line, '"from" is required for cas operations.');
+  if (kind !== 'read' && value === undefined) throwInvalidLine(line, `"value" is required for ${kind} operations.`);
+  if (kind === 'cas' && from === undefined) throwInvalidLine(line, '"from" is required for cas operations.');
   return {
     line,
     client: nameOf(fields, 'client', line),
@@ -103,20 +106,20 @@ function operationOf(fields: Fields, line: number): RecordedOperation | null {
 /** Returns the operation's return time, or null if its outcome is unknown. */
 function returnOf(fields: Fields, call: number, line: number): number | null {
   const back = fields['return'] ?? null;
-  if (back !== null && typeof back !== 'number') return wrong(line, '"return" must be a number or null.');
+  if (back !== null && typeof back !== 'number') return throwInvalidLine(line, '"return" must be a number or null.');
   if (back === null && fields['info'] !== true && fields['fail'] !== true)
-    wrong(line, '"return" is missing. Set "info": true if the outcome is unknown.');
-  if (back !== null && back < call) wrong(line, '"return" is before "call".');
+    throwInvalidLine(line, '"return" is missing. Set "info": true if the outcome is unknown.');
+  if (back !== null && back < call) throwInvalidLine(line, '"return" is before "call".');
   return fields['info'] === true ? null : back;
 }
 
 function nameOf(fields: Fields, what: 'client' | 'key', line: number): string {
   const name = fields[what] ?? '';
   if (typeof name !== 'string' && typeof name !== 'number')
-    return wrong(line, `"${what}" must be a string or a number.`);
+    return throwInvalidLine(line, `"${what}" must be a string or a number.`);
   return String(name);
 }
 
-function wrong(line: number, what: string): never {
+function throwInvalidLine(line: number, what: string): never {
   throw new HyperSyncError(codes.invalidHistoryLine, `line ${line}: ${what}`, { details: { line } });
 }

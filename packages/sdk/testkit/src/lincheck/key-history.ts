@@ -58,7 +58,7 @@ function registerHistory(key: string, recorded: readonly RecordedOperation[]): K
   const model = { initial, step: stepRegister };
   return {
     key,
-    operations: withoutIdleUnknowns(operations),
+    operations: withoutUnobservedUnknowns(operations),
     model,
     quickModel: model,
     describe: (state) => texts[state]!,
@@ -88,7 +88,7 @@ function stepRegister(state: number, { kind, value, from, mismatched }: CodedOpe
  * shrinks the search without changing the verdict. Nothing is dropped if a failed comparison could be their only
  * effect.
  */
-function withoutIdleUnknowns(operations: readonly CodedOperation[]): readonly CodedOperation[] {
+function withoutUnobservedUnknowns(operations: readonly CodedOperation[]): readonly CodedOperation[] {
   if (operations.some(({ mismatched }) => mismatched)) return operations;
   const seen = new Set<number>();
   for (const { kind, value, from } of operations)
@@ -124,7 +124,7 @@ class Sequences {
    * Returns a pruning predicate for keys that change only by appends. Such a state only grows, so it must be a prefix
    * or an extension of the longest read result. This rules out most orders.
    */
-  towards(reads: readonly { readonly value: number }[]): (state: number) => boolean {
+  compatibleWith(reads: readonly { readonly value: number }[]): (state: number) => boolean {
     const longest = reads.reduce((best, { value }) => (this.#depth[value]! > this.#depth[best]! ? value : best), 0);
     const depth = this.#depth[longest]!;
     const onTheWay = new Set<number>([0]);
@@ -166,7 +166,7 @@ function sequenceHistory(key: string, recorded: readonly RecordedOperation[]): K
     return coded(one, value, sequences.extend(0, whole(one.from)));
   });
   const grows = recorded.every(({ kind }) => kind === 'append' || kind === 'read');
-  const fits = grows ? sequences.towards(operations.filter(({ kind }) => kind === 'read')) : () => true;
+  const fits = grows ? sequences.compatibleWith(operations.filter(({ kind }) => kind === 'read')) : () => true;
   const step = (state: number, operation: CodedOperation): number | null =>
     operation.kind === 'append' ? sequences.extend(state, appended[operation.value]!) : stepRegister(state, operation);
   const quickStep = (state: number, operation: CodedOperation): number | null => {

@@ -12,8 +12,8 @@ export interface Counterexample {
 }
 
 /**
- * Limits on search states for one candidate and for the whole minimization. An operation is kept if the limit is
- * reached before it is shown to be unnecessary.
+ * Limits on search states for one candidate and for the whole minimization. An operation is kept if a limit is reached
+ * before it is shown to be unnecessary.
  */
 const MAX_STATES = 50_000;
 const MAX_STATES_IN_ALL = 500_000;
@@ -35,8 +35,8 @@ export function minimizeCounterexample(history: KeyHistory, expired: () => boole
   for (let before = Number.POSITIVE_INFINITY; operations.length < before;) {
     before = operations.length;
     // Remove reads first, because a write can be removed only after all its readers.
-    operations = withoutIdle(operations, (one) => one.kind === 'read' || one.mismatched, isBroken);
-    operations = withoutIdle(operations, () => true, isBroken);
+    operations = removeInChunks(operations, (one) => one.kind === 'read' || one.mismatched, isBroken);
+    operations = removeInChunks(operations, () => true, isBroken);
   }
   const byCall = operations.toSorted((a, b) => a.call - b.call);
   const { order } = searchOrder(byCall, history.model, { maxStates: MAX_STATES });
@@ -61,8 +61,8 @@ function shortestFailingPrefix(
     if (isBroken(until(operations, returns[middle]!))) high = middle;
     else low = middle;
   }
-  const beginning = until(operations, returns[high] ?? Number.POSITIVE_INFINITY);
-  return isBroken(beginning) ? beginning : operations;
+  const prefix = until(operations, returns[high] ?? Number.POSITIVE_INFINITY);
+  return isBroken(prefix) ? prefix : operations;
 }
 
 function until(operations: readonly CodedOperation[], time: number): readonly CodedOperation[] {
@@ -74,17 +74,17 @@ function until(operations: readonly CodedOperation[], time: number): readonly Co
     .filter((operation) => operation.kind !== 'read' || Number.isFinite(operation.return));
 }
 
-/** Removes as many operations that satisfy `may` as possible, in chunks of decreasing size. */
-function withoutIdle(
+/** Removes as many operations that satisfy `isCandidate` as possible, in chunks of decreasing size. */
+function removeInChunks(
   operations: readonly CodedOperation[],
-  may: (operation: CodedOperation) => boolean,
+  isCandidate: (operation: CodedOperation) => boolean,
   isBroken: (operations: readonly CodedOperation[]) => boolean,
 ): readonly CodedOperation[] {
   let kept = operations;
   for (let size = Math.ceil(kept.length / 2); ; size = Math.ceil(size / 2)) {
     for (let end = kept.length; end > 0; end -= size) {
       const run = kept.slice(Math.max(0, end - size), end);
-      const rest = withoutThese(kept, new Set(run.filter(may)));
+      const rest = removeUnobserved(kept, new Set(run.filter(isCandidate)));
       if (rest.length < kept.length && isBroken(rest)) kept = rest;
     }
     if (size <= 1) return kept;
@@ -92,26 +92,29 @@ function withoutIdle(
 }
 
 /** Removes the operations in `taken`, except those that a remaining operation observes. */
-function withoutThese(operations: readonly CodedOperation[], taken: Set<CodedOperation>): readonly CodedOperation[] {
+function removeUnobserved(
+  operations: readonly CodedOperation[],
+  taken: Set<CodedOperation>,
+): readonly CodedOperation[] {
   for (;;) {
     const rest = operations.filter((one) => !taken.has(one));
-    const seen = [...taken].filter((one) => !isIdle(one, rest));
+    const seen = [...taken].filter((one) => !isUnobserved(one, rest));
     if (seen.length === 0) return rest;
     for (const one of seen) taken.delete(one);
   }
 }
 
 /** Returns true if removing the operation cannot make the rest non-linearizable. */
-function isIdle(operation: CodedOperation, rest: readonly CodedOperation[]): boolean {
+function isUnobserved(operation: CodedOperation, rest: readonly CodedOperation[]): boolean {
   if (operation.kind === 'read' || operation.mismatched) return true;
-  // A failed comparison may be the only visible effect of a write.
+  // A failed comparison isCandidate be the only visible effect of a write.
   if (rest.some(({ mismatched }) => mismatched)) return false;
-  if (operation.kind === 'append') return !rest.some((one) => holds(one, operation));
+  if (operation.kind === 'append') return !rest.some((one) => dependsOnAppend(one, operation));
   return !rest.some((one) => one.kind === 'append' || sees(one, operation.value));
 }
 
-/** Returns true if the operation's result contains, or may depend on, the appended value. */
-function holds({ kind, recorded }: CodedOperation, append: CodedOperation): boolean {
+/** Returns true if the operation's result contains, or isCandidate depend on, the appended value. */
+function dependsOnAppend({ kind, recorded }: CodedOperation, append: CodedOperation): boolean {
   if (kind === 'cas') return true;
   if (kind !== 'read') return false;
   const { output } = recorded;

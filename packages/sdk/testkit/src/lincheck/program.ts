@@ -42,6 +42,12 @@ export interface LincheckEnvironment {
   readonly read: (path: string) => Uint8Array;
 }
 
+const EXIT_CODES: Readonly<Record<HistoryVerdict['verdict'], ExitCode>> = {
+  linearizable: 0,
+  'not-linearizable': 65,
+  undecided: 75,
+};
+
 interface Options {
   readonly file: string;
   readonly seconds: number;
@@ -61,7 +67,7 @@ export function runLincheck(world: LincheckEnvironment): ExitCode {
     const expired = (): boolean => world.clock.now() - start > options.seconds * 1000;
     const verdict = checkHistory(operations, { expired });
     world.stdout.write(options.json ? asJson(verdict) : asText(verdict, world.clock.now() - start));
-    return verdict.verdict === 'linearizable' ? 0 : verdict.verdict === 'undecided' ? 75 : 65;
+    return EXIT_CODES[verdict.verdict];
   } catch (thrown) {
     const error = isHyperSyncError(thrown) ? thrown : errorFrom(thrown);
     world.stderr.write(`hypersync-lincheck: ${error.code} ${error.message}\n`);

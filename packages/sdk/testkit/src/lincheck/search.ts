@@ -12,6 +12,7 @@ export interface Model<Operation, State extends string | number> {
   step(state: State, operation: Operation): State | null;
 }
 
+/** The limits at which `searchOrder` gives up. */
 export interface SearchLimits {
   /** The maximum number of search states. A search state is a set of ordered operations and a model state. */
   readonly maxStates: number;
@@ -32,7 +33,7 @@ export interface SearchResult {
   readonly states: number;
 }
 
-const ASK_EVERY = 4096;
+const TURNS_PER_DEADLINE_CHECK = 4096;
 
 /** A call or return event in a doubly linked list sorted by time. `match` is a call's return, and null for a return. */
 interface Link {
@@ -67,7 +68,7 @@ export function searchOrder<Operation extends Interval, State extends string | n
   let answered = inOrder.filter((operation) => Number.isFinite(operation.return)).length;
   let at = head.next;
   for (let turns = 0; answered > 0; turns++) {
-    if (seen.size >= limits.maxStates || (turns % ASK_EVERY === 0 && limits.expired?.() === true))
+    if (seen.size >= limits.maxStates || (turns % TURNS_PER_DEADLINE_CHECK === 0 && limits.expired?.() === true))
       return end('gave-up', longest);
     if (at === null || at.match === null) {
       // The search reached the return of an operation that it could not order. Backtrack and try the next candidate.

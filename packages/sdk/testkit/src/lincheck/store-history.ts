@@ -1,21 +1,23 @@
 /**
- * @file Checks a history of transactions, key watches, leases and locks. The store's revisions name the order of all
- * writes, so no search is needed: the watches give that order, and everything else must agree with it.
+ * @file Checks a history of transactions, key watches, leases and locks. No search is needed, because the store's
+ * revisions define the order of all writes. The watches report that order, and every other observation must agree with
+ * it.
  */
 
-/** A put, or with a value of null a delete. No two puts in a history have the same value. */
+/** A put, or a delete if the value is null. No two puts in a history have the same value. */
 export interface RecordedWrite {
   readonly key: string;
   readonly value: string | null;
 }
 
+/** A write as a watch reported it. */
 export interface RecordedChange extends RecordedWrite {
   readonly revision: number;
-  /** When the watch reported it. */
+  /** The time at which the watch reported the change. */
   readonly at: number;
 }
 
-/** A transaction. A read is one without writes. */
+/** A transaction. A read is recorded as a transaction without writes. */
 export interface RecordedTransaction {
   readonly call: number;
   /** The mod revision that each of these keys must have for the writes to happen, or 0 if it must not exist. */
@@ -28,7 +30,7 @@ export interface RecordedTransaction {
     readonly return: number;
     readonly revision: number;
     readonly succeeded: boolean;
-    /** All keys and values, if it read them. */
+    /** All keys and values, if the transaction read them. */
     readonly read?: Readonly<Record<string, string>>;
   };
 }
@@ -36,14 +38,18 @@ export interface RecordedTransaction {
 /** A watch of all keys in the history, from a revision before the first write. */
 export interface RecordedWatch {
   readonly changes: readonly RecordedChange[];
-  /** The revision up to which it claimed to be complete. */
+  /** The revision up to which the watch claimed to have reported every change. */
   readonly through: number;
 }
 
+/** A lease that a client was granted. */
 export interface RecordedLease {
-  /** The only key that was attached to it. */
+  /** The only key that was attached to the lease. */
   readonly key: string;
-  /** It must not end before then: the TTL after its last confirmed renewal was sent, or when it was revoked. */
+  /**
+   * The earliest time at which the lease may end. That is one TTL after the last confirmed renewal was sent, or the
+   * time at which the lease was revoked.
+   */
   readonly validUntil: number;
 }
 
@@ -54,7 +60,10 @@ export interface RecordedHold {
   readonly to: number;
 }
 
-/** All times are on one clock. At the end, every lease must have ended and some watch must have caught up. */
+/**
+ * Everything that the clients observed, timed by one clock. The history must last until every lease has ended and at
+ * least one watch has caught up.
+ */
 export interface StoreHistory {
   readonly transactions: readonly RecordedTransaction[];
   readonly watches: readonly RecordedWatch[];

@@ -36,7 +36,7 @@ export class ApproximateOracle implements Oracle<G> {
   readonly #outputs = new Map<number, Map<string, Output>>();
   /** The time at which each agreement was first delivered by an honest node. */
   readonly #ended = new Map<number, number>();
-  /** Each node's last delivered agreement, overall (`#last`) and in its current incarnation (`#current`). */
+  /** Each node's last delivered agreement, overall (`#last`) and in its current run (`#current`). */
   readonly #last = new Map<string, number>();
   readonly #current = new Map<string, number>();
   /** The agreement that used each client input, and the reverse mapping per node. */

@@ -4,7 +4,7 @@ import type { VersionVector } from '@hypersync/interface';
 const MAX_WRITES = 32;
 
 /** The lane of writes from clients without a session. */
-const ALONE = -1;
+const NO_SESSION = -1;
 
 /**
  * A causal past, as the length of the known prefix of each lane. A lane is a sequence of one client's writes in which
@@ -54,12 +54,12 @@ export class CausalMemory {
   }
 
   /** Records a write from a client without a session. It may be read, but is never part of a causal past. */
-  alone(name: string): void {
-    this.#writes.set(name, { name, lane: ALONE, index: 0, past: new Map(), context: {} });
+  recordSessionlessWrite(name: string): void {
+    this.#writes.set(name, { name, lane: NO_SESSION, index: 0, past: new Map(), context: {} });
   }
 
   /** Records that a client has started writing the value `name`. */
-  asked(client: number, key: string, name: string, context: VersionVector | null): void {
+  recordWrite(client: number, key: string, name: string, context: VersionVector | null): void {
     const session = this.#ensureSession(client);
     if (session.isOpen) [session.lane, session.index] = [this.#lanes++, 0];
     session.index++;
@@ -117,7 +117,7 @@ export class CausalMemory {
 }
 
 function isIn(past: Past, { lane, index }: Write): boolean {
-  return lane !== ALONE && (past.get(lane) ?? 0) >= index;
+  return lane !== NO_SESSION && (past.get(lane) ?? 0) >= index;
 }
 
 function extend(past: Past, other: Past): void {

@@ -22,7 +22,7 @@ interface Event {
 
 /**
  * Checks causal consistency, both on the events that nodes deliver and on what clients read (see `CausalMemory`). An
- * event is delivered after its causes and once per incarnation, and each dot identifies one event. At the end, every
+ * event is delivered after its causes and once per run, and each dot identifies one event. At the end, every
  * node returns the same siblings: exactly the writes that no other write has replaced.
  */
 export class CausalOracle implements Oracle<G> {
@@ -34,7 +34,7 @@ export class CausalOracle implements Oracle<G> {
   readonly #known = new Map<string, number>();
   /** The number of events delivered, by node and author. Events arrive in order, so the count identifies them. */
   readonly #delivered = new Map<string, Map<string, number>>();
-  readonly #thisIncarnation = new Map<string, Set<string>>();
+  readonly #deliveredInRun = new Map<string, Set<string>>();
   readonly #siblingsOf = new Map<string, string>();
   readonly #contexts = new Map<string, VersionVector>();
   readonly #acknowledged = new Set<string>();
@@ -54,8 +54,8 @@ export class CausalOracle implements Oracle<G> {
     if (operation.kind === 'read') return null;
     const context = this.#contexts.get(`${operation.client}/${operation.key}`) ?? null;
     if (keepsToken(operation.client))
-      this.#memory.asked(operation.client, operation.key, String(operation.id), context);
-    else this.#memory.alone(String(operation.id));
+      this.#memory.recordWrite(operation.client, operation.key, String(operation.id), context);
+    else this.#memory.recordSessionlessWrite(String(operation.id));
     return { kind: 'put', key: operation.key, value: operation.value, context };
   }
 
@@ -69,8 +69,8 @@ export class CausalOracle implements Oracle<G> {
     const seen = this.#seenBy(node.id);
     if (!this.#events.has(id)) this.#checkPast(node, decision, seen);
     this.#checkEvent(node, decision, id);
-    const now = this.#thisIncarnation.get(node.id) ?? new Set();
-    this.#thisIncarnation.set(node.id, now);
+    const now = this.#deliveredInRun.get(node.id) ?? new Set();
+    this.#deliveredInRun.set(node.id, now);
     if (now.has(id)) violated('order', `Node "${node.id}" delivered event ${id} twice.`);
     const before = seen.get(dot.node) ?? 0;
     if (dot.counter > before + 1)
@@ -87,7 +87,7 @@ export class CausalOracle implements Oracle<G> {
 
   /**
    * Checks that an event's context includes everything that its author had delivered before creating it. (`deliver`
-   * checks the converse.) This applies only to events created in the author's current incarnation, because after a
+   * checks the converse.) This applies only to events created in the author's current run, because after a
    * restart, events may be delivered again in a different order.
    */
   #checkPast(
@@ -102,7 +102,7 @@ export class CausalOracle implements Oracle<G> {
       .values()
       .some(
         (attempt) =>
-          attempt.operation === operation && attempt.node === node.index && attempt.incarnation === node.incarnation,
+          attempt.operation === operation && attempt.node === node.index && attempt.runNumber === node.runNumber,
       );
     if (!isOwn) return;
     for (const [author, counter] of seen)
@@ -212,7 +212,7 @@ export class CausalOracle implements Oracle<G> {
   }
 
   crashed(node: SimNode<G>): void {
-    this.#thisIncarnation.delete(node.id);
+    this.#deliveredInRun.delete(node.id);
   }
 
   unsettled(): string | null {
@@ -220,7 +220,7 @@ export class CausalOracle implements Oracle<G> {
     for (const id of this.#acknowledged)
       if (!this.#events.has(id)) return `Event ${id} was acknowledged, but no node has delivered it.`;
     for (const author of this.#known.keys()) {
-      const counter = this.#reach(author);
+      const counter = this.#lastReachableEvent(author);
       const behind = live.find((node) => (this.#seenBy(node.id).get(author) ?? 0) < counter);
       if (behind !== undefined)
         return `Node "${behind.id}" has not delivered event ${dotText({ node: author, counter })}.`;
@@ -231,7 +231,7 @@ export class CausalOracle implements Oracle<G> {
   /**
    * Returns the author's last event that the live nodes can know. Events that only a lost node had are lost with it.
    */
-  #reach(author: string): number {
+  #lastReachableEvent(author: string): number {
     const { live, honest } = this.#world;
     if (live.length === honest.length) return this.#known.get(author) ?? 0;
     return Math.max(0, ...live.map((node) => this.#seenBy(node.id).get(author) ?? 0));
@@ -245,7 +245,7 @@ export class CausalOracle implements Oracle<G> {
     if (known !== undefined) return known;
     const events = this.#events
       .values()
-      .filter((event) => event.key === key && event.counter <= this.#reach(event.node))
+      .filter((event) => event.key === key && event.counter <= this.#lastReachableEvent(event.node))
       .toArray();
     const replaced = new Map<string, number>();
     for (const event of events)

@@ -16,11 +16,12 @@ export class ConvergentOracle implements Oracle<G> {
   readonly readsAllKeys: boolean;
   readonly #kinds: readonly ConvergentOp['kind'][];
   readonly #rootOf = new Map<string, { root: string; node: string }>();
-  /** Skips the check if a mechanism returns the same position object again. */
+  /** Each node's last checked position. The check is skipped if a mechanism returns the same object again. */
   readonly #lastPosition = new Map<string, Position<G>>();
   readonly #lastFrontier = new Map<string, string>();
   readonly #published = new Map<string, Set<string>>();
-  readonly #now = new Map<string, Set<string>>();
+  /** The published values that each node has delivered since its last start. */
+  readonly #deliveredInRun = new Map<string, Set<string>>();
   /** The node that acknowledged each operation. */
   readonly #acknowledgedBy = new Map<Operation<G>, SimNode<G>>();
   #decisions = new Set<string>();
@@ -55,7 +56,7 @@ export class ConvergentOracle implements Oracle<G> {
     if (operation.failed) violated('ticket', `Operation ${operation.id} was rejected, but was delivered.`);
     if (operation.op?.kind !== 'publish') return;
     const name = String(operation.id);
-    const now = setOf(this.#now, node.id);
+    const now = setOf(this.#deliveredInRun, node.id);
     if (now.has(name)) violated('order', `Node "${node.id}" delivered value ${name} twice.`);
     now.add(name);
     setOf(this.#published, node.id).add(name);
@@ -91,7 +92,7 @@ export class ConvergentOracle implements Oracle<G> {
   }
 
   crashed(node: SimNode<G>): void {
-    this.#now.delete(node.id);
+    this.#deliveredInRun.delete(node.id);
   }
 
   stepped(node: SimNode<G>): void {

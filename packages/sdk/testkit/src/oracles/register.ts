@@ -37,7 +37,7 @@ export class RegisterOracle implements Oracle<G> {
     if (this.#world.operations.named(value) === null && this.#world.isHonest(decision.proposer))
       violated('validity', `Node "${node.id}" delivered a value for key "${key}" that no client wrote.`);
     this.#bind(node, position, this.#world.operations.nameOf(value));
-    const slot = `${node.id}/${node.incarnation}/${key}`;
+    const slot = `${node.id}/${node.runNumber}/${key}`;
     const before = this.#lastTag.get(slot);
     if (before !== undefined && compareTags(position, before) <= 0)
       violated('order', `Node "${node.id}" delivered tag ${tagText(position)} after ${tagText(before)}.`);

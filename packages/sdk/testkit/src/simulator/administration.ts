@@ -16,8 +16,8 @@ export class Administration<G extends Guarantee> {
   readonly #random: Prng;
   /** The node that holds each pending ticket. */
   readonly #open = new Map<Ticket, SimNode<G>>();
-  #touched = false;
-  #waiting = false;
+  #hasChangedMembership = false;
+  #isRestoreScheduled = false;
 
   constructor(world: WorldContext<G>) {
     this.#world = world;
@@ -32,17 +32,18 @@ export class Administration<G extends Guarantee> {
     const at = (act: () => void): void =>
       this.#world.at(this.#random.between(Math.floor(duration / 10), Math.floor((duration * 9) / 10)), act);
     if (transfer === true || resign === true)
-      for (let left = times(); left > 0; left--) at(() => this.#handOver(transfer === true));
+      for (let left = times(); left > 0; left--) at(() => this.#transferLeadership(transfer === true));
     // Skip membership changes if nodes can be lost or kept down, because they could be the majority of a smaller
     // cluster.
     if (membership !== 'joint' || plan['bit-rot'] !== undefined || options.core === true) return;
     for (let left = times(); left > 0; left--) at(() => this.#change());
   }
 
-  #handOver(mayName: boolean): void {
+  #transferLeadership(mayNameSuccessor: boolean): void {
     const leader = this.#world.honest.find((node) => node.mechanism?.status().leader === node.id);
     if (leader === undefined || this.#world.healed) return;
-    const to: NodeId | null = !mayName || this.#random.chance(1, 4) ? null : this.#random.pick(this.#world.nodes).id;
+    const to: NodeId | null =
+      !mayNameSuccessor || this.#random.chance(1, 4) ? null : this.#random.pick(this.#world.nodes).id;
     this.#world.driver.coverage.count('hand-over');
     this.#ask(leader, (ticket) => ({ t: 'transfer', ticket, to }));
   }
@@ -54,7 +55,7 @@ export class Administration<G extends Guarantee> {
     const voters = this.#random.sample(members, size);
     const rest = members.filter((member) => !voters.includes(member));
     const learners = rest.filter(() => this.#random.chance(1, 2)).map((member) => member.id);
-    this.#touched = true;
+    this.#hasChangedMembership = true;
     this.#reconfigure({ voters: sorted(voters), learners });
   }
 
@@ -102,19 +103,21 @@ export class Administration<G extends Guarantee> {
   unsettled(): string | null {
     const open = this.#open.entries().next().value;
     if (open !== undefined) return `Node "${open[1].id}" has not resolved the administrator's ticket ${open[0]}.`;
-    const outside = this.#touched ? this.#world.live.find((node) => !this.#hasAll(node)) : undefined;
+    const outside = this.#hasChangedMembership
+      ? this.#world.live.find((node) => !this.#hasFullMembership(node))
+      : undefined;
     if (outside === undefined) return null;
-    if (!this.#waiting) {
-      this.#waiting = true;
+    if (!this.#isRestoreScheduled) {
+      this.#isRestoreScheduled = true;
       this.#world.at(this.#world.now + BACKOFF, () => {
-        this.#waiting = false;
+        this.#isRestoreScheduled = false;
         if (!this.#world.done) this.#reconfigure({ voters: this.#world.members, learners: [] });
       });
     }
     return `Node "${outside.id}" has not returned to the full membership.`;
   }
 
-  #hasAll({ membership }: SimNode<G>): boolean {
+  #hasFullMembership({ membership }: SimNode<G>): boolean {
     return membership === null || membership.voters.length === this.#world.members.length;
   }
 }

@@ -73,9 +73,10 @@ export class Clients<G extends Guarantee> {
   }
 
   begin(): void {
-    for (const client of this.#clients) this.#rest(client);
+    for (const client of this.#clients) this.#scheduleNext(client);
     if (this.#world.options.plugin.descriptor.guarantee !== 'approximate') return;
-    // No agreement ends before most members have a reading, which a few blocked clients would take long to provide.
+    // An agreement cannot end before most members have a reading. The few clients each wait for their own result, and
+    // would take long to supply those readings, so every node gets a first reading here.
     for (const node of this.#world.honest) this.#giveFirstReading(node);
   }
 
@@ -91,7 +92,7 @@ export class Clients<G extends Guarantee> {
     this.#stopped = true;
   }
 
-  #rest(client: Client<G>): void {
+  #scheduleNext(client: Client<G>): void {
     const [least, most] = this.#settings.think ?? (this.#random.chance(9, 10) ? BURST : LULL);
     this.#world.at(this.#world.now + this.#random.between(least, most), () => this.#next(client));
   }
@@ -102,14 +103,14 @@ export class Clients<G extends Guarantee> {
     const read = this.#random.chance(this.#settings.readPercent, 100);
     const level = read ? this.#drawLevel() : null;
     if (read && level === null && this.#world.options.plugin.descriptor.guarantee !== 'total-order') {
-      this.#rest(client);
+      this.#scheduleNext(client);
       return;
     }
     const key = `k${this.#random.nextInt(this.#settings.keys)}`;
     const operation = this.#draft(client.id, client.session, ++client.sequence, read ? 'read' : 'write', level, key);
     client.current = operation;
     this.#try(operation, this.#random.pick(this.#world.honest));
-    this.#world.at(this.#world.now + this.#settings.timeout, () => this.#giveUp(client, operation));
+    this.#world.at(this.#world.now + this.#settings.timeout, () => this.#handleTimeout(client, operation));
   }
 
   /** Draws a read level, preferring the strongest because it can be checked most strictly. */
@@ -160,11 +161,11 @@ export class Clients<G extends Guarantee> {
   /** Sends one attempt to a node. A node that is down refuses the connection, so the attempt has no effect. */
   #try(operation: Operation<G>, node: SimNode<G>): void {
     if (!node.up) {
-      this.#again(operation, null);
+      this.#retryOrSettle(operation, null);
       return;
     }
     operation.node = node.id;
-    const ticket = this.#world.operations.attempt(operation, node.index, node.incarnation, this.#world.now);
+    const ticket = this.#world.operations.attempt(operation, node.index, node.runNumber, this.#world.now);
     this.#world.log(
       () =>
         `client ${operation.session} asks node ${node.id}: ${operation.kind} ${operation.key} (operation ${operation.id}, ticket ${ticket})`,
@@ -189,7 +190,7 @@ export class Clients<G extends Guarantee> {
     }
     const { attempts } = this.#world.operations;
     const attempt = attempts.get(ticket);
-    if (attempt === undefined || attempt.node !== node.index || attempt.incarnation !== node.incarnation) {
+    if (attempt === undefined || attempt.node !== node.index || attempt.runNumber !== node.runNumber) {
       violated('ticket', `Node "${node.id}" resolved ticket ${ticket}, which is not pending there.`);
       return;
     }
@@ -210,7 +211,7 @@ export class Clients<G extends Guarantee> {
         return;
       case 'unknown':
         operation.unsure = true;
-        this.#again(operation, null);
+        this.#retryOrSettle(operation, null);
         return;
       case 'rejected':
         if (outcome.reason === 'unsupported')
@@ -251,23 +252,23 @@ export class Clients<G extends Guarantee> {
     const { operation } = attempt;
     const target = hint === null ? undefined : this.#world.node(hint);
     // Some clients do not retry, which tests that a rejected operation never takes effect.
-    const insists = this.#onDone.has(operation) || !this.#random.chance(1, 5);
-    if (retryable && insists) this.#again(operation, target?.honest ? target : null);
+    const wantsRetry = this.#onDone.has(operation) || !this.#random.chance(1, 5);
+    if (retryable && wantsRetry) this.#retryOrSettle(operation, target?.honest ? target : null);
     else this.#settle(operation, false);
   }
 
   /** Retries the operation if that is allowed. Otherwise it ends as failed or unknown. */
-  #again(operation: Operation<G>, hint: SimNode<G> | null): void {
-    const patient = this.#onDone.has(operation);
-    const may = operation.awaited && (!operation.unsure || (this.#retriesUnknown && operation.op !== null));
-    if (!may || (operation.attempts >= MAX_ATTEMPTS && !patient) || (this.#stopped && !patient)) {
+  #retryOrSettle(operation: Operation<G>, hint: SimNode<G> | null): void {
+    const isUnlimited = this.#onDone.has(operation);
+    const isSafeToRetry = operation.awaited && (!operation.unsure || (this.#retriesUnknown && operation.op !== null));
+    if (!isSafeToRetry || (operation.attempts >= MAX_ATTEMPTS && !isUnlimited) || (this.#stopped && !isUnlimited)) {
       this.#settle(operation, false);
       return;
     }
     const delay = hint === null ? BACKOFF : 500;
     this.#world.at(this.#world.now + this.#random.between(delay / 2, delay), () => {
       if (!operation.awaited) return;
-      const home = patient ? this.#world.node(operation.node) : undefined;
+      const home = isUnlimited ? this.#world.node(operation.node) : undefined;
       this.#try(operation, hint ?? home ?? this.#random.pick(this.#world.honest));
     });
   }
@@ -282,25 +283,25 @@ export class Clients<G extends Guarantee> {
     const client = this.#clients[operation.client];
     if (client === undefined || client.current !== operation || !wasAwaited) return;
     client.current = null;
-    this.#rest(client);
+    this.#scheduleNext(client);
   }
 
   /**
    * Handles a client timeout. The client either retries on a random node, or abandons the operation and starts a new
    * session.
    */
-  #giveUp(client: Client<G>, operation: Operation<G>): void {
+  #handleTimeout(client: Client<G>, operation: Operation<G>): void {
     if (client.current !== operation) return;
     if (this.#retriesUnknown && operation.op !== null && operation.attempts < 3 && this.#random.chance(1, 2)) {
       this.#try(operation, this.#random.pick(this.#world.honest));
-      this.#world.at(this.#world.now + this.#settings.timeout, () => this.#giveUp(client, operation));
+      this.#world.at(this.#world.now + this.#settings.timeout, () => this.#handleTimeout(client, operation));
       return;
     }
     operation.awaited = false;
     client.current = null;
     client.session = this.#nextSession++;
     client.sequence = 0;
-    this.#rest(client);
+    this.#scheduleNext(client);
   }
 
   /** Breaks the connections to a crashed node. The outcome of its pending operations becomes unknown. */
@@ -311,7 +312,7 @@ export class Clients<G extends Guarantee> {
       attempts.delete(ticket);
       attempt.operation.open--;
       attempt.operation.unsure = true;
-      this.#again(attempt.operation, null);
+      this.#retryOrSettle(attempt.operation, null);
     }
     // Reads that were resolved but still waited for the state machine no longer have a ticket.
     for (const operation of all)

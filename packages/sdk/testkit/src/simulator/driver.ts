@@ -27,9 +27,13 @@ import type { ScheduledFaults } from './scheduled-faults.ts';
 import { violated, ViolationError } from './failures/violation.ts';
 import type { WorldContext } from './world-context.ts';
 
+/** A timer fires between this many and `MAX_LATENESS` microseconds after its deadline. */
 const MIN_LATENESS = 1;
 const MAX_LATENESS = 80;
 const MAX_OVERDUE_TIMERS = 200;
+const MAX_KEY_BYTES = 256;
+/** The kinds under which effects enter the trace hash. They must differ from the kinds in `EVENT`. */
+const TRACED = { delivery: 16, resolution: 17, write: 18, message: 19 } as const;
 
 /** The world, with the components that `Driver` calls. */
 interface DriverContext<G extends Guarantee> extends WorldContext<G> {
@@ -49,7 +53,7 @@ export class Driver<G extends Guarantee> {
   readonly #diskLatency: readonly [Micros, Micros];
   /** The batching window in microseconds. Inputs that arrive within it share a step. 0 disables batching. */
   readonly #window: Micros;
-  readonly #slots: boolean;
+  readonly #hasSynchronousSlots: boolean;
   readonly #providesClock: boolean;
   readonly #checks: InvariantChecks<G>;
   readonly #watchesStatus: boolean;
@@ -68,7 +72,7 @@ export class Driver<G extends Guarantee> {
     this.#diskLatency = world.options.diskLatency ?? [50, 1000];
     this.#window = random.chance(1, 4) ? 300 : 0;
     const { descriptor } = world.options.plugin;
-    this.#slots = descriptor.timing === 'synchronous-slots';
+    this.#hasSynchronousSlots = descriptor.timing === 'synchronous-slots';
     this.#providesClock = wantsClock(descriptor);
     this.#checks = new InvariantChecks(world.options.invariants ?? [], world.options.config ?? {}, world.honest);
     this.coverage = new Coverage(world.options.sometimes ?? []);
@@ -94,10 +98,10 @@ export class Driver<G extends Guarantee> {
     try {
       node.mechanism = node.plugin.create(init, image);
     } catch (error) {
-      this.#threw(node, 'create', error);
+      this.#handleException(node, 'create', error);
       return;
     }
-    if (this.#slots) this.#step(node, []);
+    if (this.#hasSynchronousSlots) this.#step(node, []);
     else {
       this.#observe(node);
       this.#scheduleTimer(node);
@@ -138,12 +142,12 @@ export class Driver<G extends Guarantee> {
     if (node.wakeScheduled && node.busyUntil > this.#world.now) return;
     node.wakeScheduled = true;
     const time = Math.max(this.#world.now + this.#window, node.busyUntil);
-    this.#world.queue.push(time, EVENT.wake, node.index, node.incarnation);
+    this.#world.queue.push(time, EVENT.wake, node.index, node.runNumber);
   }
 
   wake(node: SimNode<G>): void {
     if (node.busyUntil > this.#world.now) {
-      this.#world.queue.push(node.busyUntil, EVENT.wake, node.index, node.incarnation);
+      this.#world.queue.push(node.busyUntil, EVENT.wake, node.index, node.runNumber);
       return;
     }
     node.wakeScheduled = false;
@@ -183,24 +187,24 @@ export class Driver<G extends Guarantee> {
 
   #step(node: SimNode<G>, inputs: Input<G>[]): void {
     const batch = this.#providesClock ? [this.#world.wallClock(node), ...inputs] : inputs;
-    const before = node.incarnation;
+    const before = node.runNumber;
     this.steps++;
     let effects: Effects<G>;
     try {
       effects = node.mechanism!.step(node.clock.read(this.#world.now), batch);
     } catch (error) {
-      this.#threw(node, 'step', error);
+      this.#handleException(node, 'step', error);
       if (!node.up) return;
       effects = noEffects();
     }
     this.#world.scheduled.stepped(node);
     this.#perform(node, effects);
-    if (node.incarnation !== before || !node.up) return;
+    if (node.runNumber !== before || !node.up) return;
     this.#observe(node);
     this.#scheduleTimer(node);
   }
 
-  #threw(node: SimNode<G>, where: string, error: unknown): void {
+  #handleException(node: SimNode<G>, where: string, error: unknown): void {
     if (error instanceof ViolationError) throw error;
     if (node.honest) {
       const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
@@ -231,7 +235,7 @@ export class Driver<G extends Guarantee> {
     if (due >= node.timerAt) return;
     const time = due + this.#random.between(MIN_LATENESS, MAX_LATENESS);
     node.timerAt = time;
-    this.#world.queue.push(time, EVENT.timer, node.index, node.incarnation);
+    this.#world.queue.push(time, EVENT.timer, node.index, node.runNumber);
   }
 
   /** Performs the effects in the order that `Effects` specifies. */
@@ -259,7 +263,7 @@ export class Driver<G extends Guarantee> {
         () =>
           `node ${node.id} delivers ${this.#world.operations.nameOf(decision.value)} at ${formatPosition(decision.position)}`,
       );
-      this.#world.trace.record(this.#world.now, 16, node.index, decision.sequence, decision.value);
+      this.#world.trace.record(this.#world.now, TRACED.delivery, node.index, decision.sequence, decision.value);
       oracle.deliver(node, decision);
     }
     for (const resolution of effects.resolve) this.#resolve(node, resolution);
@@ -285,7 +289,7 @@ export class Driver<G extends Guarantee> {
   }
 
   #resolve(node: SimNode<G>, { ticket, outcome }: Resolution<G>): void {
-    this.#world.trace.record(this.#world.now, 17, node.index, ticket);
+    this.#world.trace.record(this.#world.now, TRACED.resolution, node.index, ticket);
     if (outcome.kind === 'rejected') this.coverage.count('rejection');
     if (outcome.kind === 'unknown') this.coverage.count('unknown outcome');
     this.#world.log(
@@ -313,9 +317,15 @@ export class Driver<G extends Guarantee> {
   #persist(node: SimNode<G>, batch: Persist): void {
     for (const write of batch.writes) {
       const key = write.op === 'delete-range' ? write.from : write.key;
-      if (Buffer.byteLength(key) > 256 && node.honest)
-        violated('contract', `Node "${node.id}" persisted a key of more than 256 bytes.`);
-      this.#world.trace.record(this.#world.now, 18, node.index, batch.token, write.op === 'put' ? write.value : null);
+      if (Buffer.byteLength(key) > MAX_KEY_BYTES && node.honest)
+        violated('contract', `Node "${node.id}" persisted a key of more than ${MAX_KEY_BYTES} bytes.`);
+      this.#world.trace.record(
+        this.#world.now,
+        TRACED.write,
+        node.index,
+        batch.token,
+        write.op === 'put' ? write.value : null,
+      );
     }
     this.#world.log(
       () =>
@@ -325,10 +335,10 @@ export class Driver<G extends Guarantee> {
   }
 
   startFlush(node: SimNode<G>): void {
-    if (node.disk.beginFlush() === 0) return;
+    if (!node.disk.beginFlush()) return;
     const [least, most] = this.#diskLatency;
     const latency = this.#random.between(least, most) * this.#world.scheduled.diskFactor(node);
-    this.#world.queue.push(this.#world.now + latency, EVENT.flush, node.index, node.incarnation);
+    this.#world.queue.push(this.#world.now + latency, EVENT.flush, node.index, node.runNumber);
   }
 
   flushed(node: SimNode<G>): void {
@@ -374,7 +384,7 @@ export class Driver<G extends Guarantee> {
     const { now, network, queue, trace } = this.#world;
     this.messages++;
     this.messageBytes += send.bytes.length;
-    trace.record(now, 19, node.index, peer.index, send.bytes);
+    trace.record(now, TRACED.message, node.index, peer.index, send.bytes);
     const message = { from: node.index, to: peer.index, lane: send.lane, bytes: send.bytes.length };
     const fate = network.send(message, now, (time) =>
       queue.push(time, EVENT.message, peer.index, node.index, 0, send.bytes),
@@ -395,7 +405,7 @@ export class Driver<G extends Guarantee> {
     if (request.op === 'sign') answer = { t: 'signed', token, signature: signatures.sign(node.id, request.message) };
     else
       answer = { t: 'verified', token, valid: signatures.verify(request.signer, request.message, request.signature) };
-    queue.push(now + delay, EVENT.crypto, node.index, node.incarnation, token, null, () => this.offer(node, answer));
+    queue.push(now + delay, EVENT.crypto, node.index, node.runNumber, token, null, () => this.offer(node, answer));
   }
 }
 

@@ -3,10 +3,13 @@ import { Prng } from '@hypersync/consensus-kit';
 import { FAULT_KINDS, type FaultKind, type FaultPlan } from './options.ts';
 
 const MESSAGE_KINDS = ['loss', 'duplicate', 'reorder', 'delay'] as const;
+/** The faults that are drawn for each message. All other faults are scheduled at a time. */
 export type MessageFaultKind = (typeof MESSAGE_KINDS)[number];
 
+/** The number of injections of each fault kind, and the number of crashes that lost unflushed writes. */
 export type FaultCounts = Record<FaultKind | 'lost-writes', number>;
 
+/** Returns fault counts that are all zero. */
 export function noFaults(): FaultCounts {
   return Object.fromEntries([...FAULT_KINDS, 'lost-writes'].map((kind) => [kind, 0])) as FaultCounts;
 }

@@ -16,6 +16,7 @@ import type { LocalClock } from './environment/clock.ts';
 import type { Disk } from './environment/disk.ts';
 import type { NodeView } from './options.ts';
 
+/** A message that may be sent only once the persist batch `after` is durable. */
 export interface GatedSend {
   readonly after: Token;
   readonly send: Send;
@@ -32,7 +33,8 @@ export class SimNode<G extends Guarantee = Guarantee> implements NodeView {
   readonly disk: Disk;
   readonly clock: LocalClock;
   mechanism: ConsensusMechanism<G> | null = null;
-  incarnation = 0;
+  /** The number of times that the node has started. Events that were scheduled in an earlier run are ignored. */
+  runNumber = 0;
   status: Status<G> | null = null;
   sealed: Sealed<G> | null = null;
   lastToken: Token = 0;
@@ -46,6 +48,7 @@ export class SimNode<G extends Guarantee = Guarantee> implements NodeView {
   /** The node is paused until this time, and its inputs are queued. */
   busyUntil: Micros = 0;
   wakeScheduled = false;
+  /** The number of faults that keep the node down. The node restarts only at zero. */
   downReasons = 0;
   /** The last membership that the mechanism reported, if any. */
   membership: Membership | null = null;
@@ -70,6 +73,11 @@ export class SimNode<G extends Guarantee = Guarantee> implements NodeView {
     this.attacker = attacker;
     this.disk = disk;
     this.clock = clock;
+  }
+
+  /** The run number, under the name that `NodeView` has published. */
+  get incarnation(): number {
+    return this.runNumber;
   }
 
   get up(): boolean {

@@ -36,13 +36,15 @@ export interface Operation<G extends Guarantee = Guarantee> {
   awaited: boolean;
 }
 
+/** One pending request for an operation, at the node with the index `node`. */
 export interface Attempt<G extends Guarantee = Guarantee> {
   readonly operation: Operation<G>;
   readonly node: number;
-  readonly incarnation: number;
+  readonly runNumber: number;
   readonly since: Micros;
 }
 
+/** The first byte of every value that a client writes. */
 const MARK = 0x48;
 
 /** All operations of a run, and their pending attempts. */
@@ -85,12 +87,12 @@ export class Operations<G extends Guarantee = Guarantee> {
     return this.#nextTicket++;
   }
 
-  attempt(operation: Operation<G>, node: number, incarnation: number, now: Micros): Ticket {
+  attempt(operation: Operation<G>, node: number, runNumber: number, now: Micros): Ticket {
     const ticket = this.ticket();
     operation.attempts++;
     operation.tried = now;
     operation.open++;
-    this.attempts.set(ticket, { operation, node, incarnation, since: now });
+    this.attempts.set(ticket, { operation, node, runNumber, since: now });
     return ticket;
   }
 

@@ -117,6 +117,7 @@ export interface OperationDraft {
 /** An honest node, as seen by invariants and coverage goals. */
 export interface NodeView {
   readonly id: NodeId;
+  /** The node's run number, which is 1 after its first start and grows with each restart. */
   readonly incarnation: number;
   readonly up: boolean;
   /** The status after the node's last step, or null while it is down. */
@@ -221,8 +222,8 @@ export interface SimulationOptions<G extends Guarantee = Guarantee> {
    */
   readonly clockError?: Micros;
   /**
-   * Whether the peers of a crashed node may get a `suspicion` input at once, as a host gives when a connection closes.
-   * Each is told of half of the crashes, and never of the node's return.
+   * Whether the peers of a crashed node may get a `suspicion` input at once, as they do from a host when a connection
+   * closes. Each peer is told of half of the crashes, and is never told that the node has returned.
    * @default false
    */
   readonly reportsCrashes?: boolean;

@@ -7,7 +7,7 @@ import { violated } from './failures/violation.ts';
 import type { WorldContext } from './world-context.ts';
 
 const STREAM = 9;
-/** The client ID of the scenario's own writes. It is below those of the recovery phase. */
+/** The client ID of the scenario's own writes. It is lower than every client ID of the recovery phase. */
 const CLIENT = -1000;
 
 /** The world, with the components that `OutageScenario` calls. */
@@ -33,7 +33,7 @@ export class OutageScenario<G extends Guarantee> {
   plan(): void {
     const world = this.#world;
     const fifth = Math.floor(world.duration / 5);
-    // Even an idle cluster has decided something before.
+    // This write makes sure that even an otherwise idle cluster has made a decision before the outage.
     world.at(Math.floor(fifth / 2), () => this.#write(this.#random.pick(world.live)));
     world.at(fifth, () => {
       const candidates = this.#leadersLast(world.live);
@@ -64,7 +64,7 @@ export class OutageScenario<G extends Guarantee> {
       case 'others-paused':
         return this.#pause(others, until);
       case 'down':
-        // The crash follows the request closely, so that it is pending.
+        // The crash follows the request closely, so that the request is still pending.
         world.at(world.now + this.#random.between(100, 3000), () => world.crash(member, this.#random));
         return () => world.start(member);
       case 'isolated-then-restarted': {

@@ -13,6 +13,9 @@ type ScheduledKind = Exclude<FaultKind, 'loss' | 'duplicate' | 'reorder' | 'dela
  */
 const NEW_LEADER_LIFETIME: Micros = 4000;
 
+/** Combines two node indexes into one number. A simulation has fewer than 256 nodes. */
+const linkId = (from: number, to: number): number => from * 256 + to;
+
 /** Injects the faults that have a start time and a duration. Each planned kind is scheduled at least once. */
 export class ScheduledFaults<G extends Guarantee> {
   readonly #world: WorldContext<G>;
@@ -22,7 +25,7 @@ export class ScheduledFaults<G extends Guarantee> {
   /** Set while new leaders are being targeted. See `#loseNewLeaders`. */
   #leaderLoss: { readonly random: Prng; readonly spared: Set<string>; injected: boolean } | null = null;
   /** The partition kinds that have cut each link. */
-  readonly #owners = new Map<number, Set<ScheduledKind>>();
+  readonly #partitionsByLink = new Map<number, Set<ScheduledKind>>();
 
   constructor(world: WorldContext<G>) {
     this.#world = world;
@@ -69,7 +72,7 @@ export class ScheduledFaults<G extends Guarantee> {
 
   /** Counts a dropped message for the partitions that cut its link. A partition that drops nothing is not counted. */
   cutMessage(from: number, to: number): void {
-    for (const owner of this.#owners.get(from * 256 + to) ?? []) this.#world.counts[owner]++;
+    for (const owner of this.#partitionsByLink.get(linkId(from, to)) ?? []) this.#world.counts[owner]++;
   }
 
   #inject(kind: ScheduledKind, random: Prng, length: Micros): void {
@@ -269,8 +272,8 @@ export class ScheduledFaults<G extends Guarantee> {
     );
     for (const [from, to] of cuts) {
       network.cut(from, to);
-      const link = from * 256 + to;
-      this.#owners.set(link, (this.#owners.get(link) ?? new Set()).add(kind));
+      const link = linkId(from, to);
+      this.#partitionsByLink.set(link, (this.#partitionsByLink.get(link) ?? new Set()).add(kind));
     }
     this.#later(length, () => {
       this.#world.log(() => `${kind} heals`);

@@ -186,16 +186,16 @@ export class World<G extends Guarantee = Guarantee> implements WorldContext<G> {
         this.driver.arrive(node!, this.nodes[event.extra]!, event.bytes!);
         return;
       case EVENT.timer:
-        if (node!.incarnation === event.extra) this.driver.timer(node!, event.time);
+        if (node!.runNumber === event.extra) this.driver.timer(node!, event.time);
         return;
       case EVENT.flush:
-        if (node!.incarnation === event.extra) this.driver.flushed(node!);
+        if (node!.runNumber === event.extra) this.driver.flushed(node!);
         return;
       case EVENT.crypto:
-        if (node!.incarnation === event.extra) event.call!();
+        if (node!.runNumber === event.extra) event.call!();
         return;
       case EVENT.wake:
-        if (node!.incarnation === event.extra) this.driver.wake(node!);
+        if (node!.runNumber === event.extra) this.driver.wake(node!);
         return;
     }
   }
@@ -208,7 +208,7 @@ export class World<G extends Guarantee = Guarantee> implements WorldContext<G> {
   /** Starts a node from its durable state, unless it is running or a fault keeps it down. */
   start(node: SimNode<G>): void {
     if (node.up || node.downReasons > 0) return;
-    node.incarnation++;
+    node.runNumber++;
     this.driver.create(node, this.members, this.#restarts.nextU32());
   }
 
@@ -246,7 +246,7 @@ export class World<G extends Guarantee = Guarantee> implements WorldContext<G> {
     for (const node of this.nodes) {
       node.syncFails = false;
       if (outside.includes(node)) this.crash(node, this.#restarts);
-      else this.#comeBack(node);
+      else this.#restore(node);
     }
     this.clients.stop();
     this.recovery.begin(outside);
@@ -254,11 +254,11 @@ export class World<G extends Guarantee = Guarantee> implements WorldContext<G> {
 
   /** Restarts the nodes that were kept down while the core recovered. */
   restartOutside(outside: readonly SimNode<G>[]): void {
-    for (const node of outside) this.#comeBack(node);
+    for (const node of outside) this.#restore(node);
     this.#live = this.honest.filter((node) => !this.lost.has(node));
   }
 
-  #comeBack(node: SimNode<G>): void {
+  #restore(node: SimNode<G>): void {
     if (this.lost.has(node)) return;
     node.downReasons = 0;
     node.clock.setRate(this.now, 0);

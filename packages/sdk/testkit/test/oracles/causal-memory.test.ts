@@ -11,7 +11,7 @@ function written(
   name: string,
   context: Record<string, number> | null = null,
 ): void {
-  memory.asked(client, 'k', name, context);
+  memory.recordWrite(client, 'k', name, context);
   memory.acknowledged(client, name);
 }
 
@@ -65,11 +65,11 @@ describe('the bad patterns of causal memory', () => {
 
   it('does not require visibility of unacknowledged or sessionless writes', () => {
     const memory = new CausalMemory(dotOf);
-    memory.asked(ALICE, 'k', 'a1', null);
+    memory.recordWrite(ALICE, 'k', 'a1', null);
     expect(memory.read(ALICE, 'k', [])).toBeNull();
     written(memory, ALICE, 'a2');
     expect(memory.read(ALICE, 'k', ['a1', 'a2'])).toBeNull(); // a1 may have come later, at another node
-    memory.alone('z1');
+    memory.recordSessionlessWrite('z1');
     expect(memory.read(BOB, 'k', ['z1'])).toBeNull();
     expect(memory.read(ALICE, 'k', ['a2', 'z1'])).toBeNull();
   });

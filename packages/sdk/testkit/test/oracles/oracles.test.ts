@@ -253,7 +253,7 @@ describe('causal', () => {
     expect(oracle.unsettled()).toBe('Node "b" has not delivered event a:1.');
   });
 
-  it('a new incarnation may deliver again', () => {
+  it('a node may deliver again after a restart', () => {
     const one = decision(put(), at('a', 1));
     oracle.deliver(w.a, one);
     oracle.crashed(w.a);

@@ -18,7 +18,7 @@ interface Event {
 
 /**
  * Checks causal consistency on one key. An event is delivered after its causes and its author's previous event, and
- * once per incarnation. Each dot has one value. A read returns exactly the writes that no other write has replaced.
+ * once per run. Each dot has one value. A read returns exactly the writes that no other write has replaced.
  * Clients write with the context of their last read.
  */
 export class CausalPathOracle implements PathOracle<G> {

@@ -8,7 +8,7 @@ type G = 'convergent';
 
 /**
  * Checks strong eventual consistency. Nodes with the same updates have the same state, and a published value is
- * delivered at most once per incarnation.
+ * delivered at most once per run.
  */
 export class ConvergentPathOracle implements PathOracle<G> {
   readonly #draw: (n: number) => ConvergentOp;

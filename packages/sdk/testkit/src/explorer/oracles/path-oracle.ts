@@ -24,6 +24,7 @@ export interface PathOracle<G extends Guarantee = Guarantee> {
   key(): unknown;
 }
 
+/** The stop sign with which the explorer's clients end the epoch. */
 export const SIGN: StopSign = { nextEpoch: 2, metadata: new Uint8Array(0) };
 
 /** Returns a map's entries sorted by key. */

@@ -30,20 +30,20 @@ export class Disk {
   }
 
   /**
-   * Starts flushing all pending batches if one of them requests a sync and no flush is running. Returns the number of
-   * batches being flushed, or 0.
+   * Starts flushing all pending batches if a batch requests a sync and no flush is running. Returns whether a flush has
+   * started.
    */
-  beginFlush(): number {
-    if (this.#flushing > 0 || !this.#pending.some((batch) => batch.sync)) return 0;
+  beginFlush(): boolean {
+    if (this.#flushing > 0 || !this.#pending.some((batch) => batch.sync)) return false;
     this.#flushing = this.#pending.length;
-    return this.#flushing;
+    return true;
   }
 
   /** Completes the running flush. Returns the tokens of the batches that requested a sync. */
   endFlush(): Token[] {
     const tokens: Token[] = [];
     for (const batch of this.#pending.splice(0, this.#flushing)) {
-      this.#apply(batch.writes);
+      applyWrites(this.#image, batch.writes);
       this.#durable = batch.token;
       if (batch.sync) tokens.push(batch.token);
     }
@@ -57,7 +57,7 @@ export class Disk {
 
   /** Simulates a power loss that keeps the first `survivors` pending batches. Token numbering restarts. */
   crash(survivors: number): void {
-    for (const batch of this.#pending.slice(0, survivors)) this.#apply(batch.writes);
+    for (const batch of this.#pending.slice(0, survivors)) applyWrites(this.#image, batch.writes);
     this.#pending = [];
     this.#flushing = 0;
     this.#durable = 0;
@@ -89,12 +89,13 @@ export class Disk {
     });
     return writer.finish();
   }
+}
 
-  #apply(writes: readonly StoreOp[]): void {
-    for (const write of writes) {
-      if (write.op === 'put') this.#image.set(write.key, write.value);
-      else if (write.op === 'delete') this.#image.delete(write.key);
-      else for (const key of this.#image.keys()) if (key >= write.from && key < write.to) this.#image.delete(key);
-    }
+/** Applies the writes of a persist batch to a node's durable state. */
+export function applyWrites(image: Map<string, Uint8Array>, writes: readonly StoreOp[]): void {
+  for (const write of writes) {
+    if (write.op === 'put') image.set(write.key, write.value);
+    else if (write.op === 'delete') image.delete(write.key);
+    else for (const key of image.keys()) if (key >= write.from && key < write.to) image.delete(key);
   }
 }

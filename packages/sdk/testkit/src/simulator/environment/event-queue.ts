@@ -10,7 +10,7 @@ export interface SimEvent {
   readonly sequence: number;
   readonly kind: EventKind;
   readonly node: number;
-  /** For a message, the sender's index. Otherwise, the node's incarnation when the event was scheduled. */
+  /** For a message, the sender's index. Otherwise, the node's run number when the event was scheduled. */
   readonly extra: number;
   /** For a crypto event, the request's token. */
   readonly token: number;

@@ -28,7 +28,7 @@ export function failureReport<G extends Guarantee>(options: SimulationOptions<G>
     `  ${shown.message}`,
     `Faults needed: ${kinds.length === 0 ? 'none' : kinds.join(', ')}; ${[`${world.nodes.length} nodes`, ...workloadOf(shrunk), ...attackers].join('; ')}`,
     `Last events:`,
-    ...window(world.trace.lines, shown.message).map((line) => `  ${millis(line.at)}  ${line.text}`),
+    ...selectLines(world.trace.lines, shown.message).map((line) => `  ${millis(line.at)}  ${line.text}`),
     `Replay: ${replay}`,
   ].join('\n');
 }
@@ -44,9 +44,10 @@ function workloadOf(shrunk: SimulationOptions): string[] {
 
 /**
  * Selects the trace lines to show: the last ones, plus up to 12 earlier crashes, starts, partitions and similar events.
- * If the violation is an unanswered request, half of the lines show what followed that request instead.
+ * If the violation is an unanswered request, half of the lines show what followed that request instead. Messages and
+ * trace lines are matched by their text, because the match only selects what is printed.
  */
-function window(lines: readonly TraceLine[], message: string): readonly TraceLine[] {
+function selectLines(lines: readonly TraceLine[], message: string): readonly TraceLine[] {
   const [, ticket, node] = /has not resolved .*(ticket \d+)|acknowledged no write: (\w+)/.exec(message) ?? [];
   const question = lines.findLastIndex(
     ({ text }) => text.endsWith(`${ticket})`) || text.includes(` asks node ${node}: `),

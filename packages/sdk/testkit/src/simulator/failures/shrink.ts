@@ -27,7 +27,7 @@ class Shrinking<G extends Guarantee> {
 
   run(): SimulationOptions<G> {
     for (const kind of FAULT_KINDS) this.#without(kind);
-    this.#plainer();
+    this.#removeCoreAndAttackers();
     this.#fewerInjections();
     this.#fewerNodes();
     this.#fewerClients();
@@ -54,7 +54,7 @@ class Shrinking<G extends Guarantee> {
   }
 
   /** Tries to remove the `core` option, and then one attacker at a time. */
-  #plainer(): void {
+  #removeCoreAndAttackers(): void {
     const { core, ...whole } = this.#smallest;
     if (core === true) this.#try(whole);
     for (let { attackers = [] } = this.#smallest; attackers.length > 0;) {

@@ -3,6 +3,7 @@ import type { Micros } from '@hypersync/interface';
 
 const CHUNK = 1 << 16;
 
+/** A readable description of one event. */
 export interface TraceLine {
   readonly at: Micros;
   readonly text: string;

@@ -1,12 +1,12 @@
 import type { NodeId } from '@hypersync/interface';
 
 /** Each member's view of the cluster. Members are numbered, and a name is an index into `names`. */
-export interface Acquaintances {
+export interface MemberViews {
   /** The member list that every member is configured with. */
   readonly names: readonly NodeId[];
   nameOf(member: number): number;
   /** The member that `name` refers to in this member's view. */
-  meant(member: number, name: number): number;
+  memberOf(member: number, name: number): number;
 }
 
 function namesOf(count: number): NodeId[] {
@@ -14,8 +14,8 @@ function namesOf(count: number): NodeId[] {
 }
 
 /** A full view: every member knows every other. */
-export function allOf(size: number): Acquaintances {
-  return { names: namesOf(size), nameOf: (member) => member, meant: (_member, name) => name };
+export function fullViews(size: number): MemberViews {
+  return { names: namesOf(size), nameOf: (member) => member, memberOf: (_member, name) => name };
 }
 
 /**
@@ -23,9 +23,9 @@ export function allOf(size: number): Acquaintances {
  * take 40 GB. Each name is shared by `size / names` members. For each pair of names, a random one-to-one matching
  * decides who is connected, so that replies reach the sender.
  */
-export function someOf(size: number, names: number, draw: (low: number, high: number) => number): Acquaintances {
+export function partialViews(size: number, names: number, draw: (low: number, high: number) => number): MemberViews {
   const namesakes = size / names;
-  const meant = new Int32Array(size * names);
+  const memberOf = new Int32Array(size * names);
   for (let one = 0; one < names; one++)
     for (let other = one + 1; other < names; other++) {
       const others = Array.from({ length: namesakes }, (_, i) => i);
@@ -35,13 +35,13 @@ export function someOf(size: number, names: number, draw: (low: number, high: nu
       }
       for (const [i, k] of others.entries()) {
         const [a, b] = [i * names + one, k * names + other];
-        meant[a * names + other] = b;
-        meant[b * names + one] = a;
+        memberOf[a * names + other] = b;
+        memberOf[b * names + one] = a;
       }
     }
   return {
     names: namesOf(names),
     nameOf: (member) => member % names,
-    meant: (member, name) => meant[member * names + name]!,
+    memberOf: (member, name) => memberOf[member * names + name]!,
   };
 }
