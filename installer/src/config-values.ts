@@ -9,4 +9,5 @@ export function settingText(value: JsonValue | undefined): string | null {
   return typeof value === 'string' || typeof value === 'number' ? String(value) : null;
 }
 
+/** The limits on the size and depth of a configuration file. */
 export const CONFIG_LIMITS = { maxBytes: LIMITS.configBytes, maxDepth: 4 } as const;

@@ -1,7 +1,11 @@
 import { LIMITS } from '@hypersync/base';
+import { isFileFailure } from './error-kinds.ts';
 import type { LicenseAction } from '@hypersync/entitlement';
 import { parseTierManifest, tierCovers, TIERS, type TierId, type TierManifest } from '@hypersync/manifest';
 import type { Context } from './context.ts';
+
+/** The tier that needs no license. */
+export const FREE_TIER: TierId = 'core';
 
 type Installation = Pick<Context, 'environment' | 'store'>;
 
@@ -24,8 +28,9 @@ export function installedTier(context: Installation): TierId | null {
 }
 
 /**
- * For licensing, moving to a higher tier counts as a new installation. The same or a lower tier counts as an upgrade.
- * A host for an existing cluster counts as a replacement, because that cluster decides whether it may grow.
+ * Returns the action for which the license is checked. Moving to a higher tier counts as a new installation, and the
+ * same or a lower tier as an upgrade. A host for an existing cluster counts as a replacement, because that cluster
+ * decides whether it may grow.
  */
 export function licenseAction(context: Installation & Pick<Context, 'settings'>, tier: TierId): LicenseAction {
   if (context.settings.isReplacement === true) return 'replace';
@@ -33,7 +38,7 @@ export function licenseAction(context: Installation & Pick<Context, 'settings'>,
   return installed !== null && tierCovers(installed, tier) ? 'upgrade' : 'install';
 }
 
-/** Returns the tier whose last known manifest best matches the packages in the store. */
+/** Returns the tier whose last known manifest best matches the packages in the package store. */
 function tierOfStoredPackages(context: Installation): TierId | null {
   const scores = TIERS.flatMap((tier) => {
     const plugins = readManifest(context, `trust/${tier}.manifest.json`)?.plugins;
@@ -48,7 +53,9 @@ export function readManifest({ environment, store }: Installation, name: string)
   const path = `${store.root}/${name}`;
   try {
     return parseTierManifest(environment.fs.readFile(path, LIMITS.manifestBytes), path);
-  } catch {
+  } catch (thrown) {
+    // Callers only consult this manifest for advice and comparisons. Verification reports why it cannot be read.
+    if (!isFileFailure(thrown)) throw thrown;
     return null;
   }
 }

@@ -5,8 +5,9 @@ import type { Context } from './context.ts';
 import { activeManifest } from './installed.ts';
 
 /**
- * Describes the launchers that start the runtime's `entry` and this installer with the Node.js that is running now.
- * If an update has removed that binary, as can happen under an updater, the launchers keep their own.
+ * Describes the launchers that start the runtime's `entry` and this installer with the Node.js that is running now. A
+ * system update may have removed that binary, for example while an updater runs. The launchers then keep the Node.js
+ * that they already use.
  */
 export function runningLauncher({ environment, store }: Context, entry: string | null): Launcher {
   const { fs, anchor, nodePath, nodeLink = null, bringsNode = false, programDirectory } = environment;
@@ -31,7 +32,7 @@ export function expectedLauncher(context: Context): Launcher {
  * date. A failure is only a warning, because the user may have read-only access.
  * @param node `running` switches the launchers to this process's Node.js even if their own still exists.
  */
-export async function mendInstallation(context: Context, node: 'recorded' | 'running' = 'recorded'): Promise<void> {
+export async function repairInstallation(context: Context, node: 'recorded' | 'running' = 'recorded'): Promise<void> {
   const { store, report } = context;
   try {
     if (!store.isInstallation()) return;

@@ -6,19 +6,19 @@ import { addMaintenanceCommands } from './command-line/maintenance.ts';
 import {
   abandonNodes,
   allowWeakerEvidence,
-  common,
-  consent,
+  withCommonFlags,
+  withConsentFlags,
   selfTestTimeout,
   text,
-  vendor,
+  withRegistryFlags,
   wait,
-  waiting,
+  withTimeoutFlags,
 } from './command-line/options.ts';
-import { addReleasesCommand, choosing, wantedIn } from './command-line/releases.ts';
+import { addReleasesCommand, withReleaseFlags, wantedIn } from './command-line/releases.ts';
 import { addReportCommands } from './command-line/reports.ts';
 import type { Choose, Options, Request } from './command-line/request.ts';
 import { addServicesCommand } from './command-line/services.ts';
-import { settingUp, setupIn } from './command-line/setup.ts';
+import { withSetupFlags, setupIn } from './command-line/setup.ts';
 import { SPELLINGS } from './command-line/spellings.ts';
 import { addUpdaterCommand } from './command-line/updater.ts';
 import type { Output } from './environment.ts';
@@ -26,6 +26,7 @@ import type { RawSettings } from './settings.ts';
 
 export type { Request };
 
+/** A parsed command line, whose settings have not been resolved yet. */
 export interface CommandLine {
   readonly request: Request;
   readonly flags: RawSettings;
@@ -67,7 +68,7 @@ export function commandTree(choose: Choose): Command {
     .showSuggestionAfterError()
     .showHelpAfterError('(run hyper-install --help to see all commands)')
     .addHelpText('after', EXAMPLES);
-  common(vendor(choosing(consent(settingUp(program))), true))
+  withCommonFlags(withRegistryFlags(withReleaseFlags(withConsentFlags(withSetupFlags(program)))))
     .option('--replacement', 'install for a host that replaces a lost member, which an expired license allows')
     .usage('[options] [command]')
     .argument('[command]')
@@ -94,7 +95,11 @@ export function commandTree(choose: Choose): Command {
 }
 
 function addInstalling(program: Command, choose: Choose): void {
-  common(vendor(choosing(program.command('plan').description('show what would change, without changing anything'))))
+  withCommonFlags(
+    withRegistryFlags(
+      withReleaseFlags(program.command('plan').description('show what would change, without changing anything')),
+    ),
+  )
     .addOption(allowWeakerEvidence())
     .option('--out <file>', 'save the plan to a file for "apply <file>"')
     .option('--detailed-exitcode', 'exit with code 2 if there are changes to apply')
@@ -105,10 +110,10 @@ function addInstalling(program: Command, choose: Choose): void {
         options,
       ),
     );
-  common(
-    vendor(
-      choosing(
-        consent(
+  withCommonFlags(
+    withRegistryFlags(
+      withReleaseFlags(
+        withConsentFlags(
           program.command('apply').description('apply a saved plan exactly, or install the tier given by --tier'),
         ),
       ),
@@ -122,14 +127,14 @@ function addInstalling(program: Command, choose: Choose): void {
         options,
       ),
     );
-  common(
-    vendor(
-      choosing(
-        consent(
+  withCommonFlags(
+    withRegistryFlags(
+      withReleaseFlags(
+        withConsentFlags(
           program.command('upgrade').description('install the release that the channel has for the installed tier'),
         ),
       ),
-      false,
+      { withTier: false },
     ),
   )
     .addHelpText('after', examples('hyper-install upgrade', 'hyper-install upgrade --channel beta --wait 5m'))
@@ -139,8 +144,8 @@ function addInstalling(program: Command, choose: Choose): void {
 }
 
 function addRemoving(program: Command, choose: Choose): void {
-  common(
-    waiting(
+  withCommonFlags(
+    withTimeoutFlags(
       program.command('rollback').description('activate the last generation that ran something else, or that of --to'),
     ),
   )
@@ -148,11 +153,13 @@ function addRemoving(program: Command, choose: Choose): void {
     .option('--to <generation>', 'generation to activate, as listed by "generations"')
     .addHelpText('after', examples('hyper-install rollback', 'hyper-install rollback --to 3'))
     .action(({ to, ...options }: Options) => choose({ command: 'rollback', to: text(to) }, options));
-  common(waiting(program.command('prune').description('remove old generations and unused packages')))
+  withCommonFlags(withTimeoutFlags(program.command('prune').description('remove old generations and unused packages')))
     .option('--keep <count>', 'number of generations to keep in addition to the active one', '2')
     .addHelpText('after', examples('hyper-install prune --keep 1'))
     .action(({ keep, ...options }: Options) => choose({ command: 'gc', keep: text(keep) ?? '2' }, options));
-  common(program.command('uninstall').description('remove the installation, but no configuration backups or node data'))
+  withCommonFlags(
+    program.command('uninstall').description('remove the installation, but no configuration backups or node data'),
+  )
     .addOption(wait())
     .option('--yes', 'do not ask for confirmation')
     .addHelpText('after', examples('hyper-install uninstall --yes'))
@@ -160,25 +167,31 @@ function addRemoving(program: Command, choose: Choose): void {
 }
 
 function addReading(program: Command, choose: Choose): void {
-  common(program.command('status').description('show what is installed, its health, recalls and expiry dates'))
+  withCommonFlags(program.command('status').description('show what is installed, its health, recalls and expiry dates'))
     .addHelpText('after', examples('hyper-install status'))
     .action((options: Options) => choose({ command: 'status' }, options));
-  common(program.command('verify').description('verify every file and signature, and show the signer of each package'))
+  withCommonFlags(
+    program.command('verify').description('verify every file and signature, and show the signer of each package'),
+  )
     .option('--generation <generation>', 'generation to verify (default: the active one)')
     .addHelpText('after', examples('hyper-install verify --output json'))
     .action(({ generation, ...options }: Options) =>
       choose({ command: 'verify', generation: text(generation) }, options),
     );
-  common(program.command('validate').description('verify the installation, then run the self-test of every plugin'))
+  withCommonFlags(
+    program.command('validate').description('verify the installation, then run the self-test of every plugin'),
+  )
     .addOption(selfTestTimeout())
     .addHelpText('after', examples('hyper-install validate --self-test-timeout 5m'))
     .action((options: Options) => choose({ command: 'validate' }, options));
-  common(program.command('generations').description('list the installed generations and mark the active one'))
+  withCommonFlags(program.command('generations').description('list the installed generations and mark the active one'))
     .addHelpText('after', examples('hyper-install generations'))
     .action((options: Options) => choose({ command: 'generations' }, options));
-  common(
-    vendor(
-      choosing(program.command('bundle').description('download a release into one file for offline installation')),
+  withCommonFlags(
+    withRegistryFlags(
+      withReleaseFlags(
+        program.command('bundle').description('download a release into one file for offline installation'),
+      ),
     ),
   )
     .option('--out <file>', 'output file (default: ./hypersync-<tier>-<release>.tgz)')
@@ -186,7 +199,9 @@ function addReading(program: Command, choose: Choose): void {
     .action(({ out, ...options }: Options) =>
       choose({ command: 'bundle', out: text(out), wanted: wantedIn(options) }, options),
     );
-  common(vendor(program.command('doctor').description('check the machine, registry, license and installation')))
+  withCommonFlags(
+    withRegistryFlags(program.command('doctor').description('check the machine, registry, license and installation')),
+  )
     .addHelpText('after', examples('hyper-install doctor'))
     .action((options: Options) => choose({ command: 'doctor' }, options));
   program

@@ -10,11 +10,13 @@ export type ProgressEvent =
   | { readonly event: 'note'; readonly message: string }
   | { readonly event: 'warning'; readonly message: string };
 
+/** The phases that a command announces in its progress events. */
 export type Phase = 'catalog' | 'plan' | 'download' | 'write' | 'switch' | 'self-test' | 'rollback' | 'heal' | 'verify';
 
 /** A machine-readable result. Its schema is `output-<kind>`. */
 export type Result = Readonly<Record<string, unknown>> & { readonly schemaVersion: 1; readonly kind: string };
 
+/** Prints a command's progress, result and error in the selected output format. */
 export interface Reporter {
   readonly form: OutputForm;
   progress(event: ProgressEvent): void;
@@ -27,6 +29,7 @@ export interface Reporter {
 
 export type Style = Readonly<Record<'bold' | 'dim' | 'red' | 'green' | 'yellow', (text: string) => string>>;
 
+/** Creates a reporter. With `verbose`, errors include their stack traces. */
 export function createReporter(
   environment: Pick<InstallerEnvironment, 'stdout' | 'stderr' | 'env' | 'clock'>,
   form: OutputForm,

@@ -3,7 +3,7 @@ import { adaptInstallerAdvice } from '@hypersync/base/steps';
 import { openStore, readError } from '@hypersync/store';
 import type { Context } from './context.ts';
 import type { InstallerEnvironment } from './environment.ts';
-import { mendInstallation } from './launchers.ts';
+import { repairInstallation } from './launchers.ts';
 import { readCommandLine, type CommandLine, type Request } from './program.ts';
 import { withRepairHint } from './diagnosis/repair-hint.ts';
 import { createReporter } from './report.ts';
@@ -54,7 +54,7 @@ const FOR_DEVELOPMENT = 'HyperSync supports macOS for development only. Run prod
 
 const INSTALLING: ReadonlySet<Request['command']> = new Set(['install', 'apply', 'upgrade']);
 const SWITCHING: ReadonlySet<Request['command']> = new Set([...INSTALLING, 'rollback', 'gc', 'uninstall']);
-const MENDING: ReadonlySet<Request['command']> = new Set([...INSTALLING, 'rollback', 'gc', 'validate']);
+const REPAIRING: ReadonlySet<Request['command']> = new Set([...INSTALLING, 'rollback', 'gc', 'validate']);
 
 /** Refuses to plan or install on an unsupported platform. Making a bundle for another host works anywhere. */
 function refuseUnsupportedPlatform({ machine }: InstallerEnvironment, { command }: Request): void {
@@ -77,23 +77,28 @@ async function watchForReport(request: Request, context: Context): Promise<Finis
 async function runInInstallation(request: InstallationRequest, context: Context): Promise<number> {
   if (SWITCHING.has(request.command) && context.environment.fs.stat(`${context.store.root}/updaters`) !== null)
     (await import('./updater/journal.ts')).refuseDuringUpgrade(context);
-  if (MENDING.has(request.command)) await mendInstallation(context);
+  if (REPAIRING.has(request.command)) await repairInstallation(context);
   let hasSucceeded = false;
   try {
     const exitCode = await dispatch(request, context);
     hasSucceeded = exitCode === 0;
     return exitCode;
   } catch (thrown) {
-    const chosen =
-      request.command === 'verify' ? request.generation : request.command === 'rollback' ? request.to : null;
+    const chosen = chosenGeneration(request);
     throw withCompleteHint(context, withRepairHint(context, thrown, chosen === null ? null : Number(chosen)));
   } finally {
     // A failed command may have switched generations too, or have recovered from one that was interrupted.
-    if (MENDING.has(request.command) && hasServices(context)) {
+    if (REPAIRING.has(request.command) && hasServices(context)) {
       const { followActiveGeneration } = await import('./services/follow.ts');
       await followActiveGeneration(context, hasSucceeded && SWITCHING.has(request.command));
     }
   }
+}
+
+/** Returns the generation that the operator has named on the command line, if any. */
+function chosenGeneration(request: InstallationRequest): string | null {
+  if (request.command === 'verify') return request.generation;
+  return request.command === 'rollback' ? request.to : null;
 }
 
 function withCompleteHint(context: Context, thrown: unknown): unknown {

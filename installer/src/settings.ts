@@ -1,5 +1,6 @@
 import { codes, containsJwt, HyperSyncError } from '@hypersync/base';
 import { readDuration } from '@hypersync/base/duration-flag';
+import { systemCodeOf } from '@hypersync/base/system-error';
 import type { InstallerEnvironment } from './environment.ts';
 
 export type OutputForm = 'text' | 'json' | 'ndjson';
@@ -25,7 +26,7 @@ export interface Settings {
   readonly allowWeakerEvidence?: boolean;
   /** Whether the host is for an existing cluster, so that an expired license may install that cluster's release. */
   readonly isReplacement?: boolean;
-  /** The nodes that a change may leave unable to start. It is only a flag, for the same reason. */
+  /** The nodes that a change may leave unable to start. This is also only a flag, so that it cannot be left on. */
   readonly abandonedNodes?: readonly string[];
   /** What the flags and the environment have set, by flag, for the commands that messages suggest. */
   readonly given?: ReadonlyMap<string, string>;
@@ -79,6 +80,7 @@ const SELF_TEST_MS = 120_000;
 const MAX_DURATION_MS = 12 * 86_400_000;
 const MAX_RETRIES = 100;
 
+/** Combines the flags, the environment and the configuration file, in that order of precedence. */
 export async function resolveSettings(environment: InstallerEnvironment, flags: RawSettings): Promise<Settings> {
   const { env, cwd, machine } = environment;
   const file = await readConfigFile(environment, flags['config']);
@@ -96,7 +98,7 @@ export async function resolveSettings(environment: InstallerEnvironment, flags: 
     return found === null ? null : absolute(found.value, found.base, machine.home);
   };
   return {
-    root: withoutTrailingSlash(path('root') ?? defaultRoot(environment)),
+    root: normalizePath(path('root') ?? defaultRoot(environment)),
     given: givenSettings(environment, flags),
     tier: text('tier'),
     ...(flags['allowWeakerEvidence'] !== undefined && { allowWeakerEvidence: true }),
@@ -119,7 +121,10 @@ export async function resolveSettings(environment: InstallerEnvironment, flags: 
   };
 }
 
-/** Includes the environment, because a launcher or a prefix of the command line may have set it for this run alone. */
+/**
+ * Collects the settings that suggested commands must repeat. Environment variables are included, because a launcher or
+ * a prefix of the command line may have set them for this run alone.
+ */
 function givenSettings({ env, cwd, machine }: InstallerEnvironment, flags: RawSettings): ReadonlyMap<string, string> {
   const given = new Map<string, string>();
   const variables = [...Object.values(KEYS), { flag: 'config', variable: 'HYPERSYNC_CONFIG' }]
@@ -168,7 +173,7 @@ function isVisible(fs: InstallerEnvironment['fs'], path: string): boolean {
   try {
     return fs.stat(path) !== null;
   } catch (thrown) {
-    if ((thrown as NodeJS.ErrnoException).code === 'EACCES') return false;
+    if (systemCodeOf(thrown) === 'EACCES') return false;
     throw thrown;
   }
 }
@@ -183,7 +188,7 @@ function oneOf<T extends string>(found: Found | null, allowed: readonly T[], oth
   if (found === null) return otherwise;
   const match = allowed.find((one) => one === found.value);
   if (match !== undefined) return match;
-  throw wrong(found, `is ${JSON.stringify(found.value.slice(0, 40))}; use one of: ${allowed.join(', ')}`);
+  throw invalidSetting(found, `is ${JSON.stringify(found.value.slice(0, 40))}; use one of: ${allowed.join(', ')}`);
 }
 
 /** Parses a duration. A bare number means seconds. */
@@ -191,7 +196,10 @@ function durationMs(found: Found | null, otherwise: number): number {
   if (found === null) return otherwise;
   const ms = readDuration(found.value, 's');
   if (ms !== null && ms <= MAX_DURATION_MS) return Math.round(ms);
-  throw wrong(found, `is ${JSON.stringify(found.value.slice(0, 40))}, not a duration of up to 12d, such as 30s or 5m`);
+  throw invalidSetting(
+    found,
+    `is ${JSON.stringify(found.value.slice(0, 40))}, not a duration of up to 12d, such as 30s or 5m`,
+  );
 }
 
 /** Parses a time limit. Zero is refused, because every phase of a request must have a limit. */
@@ -199,16 +207,19 @@ function timeLimitMs(found: Found | null): number | null {
   if (found === null) return null;
   const limit = durationMs(found, 0);
   if (limit > 0) return limit;
-  throw wrong(found, 'must be more than 0 seconds');
+  throw invalidSetting(found, 'must be more than 0 seconds');
 }
 
 function retryCount(found: Found | null): number | null {
   if (found === null) return null;
   if (/^\d{1,3}$/.test(found.value) && Number(found.value) <= MAX_RETRIES) return Number(found.value);
-  throw wrong(found, `is ${JSON.stringify(found.value.slice(0, 40))}, not a whole number from 0 to ${MAX_RETRIES}`);
+  throw invalidSetting(
+    found,
+    `is ${JSON.stringify(found.value.slice(0, 40))}, not a whole number from 0 to ${MAX_RETRIES}`,
+  );
 }
 
-function wrong({ source }: Found, what: string): HyperSyncError {
+function invalidSetting({ source }: Found, what: string): HyperSyncError {
   const code = source.startsWith('--') ? codes.invalidUsage : codes.invalidConfiguration;
   return new HyperSyncError(code, `${source} ${what}.`, { details: { source } });
 }
@@ -223,7 +234,7 @@ function absolute(path: string, base: string, home: string): string {
   return path.startsWith('/') ? path : `${base}/${path}`;
 }
 
-function withoutTrailingSlash(path: string): string {
+function normalizePath(path: string): string {
   const parts: string[] = [];
   for (const part of path.split('/')) {
     if (part === '..') parts.pop();

@@ -1,5 +1,5 @@
 /** @file Writes the commands that messages suggest, so that they reach the same installation from the same source. */
-import { containsJwt, shellWord } from '@hypersync/base';
+import { containsJwt, isHyperSyncError, shellWord } from '@hypersync/base';
 import { parseAddress } from '@hypersync/registry-client';
 import type { Settings } from './settings.ts';
 
@@ -7,9 +7,9 @@ interface Invocation {
   readonly settings: Settings;
 }
 
-const PLACE = ['--root', '--config'];
+const LOCATION = ['--root', '--config'];
 const REGISTRY = [
-  ...PLACE,
+  ...LOCATION,
   '--registry',
   '--registry-kind',
   '--token-file',
@@ -21,7 +21,10 @@ const REGISTRY = [
 const SOURCE = [...REGISTRY, '--offline', '--license'];
 const INSTALL = [...SOURCE, '--self-test-timeout'];
 
-/** The flags that a command takes over, by its first word. `bundle` takes none, because it runs on another host. */
+/**
+ * The flags that a suggested command inherits from the running command, by the suggestion's first word. `bundle`
+ * inherits none, because it runs on another host.
+ */
 const CARRIED: Readonly<Record<string, readonly string[]>> = {
   '--tier': INSTALL,
   apply: INSTALL,
@@ -31,15 +34,15 @@ const CARRIED: Readonly<Record<string, readonly string[]>> = {
   doctor: [...SOURCE, '--tier'],
   license: REGISTRY,
   'self-update': REGISTRY,
-  rollback: [...PLACE, '--self-test-timeout'],
-  validate: [...PLACE, '--self-test-timeout'],
-  reports: [...PLACE, '--ca'],
-  services: PLACE,
-  status: PLACE,
-  verify: PLACE,
-  generations: PLACE,
-  prune: PLACE,
-  gc: PLACE,
+  rollback: [...LOCATION, '--self-test-timeout'],
+  validate: [...LOCATION, '--self-test-timeout'],
+  reports: [...LOCATION, '--ca'],
+  services: LOCATION,
+  status: LOCATION,
+  verify: LOCATION,
+  generations: LOCATION,
+  prune: LOCATION,
+  gc: LOCATION,
 };
 
 /** Matches the start of a command in a sentence, and looks ahead at the text before the next one. */
@@ -68,7 +71,10 @@ function carriedFlags({ settings }: Invocation, words: readonly string[]): reado
   });
 }
 
-/** A secret must not be printed, and a pipe cannot be read a second time. */
+/**
+ * Returns a flag's value as a suggestion may print it. A secret must not be printed, and a pipe cannot be read a second
+ * time, so both become the placeholder `FILE`.
+ */
 function printableValue(flag: string, value: string): string | null {
   if (flag === '--registry') return printableAddress(value);
   return containsJwt(value) || /^\/(dev\/(stdin|fd\/)|proc\/self\/)/.test(value) ? 'FILE' : value;
@@ -76,10 +82,13 @@ function printableValue(flag: string, value: string): string | null {
 
 /** Removes the credentials from an address. Returns null if the rest is invalid, because it may still contain some. */
 export function printableAddress(address: string | undefined): string | null {
+  const url = URL.parse(address ?? '');
+  if (url === null) return null;
+  Object.assign(url, { username: '', password: '' });
   try {
-    const url = Object.assign(new URL(address ?? ''), { username: '', password: '' });
     return parseAddress(url.href).href.replace(/\/$/, '');
-  } catch {
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown)) throw thrown;
     return null;
   }
 }

@@ -6,6 +6,7 @@ import { readUserFile, systemClock } from '@hypersync/base';
 import { allowedMemory } from '@hypersync/base/memory-limit';
 import { describePlatform, machineId } from '@hypersync/base/platform';
 import { findSite, useSite } from '@hypersync/base/steps';
+import { isSystemCallError } from '@hypersync/base/system-error';
 import { nodeFileSystem } from '@hypersync/store';
 import { anchor } from './anchor.ts';
 import type { CommandLine } from './program.ts';
@@ -33,7 +34,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
       machine: {
         node: process.version,
         cores: os.availableParallelism(),
-        // In a container or service, the cgroup's limit is what a node can use. It is 0 if there is none.
+        // In a container or service, the cgroup's limit is what a node can use.
         memoryBytes: allowedMemory(),
         home: homeDirectory(),
         unsupportedPlatform: platform.support === 'none' ? platform.name : null,
@@ -68,7 +69,8 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
 function homeDirectory(): string {
   try {
     return os.homedir();
-  } catch {
+  } catch (thrown) {
+    if (!isSystemCallError(thrown)) throw thrown;
     return '';
   }
 }
@@ -80,7 +82,7 @@ function nodeLink(): string | null {
   return paths.find((path) => isAbsolute(path) && path !== execPath && realPath(path) === execPath) ?? null;
 }
 
-/** Without a PATH, it searches the folders that `execFile` does. */
+/** Whether a program is on the PATH. If PATH is unset, the search covers the same folders as `execFile`. */
 function hasProgram(name: string): boolean {
   return (process.env['PATH'] ?? '/usr/bin:/bin').split(delimiter).some((folder) => canExecute(join(folder, name)));
 }
@@ -89,7 +91,8 @@ function canExecute(path: string): boolean {
   try {
     accessSync(path, constants.X_OK);
     return true;
-  } catch {
+  } catch (thrown) {
+    if (!isSystemCallError(thrown)) throw thrown;
     return false;
   }
 }
@@ -97,7 +100,8 @@ function canExecute(path: string): boolean {
 function realPath(path: string): string {
   try {
     return realpathSync(path);
-  } catch {
+  } catch (thrown) {
+    if (!isSystemCallError(thrown)) throw thrown;
     return path;
   }
 }

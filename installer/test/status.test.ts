@@ -1,7 +1,10 @@
 import { execFileSync } from 'node:child_process';
+import { codes } from '@hypersync/base';
 import { createFakeVendor, type FakeVendor } from '@hypersync/testkit';
-import { beforeEach, describe, expect, it } from 'vitest';
-import { Host, ROOT, writeSecret } from './fixture.ts';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { warnIfUnlicensed } from '../src/diagnosis/saved-license.ts';
+import { updateHistory } from '../src/releases/history.ts';
+import { contextOf, Host, ROOT, writeSecret } from './fixture.ts';
 
 const DAY = 86_400_000;
 let vendor: FakeVendor;
@@ -25,6 +28,45 @@ const installFor = async (days: number) =>
     '--license',
     writeSecret(await vendor.license('pro', { expires: vendor.now + days * DAY })),
   );
+
+/** Makes one operation of the disk fail with EIO for the paths that end in `suffix`. */
+function failReads(operation: 'readFile' | 'readDirectory', suffix: string) {
+  const original: (path: string, maxBytes: number) => unknown = host.disk[operation].bind(host.disk);
+  const failing = (path: string, maxBytes: number): unknown => {
+    if (path.endsWith(suffix)) throw Object.assign(new Error(`EIO: ${path}`), { code: 'EIO' });
+    return original(path, maxBytes);
+  };
+  return vi.spyOn(host.disk, operation).mockImplementation(failing as never);
+}
+
+describe('an I/O error', () => {
+  it('in the saved license is reported as a disk error, and not as a missing license', async () => {
+    await installFor(100);
+    failReads('readFile', '/license.jwt');
+    expect(await finding('status', 'license')).toMatchObject({ status: 'fail', code: codes.diskError });
+  });
+
+  it('that prevents the check of the saved license gives a warning', async () => {
+    await installFor(100);
+    const errors: string[] = [];
+    const context = await contextOf(host, errors);
+    failReads('readDirectory', '/generations');
+    await warnIfUnlicensed(context, 'pro');
+    expect(errors.join('')).toMatch(/could not be checked.*EIO/);
+  });
+
+  it('in the history does not let an update erase the declined releases', async () => {
+    await installFor(100);
+    const errors: string[] = [];
+    const context = await contextOf(host, errors);
+    await updateHistory(context, { declined: [{ release: 7, contents: 'digest', reason: 'rolled-back' }] });
+    const failure = failReads('readFile', '/history.json');
+    await updateHistory(context);
+    failure.mockRestore();
+    expect(errors.join('')).toContain('EIO');
+    expect((await host.json('status')).json.declined).toEqual([7]);
+  });
+});
 
 describe('status', () => {
   it('shows what is installed, without the network and without changing anything', async () => {

@@ -34,10 +34,12 @@ function higher(tier: TierId, other: TierId | null): TierId {
   return other === null || tierCovers(tier, other) ? tier : other;
 }
 
+/** Returns the error that answers 401. */
 export function licenseNeeded(): HyperSyncError {
   return new HyperSyncError(codes.licenseRequired, 'This request requires a license.');
 }
 
+/** Returns the error that answers 404. */
 export function notFound(): HyperSyncError {
   return new HyperSyncError(codes.resourceNotFound, 'The requested resource does not exist.');
 }

@@ -24,6 +24,7 @@ interface Lapsed extends Licensed {
   readonly until: number;
 }
 
+/** Identifies the caller of a request from its Authorization header. */
 export interface Authenticator {
   authenticate(authorization: string | undefined): Promise<Identity>;
 }

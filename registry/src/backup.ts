@@ -8,6 +8,7 @@ import { fsck, type FsckReport } from './fsck.ts';
 import { treeFingerprint } from './tree/tree-files.ts';
 import { listTree } from './tree/tree-listing.ts';
 import { flush } from '@hypersync/base/durable-write';
+import { fallbackIf, isMissingFile, systemCodeOf } from '@hypersync/base/system-error';
 
 /** The result of {@link backup}. */
 export interface BackupReport {
@@ -38,7 +39,10 @@ export async function backup(
   options: { clock: Clock; wait?: (milliseconds: number) => Promise<unknown> },
 ): Promise<BackupReport> {
   const form = to.endsWith('.tar') ? 'tar' : 'directory';
-  await refuseExisting(to);
+  // This check stays outside the block below, whose cleanup may remove only what this call has written.
+  await refuseExisting(to).catch((error: unknown) => {
+    throw asBackupError(error, to);
+  });
   const unfinished = `${to}.unfinished`;
   const wait = options.wait ?? delay;
   try {
@@ -83,11 +87,7 @@ export function refuseFaults(check: FsckReport, action = 'backed up'): void {
 }
 
 async function refuseExisting(to: string): Promise<void> {
-  const exists = await stat(to).then(
-    () => true,
-    () => false,
-  );
-  if (exists)
+  if ((await stat(to).catch(fallbackIf(isMissingFile, null))) !== null)
     throw new HyperSyncError(codes.noSpace, `${to} already exists.`, {
       hint: 'Pass a new directory or file to --to. A backup never overwrites anything.',
     });
@@ -95,7 +95,7 @@ async function refuseExisting(to: string): Promise<void> {
 
 function asBackupError(error: unknown, to: string): unknown {
   if (error instanceof HyperSyncError) return error;
-  const code = (error as NodeJS.ErrnoException).code;
+  const code = systemCodeOf(error);
   return code === undefined
     ? error
     : new HyperSyncError(codes.noSpace, `${to}: ${code}.`, { cause: error, details: { code } });

@@ -18,6 +18,7 @@ export interface Redirect {
   readonly size: number;
 }
 
+/** What the registry serves for a resource, before conditional requests, ranges and compression are applied. */
 export interface Content {
   readonly type: string;
   readonly caching: Caching;
@@ -36,10 +37,12 @@ export function jsonContent(value: JsonObject, caching: Caching): Content {
   return bytesContent(toUtf8(JSON.stringify(value)), JSON_TYPE, caching);
 }
 
+/** Returns content from bytes in memory, with an ETag derived from their digest. */
 export function bytesContent(bytes: Uint8Array, type: string, caching: Caching): Content {
   return { type, caching, etag: sha256Hex(bytes).slice(0, 32), body: { bytes }, negotiated: false };
 }
 
+/** Returns a tarball as content, or as a redirect if the tarball is in object storage. */
 export async function tarballContent(body: Tarball): Promise<Content | Redirect> {
   if ('signedUrl' in body) return { location: await body.signedUrl(), size: body.size };
   const etag = `sha512-${body.sha512.slice(0, 64)}`;

@@ -81,8 +81,8 @@ export async function fsck(directory: string, clock: Clock): Promise<FsckReport>
     await checkPackages(tree, fault, known, counts);
     await checkSigned(tree, clock, fault, counts);
     for (const path of listing.files.keys()) {
-      const besides = path.startsWith('.publish/') || path.startsWith('tuf/');
-      if (!besides && !known.has(path)) fault('orphan', path, 'nothing references this file');
+      const isCheckedElsewhere = path.startsWith('.publish/') || path.startsWith('tuf/');
+      if (!isCheckedElsewhere && !known.has(path)) fault('orphan', path, 'nothing references this file');
     }
   }
   const bytes = [...listing.files.values()].reduce((sum, size) => sum + size, 0);
@@ -99,6 +99,7 @@ export async function fsck(directory: string, clock: Clock): Promise<FsckReport>
 
 type Report = (kind: Fault['kind'], path: string, message: string) => void;
 
+/** Runs a check. If the check throws, the error goes to `failed`, which records a fault, and the result is null. */
 async function attempt<T>(
   action: () => Promise<T>,
   failed: (message: string, code: string) => void,
@@ -223,6 +224,7 @@ async function checkSigned(tree: Tree, clock: Clock, fault: Report, counts: { ti
     () => open(clock),
     (message, code) => fault(code === codes.metadataExpired ? 'stale' : 'refused', 'tuf/metadata', message),
   );
+  // Expired metadata can still be checked without the clock. If that fails too, the fault is already recorded.
   catalog ??= await attempt(
     () => open(null),
     () => undefined,

@@ -36,6 +36,7 @@ export interface TreeSource {
   close(): Promise<void>;
 }
 
+/** Returns the source of a tree in a local folder. */
 export function folderSource(directory: string): TreeSource {
   const opened = { directory, tarballs: createTarballStore(directory) };
   return {
@@ -48,6 +49,7 @@ export function folderSource(directory: string): TreeSource {
   };
 }
 
+/** A tree that is reloaded after each publication. */
 export interface LiveTree {
   /**
    * Returns the latest snapshot. It includes every publication that ended before the call. Other changes to a folder
@@ -103,7 +105,7 @@ export async function createLiveTree(options: LiveTreeOptions): Promise<LiveTree
   logExpiries(state.roles);
   let lastCheck = performance.now();
   let reloading: Promise<void> | null = null;
-  let failed: string | null = null;
+  let lastFailure: string | null = null;
 
   const reload = async (): Promise<void> => {
     const marker = await source.marker?.();
@@ -118,16 +120,16 @@ export async function createLiveTree(options: LiveTreeOptions): Promise<LiveTree
         if ((await source.fingerprint()) !== found) return;
         [state, fingerprint] = [loaded, found];
       }
-      failed = null;
+      lastFailure = null;
     } catch (error) {
       // Retry on the next check, because the tree may still be being copied. Log each failure only once.
       const { message } = error as Error;
-      if (failed !== (found ?? message))
+      if (lastFailure !== (found ?? message))
         logger.error(
           { tree: source.name, error: message, serving: state.release },
           'cannot load the updated tree; serving the previous release',
         );
-      failed = found ?? message;
+      lastFailure = found ?? message;
     } finally {
       checkedMarker = marker;
     }
@@ -142,12 +144,12 @@ export async function createLiveTree(options: LiveTreeOptions): Promise<LiveTree
 
   return {
     served: () => state,
-    reloadFailed: () => failed !== null,
+    reloadFailed: () => lastFailure !== null,
     async current() {
-      if (source.isShared && failed === null) {
-        // A check that is already running may have read the head before the latest publication.
+      if (source.isShared && lastFailure === null) {
+        // A check that is already running may have read the tree's version before the latest publication.
         await reloading;
-        if (failed === null) await check();
+        if (lastFailure === null) await check();
       } else if ((await source.marker?.()) !== checkedMarker) {
         await reloading;
         await check();

@@ -52,7 +52,7 @@ export interface MetadataPackages {
   built(version: string): Promise<MetadataPackage> | undefined;
 }
 
-/** Enough for every tier of the last several renewals. */
+/** The number of built versions that stay in memory, which covers every tier of the last several metadata renewals. */
 const VERSIONS_KEPT = 64;
 
 export function createMetadataPackages(): MetadataPackages {
@@ -64,6 +64,7 @@ export function createMetadataPackages(): MetadataPackages {
       if (building === undefined) {
         building = build(tree, tier, version);
         built.set(version, building);
+        // The caller gets the rejection. The failed build is forgotten, so that the next request tries again.
         building.catch(() => built.delete(version));
       }
       return building;
@@ -73,8 +74,8 @@ export function createMetadataPackages(): MetadataPackages {
 }
 
 /**
- * Mirrors keep a version forever, so the version includes everything that determines the content. It rises with each
- * release, renewal and root, and when a mirror gets a license for a higher tier.
+ * Returns the package's version. Mirrors keep a version forever, so the version encodes everything that determines the
+ * content. It rises with each release, metadata renewal and root, and when a mirror gets a license for a higher tier.
  */
 function versionOf({ info, roles, rootVersion }: Tree, tier: TierId): string {
   const timestamp = roles.find(({ role }) => role === 'timestamp')?.version ?? 0;

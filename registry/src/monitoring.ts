@@ -13,6 +13,7 @@ export interface Monitoring {
   metrics(): Promise<Reply>;
 }
 
+/** Creates the health check and the Prometheus metrics of a server. */
 export function createMonitoring(live: LiveTree, clock: Clock): Monitoring {
   const registry = new Registry();
   const named = (name: string, help: string) => ({ name: `hypersync_registry_${name}`, help, registers: [registry] });
@@ -37,7 +38,8 @@ export function createMonitoring(live: LiveTree, clock: Clock): Monitoring {
       requests.inc({ route, status });
       durations.observe({ route }, seconds);
     },
-    // Probes get 200, because a restart repairs nothing, and a stopped server would hide the reason.
+    // Without `strict` the answer is always 200. A liveness probe would otherwise restart the server, which repairs
+    // nothing and hides the reason.
     health(strict) {
       const state = live.served();
       const expiries = expiriesOf(state.roles, clock.now());

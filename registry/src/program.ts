@@ -5,6 +5,7 @@ import { completionScript } from '@hypersync/base/completion';
 import { openStore, type Environment, type ObjectStore } from '@hypersync/object-store';
 import { Command, CommanderError, Option } from 'commander';
 import { stat } from 'node:fs/promises';
+import { systemCodeOf } from '@hypersync/base/system-error';
 import about from '../package.json' with { type: 'json' };
 import { addBucketCommands, storeOptionsOf, wholeNumber, withTree, type TreeFlags } from './bucket/commands.ts';
 import { describeExpiry } from './tree/expiry.ts';
@@ -243,13 +244,9 @@ function readTls({ tlsCert, tlsKey }: ServeOptions): { cert: string; key: string
 
 async function mustBeFolder(path: string): Promise<void> {
   const facts = await stat(path).catch((cause: unknown) => {
-    throw new HyperSyncError(
-      codes.fileUnreadable,
-      `${path}: ${(cause as NodeJS.ErrnoException).code ?? 'cannot be read'}.`,
-      {
-        cause,
-      },
-    );
+    throw new HyperSyncError(codes.fileUnreadable, `${path}: ${systemCodeOf(cause) ?? 'cannot be read'}.`, {
+      cause,
+    });
   });
   if (!facts.isDirectory()) throw new HyperSyncError(codes.fileUnreadable, `${path} is not a directory.`);
 }

@@ -15,6 +15,7 @@ import type { TarballStore } from './tree/tarball-store.ts';
 import { baseOf, bundlePath, readFileOf, tarballPath, versionIn } from './tree/tree-files.ts';
 import type { Package, Tree } from './tree/tree.ts';
 
+/** An authenticated request for a resource. */
 export interface ResourceRequest {
   readonly address: Address;
   readonly identity: Identity;
@@ -23,7 +24,7 @@ export interface ResourceRequest {
 }
 
 /** The caches that outlive a snapshot of the tree. */
-interface Stores {
+interface Caches {
   readonly tarballs: TarballStore;
   readonly metadata: MetadataPackages;
 }
@@ -37,10 +38,10 @@ const ABBREVIATED_TYPE = 'application/vnd.npm.install-v1+json; charset=utf-8';
 const PACKUMENT_CACHE_BYTES = 64 * 1024 * 1024;
 
 /** Creates the request resolver for one snapshot of the tree. It caches rendered packuments for its own lifetime. */
-export function createResolver(tree: Tree, stores: Stores, origin: string): Resolver {
+export function createResolver(tree: Tree, caches: Caches, origin: string): Resolver {
   const rendered = new LRUCache<string, Content>({ maxSize: PACKUMENT_CACHE_BYTES });
   const byBase = new Map([...tree.packages.keys()].map((name) => [baseOf(name), name]));
-  const context: Context = { ...stores, tree, origin, rendered, byBase };
+  const context: Context = { ...caches, tree, origin, rendered, byBase };
   return {
     async resolve({ address, identity, abbreviated }) {
       const { resource, view, query } = address;
@@ -51,7 +52,7 @@ export function createResolver(tree: Tree, stores: Stores, origin: string): Reso
         if (name === METADATA_PACKAGE) return await resolveMetadataPackage(context, resource, { tier, view });
         // A tier view hides packages outside its tier, even if the license covers them.
         if (view !== null && name !== null && tree.views.get(view)?.has(name) !== true) throw notFound();
-        return await found(context, { resource, query, identity, abbreviated, visibility: { tier, view } });
+        return await resolveAdmitted(context, { resource, query, identity, abbreviated, visibility: { tier, view } });
       } catch (error) {
         // Anonymous callers get 401 instead of 404, even for a missing version of a CORE package.
         const missing = isHyperSyncError(error) && error.code === codes.resourceNotFound;
@@ -69,9 +70,9 @@ interface Admitted {
   readonly visibility: Visibility;
 }
 
-async function found(
+async function resolveAdmitted(
   context: Context,
-  { resource, query, identity, abbreviated, visibility: sight }: Admitted,
+  { resource, query, identity, abbreviated, visibility }: Admitted,
 ): Promise<Content | Redirect> {
   const { tree } = context;
   switch (resource.kind) {
@@ -80,17 +81,17 @@ async function found(
     case 'whoami':
       return whoami(identity);
     case 'keys':
-      return tree.npmKeys === null ? refuse() : bytesContent(tree.npmKeys, JSON_TYPE, 'public-revalidate');
+      return tree.npmKeys === null ? throwNotFound() : bytesContent(tree.npmKeys, JSON_TYPE, 'public-revalidate');
     case 'search':
-      return jsonContent(searchResults(tree, sight, query), 'private-revalidate');
+      return jsonContent(searchResults(tree, visibility, query), 'private-revalidate');
     case 'packument':
-      return packument(context, packageOf(context, resource.name), sight, abbreviated);
+      return packument(context, packageOf(context, resource.name), visibility, abbreviated);
     case 'dist-tags': {
       const pkg = packageOf(context, resource.name);
-      return jsonContent(distTags(tree, pkg, visibleVersions(tree, pkg, sight), sight), 'private-revalidate');
+      return jsonContent(distTags(tree, pkg, visibleVersions(tree, pkg, visibility), visibility), 'private-revalidate');
     }
     case 'version':
-      return version(context, resource, sight);
+      return version(context, resource, visibility);
     case 'tarball':
       return tarball(context, resource);
     case 'bundle':
@@ -104,11 +105,11 @@ async function found(
     case 'installer':
       return resolveInstaller(context, resource);
     case 'unknown':
-      return refuse();
+      return throwNotFound();
   }
 }
 
-interface Context extends Stores {
+interface Context extends Caches {
   readonly tree: Tree;
   readonly origin: string;
   readonly rendered: LRUCache<string, Content>;
@@ -152,8 +153,9 @@ function neededBy(tree: Tree, resource: Resource, name: string | null): Needed {
 }
 
 /**
- * An expired license keeps the manifests and the files that were published in its time, so that a lost host can be
- * replaced with the release that its cluster runs.
+ * Returns the identity under which a request is authorized. An expired license keeps access to the manifests, and to
+ * the files that were published before its grace period ended. A lost host can therefore be replaced with the release
+ * that its cluster runs.
  */
 function identityFor(tree: Tree, identity: Identity, resource: Resource, name: string | null): Identity {
   if (identity.kind !== 'refused' || identity.lapsed === undefined) return identity;
@@ -170,7 +172,7 @@ function fileVersion(resource: Resource, name: string): string | null {
   return resource.kind === 'bundle' || resource.kind === 'attestations' ? resource.version : null;
 }
 
-function refuse(): never {
+function throwNotFound(): never {
   throw notFound();
 }
 
@@ -180,7 +182,7 @@ function whoami(identity: Identity): Content {
 }
 
 function packageOf(context: Context, name: string): Package {
-  return context.tree.packages.get(name) ?? refuse();
+  return context.tree.packages.get(name) ?? throwNotFound();
 }
 
 function packument(context: Context, pkg: Package, visibility: Visibility, abbreviated: boolean): Content {
@@ -188,7 +190,7 @@ function packument(context: Context, pkg: Package, visibility: Visibility, abbre
   const key = `${visibility.view ?? '-'} ${visibility.tier} ${form} ${pkg.name}`;
   const known = context.rendered.get(key);
   if (known !== undefined) return known;
-  const bytes = renderPackument(context.tree, pkg, visibility, context.origin, form) ?? refuse();
+  const bytes = renderPackument(context.tree, pkg, visibility, context.origin, form) ?? throwNotFound();
   const content = {
     ...bytesContent(bytes, abbreviated ? ABBREVIATED_TYPE : JSON_TYPE, 'private-revalidate'),
     negotiated: true,
@@ -234,7 +236,7 @@ function bundle(context: Context, resource: Evidence): Content {
   if (!isKnown(context.tree, pkg, wanted)) throw notFound();
   const path = bundlePath(pkg.name, wanted, resource.kind === 'bundle' ? resource.additional : undefined);
   refuseQuarantined(context.tree, pkg.name, wanted);
-  const bytes = context.tree.bundles.get(path) ?? refuse();
+  const bytes = context.tree.bundles.get(path) ?? throwNotFound();
   if (resource.kind === 'bundle') return bytesContent(bytes, JSON_TYPE, 'private-revalidate');
   const value = parseJson(bytes, {
     maxBytes: LIMITS.bundleBytes,
@@ -267,13 +269,10 @@ function predicateTypeOf(bundle: JsonValue): string {
 async function tuf({ tree }: Context, resource: Resource & { kind: 'tuf-metadata' | 'tuf-target' }): Promise<Content> {
   if (resource.file === 'timestamp.json') return bytesContent(tree.timestamp, JSON_TYPE, 'public-revalidate');
   if (Number(/^(\d+)\.root\.json$/.exec(resource.file)?.[1] ?? 0) > tree.rootVersion) throw notFound();
-  const folder =
-    resource.kind === 'tuf-metadata' ? 'metadata' : resource.tier === null ? 'targets' : `targets/${resource.tier}`;
+  const tier = resource.kind === 'tuf-target' ? resource.tier : null;
+  const targets = tier === null ? 'targets' : `targets/${tier}`;
+  const folder = resource.kind === 'tuf-metadata' ? 'metadata' : targets;
   const bytes = await readFileOf(tree.directory, `tuf/${folder}/${resource.file}`, LIMITS.tufTargetsBytes);
   if (bytes === null) throw notFound();
-  return bytesContent(
-    bytes,
-    JSON_TYPE,
-    resource.kind === 'tuf-target' && resource.tier !== null ? 'private-for-ever' : 'public-for-ever',
-  );
+  return bytesContent(bytes, JSON_TYPE, tier === null ? 'public-for-ever' : 'private-for-ever');
 }

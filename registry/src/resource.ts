@@ -14,6 +14,7 @@ export type Resource =
   | { readonly kind: 'tuf-metadata'; readonly file: string }
   | { readonly kind: 'tuf-target'; readonly tier: TierId | null; readonly file: string };
 
+/** A parsed request target. */
 export interface Address {
   readonly resource: Resource;
   /** The tier in a `/tiers/<slug>/` prefix, or null if there is none. */
@@ -51,7 +52,7 @@ const ROUTES: readonly (readonly [RegExp, Capture])[] = [
     new RegExp(`^-/npm/v1/attestations/(${NAME})@(${VERSION})$`),
     ([name = '', version = '']) => ({ kind: 'attestations', name, version }),
   ],
-  // This comes first, because a prerelease version could otherwise absorb the kind.
+  // Additional bundles are matched before the main bundle, because a prerelease version could absorb their kind.
   [
     new RegExp(`^-/hypersync/bundles/(${BASE})-(${VERSION})\\.(${BUNDLE_KINDS.join('|')})\\.sigstore\\.json$`),
     ([base = '', version = '', kind = '']) => ({ kind: 'bundle', base, version, additional: kind as BundleKind }),

@@ -4,7 +4,7 @@ import { tierCovers } from '@hypersync/manifest';
 import { distTags, visibleVersions, type Visibility } from './packument-view.ts';
 import type { Package, Tree } from './tree/tree.ts';
 
-const MOST = 250;
+const MAX_PAGE_SIZE = 250;
 
 /**
  * Builds the response for `npm search` from the packages visible to the caller. npm requires every one of these fields.
@@ -23,7 +23,7 @@ export function searchResults(tree: Tree, visibility: Visibility, query: URLSear
     if (words.every((word) => text.includes(word))) found.push(object);
   }
   const from = bounded(query.get('from'), 0, Number.MAX_SAFE_INTEGER);
-  const size = bounded(query.get('size'), 20, MOST);
+  const size = bounded(query.get('size'), 20, MAX_PAGE_SIZE);
   const score = { final: 1, detail: { quality: 1, popularity: 1, maintenance: 1 } };
   const objects = found
     .slice(from, from + size)

@@ -4,16 +4,19 @@ import type { StoreOptions } from '@hypersync/object-store';
 import { createHttpServer } from '@hypersync/http-server';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { AddressInfo } from 'node:net';
+import { systemCodeOf } from '@hypersync/base/system-error';
 import { sizeOf } from './content.ts';
 import { RateLimits, type RateLimitOptions } from './http/rate-limits.ts';
 import { UsageMetrics } from './http/usage-metrics.ts';
 import { createLiveTree, folderSource, type LiveTree } from './live-tree.ts';
 import { createMonitoring, type Monitoring } from './monitoring.ts';
 import { openReportIntake, type ReportIntake, type ReportOptions } from './reports/intake.ts';
+import type { Resolver, ResourceRequest } from './resolver.ts';
 import { parseAddress } from './resource.ts';
 import { NO_CONTENT, problemReply, replyTo, type Conditions, type Reply } from './respond.ts';
 import type { RegistryLogger } from './logger.ts';
 
+/** The options of {@link createRegistryServer}. */
 export interface RegistryServerOptions {
   /** The directory of the registry tree that `hyper-publish` writes. It is ignored if `store` is given. */
   readonly tree: string;
@@ -42,6 +45,7 @@ export interface RegistryServerOptions {
   readonly reports?: ReportOptions;
 }
 
+/** A registry server that has loaded its tree. */
 export interface RegistryServer {
   /**
    * Starts listening and resolves to the URL, such as `http://127.0.0.1:4873`. Port 0 picks a free port.
@@ -102,7 +106,7 @@ export async function createRegistryServer(options: RegistryServerOptions): Prom
   const monitoring = createMonitoring(live, clock);
   const [limits, usage] = [new RateLimits(options.rateLimits ?? { perCustomer: 0 }), new UsageMetrics()];
   const opened = opening.move();
-  // Without requests, nothing else would notice a renewal or an approaching expiry.
+  // Without requests, nothing else would notice a metadata renewal or an approaching expiry.
   const idleCheck = setInterval(() => void live.current(), IDLE_CHECK_MS).unref();
   // Respond in the first hook, so that the framework never parses a request body.
   app.addHook('onRequest', async (request, reply) => {
@@ -125,7 +129,7 @@ async function listen(app: FastifyInstance, scheme: string, { host = '127.0.0.1'
   try {
     await app.listen({ host, port });
   } catch (cause) {
-    const code = (cause as NodeJS.ErrnoException).code ?? 'unknown';
+    const code = systemCodeOf(cause) ?? 'unknown';
     throw new HyperSyncError(codes.registryListenFailed, `Cannot listen on ${host} port ${port}: ${code}.`, {
       cause,
       details: { host, port, code },
@@ -161,7 +165,7 @@ interface HandlerDeps {
 }
 
 async function handle(request: FastifyRequest, reply: FastifyReply, deps: HandlerDeps): Promise<void> {
-  const { live, monitoring, limits, usage, logger } = deps;
+  const { live, monitoring, usage, logger } = deps;
   const began = performance.now();
   const { headers, method } = request;
   // Only the path is logged, because the query and headers may contain secrets.
@@ -176,24 +180,20 @@ async function handle(request: FastifyRequest, reply: FastifyReply, deps: Handle
     if (method !== 'GET' && method !== 'HEAD' && intake === null)
       throw new HyperSyncError(codes.registryReadOnly, `This registry does not support the ${method} method.`);
     const state = await live.current();
-    if (intake !== null) {
+    if (probe !== undefined) response = await monitoring[probe](address.query.has('strict'));
+    else {
       const identity = await state.authenticator.authenticate(headers.authorization);
       if (identity.kind === 'licensed') customer = identity.customer;
-      // A refused body is not read, so the connection cannot be used again.
-      void reply.header('connection', 'close');
-      await intake(request.raw, identity);
-      response = NO_CONTENT;
-    } else if (probe === undefined) {
-      const identity = await state.authenticator.authenticate(headers.authorization);
-      if (identity.kind === 'licensed') customer = identity.customer;
-      if (identity.kind === 'refused') customer = identity.lapsed?.customer ?? null;
-      if (customer !== null) limits.take(customer);
-      const abbreviated = (headers.accept ?? '').includes('application/vnd.npm.install-v1+json');
-      const content = await state.resolver.resolve({ address, identity, abbreviated });
-      response = replyTo(content, conditionsOf(request));
-      if (address.resource.kind === 'tarball' && method === 'GET' && isDownload(response))
-        usage.downloaded(customer, address.resource.name, sizeOf(content));
-    } else response = await monitoring[probe](address.query.has('strict'));
+      if (intake === null) {
+        if (identity.kind === 'refused') customer = identity.lapsed?.customer ?? null;
+        response = await serveResource(request, state.resolver, { address, identity, customer }, deps);
+      } else {
+        // A refused body is not read, so the connection cannot be used again.
+        void reply.header('connection', 'close');
+        await intake(request.raw, identity);
+        response = NO_CONTENT;
+      }
+    }
   } catch (thrown) {
     response = problemReply(thrown);
     code = isHyperSyncError(thrown) ? thrown.code : codes.unexpected;
@@ -210,7 +210,23 @@ async function handle(request: FastifyRequest, reply: FastifyReply, deps: Handle
   await reply.send(method === 'HEAD' ? undefined : (response.body ?? undefined));
 }
 
-/** A range request resumes a download, and a revalidation transfers nothing. */
+/** Applies the customer's rate limit, resolves the resource and counts a download. */
+async function serveResource(
+  request: FastifyRequest,
+  resolver: Resolver,
+  { address, identity, customer }: Omit<ResourceRequest, 'abbreviated'> & { readonly customer: string | null },
+  { limits, usage }: HandlerDeps,
+): Promise<Reply> {
+  if (customer !== null) limits.take(customer);
+  const abbreviated = (request.headers.accept ?? '').includes('application/vnd.npm.install-v1+json');
+  const content = await resolver.resolve({ address, identity, abbreviated });
+  const response = replyTo(content, conditionsOf(request));
+  if (address.resource.kind === 'tarball' && request.method === 'GET' && isDownload(response))
+    usage.downloaded(customer, address.resource.name, sizeOf(content));
+  return response;
+}
+
+/** Whether a response counts as a download. A range request only resumes one, and a revalidation transfers nothing. */
 const isDownload = ({ status }: Reply): boolean => status === 200 || status === 307;
 
 function conditionsOf({ headers }: FastifyRequest): Conditions {
@@ -222,7 +238,7 @@ function conditionsOf({ headers }: FastifyRequest): Conditions {
   };
 }
 
-/** Shortens a request target. One in absolute form loses its authority, which may contain credentials. */
+/** Shortens a request target for the log. An absolute URL loses its authority, which may contain credentials. */
 function loggedPath(target: string): string {
   return target.replace(/^\w+:\/\/[^/]*/, '').slice(0, 300);
 }

@@ -3,7 +3,7 @@ import { BUNDLE_KINDS, contentDigest, type LockFile, type TierId } from '@hypers
 import { bundleName, type GenerationContent, type TransactionEvent, type WriteSession } from '@hypersync/store';
 import { checkInterrupted, type Context } from '../context.ts';
 import type { Obtained } from './fetch-artifacts.ts';
-import { mendInstallation, runningLauncher } from '../launchers.ts';
+import { repairInstallation, runningLauncher } from '../launchers.ts';
 import type { Origin } from '../sources/origin.ts';
 import { saveLicense } from '../sources/used-licenses.ts';
 import { refuseStranding } from '../nodes/stranding.ts';
@@ -17,6 +17,7 @@ import { refuseOldCatalog } from '../sources/revocations.ts';
 import { runSelfTest, type SelfTestReport } from './self-test.ts';
 import { mechanismsToTest } from './self-test-scope.ts';
 
+/** The result of `apply`. */
 export interface Applied {
   readonly plan: Plan;
   readonly changed: boolean;
@@ -26,6 +27,7 @@ export interface Applied {
   readonly selfTest: SelfTestReport | null;
 }
 
+/** The options of `apply`. */
 export interface ApplyOptions {
   /** The command name to record in the journal. */
   readonly action: string;
@@ -44,7 +46,7 @@ export async function apply(context: Context, origin: Origin, options: ApplyOpti
   const first = options.require === undefined ? await makePlan(context, origin) : null;
   const done = first === null ? null : alreadyDone(context, origin, first);
   if (done !== null) {
-    await mendInstallation(context, 'running');
+    await repairInstallation(context, 'running');
     return done;
   }
   return store.write(
@@ -58,34 +60,38 @@ export async function apply(context: Context, origin: Origin, options: ApplyOpti
       for (const message of plan.warnings) context.report.progress({ event: 'warning', message });
       await refuseStranding(context, targetOf(origin, plan));
       if (!plan.pending && lock !== null)
-        return attempt(context, origin, () => nothingToDo(context, session, origin, plan, lock));
+        return activateWithChoice(context, origin, () => finishWithoutChanges(context, session, origin, plan, lock));
       context.report.progress({ event: 'note', message: planText(plan) });
       await confirmLoss(context, plan, options.yes);
-      const artifacts = await fetchAll(context, origin, plan, session);
-      const license = store.readLicense();
-      await saveSharedFiles(context, session, origin);
-      checkInterrupted(context);
-      const { current: previous, generations } = session.state;
-      const base = generations.find(({ id }) => id === previous);
-      const mechanisms = mechanismsToTest(context, plan, origin.manifest.manifest, base);
-      context.report.progress({ event: 'phase', phase: 'write', message: 'Writing and activating the new generation' });
-      return attempt(context, origin, async () => {
-        const generation = await session.commit(contentOf(origin, plan, artifacts), (event) =>
-          reportSwitch(context, event),
-        );
-        const entry = runtimeEntry(origin);
-        const selfTest = await selfTestOrRollBack(context, session, {
-          generation,
-          previous,
-          license,
-          entry,
-          mechanisms,
-        });
-        return { plan, changed: true, generation, previous, selfTest };
-      });
+      return installGeneration(context, session, origin, plan);
     },
     { waitMs: settings.waitMs },
   );
+}
+
+/** Downloads what a plan needs, activates it as a new generation and self-tests it. */
+async function installGeneration(
+  context: Context,
+  session: WriteSession,
+  origin: Origin,
+  plan: Plan,
+): Promise<Applied> {
+  const artifacts = await fetchAll(context, origin, plan, session);
+  const license = context.store.readLicense();
+  await saveSharedFiles(context, session, origin);
+  checkInterrupted(context);
+  const { current: previous, generations } = session.state;
+  const base = generations.find(({ id }) => id === previous);
+  const mechanisms = mechanismsToTest(context, plan, origin.manifest.manifest, base);
+  context.report.progress({ event: 'phase', phase: 'write', message: 'Writing and activating the new generation' });
+  return activateWithChoice(context, origin, async () => {
+    const generation = await session.commit(contentOf(origin, plan, artifacts), (event) =>
+      reportSwitch(context, event),
+    );
+    const candidate = { generation, previous, license, entry: runtimeEntry(origin), mechanisms };
+    const selfTest = await selfTestOrRollBack(context, session, candidate);
+    return { plan, changed: true, generation, previous, selfTest };
+  });
 }
 
 /**
@@ -107,7 +113,11 @@ export async function prepare(context: Context, session: WriteSession, origin: O
 }
 
 /** Activates the selected release together with its choice, and records the outcome in the host's history. */
-async function attempt(context: Context, origin: Origin, activate: () => Promise<Applied>): Promise<Applied> {
+async function activateWithChoice(
+  context: Context,
+  origin: Origin,
+  activate: () => Promise<Applied>,
+): Promise<Applied> {
   const channel = intactChoice(context)?.channel;
   const applied = await decliningOnFailure(context, origin, () =>
     withChoice(context, origin.selection.choice, activate),
@@ -126,7 +136,8 @@ async function decliningOnFailure<T>(context: Context, origin: Origin, body: () 
     const { code } = errorFrom(thrown);
     const { manifest } = origin.manifest;
     const hasFailed = code === codes.installSelfTestFailed || code === codes.installSelfTestTimeout;
-    // A change of tier is always asked for, and says nothing about this release of the installed tier.
+    // Nothing is declined after a failed change of tier. No timer makes such a change, and the failure says nothing
+    // about this release of the installed tier.
     if (!hasFailed || findLock(context)?.tier !== manifest.tier) throw thrown;
     const decline: Decline = {
       release: manifest.release,
@@ -161,7 +172,7 @@ function alreadyDone(context: Context, origin: Origin, { plan, lock }: Planned):
  * Handles a plan without changes. It still saves a renewed license, and tests a generation whose installation was
  * interrupted before its self-test.
  */
-async function nothingToDo(
+async function finishWithoutChanges(
   context: Context,
   session: WriteSession,
   origin: Origin,
@@ -317,7 +328,7 @@ async function rollBack(context: Context, session: WriteSession, from: number, t
   const exists = to !== null && session.state.generations.some((one) => one.id === to);
   if (exists) await session.switchTo(to);
   else await session.switchOff();
-  // No node has run the generation that is left, so no required step is crossed.
+  // No node has run the failed generation, so going back crosses no required step.
   const landing = exists ? findLock(context, to) : null;
   for (const message of landing === null ? [] : await describeReturn(context, null, landing))
     report.progress({ event: 'warning', message });

@@ -1,4 +1,5 @@
 import { codes, HyperSyncError, isHyperSyncError, LIMITS, sha512Hex, type ErrorCode } from '@hypersync/base';
+import { isFileFailure, isVerificationFailure } from '../error-kinds.ts';
 import { demandedBundles, yankOf, type ArtifactEntry, type BundleKind, type LockedArtifact } from '@hypersync/manifest';
 import { bundleName, type GenerationArtifact, type WriteSession } from '@hypersync/store';
 import {
@@ -125,7 +126,7 @@ const FATAL_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 /** Combines failures into one error. Its code is that of the first trust failure, or else of the first failure. */
 function combineFailures(failures: readonly Failure[], wanted: number): HyperSyncError {
   const byName = failures.toSorted((a, b) => (a.entry.name < b.entry.name ? -1 : 1));
-  const [{ error }] = [byName.find((one) => one.error.exitCode === 80) ?? byName[0]] as [Failure];
+  const [{ error }] = [byName.find((one) => isVerificationFailure(one.error)) ?? byName[0]] as [Failure];
   if (failures.length === 1) return error;
   const lines = byName.map((one) => `${one.error.code} ${one.error.message}`);
   return new HyperSyncError(error.code, [`${lines.length} of ${wanted} artifacts failed:`, ...lines].join('\n  '), {
@@ -211,17 +212,18 @@ async function verifyKept(
     );
   } catch (thrown) {
     // The manifest lists no digest of an additional bundle, so only verification shows that the vendor has replaced it.
-    if (!isHyperSyncError(thrown) || thrown.exitCode !== 80) throw thrown;
+    if (!isVerificationFailure(thrown)) throw thrown;
     return verifyWith(await fetchAdditionalBundles(origin, entry));
   }
 }
 
-/** Reads a stored signature bundle. Returns null if it is missing or unreadable. */
+/** Reads a stored signature bundle. Returns null if it is missing or unreadable, so that the caller downloads it. */
 function keptBundle({ environment, store }: Context, base: number | null, name: string): Uint8Array | null {
   if (base === null) return null;
   try {
     return environment.fs.readFile(`${store.root}/generations/${base}/metadata/${name}`, LIMITS.bundleBytes);
-  } catch {
+  } catch (thrown) {
+    if (!isFileFailure(thrown)) throw thrown;
     return null;
   }
 }

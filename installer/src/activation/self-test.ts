@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
+import { HyperSyncError, codes, isHyperSyncError, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
 import { checkInterrupted, type Context } from '../context.ts';
 import type { SelfTestOutcome } from '../environment.ts';
 
@@ -65,7 +65,9 @@ export async function runSelfTest(
 function parseOutput({ stdout }: SelfTestOutcome): JsonValue {
   try {
     return parseJson(toUtf8(stdout.trim()), { maxBytes: OUTPUT_BYTES, maxDepth: 16, source: 'the self-test' });
-  } catch {
+  } catch (thrown) {
+    // Output that is not JSON fails the test, and the failure is then described from stderr.
+    if (!isHyperSyncError(thrown)) throw thrown;
     return null;
   }
 }

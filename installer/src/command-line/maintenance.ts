@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import { abandonNodes, common, vendor } from './options.ts';
+import { abandonNodes, withCommonFlags, withRegistryFlags } from './options.ts';
 import type { Choose, Options } from './request.ts';
 
 /** Adds the commands that renew the license, and that update and identify the installer. */
@@ -10,7 +10,9 @@ export function addMaintenanceCommands(program: Command, choose: Choose): void {
 }
 
 function addFingerprint(program: Command, choose: Choose): void {
-  common(program.command('fingerprint').description('print the fingerprint of the vendor’s root in this installer'))
+  withCommonFlags(
+    program.command('fingerprint').description('print the fingerprint of the vendor’s root in this installer'),
+  )
     .argument('[expected]', 'the fingerprint from your vendor; exit with code 80 if it differs')
     .addHelpText('after', FINGERPRINT_EXAMPLES)
     .action((expected: string | undefined, options: Options) =>
@@ -27,7 +29,7 @@ function addFingerprint(program: Command, choose: Choose): void {
 
 function addLicense(program: Command, choose: Choose): void {
   const command = program.command('license').description('show the license, or replace it without an upgrade');
-  registry(common(command))
+  withMetadataFlags(withCommonFlags(command))
     .argument('[file]', 'license file from your vendor')
     .option('--force', 'accept a license of another customer')
     .addOption(abandonNodes())
@@ -56,7 +58,7 @@ function addSelfUpdate(program: Command, choose: Choose): void {
   const command = program
     .command('self-update')
     .description('replace the installer with the one that the vendor signs');
-  registry(common(command))
+  withMetadataFlags(withCommonFlags(command))
     .option('--check', 'change nothing, and exit with code 2 if there is an update')
     .option('--force', 'install an update again after it was rolled back')
     .addOption(
@@ -82,8 +84,8 @@ function addSelfUpdate(program: Command, choose: Choose): void {
 }
 
 /** Adds the flags for fetching the signed metadata, which needs neither a tier nor a license. */
-function registry(command: Command): Command {
-  const all = vendor(new Command(), false).options;
+function withMetadataFlags(command: Command): Command {
+  const all = withRegistryFlags(new Command(), { withTier: false }).options;
   const unrelated = new Set(['--license', '--offline', '--self-test-timeout']);
   for (const option of all) if (!unrelated.has(option.long ?? '')) command.addOption(option);
   return command;

@@ -23,19 +23,22 @@ const VENDOR = [
   new Option('--retries <count>', 'number of times to repeat a request that failed without progress'),
 ];
 
-export function common(command: Command): Command {
+/** Adds the flags that every command has. */
+export function withCommonFlags(command: Command): Command {
   for (const option of COMMON) command.addOption(option);
   return command;
 }
 
-export function vendor(command: Command, withTier = true): Command {
+/** Adds the flags of a command that reads releases from a registry or a bundle. */
+export function withRegistryFlags(command: Command, { withTier } = { withTier: true }): Command {
   if (withTier) command.option('--tier <tier>', 'CORE, Basic, PRO, Advanced, QM Venture, QM Campaign or QM Imperium');
-  waiting(command);
+  withTimeoutFlags(command);
   for (const option of VENDOR) command.addOption(option);
   return command;
 }
 
-export function waiting(command: Command): Command {
+/** Adds the time limits of a command that locks the installation and may run a self-test. */
+export function withTimeoutFlags(command: Command): Command {
   return command.addOption(wait()).addOption(selfTestTimeout());
 }
 
@@ -51,13 +54,15 @@ export const allowWeakerEvidence = (): Option =>
 export const abandonNodes = (): Option =>
   new Option('--abandon-nodes <names>', 'go ahead even if these comma-separated nodes could not start afterwards');
 
-export function consent(command: Command): Command {
+/** Adds the flags with which the operator accepts a risky change in advance. */
+export function withConsentFlags(command: Command): Command {
   return command
     .option('--yes', 'remove or downgrade plugins without asking for confirmation')
     .addOption(abandonNodes())
     .addOption(allowWeakerEvidence());
 }
 
+/** Returns a flag's value if the flag takes one and was given, and otherwise null. */
 export function text(value: string | boolean | undefined): string | null {
   return typeof value === 'string' ? value : null;
 }

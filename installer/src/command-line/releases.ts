@@ -1,10 +1,10 @@
 import { examples } from '@hypersync/base/command-line';
 import { Option, type Command } from 'commander';
-import { common, text, vendor } from './options.ts';
+import { withCommonFlags, text, withRegistryFlags } from './options.ts';
 import type { Choose, Options, Wanted } from './request.ts';
 
-/** Adds the flags that choose a release. A bundle cannot record both, so there they are exclusive. */
-export function choosing(command: Command): Command {
+/** Adds `--release` and `--channel`. They exclude each other for `bundle`, because a bundle cannot record both. */
+export function withReleaseFlags(command: Command): Command {
   const release = new Option(
     '--release <release>',
     'name or number of a release to install; the host stays on it unless you also pass --channel',
@@ -28,9 +28,10 @@ export function wantedIn(options: Options): Wanted {
   };
 }
 
+/** Adds the command that lists releases and shows their notes. */
 export function addReleasesCommand(program: Command, choose: Choose): void {
-  common(
-    vendor(
+  withCommonFlags(
+    withRegistryFlags(
       program
         .command('releases')
         .description('list the releases and channels of a tier, or show the notes of one release'),

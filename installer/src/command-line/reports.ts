@@ -1,7 +1,7 @@
 import { examples } from '@hypersync/base/command-line';
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
-import { common, text, wait } from './options.ts';
+import { withCommonFlags, text, wait } from './options.ts';
 import type { Choose, Options } from './request.ts';
 
 /** Adds the commands that control reports to the vendor. */
@@ -10,7 +10,7 @@ export function addReportCommands(program: Command, choose: Choose): void {
     .command('reports')
     .description('control the reports of upgrades to the vendor; they are off by default');
   const add = (action: string, summary: string): Command =>
-    common(group.command(action).description(summary))
+    withCommonFlags(group.command(action).description(summary))
       .addHelpText('after', examples(`hyper-install reports ${action}`))
       .action(({ to, ...options }: Options) => {
         const run = async (context: Context): Promise<number> =>

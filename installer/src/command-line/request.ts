@@ -10,15 +10,15 @@ export interface Wanted {
   readonly isAsked?: boolean;
   /** Whether an updater asks on behalf of its cluster. */
   readonly isForCluster?: boolean;
-  /** The generation that the updater's node runs. Only running a required step passes it. */
+  /** The generation that the updater's node runs. A required step counts as passed only once the node has run it. */
   readonly running?: number;
-  /** A required step that other members have yet to take. A host that is on it waits there. */
+  /** A required step that other members have yet to take. A host that has reached this step waits for them. */
   readonly clusterStep?: number;
   /** The release of a saved plan that is being applied. */
   readonly planned?: number;
 }
 
-/** What follows an installation: the runtime's command of this name, with these flags. */
+/** The runtime's command that runs after the installation, with its flags. */
 export type Setup =
   | { readonly kind: 'init'; readonly args: readonly string[] }
   | { readonly kind: 'join'; readonly file: string; readonly args: readonly string[] };
@@ -52,5 +52,7 @@ export type Request =
       readonly run: (context: Context) => Promise<number>;
     };
 
+/** The flags of a command, as commander has parsed them. */
 export type Options = Readonly<Record<string, string | boolean | undefined>>;
+/** Receives the command that the parser has found. */
 export type Choose = (request: Request, options: Options) => void;

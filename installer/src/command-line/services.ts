@@ -1,7 +1,7 @@
 import { examples } from '@hypersync/base/command-line';
 import { Option, type Command } from 'commander';
 import type { Context } from '../context.ts';
-import { common, text } from './options.ts';
+import { withCommonFlags, text } from './options.ts';
 import type { Choose, Options } from './request.ts';
 
 /** Adds the commands that install the release's systemd units. */
@@ -10,12 +10,14 @@ export function addServicesCommand(program: Command, choose: Choose): void {
     .command('services')
     .description('install the systemd units of the active release, or show them');
   const add = (action: 'status' | 'install' | 'remove', summary: string): Command =>
-    common(group.command(action).description(summary)).action(({ replaceEdited, follow, ...options }: Options) => {
-      const flags = { action, replaceEdited: replaceEdited === true, follow: text(follow) };
-      const run = async (context: Context): Promise<number> =>
-        (await import('../commands/services.ts')).services(context, flags);
-      choose({ command: 'deferred', name: 'services', run }, options);
-    });
+    withCommonFlags(group.command(action).description(summary)).action(
+      ({ replaceEdited, follow, ...options }: Options) => {
+        const flags = { action, replaceEdited: replaceEdited === true, follow: text(follow) };
+        const run = async (context: Context): Promise<number> =>
+          (await import('../commands/services.ts')).services(context, flags);
+        choose({ command: 'deferred', name: 'services', run }, options);
+      },
+    );
   const wait = [
     '--wait <duration>',
     'time to wait if another command has locked the installation (default: 10m)',

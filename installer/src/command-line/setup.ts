@@ -18,7 +18,7 @@ const PASSED_ON = [
 ] as const;
 
 /** Adds the flags that make the host a member right after installing. */
-export function settingUp(command: Command): Command {
+export function withSetupFlags(command: Command): Command {
   const join = new Option(
     '--join <file>',
     'install what the cluster of this invitation runs, and join it; - is standard input',

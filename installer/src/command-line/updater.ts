@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
-import { common, text, vendor } from './options.ts';
+import { withCommonFlags, text, withRegistryFlags } from './options.ts';
 import type { Choose, Options } from './request.ts';
 
 /** Adds the command that carries out a cluster's upgrades on this host. */
@@ -16,7 +16,7 @@ export function addUpdaterCommand(program: Command, choose: Choose): void {
       '--recall-interval <duration>',
       'how often to fetch recalls; 0s turns it off (default: HYPERSYNC_RECALL_INTERVAL, or 15m)',
     );
-  common(vendor(command, false))
+  withCommonFlags(withRegistryFlags(command, { withTier: false }))
     .addHelpText('after', EXAMPLES)
     .action(({ node, restart, dataDir, startTimeout, recallInterval, ...options }: Options) => {
       const flags = {

@@ -1,10 +1,10 @@
 import { ERRORS, isHyperSyncError } from '@hypersync/base';
-import { parseTier, TIERS, type TierId } from '@hypersync/manifest';
+import { parseTier, type TierId } from '@hypersync/manifest';
 import type { Context } from '../context.ts';
 import { licenseFinding, metadataFinding } from '../diagnosis/expiry.ts';
 import { completeFinding, exitCodeOf, failure, findingsText, pass, type Finding } from '../diagnosis/findings.ts';
 import { installationFindings, rootFindings } from '../diagnosis/health.ts';
-import { installedTier, licenseAction } from '../installed.ts';
+import { FREE_TIER, installedTier, licenseAction } from '../installed.ts';
 import { openOrigin, type Origin } from '../sources/origin.ts';
 import { preflight } from '../planning/preflight.ts';
 import { withRepairHint } from '../diagnosis/repair-hint.ts';
@@ -16,7 +16,7 @@ import { newestRevocations } from '../sources/revocations.ts';
  */
 export async function doctor(context: Context): Promise<number> {
   const { settings, store, report } = context;
-  const tier = settings.tier === null ? (installedTier(context) ?? TIERS[0] ?? 'core') : parseTier(settings.tier);
+  const tier = settings.tier === null ? (installedTier(context) ?? FREE_TIER) : parseTier(settings.tier);
   const found = [...rootFindings(context), ...(await catalogFindings(context, tier))];
   if (store.state().current !== null)
     found.push(...(await installationFindings(context, await newestRevocations(context))));
@@ -29,7 +29,7 @@ export async function doctor(context: Context): Promise<number> {
   return exitCode;
 }
 
-/** Checks the license, registry and machine. If the license check fails, the others are run for the lowest tier. */
+/** Checks the license, registry and machine. If the license check fails, the others are run for the free tier. */
 async function catalogFindings(context: Context, tier: TierId): Promise<readonly Finding[]> {
   try {
     const origin = await openOrigin(context, tier, licenseAction(context, tier));
@@ -42,8 +42,7 @@ async function catalogFindings(context: Context, tier: TierId): Promise<readonly
     ];
   } catch (thrown) {
     if (!isHyperSyncError(thrown) || !thrown.code.startsWith('HS-13')) return [failure('registry', thrown)];
-    const smallest = TIERS[0] ?? tier;
-    const rest = smallest === tier ? [] : await catalogFindings(context, smallest);
+    const rest = tier === FREE_TIER ? [] : await catalogFindings(context, FREE_TIER);
     return [failure('license', withRepairHint(context, thrown)), ...rest.filter(({ id }) => id !== 'license')];
   }
 }

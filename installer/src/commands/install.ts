@@ -15,6 +15,7 @@ import { describeWithdrawal } from '../planning/withdrawals.ts';
 import { rollbackTargets } from '../releases/rollback-targets.ts';
 import { suggest } from '../suggest.ts';
 
+/** The flags of the commands that install a release. */
 export interface InstallFlags {
   readonly yes: boolean;
   readonly wanted?: Wanted;
@@ -56,12 +57,14 @@ export async function applySaved(context: Context, file: string, { wanted }: Ins
   });
 }
 
+/** The flags of `hyper-install plan`. */
 export interface PlanFlags {
   readonly out: string | null;
   readonly detailedExitcode: boolean;
   readonly wanted?: Wanted;
 }
 
+/** `hyper-install plan`: shows what an installation would change, and optionally saves the plan. */
 export async function plan(context: Context, flags: PlanFlags): Promise<number> {
   notePending(context);
   const tier = context.settings.tier === null ? (installedTier(context) ?? wantedTier(context)) : wantedTier(context);
@@ -100,7 +103,7 @@ export async function plan(context: Context, flags: PlanFlags): Promise<number> 
 /** Returns the command that makes exactly the changes of a plan. */
 function applyWords({ selection }: Origin, made: Plan, { release, channel }: Wanted = {}): readonly string[] {
   return [
-    // Naming the tier would ask for the release that the plan has left alone.
+    // `--tier` would ask for the channel's release, which this plan holds back.
     ...(selection.isHeld === true ? ['upgrade'] : ['apply', '--tier', made.tier]),
     ...(made.pinned || release !== undefined ? ['--release', String(made.release)] : []),
     ...(channel === undefined ? [] : ['--channel', channel]),

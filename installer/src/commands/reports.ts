@@ -8,7 +8,7 @@ import { composeReport, reportText } from '../reports/host-report.ts';
 import { ReportState, type Consent } from '../reports/report-state.ts';
 import { completeCommands } from '../suggest.ts';
 
-/** Stands for the random ID until the operator opts in. */
+/** The placeholder that a report shows as its installation ID until the operator opts in. */
 const NO_INSTALLATION = '0'.repeat(32);
 
 /** `hyper-install reports`: gives, shows or withdraws the consent to reports, and prints or sends the report. */

@@ -1,4 +1,6 @@
-import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { type WriteSession } from '@hypersync/store';
+import { isUnusableGeneration } from '../error-kinds.ts';
 import { contentDigest, tierName } from '@hypersync/manifest';
 import type { StoreState, VerifiedGeneration } from '@hypersync/store';
 import { selfTestOrRollBack } from '../activation/apply.ts';
@@ -9,7 +11,7 @@ import { warnIfUnlicensed } from '../diagnosis/saved-license.ts';
 import { activeManifest } from '../installed.ts';
 import { refuseStranding } from '../nodes/stranding.ts';
 import { featureVersionWarning } from '../planning/runtime-downgrade.ts';
-import { afterRollback, intactChoice, withChoice } from '../releases/choice.ts';
+import { afterRollback, intactChoice, type Choice, withChoice } from '../releases/choice.ts';
 import { describeReturn } from '../releases/going-back.ts';
 import { declineOf, readHistory, updateHistory, withoutContents } from '../releases/history.ts';
 import { rollbackTargets } from '../releases/rollback-targets.ts';
@@ -26,67 +28,89 @@ export async function rollback(context: Context, to: number | null): Promise<num
     to === null ? earlierIn(context, state) : [requireGeneration(state, settings.root, to)];
   // Check before locking, because taking the lock would create an installation in an empty root.
   targetsIn(store.state());
-  return store.write(
-    'rollback',
-    async (session) => {
-      const before = session.state;
-      const verified = await verifyFirst(context, targetsIn(before));
-      const target = verified.id;
-      const active = before.generations.find(({ current }) => current)?.lock ?? null;
-      await refuseStranding(context, { manifest: verified.manifest, mechanisms: Object.keys(verified.lock.plugins) });
-      const warning = featureVersionWarning(activeManifest(context)?.runtime, verified.manifest.runtime);
-      const risks = [...(warning === null ? [] : [warning]), ...(await describeReturn(context, active, verified.lock))];
-      for (const message of risks) report.progress({ event: 'warning', message });
-      checkInterrupted(context);
-      const changed = before.current !== target;
-      const { tier, manifest } = verified.lock;
-      const { release } = manifest;
-      const { entry } = verified.manifest.runtime;
-      const activate = async (): Promise<SelfTestReport> => {
-        if (changed) await session.switchTo(target);
-        return selfTestOrRollBack(context, session, { generation: target, previous: before.current, entry });
-      };
-      // A damaged choice must not block a rollback. It stays as it is, so that the next upgrade asks for a new one.
-      const saved = intactChoice(context);
-      const contents = contentDigest(verified.manifest);
-      const left = active !== null && active.generation > target ? declineOf(context, active, verified.lock) : null;
-      const from = left !== null && left.contents !== contents && active?.tier === tier ? left.release : null;
-      const declined = withoutContents(saved?.declined ?? [], readHistory(context).declined, contents);
-      const choice = saved && afterRollback({ ...saved, declined }, { from, to: release });
-      const selfTest = await (choice === null ? activate() : withChoice(context, choice, activate));
-      const abandoned = before.generations.map(({ id }) => id).filter((id) => id > target);
-      await updateHistory(context, { declined: left === null ? [] : [left], abandoned });
-      if (choice !== null && from !== null && from !== release) {
-        const message =
-          choice.pin === null
-            ? `upgrade will not offer release ${from} again`
-            : `this host now stays on release ${release}`;
-        report.progress({ event: 'note', message: `note: ${message}` });
-      }
-      // The switch has happened, so metadata that cannot be read must not fail the command.
-      const warnings = await rollbackWarnings(context, verified.lock, choice).catch((thrown: unknown) => [
-        errorFrom(thrown).message,
-      ]);
-      for (const message of warnings) report.progress({ event: 'warning', message });
-      await warnIfUnlicensed(context, tier);
-      report.result(
-        {
-          schemaVersion: 1,
-          kind: 'rollback',
-          changed,
-          generation: target,
-          previous: before.current,
-          tier,
-          release,
-          selfTest,
-          warnings: [...risks, ...warnings],
-        },
-        `Generation ${target} (${tierName(tier)} release ${release}) is ${changed ? 'active again' : 'already active'}; its self-test passed.`,
-      );
-      return 0;
-    },
-    { waitMs: settings.waitMs },
-  );
+  const rollBack = async (session: WriteSession): Promise<number> => {
+    const before = session.state;
+    const target = await verifyFirst(context, targetsIn(before));
+    const risks = await checkRisks(context, before, target);
+    checkInterrupted(context);
+    const { selfTest, choice } = await switchBack(context, session, before, target);
+    // The switch has happened, so metadata that cannot be read must not fail the command.
+    const warnings = await rollbackWarnings(context, target.lock, choice).catch((thrown: unknown) => [
+      errorFrom(thrown).message,
+    ]);
+    for (const message of warnings) report.progress({ event: 'warning', message });
+    const { tier, manifest } = target.lock;
+    await warnIfUnlicensed(context, tier);
+    const changed = before.current !== target.id;
+    report.result(
+      {
+        schemaVersion: 1,
+        kind: 'rollback',
+        changed,
+        generation: target.id,
+        previous: before.current,
+        tier,
+        release: manifest.release,
+        selfTest,
+        warnings: [...risks, ...warnings],
+      },
+      `Generation ${target.id} (${tierName(tier)} release ${manifest.release}) is ${changed ? 'active again' : 'already active'}; its self-test passed.`,
+    );
+    return 0;
+  };
+  return store.write('rollback', rollBack, { waitMs: settings.waitMs });
+}
+
+const activeLockIn = ({ generations }: StoreState) => generations.find(({ current }) => current)?.lock ?? null;
+
+/** Refuses a target with which a node of this host could not start. Prints and returns the warnings about other risks. */
+async function checkRisks(
+  context: Context,
+  before: StoreState,
+  { manifest, lock }: VerifiedGeneration,
+): Promise<readonly string[]> {
+  await refuseStranding(context, { manifest, mechanisms: Object.keys(lock.plugins) });
+  const warning = featureVersionWarning(activeManifest(context)?.runtime, manifest.runtime);
+  const risks = [
+    ...(warning === null ? [] : [warning]),
+    ...(await describeReturn(context, activeLockIn(before), lock)),
+  ];
+  for (const message of risks) context.report.progress({ event: 'warning', message });
+  return risks;
+}
+
+/** Activates and self-tests the target, and declines the release that the host leaves. */
+async function switchBack(
+  context: Context,
+  session: WriteSession,
+  before: StoreState,
+  { id: target, lock, manifest }: VerifiedGeneration,
+): Promise<{ readonly selfTest: SelfTestReport; readonly choice: Choice | null }> {
+  const active = activeLockIn(before);
+  const { release } = lock.manifest;
+  const activate = async (): Promise<SelfTestReport> => {
+    if (before.current !== target) await session.switchTo(target);
+    const { entry } = manifest.runtime;
+    return selfTestOrRollBack(context, session, { generation: target, previous: before.current, entry });
+  };
+  // A damaged choice must not block a rollback. It stays as it is, so that the next upgrade asks for a new one.
+  const saved = intactChoice(context);
+  const contents = contentDigest(manifest);
+  const left = active !== null && active.generation > target ? declineOf(context, active, lock) : null;
+  const from = left !== null && left.contents !== contents && active?.tier === lock.tier ? left.release : null;
+  const declined = withoutContents(saved?.declined ?? [], readHistory(context).declined, contents);
+  const choice = saved && afterRollback({ ...saved, declined }, { from, to: release });
+  const selfTest = await (choice === null ? activate() : withChoice(context, choice, activate));
+  const abandoned = before.generations.map(({ id }) => id).filter((id) => id > target);
+  await updateHistory(context, { declined: left === null ? [] : [left], abandoned });
+  if (choice !== null && from !== null && from !== release) {
+    const message =
+      choice.pin === null
+        ? `upgrade will not offer release ${from} again`
+        : `this host now stays on release ${release}`;
+    context.report.progress({ event: 'note', message: `note: ${message}` });
+  }
+  return { selfTest, choice };
 }
 
 /** Candidate generations, in order of preference. */
@@ -99,8 +123,7 @@ async function verifyFirst(context: Context, [target, next, ...others]: Targets)
   try {
     return await verifyGeneration(context, target);
   } catch (thrown) {
-    const isRefused = isHyperSyncError(thrown) && (thrown.exitCode === 80 || thrown.exitCode === 81);
-    if (!isRefused || next === undefined) throw thrown;
+    if (!isUnusableGeneration(thrown) || next === undefined) throw thrown;
     report.progress({ event: 'warning', message: `skipping generation ${target}: ${thrown.message}` });
     return verifyFirst(context, [next, ...others]);
   }

@@ -1,6 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Context } from '../context.ts';
-import { describeShadow, findHandCopies, type HandCopy } from '../services/adopt.ts';
+import { describeShadow, findManualCopies, type ManualCopy } from '../services/adopt.ts';
 import { applyUnits, isInPlace, needsRoot, removeServices } from '../services/apply.ts';
 import { followGeneration, LOCK_WAIT_MS } from '../services/follow.ts';
 import { addUnitLoader } from '../services/late-units.ts';
@@ -8,13 +8,14 @@ import { addLinks } from '../services/links.ts';
 import { instancesOf, UNIT_FOLDER, UPDATER_UNIT, USERS_FILE } from '../services/paths.ts';
 import { hasServices, hasUnitsOf, readRecord } from '../services/record.ts';
 import { releaseUnits, type ReleaseUnits } from '../services/release-units.ts';
-import { findLacks, refuseLacks } from '../services/requirements.ts';
+import { findUnmetRequirements, refuseUnmet } from '../services/requirements.ts';
 import { labelLaunchers } from '../services/selinux.ts';
 import { isSystemdRunning, runningUnits, systemctl } from '../services/systemd.ts';
 import { refuseDuringUpgrade } from '../updater/journal.ts';
 import { generationNumber } from './verify.ts';
 import { completeCommands } from '../suggest.ts';
 
+/** The action and the flags of `hyper-install services`. */
 export interface ServicesFlags {
   readonly action: 'status' | 'install' | 'remove';
   readonly replaceEdited: boolean;
@@ -26,8 +27,8 @@ interface Outcome {
   readonly text: string;
   readonly changed: boolean;
   readonly current: boolean;
-  readonly adopted?: readonly HandCopy[];
-  readonly shadowed?: readonly HandCopy[];
+  readonly adopted?: readonly ManualCopy[];
+  readonly shadowed?: readonly ManualCopy[];
 }
 
 /** `hyper-install services`: installs, shows or removes the systemd units of the active generation. */
@@ -80,7 +81,7 @@ async function show(context: Context): Promise<Outcome> {
   const text = current
     ? `The units of generation ${units.generation} are installed in ${UNIT_FOLDER}.`
     : describeMismatch(context, units);
-  return { text, changed: false, current, shadowed: findHandCopies(context, units) };
+  return { text, changed: false, current, shadowed: findManualCopies(context, units) };
 }
 
 function describeMismatch(context: Context, { generation }: ReleaseUnits): string {
@@ -93,17 +94,17 @@ function describeMismatch(context: Context, { generation }: ReleaseUnits): strin
 async function install(context: Context, replaceEdited: boolean): Promise<Outcome> {
   const { store, report } = context;
   refuseWithoutInstallation(context);
-  refuseLacks(codes.servicesRefused, await findLacks(context));
+  refuseUnmet(codes.servicesRefused, await findUnmetRequirements(context));
   refuseOtherOwner(context);
-  const isReplaced = ({ edits }: HandCopy): boolean => replaceEdited || edits.kind !== 'other';
+  const isReplaced = ({ edits }: ManualCopy): boolean => replaceEdited || edits.kind !== 'other';
   let units = await releaseUnits(context, null);
-  let adopted = findHandCopies(context, units).filter(isReplaced);
+  let adopted = findManualCopies(context, units).filter(isReplaced);
   const isOutdated = !isInPlace(context, units) || adopted.length > 0;
   if (isOutdated) {
     refuseDuringUpgrade(context);
     const write = async (current: number | null): Promise<void> => {
       if (current !== units.generation) units = await releaseUnits(context, null);
-      adopted = findHandCopies(context, units).filter(isReplaced);
+      adopted = findManualCopies(context, units).filter(isReplaced);
       await applyUnits(context, units, adopted);
     };
     await store.write('services', (session) => write(session.state.current), { waitMs: waitOf(context) });
@@ -120,11 +121,14 @@ async function install(context: Context, replaceEdited: boolean): Promise<Outcom
     changed: isOutdated || additions.includes(true),
     current: true,
     adopted,
-    shadowed: findHandCopies(context, units),
+    shadowed: findManualCopies(context, units),
   };
 }
 
-/** An updater that was started from an earlier installer would leave the units behind. Its node keeps running. */
+/**
+ * Restarts the running updaters, but not their nodes. An updater that was started from an earlier installer would not
+ * update the units during an upgrade.
+ */
 async function restartUpdaters(context: Context): Promise<void> {
   const updaters = await runningUnits(context, [instancesOf(UPDATER_UNIT)]);
   if (updaters.length > 0) await systemctl(context, 'try-restart', '--', ...updaters);
@@ -136,7 +140,7 @@ async function remove(context: Context): Promise<Outcome> {
   if (!hasServices(context)) return { text: 'No services are installed.', changed: false, current: false };
   if (!context.environment.machine.isAdministrator) throw needsRoot();
   refuseDuringUpgrade(context);
-  // Taking the lock would create an installation that has been deleted again.
+  // If the installation has been deleted, taking the lock would create it again.
   if (store.isInstallation()) await store.write('services', () => removeServices(context), { waitMs: waitOf(context) });
   else await removeServices(context);
   const text = 'Removed the units and the links on the PATH. Drop-ins, configuration and data were kept.';

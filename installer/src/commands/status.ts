@@ -1,8 +1,7 @@
 import { graceEnd, type License } from '@hypersync/entitlement';
 import { releaseLabel, STABLE, tierName, type TierId } from '@hypersync/manifest';
-import { newestCatalog } from '@hypersync/store';
 import { unlessAbsent, type TrustedCatalog } from '@hypersync/trust';
-import { anchorOf, type Context } from '../context.ts';
+import { type Context } from '../context.ts';
 import { metadataFinding } from '../diagnosis/expiry.ts';
 import {
   completeFinding,
@@ -15,11 +14,14 @@ import {
 } from '../diagnosis/findings.ts';
 import { installationFindings, nextUpgrade, rootFindings, withdrawnIn } from '../diagnosis/health.ts';
 import { describeRevokedSigners } from '../diagnosis/revoked-signers.ts';
-import { savedLicense } from '../diagnosis/saved-license.ts';
+import { checkSavedLicense } from '../diagnosis/saved-license.ts';
 import { describeLag } from '../releases/behind-stable.ts';
 import { intactChoice, readChoice } from '../releases/choice.ts';
 import { findReleaseName } from '../releases/generation.ts';
 import { declinesInForce, describeDecline } from '../releases/history.ts';
+import { storedCatalog } from '../sources/revocations.ts';
+import { fallbackIf } from '@hypersync/base/system-error';
+import { isHyperSyncError } from '@hypersync/base';
 
 /**
  * `hyper-install status`: shows what is installed, its health, withdrawn versions and expiry dates, from what is stored
@@ -33,12 +35,11 @@ export async function status(context: Context): Promise<number> {
   const { current, generations } = store.state();
   const active = generations.find(({ id }) => id === current);
   const lock = active?.lock ?? null;
-  const catalog =
-    current === null ? null : await newestCatalog({ root, anchor: anchorOf(context), fs: environment.fs });
+  const catalog = current === null ? null : await storedCatalog(context);
   const revocations = catalog?.revocations ?? null;
   // Loading the manifest adds the tier's role to the catalog. It is absent if the last refresh was for another tier.
-  if (lock !== null) await catalog?.tierManifest(lock.tier).catch(() => null);
-  const saved = lock === null || catalog === null ? null : await savedLicense(context, lock.tier, catalog);
+  if (lock !== null) await catalog?.tierManifest(lock.tier).catch(fallbackIf(isHyperSyncError, null));
+  const saved = lock === null || catalog === null ? null : await checkSavedLicense(context, lock.tier, catalog);
   const signers = lock === null || catalog === null ? null : describeRevokedSigners(lock, catalog.policy);
   const declines = declinesInForce(context);
   const name = lock && (await findReleaseName(context, lock));

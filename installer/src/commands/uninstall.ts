@@ -22,7 +22,7 @@ export async function uninstall(context: Context, { yes }: { readonly yes: boole
   };
   const beforeRemoval = async (): Promise<void> => {
     await removeUnits();
-    // Nothing can refuse the removal any more, and the consent and the license still exist.
+    // The removal is reported now, because it can no longer be refused and the consent and license still exist.
     if (hasConsentFile(context)) await (await import('../reports/removal.ts')).reportRemoval(context);
   };
   const { bytes, kept } = await store.uninstall({ waitMs: settings.waitMs, beforeRemoval });

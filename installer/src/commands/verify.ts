@@ -105,6 +105,10 @@ function lockGeneration(store: Store, id: number | null): () => void {
   }
 }
 
+/**
+ * Parses a generation number from the command line.
+ * @throws HS-1002 if the text is not such a number.
+ */
 export function generationNumber(text: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
   throw new HyperSyncError(codes.invalidUsage, `${JSON.stringify(text.slice(0, 40))} is not a generation number.`);

@@ -1,23 +1,22 @@
-/** @file Says what a rollback has not put back, or has brought back unasked. */
+/** @file Warns about what a rollback leaves unexpected: packages signed with revoked keys, or a changed channel. */
 import type { LockFile } from '@hypersync/manifest';
-import { newestCatalog } from '@hypersync/store';
-import { anchorOf, type Context } from '../context.ts';
+import { type Context } from '../context.ts';
 import type { Choice } from '../releases/choice.ts';
 import { readHistory } from '../releases/history.ts';
 import { suggest } from '../suggest.ts';
 import { describeRevokedSigners } from './revoked-signers.ts';
+import { storedCatalog } from '../sources/revocations.ts';
 
-/** @param lock The generation that is active again. */
+/**
+ * Returns the warnings to print after a rollback.
+ * @param lock The lock file of the generation that is active again.
+ */
 export async function rollbackWarnings(
   context: Context,
   lock: LockFile,
   choice: Choice | null,
 ): Promise<readonly string[]> {
-  const catalog = await newestCatalog({
-    root: context.store.root,
-    anchor: anchorOf(context),
-    fs: context.environment.fs,
-  });
+  const catalog = await storedCatalog(context);
   const signers = catalog && describeRevokedSigners(lock, catalog.policy);
   const warnings = signers === null ? [] : [`${signers}; to get new signatures, run: ${suggest(context, 'upgrade')}`];
   const former = readHistory(context).channels.find(({ generation }) => generation >= lock.generation)?.channel;

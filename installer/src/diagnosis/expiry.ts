@@ -5,7 +5,10 @@ import { AFTER_TRIAL } from './license-advice.ts';
 
 const DAY_MS = 86_400_000;
 const LICENSE_WARNING_MS = 30 * DAY_MS;
-/** The publisher renews every role but the timestamp at least 30 days ahead, so less means that it is late. */
+/**
+ * The time before an expiry at which the warning starts. The publisher renews every role but the timestamp at least 30
+ * days ahead, so less time means that a metadata renewal is overdue.
+ */
 const METADATA_WARNING_MS = 28 * DAY_MS;
 
 /** Reports a license's dates, and warns from 30 days before it expires. */
@@ -60,5 +63,6 @@ export function metadataFinding(catalog: TrustedCatalog, source: MetadataSource,
 
 function inDays(ms: number): string {
   const days = Math.round(ms / DAY_MS);
-  return days <= 1 ? (days === 0 ? 'in less than a day' : 'in 1 day') : `in ${days} days`;
+  if (days === 0) return 'in less than a day';
+  return days === 1 ? 'in 1 day' : `in ${days} days`;
 }

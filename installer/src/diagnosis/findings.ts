@@ -20,6 +20,7 @@ export const warning = (id: string, message: string, fix: string): Finding => ({
   fix,
 });
 
+/** Turns an error into a failed finding, with the error's code and hint. */
 export function failure(id: string, thrown: unknown): Finding {
   const { code, message, hint } = errorFrom(thrown);
   return { id, status: 'fail', message: `${code}: ${message}`, code, fix: hint };

@@ -43,7 +43,7 @@ export async function installationFindings(
   ];
 }
 
-/** Says how this host gets what the vendor offers instead of what it has. */
+/** Returns the advice for replacing a withdrawn or untrusted package, which depends on whether the host is pinned. */
 export function nextUpgrade(context: Context): string {
   const choice = intactChoice(context);
   if (choice?.pin == null) return 'Run hyper-install upgrade, which installs a replacement if the vendor has one.';

@@ -6,11 +6,11 @@ import type { Context } from '../context.ts';
 import { suggest } from '../suggest.ts';
 import { sourceOptions } from './repair-hint.ts';
 
-/** For an expired license on a host without an installation. */
+/** The advice for an expired license on a host without an installation. */
 export const RENEW_OR_REPLACE =
   'Ask your vendor for a renewed license, and pass it with --license FILE. If this host replaces a lost member, pass --replacement, and --release NUMBER with the release that hypersync status shows on a member.';
 
-/** A host keeps no record of the paid license, so its tier and file are left to fill in. */
+/** The advice after a trial. The host has no record of the paid license, so the tier and file are placeholders. */
 export const AFTER_TRIAL =
   'This license is a trial. To return to your paid license, name its tier and file: hyper-install --tier TIER --license FILE';
 
@@ -26,6 +26,7 @@ export async function verifyWithAdvice(token: string, keys: LicenseKeySet): Prom
   }
 }
 
+/** Says that a license is for another tier than the installed one. */
 export function describeMismatch({ serial, tier }: License, installed: TierId): string {
   return `License ${serial} is for ${tierName(parseTier(tier))}, but ${tierName(installed)} is installed.`;
 }

@@ -1,7 +1,6 @@
 import { codes, HyperSyncError, isHyperSyncError, type ErrorCode, shellWord } from '@hypersync/base';
-import { TIERS } from '@hypersync/manifest';
 import type { Context } from '../context.ts';
-import { installedTier } from '../installed.ts';
+import { FREE_TIER, installedTier } from '../installed.ts';
 import { expectedLauncher } from '../launchers.ts';
 import { readHistory } from '../releases/history.ts';
 import { printableAddress } from '../suggest.ts';
@@ -48,11 +47,11 @@ export function withRepairHint(context: Context, thrown: unknown, generation: nu
 function repairHint(context: Context, { code, details }: HyperSyncError, generation: number | null): string | null {
   const { settings, store } = context;
   if (NO_LICENSE.has(code)) {
-    // A license that has a state is intact, and only for another tier.
+    // An error with a license state means that the license is intact, but is for another tier.
     if ((details['state'] ?? 'none') !== 'none') return null;
     const tier = installedTier(context);
     const isSavedOne =
-      settings.license === null && tier !== null && tier !== TIERS[0] && (details['tier'] ?? tier) === tier;
+      settings.license === null && tier !== null && tier !== FREE_TIER && (details['tier'] ?? tier) === tier;
     return isSavedOne ? `To replace the saved license, run: ${repairCommand(context, true)}` : null;
   }
   const hasLostCurrent = code === codes.notInstalled && installedTier(context) !== null;
@@ -67,9 +66,10 @@ function repairHint(context: Context, { code, details }: HyperSyncError, generat
 function hasLostLicense(context: Context): boolean {
   const saved = `${context.store.root}/license/license.jwt`;
   try {
-    return installedTier(context) !== TIERS[0] && context.environment.fs.stat(saved)?.kind !== 'file';
+    return installedTier(context) !== FREE_TIER && context.environment.fs.stat(saved)?.kind !== 'file';
   } catch {
-    return false; // only the owner can look into that directory
+    // Only the owner can look into the license directory. A license that cannot be checked is not known to be lost.
+    return false;
   }
 }
 

@@ -1,4 +1,5 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { storedCatalog } from '../sources/revocations.ts';
 import {
   decide,
   graceEnd,
@@ -11,11 +12,10 @@ import {
 } from '@hypersync/entitlement';
 import { parseTier, tierCovers, tierName, TIERS, type TierId } from '@hypersync/manifest';
 import { parseSecret, readSecretFile } from '@hypersync/registry-client';
-import { newestCatalog } from '@hypersync/store';
-import { anchorOf, type Context } from '../context.ts';
+import { type Context } from '../context.ts';
 import { AFTER_TRIAL, describeMismatch, downgradeAdvice, verifyWithAdvice } from '../diagnosis/license-advice.ts';
 import { warnIfUnlicensed } from '../diagnosis/saved-license.ts';
-import { activeManifest, installedTier } from '../installed.ts';
+import { FREE_TIER, activeManifest, installedTier } from '../installed.ts';
 import { refuseStranding } from '../nodes/stranding.ts';
 import type { Settings } from '../settings.ts';
 import { refuseOldLicense, saveLicense } from '../sources/used-licenses.ts';
@@ -23,7 +23,7 @@ import { requireInstallation, withRefreshedCatalog } from './refresh.ts';
 import { suggest } from '../suggest.ts';
 
 /** What this host knows from the vendor's signed metadata. */
-interface Known {
+interface SignedFacts {
   readonly keys: LicenseKeySet;
   readonly latestSignedTime: number;
   readonly tier: TierId;
@@ -41,11 +41,11 @@ export async function license(
   requireInstallation(context);
   const token = replace && settings.license !== null ? await readToken(settings.license) : null;
   if (refresh) await withRefreshedCatalog(context, async () => {});
-  if (token === null) return show(context, await readKnown(context));
+  if (token === null) return show(context, await readSignedFacts(context));
   return store.write(
     'license',
     async (session) => {
-      const known = await readKnown(context);
+      const known = await readSignedFacts(context);
       const renewed = await verifyNew(token, known.keys, { refresh, bundle: settings.offline });
       const kept = store.readLicense();
       const before = kept === null ? null : signedLicense(kept, known.keys);
@@ -57,7 +57,7 @@ export async function license(
       if (manifest !== null && lock !== null)
         await refuseStranding(context, { manifest, mechanisms: Object.keys(lock.plugins), license: renewed });
       if (kept !== token) await saveLicense(context, session, token, known.keys);
-      for (const message of consequences(context, renewed, before))
+      for (const message of replacementWarnings(context, renewed, before))
         context.report.progress({ event: 'warning', message });
       return print(context, known, renewed, kept !== token);
     },
@@ -70,9 +70,9 @@ async function readToken(given: NonNullable<Settings['license']>): Promise<strin
   return secret.reveal().trim();
 }
 
-async function readKnown(context: Context): Promise<Known> {
+async function readSignedFacts(context: Context): Promise<SignedFacts> {
   const { environment, store } = context;
-  const catalog = await newestCatalog({ root: store.root, anchor: anchorOf(context), fs: environment.fs });
+  const catalog = await storedCatalog(context);
   const tier = installedTier(context);
   if (catalog === null || tier === null) {
     const message = `${store.root} has no signed metadata that this installer can verify.`;
@@ -83,14 +83,14 @@ async function readKnown(context: Context): Promise<Known> {
   return { keys, latestSignedTime: catalog.latestSignedTime, tier };
 }
 
-async function show(context: Context, known: Known): Promise<number> {
+async function show(context: Context, known: SignedFacts): Promise<number> {
   const token = context.store.readLicense();
   if (token !== null) {
     const saved = await verifyWithAdvice(token, known.keys);
     await warnIfUnlicensed(context, known.tier);
     return print(context, known, saved, false);
   }
-  if (known.tier === TIERS[0]) return print(context, known, null, false);
+  if (known.tier === FREE_TIER) return print(context, known, null, false);
   throw new HyperSyncError(codes.notEntitled, `There is no saved license in ${context.store.root}.`);
 }
 
@@ -128,7 +128,7 @@ function refuseOtherCustomer(renewed: License, before: License): void {
 }
 
 /** Refuses a license with which the installed tier could not be upgraded now. */
-function refuseUnusable(context: Context, renewed: License, { tier, latestSignedTime }: Known): void {
+function refuseUnusable(context: Context, renewed: License, { tier, latestSignedTime }: SignedFacts): void {
   const licensed = parseTier(renewed.tier);
   if (!tierCovers(licensed, tier)) {
     const hint = downgradeAdvice(context, renewed);
@@ -141,7 +141,7 @@ function refuseUnusable(context: Context, renewed: License, { tier, latestSigned
   throw new HyperSyncError(decision.code, decision.reason, isEndedTrial ? { hint: AFTER_TRIAL } : {});
 }
 
-function consequences(context: Context, renewed: License, before: License | null): readonly string[] {
+function replacementWarnings(context: Context, renewed: License, before: License | null): readonly string[] {
   const found: string[] = [];
   if (before !== null && renewed.nodes > 0 && (before.nodes === 0 || renewed.nodes < before.nodes)) {
     found.push(
@@ -156,7 +156,7 @@ function consequences(context: Context, renewed: License, before: License | null
   return found;
 }
 
-function print(context: Context, known: Known, saved: License | null, changed: boolean): number {
+function print(context: Context, known: SignedFacts, saved: License | null, changed: boolean): number {
   const { environment, store, report } = context;
   const head = { schemaVersion: 1, kind: 'installed-license', root: store.root, changed } as const;
   if (saved === null) {

@@ -4,7 +4,7 @@ import type { TrustedCatalog } from '@hypersync/trust';
 
 /** The contents of `installers.json`. Unknown fields are ignored, so that a later publisher can add some. */
 export interface PublishedInstaller {
-  /** It increases with each installer that the vendor publishes. */
+  /** A number that increases with each installer that the vendor publishes. */
   readonly sequence: number;
   readonly version: string;
   /** The minimum release in the installer's trust anchor. */

@@ -36,9 +36,9 @@ export async function selfUpdate(
   const use = async (catalog: TrustedCatalog): Promise<number> => {
     const published = await fetchInstallerList(catalog);
     if (published === null) return print(context, 'not-published', null);
-    if (check) return print(context, judge(context, published, force), published);
+    if (check) return print(context, classifyUpdate(context, published, force), published);
     const update = async (session: WriteSession): Promise<Outcome> => {
-      const outcome = judge(context, published, force);
+      const outcome = classifyUpdate(context, published, force);
       if (outcome === 'available') return install(context, session, catalog, published);
       const { active, previous, updates } = store.installers();
       // This records the sequence number, and completes a switch that was interrupted.
@@ -74,8 +74,11 @@ export async function rollBackInstaller(context: Context): Promise<number> {
   return print(context, await store.write('self-update', rollBack, { waitMs: settings.waitMs }), null);
 }
 
-/** @throws HS-1630 if the list is older than one that this host has accepted. */
-function judge({ store }: Context, published: PublishedInstaller, force: boolean): Outcome {
+/**
+ * Decides whether the published installer is an update for this host.
+ * @throws HS-1630 if the list is older than one that this host has accepted.
+ */
+function classifyUpdate({ store }: Context, published: PublishedInstaller, force: boolean): Outcome {
   const { active, updates } = store.installers();
   if (published.sequence < updates.sequence) {
     const message = `The registry lists installer number ${published.sequence}, but this host has already accepted number ${updates.sequence}.`;

@@ -1,4 +1,8 @@
-/** @file Tries a downloaded installer before the switch. Both halves are here, and later installers must keep them. */
+/**
+ * @file Tries a downloaded installer before the installation switches to it. The running installer calls
+ * `tryInstaller`, which runs `probe` in the new installer. Every later installer must therefore keep answering
+ * `--probe`.
+ */
 import { execFile } from 'node:child_process';
 import { stripVTControlCharacters } from 'node:util';
 import { codes, fromUtf8, HyperSyncError, isHyperSyncError } from '@hypersync/base';
@@ -107,8 +111,9 @@ function parseProbe(stdout: string): Probe {
   let answer: Partial<Probe> | null = null;
   try {
     answer = JSON.parse(stdout) as Partial<Probe> | null;
-  } catch {
-    // Reported below, like any other output that is not a probe.
+  } catch (thrown) {
+    // Invalid JSON is reported below, like any other output that is not a probe.
+    if (!(thrown instanceof SyntaxError)) throw thrown;
   }
   if (typeof answer?.root === 'string' && Array.isArray(answer.generations)) return answer as Probe;
   throw trialFailed('did not report its trust root.');

@@ -18,22 +18,25 @@ const SECTOR = 512;
 const HEADER = 20;
 const VERSIONED_OWNER = /\(node (\S+) at feature version (\d+);/;
 
-/** Returns null if no node has entered an epoch there. Throws if the directory is unreadable or damaged. */
+/**
+ * Reads what the node in a data directory needs. Returns null if no node has entered an epoch there.
+ * @throws If the directory is unreadable or damaged.
+ */
 export function readLocalNode(fs: FileSystem, dataDir: string): LocalNode | null {
   if (fs.stat(`${dataDir}/epochs`) === null) return null;
   // A migration that was only prepared leaves a folder without a genesis.
-  const begin = fs
+  const genesisPath = fs
     .readDirectory(`${dataDir}/epochs`)
     .filter((name) => /^\d+$/.test(name))
     .toSorted((a, b) => Number(b) - Number(a))
     .map((name) => `${dataDir}/epochs/${name}/begin`)
     .find((path) => fs.stat(path) !== null);
-  if (begin === undefined) return null;
-  const genesis = lengthPrefixed(readContentStart(fs, begin));
+  if (genesisPath === undefined) return null;
+  const genesis = lengthPrefixed(readContentStart(fs, genesisPath));
   const record = JSON.parse(lengthPrefixed(genesis).toString()) as Record<string, unknown>;
   const { mechanism, members, format = 1 } = (record['epoch'] ?? record) as Record<string, unknown>;
   if (typeof mechanism !== 'string' || !Array.isArray(members))
-    throw new HyperSyncError(codes.invalidEpoch, `${begin} does not contain a valid epoch record.`);
+    throw new HyperSyncError(codes.invalidEpoch, `${genesisPath} does not contain a valid epoch record.`);
   const owner = fs.stat(`${dataDir}/node`) === null ? '' : readContentStart(fs, `${dataDir}/node`).toString();
   const [, id = owner, ownerVersion = 1] = VERSIONED_OWNER.exec(owner) ?? [];
   return {

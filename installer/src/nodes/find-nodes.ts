@@ -7,6 +7,7 @@ import { readLocalNode, type LocalNode } from './data-directory.ts';
 const UNITS_ROOT = '/var/lib/hypersync';
 const UNITS_DATA = '/var/lib/hypersync-nodes';
 
+/** The nodes that use an installation. */
 export interface FoundNodes {
   readonly nodes: readonly LocalNode[];
   /** The places that may hold a node but cannot be read, each with the reason. */

@@ -10,10 +10,9 @@ import {
   type TierManifest,
 } from '@hypersync/manifest';
 import { declaredFormats, runtimeCapabilities } from '@hypersync/manifest/builds';
-import { newestCatalog } from '@hypersync/store';
-import { anchorOf, type Context } from '../context.ts';
+import { type Context } from '../context.ts';
 import { activeManifest } from '../installed.ts';
-import { newestRevocations } from '../sources/revocations.ts';
+import { newestRevocations, storedCatalog } from '../sources/revocations.ts';
 import type { LocalNode } from './data-directory.ts';
 import { findNodes } from './find-nodes.ts';
 
@@ -35,13 +34,14 @@ interface Obstacle {
   readonly remedy: string;
 }
 
+/** The result of `checkNodes`. */
 export interface NodeCheck {
   /** HS-1652 if the change gives a node a new reason not to start; otherwise null. */
   readonly refusal: HyperSyncError | null;
   readonly warnings: readonly string[];
 }
 
-/** Throws HS-1652 if the change would strand a node of this host, and prints the check's warnings. */
+/** Throws HS-1652 if a change would leave a node of this host unable to start, and prints the check's warnings. */
 export async function refuseStranding(context: Context, target: Target): Promise<void> {
   const { refusal, warnings } = await checkNodes(context, target);
   for (const message of warnings) context.report.progress({ event: 'warning', message });
@@ -83,7 +83,7 @@ async function readSavedLicense(context: Context): Promise<License | null> {
   const { store, environment } = context;
   const token = store.readLicense();
   if (token === null) return null;
-  const catalog = await newestCatalog({ root: store.root, anchor: anchorOf(context), fs: environment.fs });
+  const catalog = await storedCatalog(context);
   return catalog === null ? null : signedLicense(token, parseLicenseKeys(catalog.licenseKeys, 'license-keys.json'));
 }
 

@@ -14,6 +14,7 @@ export function withRequest(plan: Plan, { release }: Wanted = {}): Plan & { read
   return release === undefined || plan.pinned ? plan : { ...plan, releaseNamed: true };
 }
 
+/** Writes a plan to a file, together with the root for which the plan was made. */
 export function savePlan(context: Context, path: string, plan: Plan): void {
   const saved = { ...plan, root: context.settings.root };
   writeOutput(context, path, toUtf8(`${JSON.stringify(saved, null, 2)}\n`));
@@ -75,7 +76,7 @@ function differences(saved: Saved, now: Readonly<Record<string, unknown>>): read
   const keys = new Set([...Object.keys(saved), ...Object.keys(now)]);
   keys.delete('warnings');
   keys.delete('releaseNamed');
-  // It follows from the other fields and the routine records.
+  // `pending` follows from the other fields and from the routine records.
   keys.delete('pending');
   // Plans saved by earlier releases lack these fields.
   for (const key of ['withdrawn', 'channel', 'pinned', 'name', 'notes', 'skipped', 'settings'])
@@ -86,8 +87,8 @@ function differences(saved: Saved, now: Readonly<Record<string, unknown>>): read
 }
 
 /**
- * These change with renewals, and with licenses and recalls that concern other hosts. What they mean for this host is
- * in the plan's other fields, or is checked anew.
+ * Metadata files that change with every metadata renewal, and with licenses and recalls that concern other hosts. Their
+ * effect on this host shows in the plan's other fields, or is checked again when the plan is applied.
  */
 const ROUTINE_RECORD = /^(license-keys|revocations|targets|tier-[\w-]+)\.json$/;
 

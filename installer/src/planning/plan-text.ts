@@ -28,7 +28,7 @@ export function planText(plan: Plan): string {
   ];
   for (const { action, name, from, to } of plan.changes) {
     if (action === 'keep') continue;
-    const versions = from === null ? to : to === null || from === to ? from : `${from} -> ${to}`;
+    const versions = from === null || to === null || from === to ? (from ?? to) : `${from} -> ${to}`;
     lines.push(`  ${MARKS[action]} ${name} ${versions ?? ''}`.trimEnd());
   }
   for (const { name, from, to } of settings) lines.push(notesText(`~ ${name} ${from ?? 'unset'} -> ${to ?? 'unset'}`));
@@ -39,6 +39,7 @@ export function planText(plan: Plan): string {
   return [...lines, ...skippedLines(plan)].join('\n');
 }
 
+/** Formats a release's number and name. */
 export function labelOf({ release, name }: Pick<Plan, 'release' | 'name'>): string {
   return releaseLabel({ number: release, name });
 }

@@ -1,4 +1,5 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { isFileFailure } from '../error-kinds.ts';
 import {
   planChanges,
   type ArtifactEntry,
@@ -184,6 +185,7 @@ function isNoteworthy({ id, level }: Withdrawal, changes: readonly Change[]): bo
   return level !== 'hidden' || changes.some((change) => change.id === id && change.action !== 'keep');
 }
 
+/** Returns the artifacts of a manifest by mechanism ID. The runtime has the ID `runtime`. */
 export function entriesOf(manifest: TierManifest): ReadonlyMap<string, ArtifactEntry> {
   return new Map<string, ArtifactEntry>([
     ['runtime', manifest.runtime],
@@ -234,7 +236,8 @@ function changedRecords({ environment, store }: Context, lock: LockFile, origin:
   const folder = `${store.root}/generations/${lock.generation}/metadata`;
   const files = origin.catalog.files();
   const { tier } = lock;
-  // The tier's role describes only the release of `stable`. A release's manifest is the same however it is listed.
+  // The tier's role describes only the release of `stable`. If the installed manifest is unchanged, it does not matter
+  // whether the role or the release index lists it, so the files of both are ignored.
   const viaRole = `${tier}.manifest.json`;
   const isRoleRelevant = files.has(viaRole) && environment.fs.stat(`${folder}/${viaRole}`) !== null;
   const isSameManifest = lock.manifest.sha512 === origin.manifest.sha512;
@@ -245,8 +248,9 @@ function changedRecords({ environment, store }: Context, lock: LockFile, origin:
     let kept: Uint8Array | null = null;
     try {
       kept = environment.fs.readFile(`${folder}/${name}`, bytes.length);
-    } catch {
-      // A missing, longer or unreadable file counts as changed.
+    } catch (thrown) {
+      // A missing, longer or unreadable file counts as changed, so that a new generation replaces it.
+      if (!isFileFailure(thrown)) throw thrown;
     }
     if (kept === null || Buffer.compare(kept, bytes) !== 0) changed.push(name);
   }

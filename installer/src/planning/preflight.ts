@@ -4,6 +4,7 @@ import { ownNodePath } from '@hypersync/store';
 import type { Context } from '../context.ts';
 import { size } from '../report.ts';
 
+/** The result of one preflight check. */
 export interface Check {
   readonly id: 'node' | 'disk' | 'memory' | 'cores' | 'clock' | 'interface';
   readonly status: 'pass' | 'warn' | 'fail';

@@ -55,6 +55,7 @@ export function withoutLeftOut(manifest: TierManifest, withdrawn: readonly Withd
   return { ...manifest, plugins: manifest.plugins.filter(({ mechanism }) => !omitted.has(mechanism.id)) };
 }
 
+/** Tells the operator why a version was withdrawn, and what replaces it. */
 export function describeWithdrawal(withdrawal: Withdrawal): string {
   const { name, version, level, reason, replacement, installed, leftOut } = withdrawal;
   return [

@@ -4,6 +4,7 @@ import { STABLE } from '@hypersync/manifest';
 import { fileMetadataStore } from '@hypersync/store';
 import type { Place } from './generation.ts';
 
+/** The channel that a host follows, its pinned release and its declined releases, stored in `<root>/choice.json`. */
 export interface Choice {
   readonly channel: string;
   /** The release that the installation stays on, whatever its channel has. */
@@ -44,14 +45,16 @@ export function intactChoice(place: Place): Choice | null {
   }
 }
 
+/** Whether the choice file holds exactly this choice. */
 export function isSaved(place: Place, choice: Choice): boolean {
   const saved = intactChoice(place);
   return saved !== null && serialize(saved) === serialize(choice);
 }
 
 /**
- * Saves a choice, runs the action that makes it true, and restores the old choice if that fails. After a crash in
- * between, the next upgrade completes what the operator asked for. The caller holds the installation lock.
+ * Saves a choice, runs the action that activates the chosen release, and restores the old choice if the action fails.
+ * After a crash between the two steps, the next upgrade completes what the operator asked for. The caller holds the
+ * installation lock.
  */
 export async function withChoice<T>(place: Place, choice: Choice, action: () => Promise<T>): Promise<T> {
   removeTemporaryFiles(place);
@@ -67,7 +70,7 @@ export async function withChoice<T>(place: Place, choice: Choice, action: () => 
   }
 }
 
-/** Returns the choice after a rollback. A pin follows the host, and going back declines the release that it leaves. */
+/** Returns the choice after a rollback. The release `from` is declined, and a pin moves to the release `to`. */
 export function afterRollback(
   choice: Choice,
   { from, to }: { readonly from: number | null; readonly to: number },
@@ -80,7 +83,7 @@ export function afterRollback(
   };
 }
 
-/** Removes what a command that was killed while it saved a choice has left behind. */
+/** Removes the temporary files of a command that was killed while it saved the choice or the history. */
 function removeTemporaryFiles({ environment: { fs }, store: { root } }: Place): void {
   for (const name of fs.readDirectory(root))
     if (/^\.new-\d+-(choice|history)\.json$/.test(name)) fs.remove(`${root}/${name}`);

@@ -21,6 +21,7 @@ import { installationId } from './installation-id.ts';
 import { upgradeCommand, type Situation } from './situation.ts';
 import { describeRecall, findNextStep, openSteps } from './steps.ts';
 
+/** What following the channel means for this host: move to a release, or stay and tell the operator why. */
 export type Course =
   | {
       readonly kind: 'move';
@@ -30,6 +31,7 @@ export type Course =
     }
   | { readonly kind: 'stay'; readonly lock: LockFile; readonly reason: string };
 
+/** Decides which release a host gets from its channel, taking rollouts, bundles and declined releases into account. */
 export async function followChannel(situation: Situation, releases: TierReleases): Promise<Course> {
   const { choice, bundled, lock, tier } = situation;
   const { channels } = releases.index;
@@ -48,7 +50,7 @@ export async function followChannel(situation: Situation, releases: TierReleases
   const wouldJoin = target === channel.rollout?.release && !isInRollout;
   const reason = await findObjection(situation, releases, target);
   if (reason !== null && lock?.tier === tier) {
-    // A host that declines the release of a rollout still gets the fixes for the other side.
+    // A host that declines the release being rolled out still gets the fixes for hosts outside the rollout.
     const takesOtherSide =
       wouldJoin &&
       bundled === null &&
@@ -80,13 +82,16 @@ async function channelRelease({ license, metadata, wanted }: Situation, channel:
   const host = { customer: license?.customer ?? null, installation: null, installed: null };
   if (channel.rollout === null || license !== null || metadata === null) return releaseFor(channel, host);
   const installation = await installationId(metadata);
-  // A plan for an empty root was made with an ID that was not kept, so the plan's own result stands.
+  // The plan was made for an empty root with an ID that was not saved, so the release in the plan is used.
   if (installation?.isNew === true && wanted.planned !== undefined)
     return releaseFor(channel, { ...host, installed: wanted.planned });
   return releaseFor(channel, { ...host, installation: installation?.id ?? null });
 }
 
-/** A bundle takes no host out of an open rollout, and none into a paused one. */
+/**
+ * Says why a bundle may not be installed, or returns null. A bundle may not take a host out of a rollout that it has
+ * joined, or into a rollout that the vendor has paused.
+ */
 function rolloutObjection(
   situation: Situation,
   { release, rollout }: Channel,
@@ -134,7 +139,7 @@ async function findObjection(situation: Situation, releases: TierReleases, targe
   return ofStep && `release ${target} waits until the vendor corrects a required step: ${ofStep}`;
 }
 
-/** Whether a release is left alone if the host has declined it, because nobody has asked for it. */
+/** Whether the host's declines apply to a release. They do not if the operator or a saved plan asks for the release. */
 export function heedsDeclines({ declined, wanted, lock, tier }: Situation, release: number): boolean {
   if (declined.length === 0 || lock?.tier !== tier || lock.manifest.release === release) return false;
   return wanted.isAsked !== true && wanted.planned !== release;
@@ -164,13 +169,17 @@ export function explainDecline(
   return `release ${release}${twin} ${describeDecline(decline)}, so it is not offered; to take it, run ${command}`;
 }
 
+/** Returns the error for a channel that the vendor does not have. */
 export function noChannel(name: string, known: readonly string[]): HyperSyncError {
   return new HyperSyncError(codes.channelNotFound, `The vendor has no channel ${JSON.stringify(name.slice(0, 40))}.`, {
     hint: `Choose one with --channel: ${known.join(', ')}.`,
   });
 }
 
-/** Whether a release replaces a recalled version of a package outside the declined change, which outweighs that. */
+/**
+ * Whether a release replaces a recalled version of a package that is not part of the declined change. Such a release is
+ * offered although it contains the declined change.
+ */
 function resolvesRecall(
   { lock, catalog }: Situation,
   { runtime, plugins }: TierManifest,

@@ -1,9 +1,11 @@
 /** @file Reads which release a generation holds. */
 import { LIMITS, sha512Hex } from '@hypersync/base';
+import { isFileFailure } from '../error-kinds.ts';
 import { contentDigest, parseTierManifest, type LockFile, type TierId, type TierManifest } from '@hypersync/manifest';
 import { openStoredCatalog, unlessAbsent, type TierReleases, type TrustedCatalog } from '@hypersync/trust';
 import { anchorOf, type Context } from '../context.ts';
 
+/** The part of a command's context that reading an installation needs. */
 export type Place = Pick<Context, 'environment' | 'store'>;
 
 /** Returns the lock file of a generation, by default of the active one, or null if it is missing or damaged. */
@@ -26,13 +28,17 @@ export function findManifest({ environment, store }: Place, lock: LockFile | nul
   try {
     const bytes = environment.fs.readFile(path, LIMITS.manifestBytes);
     return sha512Hex(bytes) === lock.manifest.sha512 ? parseTierManifest(bytes, path) : null;
-  } catch {
+  } catch (thrown) {
+    if (!isFileFailure(thrown)) throw thrown;
     // Verification reports the damage, which must not keep the host from being repaired or rolled back.
     return null;
   }
 }
 
-/** Finds a release's manifest for a comparison. It prefers the host's generations, which a mirror cannot lack. */
+/**
+ * Finds a release's manifest for a comparison. The host's own generations are searched first, because a mirror may not
+ * carry the release.
+ */
 export async function findRelease(
   place: Place,
   releases: TierReleases | null,
@@ -47,7 +53,10 @@ export async function findRelease(
   return entry && unlessAbsent(releases.preview?.(entry));
 }
 
-/** Whether all of `stable` had a generation's release when it was written. Others are stored through the index. */
+/**
+ * Whether a generation's release was the release of `stable` when the generation was written. Only other releases are
+ * looked up through the index, and so leave a `<tier>.release.json` in the generation's metadata.
+ */
 export function wasStable({ environment, store }: Place, { generation, tier }: LockFile): boolean {
   return environment.fs.stat(`${store.root}/generations/${generation}/metadata/${tier}.release.json`) === null;
 }
@@ -72,6 +81,7 @@ export async function findReleaseName(place: Place, lock: LockFile): Promise<str
     const releases = await catalog.releases?.(lock.tier);
     return (await releases?.find(lock.manifest.release))?.name ?? null;
   } catch {
+    // The name is only shown beside the release number, so no damage to the stored metadata may fail a command.
     return null;
   }
 }

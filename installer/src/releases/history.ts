@@ -1,9 +1,12 @@
 /**
- * @file What this host has gone back from, in `<root>/history.json`. The choice also lists the numbers of the latest
- * declined releases, for installers of 0.3.0, but their limit on its size leaves no room for digests.
+ * @file The releases, generations and channels that this host has left, stored in `<root>/history.json`.
+ *
+ * The choice file also lists the numbers of the latest declined releases, because installers of release 0.3.0 read only
+ * that file. Those installers limit the file's size, so the content digests are kept here.
  */
 import { errorFrom, parseJson } from '@hypersync/base';
 import * as shape from '@hypersync/base/shape';
+import { isFileFailure, isMissingOrDamaged } from '../error-kinds.ts';
 import { changeBetween, contentDigest, hasChange, type LockFile, type ReleaseChange } from '@hypersync/manifest';
 import { fileMetadataStore } from '@hypersync/store';
 import type { Context } from '../context.ts';
@@ -12,16 +15,16 @@ import { contentsOf, findLock, findManifest, type Place } from './generation.ts'
 
 /** A release that is not installed again unless the operator asks for it. */
 export interface Decline {
-  /** The number that it had on this host. */
+  /** The number that the release had on this host. */
   readonly release: number;
-  /** Its content digest, or null if only the number is known. */
+  /** The release's content digest, or null if only the number is known. */
   readonly contents: string | null;
   readonly reason: 'rolled-back' | 'self-test-failed';
-  /** The tier that it was installed as, if that is known. */
+  /** The tier under which the release was installed, if that is known. */
   readonly tier?: string;
   /**
-   * What a rollback has undone, which is declined in any other release too. It is null once the operator has taken it
-   * after all, and absent if it is unknown.
+   * The change that a rollback has undone. Any other release with the same change is declined too. The field is null
+   * once the operator has installed the change after all, and absent if the change is unknown.
    */
   readonly change?: ReleaseChange | null | undefined;
 }
@@ -32,11 +35,12 @@ interface FormerChannel {
   readonly generation: number;
 }
 
+/** The contents of the history file. */
 export interface History {
   readonly declined: readonly Decline[];
   /** The generations that a rollback has left or passed over. */
   readonly abandoned: readonly number[];
-  /** Oldest first. */
+  /** The channels that the host has left, oldest first. */
   readonly channels: readonly FormerChannel[];
 }
 
@@ -61,9 +65,22 @@ const isHistory = shape.record<History>({
   channels: shape.list(shape.record<FormerChannel>({ channel: shape.text, generation: shape.count })),
 });
 
-/** Reads the history, and adds the releases that only the choice declines. What is active is never declined. */
+/**
+ * Reads the history, and adds the releases that only the choice file declines. The active release is never declined. If
+ * the history file cannot be read, the numbers in the choice file still apply, so a rollback stays possible.
+ */
 export function readHistory(place: Place): History {
-  const stored = readStored(place);
+  let stored = EMPTY;
+  try {
+    stored = readStored(place);
+  } catch (thrown) {
+    if (!isFileFailure(thrown)) throw thrown;
+  }
+  return reconcile(place, stored);
+}
+
+/** Brings a stored history in line with the choice file and with the generations that exist now. */
+function reconcile(place: Place, stored: History): History {
   const { current, generations } = place.store.state();
   const byNumber = (intactChoice(place)?.declined ?? [])
     .filter((number) => !stored.declined.some(({ release }) => release === number))
@@ -93,13 +110,14 @@ export function declinesInForce(place: Place): readonly Decline[] {
   return [...new Map(declines.map((decline) => [decline.release, decline])).values()];
 }
 
-/** If the file is missing or damaged, the numbers in the choice still hold. */
+/** Reads the history file. A missing or damaged file counts as empty, but an I/O error is thrown. */
 function readStored({ environment: { fs }, store }: Place): History {
   const path = `${store.root}/${FILE}`;
   try {
     const value: unknown = parseJson(fs.readFile(path, MAX_BYTES), { maxBytes: MAX_BYTES, maxDepth: 8, source: path });
     return isHistory(value) ? value : EMPTY;
-  } catch {
+  } catch (thrown) {
+    if (!isMissingOrDamaged(thrown)) throw thrown;
     return EMPTY;
   }
 }
@@ -116,6 +134,7 @@ export function declineOf(place: Place, left: LockFile, landing: LockFile | null
   };
 }
 
+/** Says why a release is declined, as the predicate of a sentence. */
 export function describeDecline({ reason }: Decline): string {
   return reason === 'rolled-back' ? 'was rolled back on this host' : 'failed its self-test on this host';
 }
@@ -125,8 +144,18 @@ export function describeDecline({ reason }: Decline): string {
  * failure is only a warning, because the switch has already happened.
  */
 export async function updateHistory(context: Context, added: Partial<History> = {}): Promise<void> {
-  const { environment, store, report } = context;
-  const known = readHistory(context);
+  try {
+    await writeHistory(context, added);
+  } catch (thrown) {
+    const message = `could not save the declined releases: ${errorFrom(thrown).message}`;
+    context.report.progress({ event: 'warning', message });
+  }
+}
+
+async function writeHistory(context: Context, added: Partial<History>): Promise<void> {
+  const { environment, store } = context;
+  // `readHistory` would hide an I/O error, and the write would then erase what could not be read.
+  const known = reconcile(context, readStored(context));
   const active = contentsOf(context, findLock(context));
   const declined = [...known.declined, ...(added.declined ?? [])]
     .filter(({ contents }) => contents !== null && contents !== active)
@@ -134,19 +163,9 @@ export async function updateHistory(context: Context, added: Partial<History> = 
   const abandoned = [...new Set([...known.abandoned, ...(added.abandoned ?? [])])];
   const channels = [...known.channels, ...(added.channels ?? [])];
   const history = { schemaVersion: 1, kind: 'history', declined: [...new Map(declined).values()], abandoned, channels };
-  try {
-    if (
-      declined.length + abandoned.length + channels.length === 0 &&
-      environment.fs.stat(`${store.root}/${FILE}`) === null
-    )
-      return;
-    await fileMetadataStore(store.root, environment.fs).write(FILE, shape.encode(history));
-  } catch (thrown) {
-    report.progress({
-      event: 'warning',
-      message: `could not save the declined releases: ${errorFrom(thrown).message}`,
-    });
-  }
+  const isEmpty = declined.length + abandoned.length + channels.length === 0;
+  if (isEmpty && environment.fs.stat(`${store.root}/${FILE}`) === null) return;
+  await fileMetadataStore(store.root, environment.fs).write(FILE, shape.encode(history));
 }
 
 /** Declines a release of the installed tier that is not active. The caller holds the installation lock. */

@@ -4,8 +4,8 @@ import type { MetadataStore } from '@hypersync/trust';
 const FILE = 'rollout-id.json';
 
 /**
- * Returns the random ID that gives a host without a license its place in rollouts, and creates it on first use. It
- * never leaves the host. The result is null if there is none and this user cannot write one.
+ * Returns the random ID that decides when a rollout reaches a host without a license, and creates the ID on first use.
+ * The ID never leaves the host. The result is null if there is no ID and this user cannot write one.
  */
 export async function installationId(
   store: MetadataStore,

@@ -2,10 +2,11 @@ import type { LockFile } from '@hypersync/manifest';
 import { contentsOf, findLock, type Place } from './generation.ts';
 import { readHistory } from './history.ts';
 
+/** A generation to which a rollback could return. */
 export interface RollbackTarget {
   readonly id: number;
   readonly lock: LockFile;
-  /** Equal for generations that run the same; null if the generation is damaged. */
+  /** Identifies the contents and mechanisms that the generation runs. It is null if the generation is damaged. */
   readonly runs: string | null;
 }
 
@@ -27,7 +28,7 @@ export function rollbackTargets(place: Place): readonly RollbackTarget[] {
   });
 }
 
-/** A generation can lack recalled mechanisms of its release. */
+/** Combines a release's content digest with the installed mechanisms, because a generation omits recalled ones. */
 function identify({ plugins }: LockFile, contents: string | null): string | null {
   return contents && [contents, ...Object.keys(plugins).sort()].join(' ');
 }

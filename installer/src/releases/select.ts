@@ -35,6 +35,7 @@ import { readHistory, withoutContents, type Decline } from './history.ts';
 import type { SelectionRequest, Situation } from './situation.ts';
 import { describeRecall, findNextStep, openSteps, recalledStep, stepRefusal } from './steps.ts';
 
+/** The release that a command installs, and what the operator must be told about it. */
 export interface Selection {
   readonly manifest: VerifiedTierManifest;
   /** The choice to save with the release. */
@@ -98,7 +99,7 @@ export async function selectRelease(context: Context, request: SelectionRequest)
       ...(follows ? await describeLag(context, releases, choice.channel) : []),
     ],
     releases,
-    choice: chosen(situation, manifest),
+    choice: choiceToSave(situation, manifest),
     isBehind: () => isBehind(situation, releases, manifest),
   };
 }
@@ -150,7 +151,10 @@ async function declinedReleases(
   return declined;
 }
 
-/** The repair of a damaged host is not a first installation, which would need no step. */
+/**
+ * Returns the lock file of the newest healthy generation up to the active one. A damaged host starts from that
+ * generation, because treating its repair as a first installation would skip required steps.
+ */
 function lastIntactLock({ store }: Context): LockFile | null {
   const { current, generations } = store.state();
   return (
@@ -184,7 +188,7 @@ async function withIndex(situation: Situation, releases: TierReleases): Promise<
     if (lock?.tier !== tier || lock.manifest.release !== number)
       throw new HyperSyncError(codes.releaseUnavailable, `${problem}.`);
     const kept = entry?.state === 'stable-only' ? [] : [`${problem}; this host keeps it, but cannot install it again`];
-    return frozen(situation, lock, [...warnings, ...kept]);
+    return selectStoredRelease(situation, lock, [...warnings, ...kept]);
   }
 
   const step = await findNextStep(situation, releases, entry.number);
@@ -201,7 +205,7 @@ async function withIndex(situation: Situation, releases: TierReleases): Promise<
       ? [`the bundle holds release ${bundled}, which is not installed; to install it, pass --release ${bundled}`]
       : [];
   const isInstalled = lock?.tier === tier && lock.manifest.release === entry.number;
-  // Any bundle serves a host that names its own release only to change its channel.
+  // A host that names its installed release only to change its channel needs nothing from the bundle.
   if (isInstalled && unused.length > 0 && wanted.release !== undefined && wanted.channel !== undefined)
     return stay(situation, releases, lock, warnings);
   const manifest = await manifestOf(situation, releases, entry);
@@ -230,9 +234,12 @@ async function stay(
 ): Promise<Selected> {
   const entry = await unlessAbsent(releases.find(lock.manifest.release));
   const lacksSignatures = situation.bundled !== null && entry?.manifest.sha512 !== lock.manifest.sha512;
-  if (entry === null || !isInstallable(releases, entry) || lacksSignatures) return frozen(situation, lock, warnings);
+  if (entry === null || !isInstallable(releases, entry) || lacksSignatures)
+    return selectStoredRelease(situation, lock, warnings);
   const manifest = await unlessAbsent(releases.manifest(entry));
-  return manifest === null ? frozen(situation, lock, warnings) : listed(releases, entry, manifest, warnings);
+  return manifest === null
+    ? selectStoredRelease(situation, lock, warnings)
+    : listed(releases, entry, manifest, warnings);
 }
 
 function unavailableStep(problem: string, step: number, target: number): HyperSyncError {
@@ -265,12 +272,12 @@ async function withoutIndex(situation: Situation, warnings: readonly string[]): 
     // Withholding the index must not take a host back from a release that a rollout gave it.
     const isAhead = !wasStable(context, lock) && !ancestorsOf(releaseLines, release).has(installed);
     const stays = pinned === null ? isAhead && wanted.channel === undefined : pinned === installed;
-    if (stays) return frozen(situation, lock, warnings);
+    if (stays) return selectStoredRelease(situation, lock, warnings);
     const decline =
       pinned === null && heedsDeclines(situation, release)
         ? explainDecline(situation, [release], manifest.manifest)
         : null;
-    if (decline !== null) return frozen(situation, lock, [...warnings, decline]);
+    if (decline !== null) return selectStoredRelease(situation, lock, [...warnings, decline]);
   }
   if (pinned !== null && pinned !== release)
     throw new HyperSyncError(
@@ -288,7 +295,7 @@ function isPinned({ wanted, choice }: Situation): boolean {
   return wanted.channel === undefined && (wanted.release ?? choice.pin) !== null;
 }
 
-function chosen(situation: Situation, manifest: TierManifest): Choice {
+function choiceToSave(situation: Situation, manifest: TierManifest): Choice {
   const { choice, declined } = situation;
   const { release } = manifest;
   return {
@@ -325,7 +332,11 @@ async function manifestOf(
 }
 
 /** Selects the installed release, as its generation stores it. */
-async function frozen({ context }: Situation, lock: LockFile, warnings: readonly string[]): Promise<Selected> {
+async function selectStoredRelease(
+  { context }: Situation,
+  lock: LockFile,
+  warnings: readonly string[],
+): Promise<Selected> {
   const { catalog, files } = await openGenerationCatalog(context, lock);
   const manifest = await storedManifest(catalog, files, { tier: lock.tier, release: lock.manifest.release });
   return { manifest, name: await findReleaseName(context, lock), notes: async () => null, isFrozen: true, warnings };

@@ -19,6 +19,7 @@ interface Answer {
   readonly family?: number;
 }
 
+/** Returns a replacement for `dns.lookup` whose lookups end when `signal` aborts. */
 export function abortableLookup(signal: AbortSignal): LookupFunction {
   return (hostname, options, callback) => {
     const args = ['--input-type=commonjs', '-e', PROGRAM, JSON.stringify([hostname, options])];

@@ -3,7 +3,7 @@ import type { Context } from '../context.ts';
 /** The file in `trust/` whose presence is the operator's consent to reports. */
 export const CONSENT_FILE = 'reports.json';
 
-/** Checks for that file without loading the code that reads it, which most installations never need. */
+/** Checks for the consent file without loading the code that reads it, which most installations never need. */
 export function hasConsentFile({ environment, store }: Context): boolean {
   try {
     return environment.fs.stat(`${store.root}/trust/${CONSENT_FILE}`) !== null;

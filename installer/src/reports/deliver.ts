@@ -7,13 +7,15 @@ import { abortableLookup } from './abortable-lookup.ts';
 import { reportText } from './host-report.ts';
 import { ReportState, type Consent } from './report-state.ts';
 
-/** The time that another command waits for a delivery. */
+/** How long a command such as `upgrade` waits for the delivery of its report. */
 const DEADLINE_MS = 1500;
 
+/** Returns the URL of the registry that receives the reports. */
 export function destinationOf(context: Context, consent: Consent | null): string {
   return consent?.to ?? anchorOf(context).registry;
 }
 
+/** Returns a report's digest, which shows whether the report has changed since the last delivery. */
 export function digestOf(report: HostReport): string {
   return sha256Hex(toUtf8(reportText(report)));
 }
@@ -29,14 +31,14 @@ function licenseDigest(license: Secret | null): string | null {
 
 /**
  * Sends a report, and records that the registry has accepted it.
- * @param patience `brief` makes one attempt with a short deadline. `normal` applies the settings for the network.
+ * @param effort `brief` makes one attempt with a short deadline. `normal` applies the settings for the network.
  * @throws HS-14xx, or HS-1640 if the registry does not accept reports.
  */
 export async function deliver(
   context: Context,
   consent: Consent,
   report: HostReport,
-  patience: 'brief' | 'normal',
+  effort: 'brief' | 'normal',
 ): Promise<void> {
   const { environment, settings } = context;
   const { ca } = settings;
@@ -46,10 +48,10 @@ export async function deliver(
     token: await licenseOf(context),
     ...(ca !== null && { ca: parseCertificates(readInput(environment, ca, LIMITS.certificateBundleBytes), ca) }),
     environment: environment.env,
-    network: patience === 'brief' ? { retries: 0 } : settings.network,
+    network: effort === 'brief' ? { retries: 0 } : settings.network,
     signal: AbortSignal.any([
       environment.interrupted,
-      ...(patience === 'brief' ? [AbortSignal.timeout(DEADLINE_MS)] : []),
+      ...(effort === 'brief' ? [AbortSignal.timeout(DEADLINE_MS)] : []),
     ]),
   };
   const registry = await environment.openRegistry(
@@ -57,7 +59,7 @@ export async function deliver(
       ...options,
       kind: 'hypersync',
       partials: null,
-      ...(patience === 'brief' && { lookup: abortableLookup(options.signal) }),
+      ...(effort === 'brief' && { lookup: abortableLookup(options.signal) }),
     },
     async () => new Map(),
   );
@@ -83,7 +85,10 @@ function notAccepted(address: string): HyperSyncError {
   return new HyperSyncError(codes.reportsNotAccepted, `${address} does not accept reports.`);
 }
 
-/** Prefers the saved license, which has been verified. A first installation that failed has saved none. */
+/**
+ * Returns the license to send with a report. The saved license is preferred, because it has been verified. After a
+ * failed first installation no license is saved, so the license from the settings is used.
+ */
 async function licenseOf({ store, settings: { license } }: Context): Promise<Secret | null> {
   const saved = store.readLicense();
   if (saved !== null) return secretOf(saved);

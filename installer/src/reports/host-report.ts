@@ -17,7 +17,7 @@ export function composeReport(
   outcomes: readonly RecordedOutcome[],
 ): HostReport {
   const lock = activeLock(context);
-  // A damaged choice stops upgrades, which makes the rest of the report more important.
+  // A damaged choice of release stops upgrades. The vendor then needs the report most, so the default stands in.
   const { channel, pin } = intactChoice(context) ?? DEFAULT_CHOICE;
   const artifacts = lock === null ? [] : [lock.runtime, ...Object.values(lock.plugins)];
   return {
@@ -37,7 +37,10 @@ export function composeReport(
   };
 }
 
-/** Names the tier of each outcome that occurred in another one. Without a failure, the vendor has no use for that. */
+/**
+ * Returns entries that name the tier of each outcome that occurred in another tier than the installed one. The entries
+ * are left out unless some outcome is a failure, because the vendor needs them only to attribute failures.
+ */
 export function otherTierEntries(outcomes: readonly RecordedOutcome[], installed: string): HostReport['packages'] {
   if (outcomes.every(({ result }) => result === 'installed')) return {};
   return Object.fromEntries(

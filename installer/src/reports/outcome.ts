@@ -62,11 +62,12 @@ export function outcomeOf(attempt: Attempt, earlier: readonly RecordedOutcome[],
   if (after === null || after.generation === before?.generation) return null;
   const installed: RecordedOutcome = { tier: after.tier, release: after.release, from, result: 'installed', code, at };
   if (after.contents !== null && after.contents === before?.contents) {
-    // New metadata or another number for what the host already ran says nothing, unless it ends a failure.
+    // The host runs the same contents as before, under new metadata or another number. That is reported only if the
+    // last outcome of this release was a failure.
     const last = earlier.findLast((outcome) => outcome.tier === after.tier && outcome.release === after.release);
     return last === undefined || last.result === 'installed' ? null : installed;
   }
-  // The release numbers do not say which is the later one, because a recall or a copy renumbers `stable`.
+  // Generations show the direction. Release numbers do not, because a recall or a copy renumbers `stable`.
   if (isRollback && before !== null && after.generation < before.generation && after.release !== before.release)
     return { tier: before.tier, release: before.release, from, result: 'rolled-back', code, at };
   return installed;

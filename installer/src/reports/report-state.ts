@@ -1,8 +1,9 @@
 /**
- * @file What an installation remembers about reports. It belongs to the installation, so it survives upgrades and
- * rollbacks. The consent has a file of its own, so that a running upgrade cannot undo its withdrawal.
+ * @file What an installation remembers about reports to the vendor. This state belongs to the installation and not to a
+ * generation, so it survives upgrades and rollbacks. The consent has its own file, so that a running upgrade cannot
+ * write back a consent that the operator has just withdrawn.
  */
-import { parseJson, sha256Hex, systemRandom, toHex, toUtf8 } from '@hypersync/base';
+import { isHyperSyncError, parseJson, sha256Hex, systemRandom, toHex, toUtf8 } from '@hypersync/base';
 import { FAILURES, MAX_OUTCOMES, MAX_REPORT_BYTES } from '@hypersync/base/host-report';
 import { TIERS } from '@hypersync/manifest';
 import { fileMetadataStore, type FileMetadataStore } from '@hypersync/store';
@@ -10,6 +11,7 @@ import type { Context } from '../context.ts';
 import { CONSENT_FILE } from './consent-file.ts';
 import type { RecordedOutcome } from './outcome.ts';
 
+/** The operator's consent to reports. `installation` is the random ID under which the host reports. */
 export interface Consent {
   readonly installation: string;
   readonly since: string;
@@ -20,7 +22,7 @@ export interface Consent {
 /** The last report that the registry accepted. */
 export interface Delivery {
   readonly sha256: string;
-  /** The SHA-256 of the license that it was sent with, if any. */
+  /** The SHA-256 of the license that was sent with the report, if any. */
   readonly license: string | null;
   readonly at: string;
 }
@@ -53,7 +55,7 @@ export class ReportState {
     await this.#write(CONSENT_FILE, consent);
   }
 
-  /** Notes that the consent's ID is that of this machine, unless it is already noted for one. */
+  /** Records that the consent's ID belongs to this machine, unless the ID is already bound to a machine. */
   async bindToMachine(consent: Consent): Promise<void> {
     if ((await this.#binding(consent)) !== null) return;
     const salt = toHex(systemRandom.bytes(16));
@@ -95,7 +97,10 @@ export class ReportState {
     return this.#write(DELIVERY_FILE, delivery);
   }
 
-  /** An installer of release 0.4.0 leaves the file behind when it withdraws a consent. */
+  /**
+   * Reads the machine to which this consent is bound. A binding for another consent is ignored, because an installer of
+   * release 0.4.0 leaves the file behind when it withdraws a consent.
+   */
   async #binding(consent: Consent): Promise<{ readonly salt: string; readonly machine: string } | null> {
     const { installation, salt, machine } = await this.#read(MACHINE_FILE);
     const isValid = installation === consent.installation && typeof salt === 'string' && typeof machine === 'string';
@@ -111,7 +116,8 @@ export class ReportState {
     if (bytes === null) return {};
     try {
       return (parseJson(bytes, { maxBytes: MAX_REPORT_BYTES, maxDepth: 4, source: name }) ?? {}) as Fields;
-    } catch {
+    } catch (thrown) {
+      if (!isHyperSyncError(thrown)) throw thrown;
       return {};
     }
   }

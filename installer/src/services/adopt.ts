@@ -1,4 +1,4 @@
-/** @file Replaces the copies in /etc with which a host was set up by hand. They would hide the release's files. */
+/** @file Replaces the copies in /etc that an operator has installed by hand, because they hide the release's files. */
 import { namesIn, type FileSystem } from '@hypersync/store';
 import type { Context } from '../context.ts';
 import { linkTarget, readText, removeFile, setAside, writeLink, writeText } from './files.ts';
@@ -8,18 +8,21 @@ import { servicesRoot, withRoot } from './root.ts';
 import { enablementLinks } from './systemd.ts';
 import { findEdits, type Edits } from './unit-edits.ts';
 
-/** A file in /etc that hides one of the release. */
-export interface HandCopy {
+/** A file in /etc that hides a service file of the release. */
+export interface ManualCopy {
   readonly name: string;
   readonly path: string;
   readonly edits: Edits;
 }
 
-/** It sorts first, so that the operator's other drop-ins still override it, as they did the copy. */
+/**
+ * The drop-in that keeps a copy's edits. Its name sorts first, so that the operator's other drop-ins still override
+ * those edits.
+ */
 const DROP_IN = '00-adopted.conf';
 
 /** Lists the copies. A mask, which is an empty file or a link to /dev/null, is not one. */
-export function findHandCopies(context: Context, { files }: ReleaseUnits): readonly HandCopy[] {
+export function findManualCopies(context: Context, { files }: ReleaseUnits): readonly ManualCopy[] {
   const { fs } = context.environment;
   return [...files].flatMap(([name, shipped]) => {
     const path = operatorPath(name);
@@ -37,6 +40,7 @@ function installedVersions({ environment, store }: Context, name: string): reado
   return store.state().generations.flatMap(({ id }) => readText(environment.fs, pathIn(id)) ?? []);
 }
 
+/** Whether a file masks a unit, by being empty or a link to /dev/null. */
 export function isMask(fs: FileSystem, path: string): boolean {
   return linkTarget(fs, path) === '/dev/null' || readText(fs, path) === '';
 }
@@ -56,7 +60,7 @@ function editsIn(fs: FileSystem, name: string, versions: readonly string[]): Edi
 /** Takes a copy out of use. The release's file must be in place, so that the unit exists at every moment. */
 export async function adoptCopy(
   { environment: { fs }, report }: Context,
-  { name, path, edits }: HandCopy,
+  { name, path, edits }: ManualCopy,
 ): Promise<void> {
   for (const link of enablementLinks(fs, name))
     if (linkTarget(fs, link) === path) await writeLink(fs, link, installedPath(name));
@@ -67,7 +71,8 @@ export async function adoptCopy(
   report.progress({ event: 'warning', message: `the edits of ${path} ${outcome}. The file was saved as ${saved}.` });
 }
 
-export function describeShadow({ name, path, edits }: HandCopy): string {
+/** Tells the operator that a copy hides the release's file, and how to replace the copy. */
+export function describeShadow({ name, path, edits }: ManualCopy): string {
   if (edits.kind !== 'other')
     return `${path} hides the release's version. To replace it, run: hyper-install services install`;
   const move = name === USERS_FILE ? 'to a file with another name' : `to a drop-in with "systemctl edit ${name}"`;

@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { codes, HyperSyncError, sha256Hex, toUtf8 } from '@hypersync/base';
 import { namesIn, writeError, type FileSystem } from '@hypersync/store';
 import type { Context } from '../context.ts';
-import { adoptCopy, isMask, type HandCopy } from './adopt.ts';
+import { adoptCopy, isMask, type ManualCopy } from './adopt.ts';
 import { readText, removeFile, setAside, writeText } from './files.ts';
 import { removeUnitLoader } from './late-units.ts';
 import { removeLinks } from './links.ts';
@@ -35,8 +35,11 @@ export function isInPlace(context: Context, { runtime, files }: ReleaseUnits): b
   return [...files].every(([name, text]) => readText(fs, installedPath(name)) === text);
 }
 
-/** Makes these the host's service files, in place of `copies`. The caller holds the installation's lock. */
-export async function applyUnits(context: Context, units: ReleaseUnits, copies: readonly HandCopy[]): Promise<void> {
+/**
+ * Installs a release's service files, and takes the operator's `copies` out of use. The caller holds the installation's
+ * lock.
+ */
+export async function applyUnits(context: Context, units: ReleaseUnits, copies: readonly ManualCopy[]): Promise<void> {
   const { fs } = context.environment;
   const root = servicesRoot(context);
   const before = readRecord(fs);
@@ -54,7 +57,8 @@ export async function applyUnits(context: Context, units: ReleaseUnits, copies: 
     for (const copy of copies) await adoptCopy(context, copy);
     if (units.files.has(USERS_FILE)) await runSystemProgram(context, 'systemd-sysusers', INSTALLED_USERS_FILE);
     const dropped = namesOf(old).filter((name) => !units.files.has(name));
-    // Only an upgrade's turn may stop a node, and the updater may be the one that asks for this change.
+    // Nodes and updaters keep running. A node may stop only at its turn in an upgrade, and its updater may be the
+    // process that has asked for this change.
     await stopUnits(
       context,
       dropped.filter((name) => name !== NODE_UNIT && name !== UPDATER_UNIT),
@@ -82,7 +86,8 @@ export async function applyUnits(context: Context, units: ReleaseUnits, copies: 
  * are started. Otherwise a rollback and an upgrade would leave a timer, such as that of the backups, off until a boot.
  */
 function addedNames(before: ServicesRecord | null, { files }: ReleaseUnits): readonly string[] {
-  // A removal of the services has stopped these units, and left them enabled. Only the operator starts the others.
+  // Without a record, the services may have been removed earlier, which stops units but leaves them enabled. Timers and
+  // updaters are started again, but only the operator starts the other units.
   if (before === null) return [...files.keys()].filter((name) => name.endsWith('.timer') || name === UPDATER_UNIT);
   const known = namesOf(before.files);
   return [...files.keys()].filter((name) => !known.includes(name) || before.added.includes(name));
@@ -131,6 +136,7 @@ export async function removeServices(context: Context): Promise<void> {
   }
 }
 
+/** Returns the error for a user who may not change the services. */
 export function needsRoot(): HyperSyncError {
   return new HyperSyncError(codes.servicesRefused, 'Only root can change the services of this host.', {
     hint: 'Run the command again with sudo.',

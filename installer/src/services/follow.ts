@@ -1,7 +1,7 @@
 /** @file Keeps the units in step with the active generation, on a host whose services belong to the installation. */
 import { codes, errorFrom } from '@hypersync/base';
 import type { Context } from '../context.ts';
-import { describeShadow, findHandCopies } from './adopt.ts';
+import { describeShadow, findManualCopies } from './adopt.ts';
 import { applyUnits, needsRoot } from './apply.ts';
 import { addLinks } from './links.ts';
 import { hasServices, hasUnitsOf } from './record.ts';
@@ -9,7 +9,10 @@ import { releaseUnits } from './release-units.ts';
 import { labelLaunchers } from './selinux.ts';
 import { completeCommands, suggest } from '../suggest.ts';
 
-/** The updaters of several nodes may share an installation, and each holds its lock for a download and a self-test. */
+/**
+ * How long to wait for the installation's lock. The updaters of several nodes may share an installation, and each holds
+ * the lock for a download and a self-test.
+ */
 export const LOCK_WAIT_MS = 10 * 60_000;
 
 /** Installs the units of a generation, by default the active one. Returns whether anything had to be done. */
@@ -24,7 +27,7 @@ export function followGeneration(context: Context, generation: number | null, wa
     await labelLaunchers(context);
     await addLinks(context);
     await applyUnits(context, units, []);
-    for (const copy of findHandCopies(context, units))
+    for (const copy of findManualCopies(context, units))
       report.progress({ event: 'warning', message: completeCommands(context, describeShadow(copy)) });
     return true;
   };

@@ -44,7 +44,10 @@ export async function removeUnitLoader({ environment: { fs } }: Context): Promis
   for (const path of [ENABLEMENT, PATH]) await removeFile(fs, path);
 }
 
-/** A symbolic link counts too, because it usually leads into /var. */
+/**
+ * Whether the unit folder is mounted after systemd has loaded its units. A symbolic link at /usr/local counts too,
+ * because such a link usually leads into /var.
+ */
 function isMountedLate(fs: FileSystem): boolean {
   const mountPoints = (readText(fs, '/etc/fstab') ?? '')
     .split('\n')

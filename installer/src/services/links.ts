@@ -4,6 +4,7 @@ import type { Context } from '../context.ts';
 import { linkTarget, readText, removeFile, writeLink } from './files.ts';
 import { LINK_FOLDER, SUDO_LINK_FOLDER } from './paths.ts';
 import { servicesRoot } from './root.ts';
+import { systemCodeOf } from '@hypersync/base/system-error';
 
 const PROGRAMS = ['hypersync', 'hyper-install'] as const;
 const SUDOERS_FILES = ['/etc/sudoers', '/usr/etc/sudoers'] as const;
@@ -36,7 +37,7 @@ async function addLink({ environment: { fs }, report }: Context, path: string, t
       await writeLink(fs, path, target);
       return true;
     } catch (thrown) {
-      if (!READ_ONLY_CODES.includes((thrown as NodeJS.ErrnoException).code)) throw thrown;
+      if (!READ_ONLY_CODES.includes(systemCodeOf(thrown))) throw thrown;
       message = `${path} cannot be created, because its folder is read-only. Run ${target} instead.`;
     }
   }

@@ -7,7 +7,7 @@
 export const UNIT_FOLDER = '/usr/local/lib/systemd/system';
 export const OPERATOR_UNIT_FOLDER = '/etc/systemd/system';
 export const LINK_FOLDER = '/usr/local/bin';
-/** It gets links too if sudo does not search {@link LINK_FOLDER}. */
+/** This folder also gets the links if sudo does not search {@link LINK_FOLDER}. */
 export const SUDO_LINK_FOLDER = '/usr/bin';
 export const RECORD_FOLDER = '/usr/local/lib/hypersync';
 
@@ -21,11 +21,15 @@ export const UPDATER_UNIT = 'hypersync-updater@.service';
 
 export const MAX_FILE_BYTES = 1 << 20;
 
-/** A release can provide only units whose names start with `hypersync`, so it cannot replace one of the system. */
+/**
+ * Whether a release may provide a file of this name. Unit names must start with `hypersync`, so that a release cannot
+ * replace a unit of the system.
+ */
 export function isServiceFile(name: string): boolean {
   return name === USERS_FILE || /^hypersync(-[a-z0-9-]{1,64})?@?\.(service|timer|socket|path|target)$/.test(name);
 }
 
+/** Returns the path at which the installer puts a service file. */
 export function installedPath(name: string): string {
   return name === USERS_FILE ? `/usr/local/lib/sysusers.d/${INSTALLED_USERS_FILE}` : `${UNIT_FOLDER}/${name}`;
 }

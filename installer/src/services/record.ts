@@ -2,6 +2,7 @@
 
 import { toUtf8 } from '@hypersync/base';
 import * as shape from '@hypersync/base/shape';
+import { systemCodeOf } from '@hypersync/base/system-error';
 import type { FileSystem } from '@hypersync/store';
 import type { Context } from '../context.ts';
 import { readText, writeText } from './files.ts';
@@ -15,6 +16,7 @@ export interface InstalledFile {
   readonly sha256: string;
 }
 
+/** The contents of the file at `RECORD_PATH`. */
 export interface ServicesRecord {
   readonly root: string;
   /** The digest of the runtime package whose units systemd has loaded. It is null while they are being changed. */
@@ -50,7 +52,7 @@ export function hasServices({ environment, store }: Pick<Context, 'environment' 
     return record !== null && record.root === servicesRoot({ environment, store });
   } catch (thrown) {
     // A user who may not read the record cannot change the services either.
-    if ((thrown as NodeJS.ErrnoException).code === 'EACCES') return false;
+    if (systemCodeOf(thrown) === 'EACCES') return false;
     throw thrown;
   }
 }

@@ -7,21 +7,27 @@ import { LABELING_PROGRAMS, selinuxMode } from './selinux.ts';
 import { isSystemdRunning, systemctl } from './systemd.ts';
 
 /** One thing that the host lacks, and what to do about it. Both are sentences. */
-export interface Lack {
+export interface UnmetRequirement {
   readonly problem: string;
   readonly remedy: string;
 }
 
-/** Older versions refuse the unit that renews certificates, because it has both `Type=oneshot` and `Restart=`. */
+/**
+ * The oldest supported systemd. Older versions refuse the unit that renews certificates, because that unit has both
+ * `Type=oneshot` and `Restart=`.
+ */
 const MIN_SYSTEMD = 244;
-/** RHEL 8 has added that combination to its version 239 in this release of the package. */
+/** The first package release of RHEL 8's systemd 239 that accepts `Type=oneshot` together with `Restart=`. */
 const MIN_RHEL_8_RELEASE = 61;
 
 /**
  * Lists what keeps this host from running the services.
  * @param programs What the command runs in addition to the installer's own programs.
  */
-export async function findLacks(context: Context, programs: readonly string[] = []): Promise<readonly Lack[]> {
+export async function findUnmetRequirements(
+  context: Context,
+  programs: readonly string[] = [],
+): Promise<readonly UnmetRequirement[]> {
   const { machine, hasProgram = () => true } = context.environment;
   const isRunning = isSystemdRunning(context);
   const absent = [
@@ -40,15 +46,15 @@ export async function findLacks(context: Context, programs: readonly string[] = 
   ].filter((lack) => lack !== null);
 }
 
-/** Throws one error that names every lack, if there is any. */
-export function refuseLacks(code: ErrorCode, lacks: readonly Lack[]): void {
-  if (lacks.length === 0) return;
-  throw new HyperSyncError(code, `${lacks.map(({ problem }) => problem).join(' ')} Nothing was changed.`, {
-    hint: lacks.map(({ remedy }) => remedy).join(' '),
+/** Throws one error that names every unmet requirement, if there is any. */
+export function refuseUnmet(code: ErrorCode, unmet: readonly UnmetRequirement[]): void {
+  if (unmet.length === 0) return;
+  throw new HyperSyncError(code, `${unmet.map(({ problem }) => problem).join(' ')} Nothing was changed.`, {
+    hint: unmet.map(({ remedy }) => remedy).join(' '),
   });
 }
 
-async function systemdProblem(context: Context): Promise<Lack | null> {
+async function systemdProblem(context: Context): Promise<UnmetRequirement | null> {
   const banner = await systemctl(context, '--version');
   const version = /^systemd (\d+)/.exec(banner)?.[1];
   const release = /\(239-(\d+)\S*\.el8/.exec(banner)?.[1] ?? 0;
@@ -59,7 +65,7 @@ async function systemdProblem(context: Context): Promise<Lack | null> {
   };
 }
 
-function programsProblem(absent: readonly string[]): Lack {
+function programsProblem(absent: readonly string[]): UnmetRequirement {
   const isForSelinux = absent.some((program) => LABELING_PROGRAMS.includes(program));
   return {
     problem: `These programs are not on the PATH: ${absent.join(', ')}.`,

@@ -19,6 +19,7 @@ const PROGRAM_LABEL = /:(bin_t|usr_t|\w+_exec_t)\b/;
 
 export const LABELING_PROGRAMS: readonly string[] = ['semodule', 'restorecon'];
 
+/** Returns the mode in which SELinux runs on this host. */
 export function selinuxMode({ environment: { fs, readUserFile } }: Context): 'off' | 'permissive' | 'enforcing' {
   if (fs.stat(SELINUX_MODE_FILE) === null) return 'off';
   // The kernel reports a size of 0 for this file, which `fs.readFile` would believe.
@@ -83,7 +84,7 @@ export async function unlabelLaunchers(context: Context): Promise<void> {
   await removeFile(fs, MODULE_PATH);
 }
 
-/** A policy matches paths whose links are resolved. */
+/** Returns the launchers' folder with its links resolved, because an SELinux policy matches resolved paths. */
 function launcherFolder(context: Context): string {
   const root = servicesRoot(context);
   return `${context.environment.realPath?.(root) ?? root}/bin`;

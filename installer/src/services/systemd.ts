@@ -6,7 +6,7 @@ import { OPERATOR_UNIT_FOLDER, templateOf } from './paths.ts';
 
 type Host = Pick<Context, 'environment'>;
 
-/** False in a container, and in an image that is being built. */
+/** Whether systemd runs on this host. It does not in a container, or in an image that is being built. */
 export const isSystemdRunning = ({ environment }: Host): boolean => environment.fs.stat('/run/systemd/system') !== null;
 
 /**
@@ -20,7 +20,10 @@ export async function runSystemProgram({ environment }: Host, program: string, .
   throw new HyperSyncError(codes.systemdFailed, `"${command}" failed: ${outcome.output.slice(0, 1000)}`);
 }
 
-/** Runs systemctl, unless systemd is not running. It then reads the files when it starts. */
+/**
+ * Runs systemctl and returns its output. Without a running systemd nothing is done, because systemd reads the unit
+ * files when it starts.
+ */
 export async function systemctl(host: Host, ...args: string[]): Promise<string> {
   return isSystemdRunning(host) ? runSystemProgram(host, 'systemctl', ...args) : '';
 }

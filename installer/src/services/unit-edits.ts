@@ -1,5 +1,6 @@
 /** @file Works out what an operator has changed in a copy of a unit, and whether a drop-in can say the same. */
 
+/** How a copy differs from the shipped unit: not at all, by settings that a drop-in can hold, or otherwise. */
 export type Edits =
   | { readonly kind: 'none' }
   | { readonly kind: 'drop-in'; readonly text: string }

@@ -1,4 +1,7 @@
-/** @file Tells the updater where this command has installed from. It sees no flag, and no file in /root. */
+/**
+ * @file Saves the registry, credentials and proxy that this command has used, so that the updater can use them too. The
+ * updater runs as a service, so it sees neither this command's flags nor files in /root.
+ */
 import { LIMITS, toUtf8 } from '@hypersync/base';
 import { makeFolders, replaceFiles } from '@hypersync/store';
 import type { Context } from '../context.ts';

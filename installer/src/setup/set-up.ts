@@ -17,13 +17,14 @@ import type { Context } from '../context.ts';
 import { readInputText } from '../input-file.ts';
 import { installedTier } from '../installed.ts';
 import type { Result } from '../report.ts';
-import { findLacks, refuseLacks } from '../services/requirements.ts';
+import { findUnmetRequirements, refuseUnmet } from '../services/requirements.ts';
 import { rootProblem, servicesRoot } from '../services/root.ts';
 import { isSystemdRunning } from '../services/systemd.ts';
 import { CONFIG_FOLDER, keepSources } from './keep-sources.ts';
 
 const RESULT = record<{ kind: string }>({ kind: text });
 
+/** Installs a release unless the host is already set up, and then runs `hypersync init` or `hypersync join`. */
 export async function setUp(context: Context, flags: InstallFlags, setup: Setup): Promise<number> {
   const { environment, report, store } = context;
   const invitation = setup.kind === 'join' ? await readInvitation(context, setup.file) : null;
@@ -70,14 +71,14 @@ async function readInvitation({ environment }: Context, file: string): Promise<I
 
 async function refuseUnsuitableHost(context: Context, flag: string): Promise<void> {
   // The runtime looks up the services' users with getent.
-  const lacks = [...(await findLacks(context, ['getent']))];
+  const lacks = [...(await findUnmetRequirements(context, ['getent']))];
   if (!isSystemdRunning(context))
     lacks.push({
       problem: `${flag} needs systemd, which does not run on this host.`,
       remedy: `Without systemd, install without ${flag}, and use hypersync certs and hypersync serve.`,
     });
   // Scripts know an unusable root by the code that `services install` has for it.
-  refuseLacks(rootProblem(servicesRoot(context)) === null ? codes.hostNotReady : codes.servicesRefused, lacks);
+  refuseUnmet(rootProblem(servicesRoot(context)) === null ? codes.hostNotReady : codes.servicesRefused, lacks);
 }
 
 function isEnrolled({ environment: { fs } }: Context): boolean {
@@ -88,14 +89,20 @@ function isEnrolled({ environment: { fs } }: Context): boolean {
   );
 }
 
-/** The command has one result, which is the runtime's. */
+/**
+ * Returns a context that prints the installation's result as a note, because the command's one result is that of the
+ * runtime.
+ */
 function withResultAsNote(context: Context): Context {
   const { report } = context;
   const result = (_: Result, lines: string): void => report.progress({ event: 'note', message: lines.split('\n')[0]! });
   return { ...context, report: { ...report, result } };
 }
 
-/** The cluster chooses among the vendor's releases. Where they come from, and who must have signed them, it cannot. */
+/**
+ * Installs the tier and release that the inviting cluster runs. The cluster can only choose among the vendor's
+ * releases. It cannot change the registry or the trust anchor.
+ */
 async function installForCluster(context: Context, flags: InstallFlags, invitation: Invitation): Promise<number> {
   const { environment, settings, store } = context;
   const cluster = await whileIssuerRestarts(environment.interrupted, async () => {

@@ -1,5 +1,6 @@
 import { crc32, inflateRawSync } from 'node:zlib';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { systemCodeOf } from '@hypersync/base/system-error';
 
 const HEADER = 10;
 const TRAILER = 8;
@@ -41,7 +42,7 @@ function inflate(
     };
     return { output: result.buffer, consumed: result.engine.bytesWritten };
   } catch (cause) {
-    const tooLong = (cause as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE';
+    const tooLong = systemCodeOf(cause) === 'ERR_BUFFER_TOO_LARGE';
     return refuse(tooLong ? `it unpacks to more than ${maxOutputLength} bytes` : (cause as Error).message);
   }
 }

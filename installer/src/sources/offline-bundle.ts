@@ -32,6 +32,7 @@ function archived(path: string, bytes: Uint8Array): readonly Uint8Array[] {
   return [block, bytes, new Uint8Array((BLOCK - (bytes.length % BLOCK)) % BLOCK)];
 }
 
+/** An opened offline bundle. */
 export interface OfflineBundle extends Registry {
   /** The release that the bundle's unsigned label names, or 0. */
   readonly release: number;

@@ -25,7 +25,7 @@ import {
 import type { Wanted } from '../command-line/request.ts';
 import { anchorOf, checkInterrupted, type Context } from '../context.ts';
 import { AFTER_TRIAL, downgradeAdvice, RENEW_OR_REPLACE, verifyWithAdvice } from '../diagnosis/license-advice.ts';
-import { activeManifest, installedTier, licenseAction } from '../installed.ts';
+import { FREE_TIER, activeManifest, installedTier, licenseAction } from '../installed.ts';
 import { selectRelease, type Selection } from '../releases/select.ts';
 import { completeCommands } from '../suggest.ts';
 import { explainOutdatedBundle } from './outdated-bundle.ts';
@@ -137,8 +137,8 @@ export async function openSession(
 ): Promise<Session> {
   const { environment, settings, report } = context;
   const anchor = anchorOf(context);
-  // The lowest tier needs no license. Do not send one, so that an expired license cannot block it.
-  const token = tier === TIERS[0] ? null : await readToken(context);
+  // The free tier needs no license. Do not send one, so that an expired license cannot block it.
+  const token = tier === FREE_TIER ? null : await readToken(context);
   decideOrRefuse(context, { license: null, tier, action, now: 0, latestSignedTime: 0, hasToken: token !== null });
   const address = settings.registry ?? anchor.registry;
   // The address is printed and recorded below, so one that contains credentials must be refused first.

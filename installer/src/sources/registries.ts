@@ -22,6 +22,7 @@ export interface Registries {
 
 export type RegistryKind = 'auto' | 'hypersync' | 'npm';
 
+/** Opens the registry's two clients, or the offline bundle if the settings name one. */
 export async function openRegistries(
   context: Context,
   at: {
@@ -47,9 +48,9 @@ export async function openRegistries(
   const open = await environment.openRegistry({ ...common, kind: at.kind, token: own, partials: null }, unpack);
   if (open.kind === 'npm') report.progress({ event: 'note', message: `${address} is an npm registry` });
   // A standard npm registry authenticates its own accounts and does not understand licenses.
-  const token_ = open.kind === 'npm' ? own : secret;
+  const credential = open.kind === 'npm' ? own : secret;
   const entitled = await environment.openRegistry(
-    { ...common, kind: open.kind, token: token_, partials: at.resume ? `${store.root}/partial` : null },
+    { ...common, kind: open.kind, token: credential, partials: at.resume ? `${store.root}/partial` : null },
     unpack,
   );
   const isAssumed = at.kind === 'hypersync' && settings.registryKind === 'auto';
@@ -89,11 +90,13 @@ function withUnknownPathsMissing(registry: Registry): Registry {
   };
 }
 
+/** Returns the client for a TUF path. Only a tier's targets are fetched with the license. */
 export function registryFor(path: string, { open, entitled }: Registries): Registry {
   const [top, folder] = path.split('/');
   return top === 'targets' && TIERS.some((tier) => tier === folder) ? entitled : open;
 }
 
+/** Closes both clients. A failure to close is ignored, because it cannot affect what was already verified. */
 export async function closeRegistries({ open, entitled }: Registries): Promise<void> {
   await Promise.allSettled([open.close(), entitled.close()]);
 }

@@ -1,4 +1,5 @@
 import { codes, fromUtf8, HyperSyncError } from '@hypersync/base';
+import { isFileFailure } from '../error-kinds.ts';
 import type { RevocationList } from '@hypersync/manifest';
 import { fileMetadataStore, keepRefresh, newestCatalog } from '@hypersync/store';
 import type { TrustedCatalog } from '@hypersync/trust';
@@ -9,16 +10,20 @@ export async function noteRefresh({ environment, store }: Context, catalog: Trus
   if (store.state().current === null) return;
   try {
     await keepRefresh(environment.fs, store.root, catalog);
-  } catch {
-    // Best effort: the user may have read-only access to the installation.
+  } catch (thrown) {
+    // The user may have read-only access to the installation, and the command does not depend on the saved copy.
+    if (!isFileFailure(thrown)) throw thrown;
   }
+}
+
+/** Returns the newest catalog stored on this host that verifies against the trust anchor, or null if none does. */
+export function storedCatalog(context: Pick<Context, 'environment' | 'store'>): Promise<TrustedCatalog | null> {
+  return newestCatalog({ root: context.store.root, anchor: anchorOf(context), fs: context.environment.fs });
 }
 
 /** Returns the newest revocation list that this host has seen, or null if no stored catalog verifies. */
 export async function newestRevocations(context: Context): Promise<RevocationList | null> {
-  const { environment, store } = context;
-  const catalog = await newestCatalog({ root: store.root, anchor: anchorOf(context), fs: environment.fs });
-  return catalog?.revocations ?? null;
+  return (await storedCatalog(context))?.revocations ?? null;
 }
 
 /**
@@ -38,7 +43,8 @@ export async function refuseOldCatalog(
     if (kept === null) return;
     known = versionOf(kept);
   } catch {
-    return; // ignore a damaged timestamp
+    // A timestamp that cannot be read or parsed gives no version to compare with, and must not block a repair.
+    return;
   }
   if (versionOf(catalog.files().get(name)!) >= known) return;
   throw new HyperSyncError(

@@ -26,6 +26,7 @@ import { refuseRecalled } from './recalls.ts';
 import { ensureUnits } from './units.ts';
 import type { Installation, Prepared } from './updater.ts';
 
+/** The installation on this host, as the updater's state machine uses it. */
 export class HostInstallation implements Installation {
   readonly #context: Context;
   readonly #node: NodePaths;

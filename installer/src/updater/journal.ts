@@ -47,13 +47,17 @@ const isEntry = shape.record<Entry>({
 
 const folderOf = ({ store }: Place): string => `${store.root}/updaters`;
 
+/** An updater's open journal. Disposing of it releases the updater's lock. */
 export interface Journal extends Disposable {
   /** The job that was stored at the start; null if there was none or the file was damaged. */
   readonly job: Job | null;
   save(job: Job | null): Promise<void>;
 }
 
-/** @throws HS-1650 if another updater has this node. */
+/**
+ * Opens and locks the journal of a node's updater.
+ * @throws HS-1650 if another updater serves this node.
+ */
 export async function openJournal(place: Place, node: NodePaths): Promise<Journal> {
   const { fs, locks = nodeLockFiles } = place.environment;
   const folder = folderOf(place);
@@ -63,7 +67,8 @@ export async function openJournal(place: Place, node: NodePaths): Promise<Journa
     try {
       await files.write(`${name}.json`, shape.encode({ schemaVersion: 1, kind: 'updater-journal', ...node, job }));
     } catch (thrown) {
-      // The entry from before the end would make `gc` refuse to free the disk.
+      // If the end of a job cannot be saved, the old entry is removed. It would otherwise make `prune` refuse to free
+      // the full disk.
       if (job?.isEnded === true) await files.remove(`${name}.json`);
       throw thrown;
     }

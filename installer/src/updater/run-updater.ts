@@ -21,9 +21,10 @@ import {
   type Selector,
   type UpdaterState,
 } from '@hypersync/base/updater';
+import { systemCodeOf } from '@hypersync/base/system-error';
 import { anchorOf, type Context } from '../context.ts';
 import { installedTier } from '../installed.ts';
-import { mendInstallation } from '../launchers.ts';
+import { repairInstallation } from '../launchers.ts';
 import { HostInstallation } from './installation.ts';
 import { openJournal } from './journal.ts';
 import { continueWithNewInstaller, watchInstaller } from './new-installer.ts';
@@ -31,6 +32,7 @@ import { nodePathsOf } from './node-paths.ts';
 import { Updater } from './updater.ts';
 import { Upkeep } from './upkeep.ts';
 
+/** The flags of `hyper-install updater`, not yet validated. */
 export interface UpdaterFlags {
   readonly node: string;
   readonly restart: string;
@@ -46,7 +48,7 @@ const RETRY_MS = 2000;
 const START_TIMEOUT_SECONDS = { min: 3, max: 3600 } as const;
 const RECALL_INTERVAL_SECONDS = { usual: 900, max: 7 * 86_400 } as const;
 
-/** Runs until SIGTERM or SIGINT. */
+/** Runs the updater until SIGTERM or SIGINT. */
 export async function runUpdater(context: Context, flags: UpdaterFlags): Promise<number> {
   await runUntilReplaced(context, flags);
   if (!context.environment.interrupted.aborted) continueWithNewInstaller(context);
@@ -65,7 +67,7 @@ async function runUntilReplaced(context: Context, flags: UpdaterFlags): Promise<
   using journal = await openJournal(context, node);
   await journal.save(journal.job);
   // After a self-update, the launchers are still those that the previous installer wrote.
-  await mendInstallation(context);
+  await repairInstallation(context);
   const log = (message: string): void => report.progress({ event: 'note', message });
   const installation: HostInstallation = new HostInstallation(context, node, () => updater.runningGeneration);
   const restart = (): Promise<string | null> => runRestartCommand(context, flags.restart);
@@ -120,7 +122,10 @@ function checkedTimeout({ startTimeout, restart }: UpdaterFlags): number {
   return durationFlag(startTimeout, '--start-timeout', { unit: 's', bare: 's', least: min, most: max });
 }
 
-/** The command has its own process group, so that a node that it starts outlives the updater. */
+/**
+ * Runs the restart command, and resolves to a description of its failure or to null. The command gets its own process
+ * group, so that a node that it starts outlives the updater.
+ */
 function runRestartCommand({ environment: { env, cwd } }: Context, command: string): Promise<string | null> {
   const child = spawn('/bin/sh', ['-c', command], { env, cwd, detached: true, stdio: ['ignore', 2, 2] });
   child.unref();
@@ -157,9 +162,9 @@ class NodeLink {
   async keepConnected(dataDir: string, signal: AbortSignal): Promise<void> {
     let lastObstacle: string | null = null;
     while (!signal.aborted) {
-      const obstacle = await this.#converse(dataDir, signal).then(
+      const obstacle = await this.#serveConnection(dataDir, signal).then(
         (wasAccepted) => (wasAccepted ? null : 'it refuses this updater, as it does if it already has one'),
-        (thrown: unknown) => (thrown as NodeJS.ErrnoException).code ?? 'error',
+        (thrown: unknown) => systemCodeOf(thrown) ?? 'error',
       );
       if (obstacle !== null && obstacle !== lastObstacle && !signal.aborted)
         this.#log(`Waiting for a node in ${dataDir} (${obstacle}).`);
@@ -177,7 +182,7 @@ class NodeLink {
   }
 
   /** Serves one connection until it closes. Returns whether the node has reported on it. */
-  async #converse(dataDir: string, signal: AbortSignal): Promise<boolean> {
+  async #serveConnection(dataDir: string, signal: AbortSignal): Promise<boolean> {
     using address = socketAddress(dataDir);
     refuseForeignLinks(address.path);
     const socket = connect(address.path);

@@ -3,6 +3,7 @@ import { codes, errorFrom } from '@hypersync/base';
 import { shape, type JobStatus, type NodeState, type Order } from '@hypersync/base/updater';
 import type { Job } from './journal.ts';
 
+/** The fields of a job that preparing a release determines. */
 export type Prepared = Pick<Job, 'generation' | 'isOwnGeneration' | 'equivalent' | 'choice' | 'previousChoice'>;
 
 /** The changes that an updater makes to its installation. */
@@ -24,6 +25,7 @@ export interface Installation {
   discard(job: Job, options: { readonly declines: boolean }): Promise<void>;
 }
 
+/** What the state machine needs from its surroundings. */
 export interface UpdaterDeps {
   readonly installation: Installation;
   /** Runs the restart command. Resolves when it exits: to null on success, and otherwise to the problem. */
@@ -38,7 +40,7 @@ export interface UpdaterDeps {
 /** The last run of the restart command for the current state. */
 interface Restart {
   readonly at: number;
-  /** The process that it was to replace. */
+  /** The node's run that the command was meant to replace, or null if the node was down. */
   readonly run: number | null;
   readonly attempt: number;
   exit: { readonly at: number; readonly problem: string | null } | null;
@@ -77,7 +79,7 @@ export class Updater {
   get status(): JobStatus | null {
     if (this.#job === null) return null;
     const { upgrade, state, equivalent, previous, problem, warning, isEnded } = this.#job;
-    // The node restarts unless it is told the generation that it runs.
+    // If the node already runs equivalent contents, its own generation is reported, so that it does not restart.
     const generation = equivalent === this.runningGeneration ? equivalent : this.#job.generation;
     return { upgrade, state, generation, previous, problem, ...(warning !== undefined && { warning }), isEnded };
   }
@@ -267,7 +269,10 @@ export class Updater {
     } else if (!isPending && (restart?.attempt ?? 0) < MAX_RESTARTS && this.#mayRestart) this.#runRestart();
   }
 
-  /** A node that is down costs its cluster nothing more by a restart. One that runs must agree to it. */
+  /**
+   * Whether the node may be restarted now. A running node must agree to the restart. Restarting a node that is already
+   * down costs its cluster nothing.
+   */
   get #mayRestart(): boolean {
     const node = this.#liveNode;
     return node === null ? this.#deps.now() >= this.#graceUntil : node.mayRestart && node.phase !== 'stopping';
@@ -295,7 +300,7 @@ export class Updater {
 
   async #enter(job: Job): Promise<void> {
     await this.#save(job);
-    // A crash during the write of `confirmed` still counts.
+    // A node that has crashed while `confirmed` was being saved must still be rolled back.
     if (job.state !== 'confirmed') this.#crash = null;
     this.#restart = null;
     this.#isSwitched = false;
@@ -304,7 +309,10 @@ export class Updater {
       this.#deps.log(job.warning);
   }
 
-  /** Giving up must work on a full disk. Those states follow again from the stored ones after a crash. */
+  /**
+   * Saves a job. A failed write is tolerated for the states that give an upgrade up, because giving up must work on a
+   * full disk. After a crash, the updater reaches those states again from the last stored state.
+   */
   async #save(job: Job): Promise<void> {
     try {
       await this.#deps.save(job);

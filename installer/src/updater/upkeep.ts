@@ -58,6 +58,7 @@ class Chore {
   }
 }
 
+/** Runs the updater's periodic work while no upgrade is in progress. */
 export class Upkeep {
   readonly #chores: readonly Chore[];
   #pauses = 0;
@@ -97,7 +98,10 @@ export class Upkeep {
     if (!this.isPaused) for (const chore of this.#chores) chore.startIfDue();
   }
 
-  /** Runs `body` while there is no upkeep. Both write the trust metadata, and a slow registry must delay no upgrade. */
+  /**
+   * Stops the upkeep, runs `body` and then allows the upkeep again. Both write the trust metadata, and a slow registry
+   * must not delay an upgrade.
+   */
   async pausedFor<T>(body: () => Promise<T>): Promise<T> {
     this.#pauses++;
     try {

@@ -4,6 +4,7 @@ import { examples } from '@hypersync/base/command-line';
 import { isStoreLocation, openStore, type Environment, type StoreOptions } from '@hypersync/object-store';
 import { Option, type Command } from 'commander';
 
+/** The flags of every command that works on a tree. */
 export interface TreeFlags {
   readonly tree: string;
   readonly endpoint?: string;
@@ -16,7 +17,7 @@ interface CommandEnvironment {
   readonly env?: Environment;
 }
 
-/** Returns how to reach the store that `--tree` names, or null if it names a folder. */
+/** Returns how to reach the object storage that `--tree` names, or null if it names a folder. */
 export function storeOptionsOf({ tree, endpoint }: TreeFlags, env: Environment = {}): StoreOptions | null {
   return isStoreLocation(tree) ? { location: tree, endpoint, env } : null;
 }

@@ -1,6 +1,7 @@
 import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { systemCodeOf } from '@hypersync/base/system-error';
 import { inParallel, readObject, type ObjectRef, type ObjectStore } from '@hypersync/object-store';
 
 /** A local copy of some files of a stored tree. Each file is checked against its digest, and replaced atomically. */
@@ -48,7 +49,7 @@ export class LocalCopy {
       await writeFile(`${file}~`, bytes);
       await rename(`${file}~`, file);
     } catch (cause) {
-      const message = `Cannot write ${file}: ${(cause as NodeJS.ErrnoException).code}.`;
+      const message = `Cannot write ${file}: ${systemCodeOf(cause)}.`;
       throw new HyperSyncError(codes.noSpace, message, { cause, hint: 'Set TMPDIR to a directory with enough space.' });
     }
   }

@@ -50,7 +50,7 @@ export async function backUpBucket(store: ObjectStore, to: string, clock: Clock)
 /**
  * Uploads a backup, which is a directory or a tar file, and makes it the current version in one step.
  *
- * @throws HS-1809 if the backup fails fsck, or HS-1826 if the store holds another tree and `replace` is false.
+ * @throws HS-1809 if the backup fails fsck, or HS-1826 if the bucket holds another tree and `replace` is false.
  */
 export async function restoreBucket(
   store: ObjectStore,

@@ -39,9 +39,9 @@ interface TargetsDocument {
 }
 
 /**
- * Removes all but the newest `keep` versions of each TUF role, and the targets that only they listed. It then deletes
- * the objects that nothing references. Every root stays, because a client follows them from its anchor.
- *
+ * Removes all but the newest `keep` versions of each TUF role, and the targets that only the removed versions listed.
+ * It then deletes the objects that nothing references. Every root stays, because a client follows the chain of roots
+ * from its trust anchor.
  * @throws HS-1824 if a publisher commits first. Nothing is removed then.
  */
 export async function prune(store: ObjectStore, options: { keep: number; dryRun: boolean }): Promise<PruneReport> {

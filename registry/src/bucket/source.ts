@@ -6,17 +6,20 @@ import type { TreeSource } from '../live-tree.ts';
 import { damaged, type TarballStore } from '../tree/tarball-store.ts';
 import { LocalCopy } from './local-copy.ts';
 
-/** Requests wait for the check of the head, so a store that does not answer must fail soon. */
+/**
+ * The limits on calls to the object storage. Every request waits until the tree's current version has been checked, so
+ * storage that does not answer must fail soon.
+ */
 const QUICK = { attempts: 2, timeoutMs: 2000 } as const;
 
-/** The files that clients download from the store itself: tarballs and single-file installers. */
+/** The files that clients download from the object storage directly: tarballs and single-file installers. */
 const REDIRECTED = /\.(tgz|hyper-install-[a-z0-9-]+)$/;
 
 /**
  * Opens a tree in an object store for serving. The server keeps a temporary copy of the metadata, and never downloads a
  * tarball.
  *
- * @throws HS-182x if the store cannot be used or holds no tree.
+ * @throws HS-182x if the object storage cannot be used or holds no tree.
  */
 export async function openBucketSource(options: StoreOptions, signedUrlSeconds: number): Promise<TreeSource> {
   const store = await openStore({ ...QUICK, ...options });

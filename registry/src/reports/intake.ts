@@ -12,7 +12,7 @@ import { openReportStorage } from './storage.ts';
 
 /** Where the reports of hosts are stored. Each limit applies to every customer, and to all other hosts together. */
 export interface ReportOptions {
-  /** A folder outside the tree, or an object store. */
+  /** A folder outside the tree, or object storage. */
   readonly location: string | StoreOptions;
   /**
    * Reports per second, on each server. A minute's worth may arrive at once.
@@ -32,7 +32,10 @@ export interface ReportOptions {
  */
 export type ReportIntake = (request: IncomingMessage, identity: Identity) => Promise<void>;
 
-/** @param tree The folder that the server serves, if it serves one. */
+/**
+ * Opens the storage for reports, and returns the function that accepts them.
+ * @param tree The folder that the server serves, if it serves one.
+ */
 export async function openReportIntake(
   options: ReportOptions,
   tree: string | null,

@@ -1,13 +1,16 @@
-import { codes, fromUtf8, HyperSyncError, type Clock } from '@hypersync/base';
+import { codes, HyperSyncError, type Clock } from '@hypersync/base';
+import * as shape from '@hypersync/base/shape';
 import { isReportName, SILENT_DAYS, type StoredReport } from '@hypersync/base/host-report';
 import { inParallel } from '@hypersync/object-store';
 import type { ReportStorage } from './storage.ts';
 
 /** Other servers add reports too, so a listing is trusted only for this long. */
 const LISTING_MS = 60_000;
-/** A search for old reports reads all of a customer's, so it is rare. */
+/** The shortest time between two searches for old reports. A search reads all reports of a customer, so it is rare. */
 const SWEEP_MS = 3_600_000;
 const DAY_MS = 86_400_000;
+
+const hasReceivedTime = shape.record<Pick<StoredReport, 'received'>>({ received: shape.text });
 
 interface Listing {
   readonly at: number;
@@ -19,7 +22,9 @@ export class HostQuota {
   readonly #storage: ReportStorage;
   readonly #clock: Clock;
   readonly #maxHosts: number;
-  /** Both are keyed by the prefix of a customer's files. Only signed licenses add entries. */
+  /**
+   * Both maps are keyed by the prefix of a customer's files. Only signed licenses add entries, which bounds their size.
+   */
   readonly #listings = new Map<string, Listing>();
   readonly #sweptAt = new Map<string, number>();
 
@@ -30,8 +35,8 @@ export class HostQuota {
   }
 
   /**
-   * Reserves a place for a host's report. If there is none, hosts that have long been silent give up theirs.
-   * @throws HS-1816 if the host is new and all places are taken.
+   * Reserves room for a host's report. If the quota is used up, the reports of long-silent hosts are removed first.
+   * @throws HS-1816 if the host is new and the quota is still used up.
    */
   async reserve(prefix: string, name: string): Promise<void> {
     const names = await this.#names(prefix);
@@ -48,6 +53,7 @@ export class HostQuota {
     if (known !== undefined && Math.abs(now - known.at) < LISTING_MS) return known.names;
     const names = this.#storage.list(prefix).then((all) => new Set(all.filter(isReportName)));
     this.#listings.set(prefix, { at: now, names });
+    // The caller gets the rejection. The failed listing is forgotten, so that the next report tries again.
     names.catch(() => this.#listings.delete(prefix));
     return names;
   }
@@ -58,19 +64,16 @@ export class HostQuota {
     this.#sweptAt.set(prefix, now);
     await inParallel([...names], async (name) => {
       const bytes = await this.#storage.read(name);
-      // A missing file is that of a report that is being written.
-      if (bytes === null || receivedAt(bytes) > now - SILENT_DAYS * DAY_MS) return;
+      // A name without a file belongs to a report that is still being written.
+      if (bytes === null || isReceivedAfter(bytes, now - SILENT_DAYS * DAY_MS)) return;
       await this.#storage.remove(name);
       names.delete(name);
     });
   }
 }
 
-/** A damaged report counts as the oldest. */
-function receivedAt(bytes: Uint8Array): number {
-  try {
-    return Date.parse((JSON.parse(fromUtf8(bytes)) as StoredReport).received);
-  } catch {
-    return 0;
-  }
+/** Whether a stored report was received after a time. A damaged report gives false, so that it is removed. */
+function isReceivedAfter(bytes: Uint8Array, time: number): boolean {
+  const report = shape.decode(bytes, hasReceivedTime);
+  return report !== null && Date.parse(report.received) > time;
 }

@@ -19,9 +19,9 @@ export interface ReportStorage {
 }
 
 /**
- * Opens the place for reports, and marks it as one.
+ * Opens the folder or bucket for reports, and writes a marker file that identifies it.
  * @param tree The folder that the server serves, if it serves one.
- * @throws HS-1814 if the place cannot be written, or HS-1002 if it is inside the tree.
+ * @throws HS-1814 if the location cannot be written, or HS-1002 if it is inside the tree.
  */
 export async function openReportStorage(location: string | StoreOptions, tree: string | null): Promise<ReportStorage> {
   const isFolder = typeof location === 'string';
@@ -38,7 +38,10 @@ export async function openReportStorage(location: string | StoreOptions, tree: s
   }
 }
 
-/** Everything in a tree is public to those who copy or serve it, and fsck rejects files that it does not know. */
+/**
+ * Refuses a folder inside the tree. Everyone who copies or serves the tree could read the reports, and fsck would
+ * reject them as unknown files.
+ */
 function refuseInsideTree(folder: string, tree: string): void {
   if (!`${realPath(resolve(folder))}/`.startsWith(`${realPath(resolve(tree))}/`)) return;
   throw new HyperSyncError(codes.invalidUsage, `The folder for reports, ${folder}, is inside the tree.`, {
@@ -60,7 +63,7 @@ async function bucketStorage(options: StoreOptions): Promise<ReportStorage> {
   };
 }
 
-/** The folder is flat and its files are readable, so its own mode alone decides who may read and write reports. */
+/** Stores reports in a flat folder. The files are world-readable, so the folder's mode alone decides who has access. */
 async function folderStorage(folder: string): Promise<ReportStorage> {
   await mkdir(folder, { recursive: true, mode: 0o750 });
   return {

@@ -15,7 +15,7 @@ const DAY = 86_400_000;
 
 /**
  * How many days before its expiry a role counts as expiring. The publisher renews metadata when half of its lifetime is
- * left, and these are about a third, so a warning means that a renewal was missed.
+ * left. These periods are about a third of the lifetime, so a warning means that a metadata renewal was missed.
  */
 const WARNING_DAYS: Readonly<Record<string, number>> = { timestamp: 10, snapshot: 20, root: 120 };
 const TARGETS_WARNING_DAYS = 60;
@@ -31,6 +31,7 @@ export function expiriesOf(roles: readonly SignedRole[], now: number): readonly 
     });
 }
 
+/** Returns the most urgent state among the roles. */
 export function worstState(expiries: readonly Expiry[]): ExpiryState {
   return (['expired', 'expiring'] as const).find((worst) => expiries.some(({ state }) => state === worst)) ?? 'ok';
 }

@@ -15,6 +15,7 @@ export type Tarball = { readonly sha512: string; readonly size: number } & (
   | { signedUrl(): Promise<string> }
 );
 
+/** The source of a tree's tarballs. */
 export interface TarballStore {
   /**
    * Reads a tarball and checks its digest.
@@ -86,6 +87,7 @@ async function hashOf(file: FileHandle): Promise<string> {
   return hash.digest('hex');
 }
 
+/** Returns the error for a file of the tree that cannot be served. */
 export function damaged(path: string, what: string): HyperSyncError {
   return new HyperSyncError(codes.treeFileDamaged, `Cannot serve ${path}: ${what}.`, { details: { path } });
 }

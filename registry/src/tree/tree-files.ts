@@ -3,6 +3,7 @@ import { BUNDLE_KINDS, bundleExtension, type BundleKind } from '@hypersync/manif
 import { constants, statSync } from 'node:fs';
 import { open, readdir, stat, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { systemCodeOf } from '@hypersync/base/system-error';
 
 export function packumentPath(name: string): string {
   return `packages/${name}/packument.json`;
@@ -39,7 +40,7 @@ export async function openFileOf(directory: string, path: string): Promise<{ fil
   try {
     file = await open(join(directory, path), constants.O_RDONLY | constants.O_NOFOLLOW);
   } catch (cause) {
-    const code = (cause as NodeJS.ErrnoException).code;
+    const code = systemCodeOf(cause);
     if (code === 'ENOENT' || code === 'ENOTDIR') return null;
     throw new HyperSyncError(codes.fileUnreadable, `${join(directory, path)}: ${code ?? 'cannot be read'}.`, { cause });
   }
@@ -111,7 +112,7 @@ async function isPublishing(journal: string): Promise<boolean> {
     await stat(journal);
     return true;
   } catch (cause) {
-    const code = (cause as NodeJS.ErrnoException).code ?? 'unreadable';
+    const code = systemCodeOf(cause) ?? 'unreadable';
     if (code === 'ENOENT') return false;
     throw new HyperSyncError(codes.treeRejected, `Cannot check ${journal} for a publication in progress: ${code}.`, {
       cause,
@@ -120,13 +121,16 @@ async function isPublishing(journal: string): Promise<boolean> {
   }
 }
 
-/** The call is synchronous because the kernel has the answer cached, and the thread pool costs many times as much. */
+/**
+ * Returns a text that changes when a file changes, or the error code if the file cannot be examined. The call is
+ * synchronous, because the kernel has the answer cached and the thread pool would cost many times as much.
+ */
 function identityOf(path: string): string {
   try {
     const facts = statSync(path, { bigint: true, throwIfNoEntry: false });
     return facts === undefined ? 'ENOENT' : `${facts.ino}:${facts.size}:${facts.mtimeNs}`;
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code ?? 'unreadable';
+    return systemCodeOf(error) ?? 'unreadable';
   }
 }
 

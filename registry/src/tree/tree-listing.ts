@@ -1,7 +1,9 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { systemCodeOf } from '@hypersync/base/system-error';
 
+/** The result of {@link listTree}. */
 export interface TreeListing {
   /** File sizes by relative, `/`-separated path, sorted by path. */
   readonly files: ReadonlyMap<string, number>;
@@ -27,13 +29,9 @@ export async function listTree(directory: string): Promise<TreeListing> {
   try {
     await walk('');
   } catch (cause) {
-    throw new HyperSyncError(
-      codes.fileUnreadable,
-      `${directory}: ${(cause as NodeJS.ErrnoException).code ?? 'cannot be read'}.`,
-      {
-        cause,
-      },
-    );
+    throw new HyperSyncError(codes.fileUnreadable, `${directory}: ${systemCodeOf(cause) ?? 'cannot be read'}.`, {
+      cause,
+    });
   }
   return { files: new Map(files.sort(([a], [b]) => (a < b ? -1 : 1))), strange: strange.sort() };
 }

@@ -1,16 +1,4 @@
-import type {
-  ConsensusMechanism,
-  Decision,
-  Effects,
-  Guarantee,
-  Input,
-  MechanismPlugin,
-  Op,
-  Outcome,
-  ReadLevel,
-  Sealed,
-  StoreOp,
-} from '@hypersync/interface';
+import type { ConsensusMechanism, Decision, Effects, Guarantee, Input, MechanismPlugin, Op, Outcome, ReadLevel, Sealed } from '@hypersync/interface';
 import { formatAt } from '../feature-version.ts';
 import { applyWrites } from '../simulator/environment/disk.ts';
 
