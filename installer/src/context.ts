@@ -1,7 +1,7 @@
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { TierId } from '@hypersync/manifest';
 import type { Store } from '@hypersync/store';
 import { requireAnchor, type TrustAnchor } from '@hypersync/trust';
-import { codes, HyperSyncError } from '@hypersync/base';
 import type { InstallerEnvironment } from './environment.ts';
 import type { Reporter } from './report.ts';
 import type { Settings } from './settings.ts';
@@ -15,6 +15,9 @@ export interface Context {
   /** Receives the release that a command selects, so that its outcome can be reported even if it fails. */
   readonly attempt?: { release: number | null; tier?: TierId };
 }
+
+/** The part of a command's context that reading an installation needs. */
+export type InstallationContext = Pick<Context, 'environment' | 'store'>;
 
 /**
  * Returns the compiled-in trust anchor, which no flag, file or environment variable can replace.

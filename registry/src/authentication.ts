@@ -1,9 +1,9 @@
+import { createHash } from 'node:crypto';
 import { LIMITS, type Clock } from '@hypersync/base';
 import { isHyperSyncError } from '@hypersync/base';
 import { graceEnd, licenseState, verifyLicense, type License } from '@hypersync/entitlement';
 import { TIERS, type TierId } from '@hypersync/manifest';
 import { LRUCache } from 'lru-cache';
-import { createHash } from 'node:crypto';
 import type { Tree } from './tree/tree.ts';
 
 /** The caller of a request. `refused` means that it sent a token that is not a currently valid license. */

@@ -1,14 +1,14 @@
-import { codes, HyperSyncError, type Clock } from '@hypersync/base';
 import { chmod, constants, copyFile, mkdir, open, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
+import { codes, HyperSyncError, type Clock } from '@hypersync/base';
+import { flush } from '@hypersync/base/durable-write';
+import { fallbackIf, isMissingFile, systemCodeOf } from '@hypersync/base/system-error';
 import { Pack } from 'tar';
 import { fsck, type FsckReport } from './fsck.ts';
 import { treeFingerprint } from './tree/tree-files.ts';
 import { listTree } from './tree/tree-listing.ts';
-import { flush } from '@hypersync/base/durable-write';
-import { fallbackIf, isMissingFile, systemCodeOf } from '@hypersync/base/system-error';
 
 /** The result of {@link backup}. */
 export interface BackupReport {

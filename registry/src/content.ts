@@ -1,5 +1,5 @@
-import { sha256Hex, toUtf8, type JsonObject } from '@hypersync/base';
 import type { Readable } from 'node:stream';
+import { sha256Hex, toUtf8, type JsonObject } from '@hypersync/base';
 import type { Tarball } from './tree/tarball-store.ts';
 
 /** The HTTP caching policy of a response. */

@@ -1,7 +1,7 @@
+import { createHash, createPublicKey, verify, type KeyObject } from 'node:crypto';
 import { codes, errorFrom, isHyperSyncError, LIMITS, sha512Hex, type Clock, type JsonObject } from '@hypersync/base';
 import { demandedBundles, downloadPath, yankOf, type ArtifactEntry, type TierManifest } from '@hypersync/manifest';
 import { verifyEvidence, type TrustedCatalog } from '@hypersync/trust';
-import { createHash, createPublicKey, verify, type KeyObject } from 'node:crypto';
 import { expiriesOf, type Expiry } from './tree/expiry.ts';
 import { readInstallScript } from './tree/install-script.ts';
 import { openSignedState } from './tree/signed-state.ts';

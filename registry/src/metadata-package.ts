@@ -2,6 +2,7 @@
  * @file Builds `@hypersync/metadata`, which carries the TUF repository and the signature bundles through npm mirrors.
  * A mirror forwards only packuments and tarballs.
  */
+import { createHash } from 'node:crypto';
 import {
   codes,
   fromUtf8,
@@ -27,7 +28,6 @@ import {
   type TierId,
 } from '@hypersync/manifest';
 import { LRUCache } from 'lru-cache';
-import { createHash } from 'node:crypto';
 import { packTarball } from './pack-tarball.ts';
 import { indexesOf, readReleaseFile } from './tree/release-files.ts';
 import { baseOf, bundlePath, readFileOf } from './tree/tree-files.ts';

@@ -1,11 +1,11 @@
+import { stat } from 'node:fs/promises';
 import { codes, errorFrom, HyperSyncError, LIMITS, readUserText, type Clock } from '@hypersync/base';
 import { asksForJson, examples, resolveCommand, type Spellings } from '@hypersync/base/command-line';
-import { durationFlag } from '@hypersync/base/duration-flag';
 import { completionScript } from '@hypersync/base/completion';
+import { durationFlag } from '@hypersync/base/duration-flag';
+import { systemCodeOf } from '@hypersync/base/system-error';
 import { openStore, type Environment, type ObjectStore } from '@hypersync/object-store';
 import { Command, CommanderError, Option } from 'commander';
-import { stat } from 'node:fs/promises';
-import { systemCodeOf } from '@hypersync/base/system-error';
 import about from '../package.json' with { type: 'json' };
 import { addBucketCommands, storeOptionsOf, wholeNumber, withTree, type TreeFlags } from './bucket/commands.ts';
 import { describeExpiry } from './tree/expiry.ts';

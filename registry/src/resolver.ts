@@ -1,6 +1,6 @@
 import { codes, isHyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
-import { LRUCache } from 'lru-cache';
 import { isObject } from '@hypersync/base/shape';
+import { LRUCache } from 'lru-cache';
 import { yankOf } from '@hypersync/manifest';
 import { admit, licenseNeeded, notFound, refuseQuarantined, tierOf, type Needed } from './access.ts';
 import type { Identity } from './authentication.ts';

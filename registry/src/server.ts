@@ -1,10 +1,10 @@
+import type { AddressInfo } from 'node:net';
 import { codes, HyperSyncError, isHyperSyncError, systemClock, type Clock } from '@hypersync/base';
 import { REPORTS_PATH } from '@hypersync/base/host-report';
+import { systemCodeOf } from '@hypersync/base/system-error';
 import type { StoreOptions } from '@hypersync/object-store';
 import { createHttpServer } from '@hypersync/http-server';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { AddressInfo } from 'node:net';
-import { systemCodeOf } from '@hypersync/base/system-error';
 import { sizeOf } from './content.ts';
 import { RateLimits, type RateLimitOptions } from './http/rate-limits.ts';
 import { UsageMetrics } from './http/usage-metrics.ts';

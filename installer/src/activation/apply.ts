@@ -2,7 +2,6 @@ import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/b
 import { BUNDLE_KINDS, contentDigest, type LockFile, type TierId } from '@hypersync/manifest';
 import { bundleName, type GenerationContent, type TransactionEvent, type WriteSession } from '@hypersync/store';
 import { checkInterrupted, type Context } from '../context.ts';
-import type { Obtained } from './fetch-artifacts.ts';
 import { repairInstallation, runningLauncher } from '../launchers.ts';
 import type { Origin } from '../sources/origin.ts';
 import { saveLicense } from '../sources/used-licenses.ts';
@@ -14,6 +13,7 @@ import { findLock } from '../releases/generation.ts';
 import { describeReturn } from '../releases/going-back.ts';
 import { declineRelease, readHistory, updateHistory, type Decline } from '../releases/history.ts';
 import { refuseOldCatalog } from '../sources/revocations.ts';
+import type { Obtained } from './fetch-artifacts.ts';
 import { runSelfTest, type SelfTestReport } from './self-test.ts';
 import { mechanismsToTest } from './self-test-scope.ts';
 

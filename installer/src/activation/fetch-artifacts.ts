@@ -1,5 +1,4 @@
 import { codes, HyperSyncError, isHyperSyncError, LIMITS, sha512Hex, type ErrorCode } from '@hypersync/base';
-import { isFileFailure, isVerificationFailure } from '../error-kinds.ts';
 import { demandedBundles, yankOf, type ArtifactEntry, type BundleKind, type LockedArtifact } from '@hypersync/manifest';
 import { bundleName, type GenerationArtifact, type WriteSession } from '@hypersync/store';
 import {
@@ -11,6 +10,7 @@ import {
   type OfflineContents,
   type VerifiedArtifact,
 } from '@hypersync/trust';
+import { isFileFailure, isVerificationFailure } from '../error-kinds.ts';
 import { checkInterrupted, type Context } from '../context.ts';
 import type { Origin } from '../sources/origin.ts';
 import { entriesOf, type Change } from '../planning/plan.ts';

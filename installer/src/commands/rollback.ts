@@ -1,8 +1,8 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { type WriteSession } from '@hypersync/store';
-import { isUnusableGeneration } from '../error-kinds.ts';
 import { contentDigest, tierName } from '@hypersync/manifest';
 import type { StoreState, VerifiedGeneration } from '@hypersync/store';
+import { isUnusableGeneration } from '../error-kinds.ts';
 import { selfTestOrRollBack } from '../activation/apply.ts';
 import type { SelfTestReport } from '../activation/self-test.ts';
 import { anchorOf, checkInterrupted, type Context } from '../context.ts';
@@ -63,7 +63,7 @@ export async function rollback(context: Context, to: number | null): Promise<num
 
 const activeLockIn = ({ generations }: StoreState) => generations.find(({ current }) => current)?.lock ?? null;
 
-/** Refuses a target with which a node of this host could not start. Prints and returns the warnings about other risks. */
+/** Refuses a target with which a node of this host could not start. Prints and returns warnings about other risks. */
 async function checkRisks(
   context: Context,
   before: StoreState,

@@ -12,8 +12,8 @@ import { findUnmetRequirements, refuseUnmet } from '../services/requirements.ts'
 import { labelLaunchers } from '../services/selinux.ts';
 import { isSystemdRunning, runningUnits, systemctl } from '../services/systemd.ts';
 import { refuseDuringUpgrade } from '../updater/journal.ts';
-import { generationNumber } from './verify.ts';
 import { completeCommands } from '../suggest.ts';
+import { generationNumber } from './verify.ts';
 
 /** The action and the flags of `hyper-install services`. */
 export interface ServicesFlags {

@@ -1,3 +1,5 @@
+import { isHyperSyncError } from '@hypersync/base';
+import { fallbackIf } from '@hypersync/base/system-error';
 import { graceEnd, type License } from '@hypersync/entitlement';
 import { releaseLabel, STABLE, tierName, type TierId } from '@hypersync/manifest';
 import { unlessAbsent, type TrustedCatalog } from '@hypersync/trust';
@@ -20,8 +22,6 @@ import { intactChoice, readChoice } from '../releases/choice.ts';
 import { findReleaseName } from '../releases/generation.ts';
 import { declinesInForce, describeDecline } from '../releases/history.ts';
 import { storedCatalog } from '../sources/revocations.ts';
-import { fallbackIf } from '@hypersync/base/system-error';
-import { isHyperSyncError } from '@hypersync/base';
 
 /**
  * `hyper-install status`: shows what is installed, its health, withdrawn versions and expiry dates, from what is stored

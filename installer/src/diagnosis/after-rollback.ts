@@ -4,8 +4,8 @@ import { type Context } from '../context.ts';
 import type { Choice } from '../releases/choice.ts';
 import { readHistory } from '../releases/history.ts';
 import { suggest } from '../suggest.ts';
-import { describeRevokedSigners } from './revoked-signers.ts';
 import { storedCatalog } from '../sources/revocations.ts';
+import { describeRevokedSigners } from './revoked-signers.ts';
 
 /**
  * Returns the warnings to print after a rollback.

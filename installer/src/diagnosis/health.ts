@@ -2,10 +2,10 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { yankOf, type LockFile, type Revocation, type RevocationList } from '@hypersync/manifest';
 import { verifyGeneration } from '../commands/verify.ts';
 import type { Context } from '../context.ts';
-import { failure, pass, warning, type Finding } from './findings.ts';
 import { installedTier } from '../installed.ts';
 import { expectedLauncher, noexecProblem } from '../launchers.ts';
 import { intactChoice } from '../releases/choice.ts';
+import { failure, pass, warning, type Finding } from './findings.ts';
 import { repairCommand, withRepairHint } from './repair-hint.ts';
 
 /** Checks the `current` link and the journal. */

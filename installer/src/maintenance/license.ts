@@ -1,5 +1,4 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { storedCatalog } from '../sources/revocations.ts';
 import {
   decide,
   graceEnd,
@@ -12,6 +11,7 @@ import {
 } from '@hypersync/entitlement';
 import { parseTier, tierCovers, tierName, TIERS, type TierId } from '@hypersync/manifest';
 import { parseSecret, readSecretFile } from '@hypersync/registry-client';
+import { storedCatalog } from '../sources/revocations.ts';
 import { type Context } from '../context.ts';
 import { AFTER_TRIAL, describeMismatch, downgradeAdvice, verifyWithAdvice } from '../diagnosis/license-advice.ts';
 import { warnIfUnlicensed } from '../diagnosis/saved-license.ts';
@@ -19,8 +19,8 @@ import { FREE_TIER, activeManifest, installedTier } from '../installed.ts';
 import { refuseStranding } from '../nodes/stranding.ts';
 import type { Settings } from '../settings.ts';
 import { refuseOldLicense, saveLicense } from '../sources/used-licenses.ts';
-import { requireInstallation, withRefreshedCatalog } from './refresh.ts';
 import { suggest } from '../suggest.ts';
+import { requireInstallation, withRefreshedCatalog } from './refresh.ts';
 
 /** What this host knows from the vendor's signed metadata. */
 interface SignedFacts {
@@ -71,7 +71,7 @@ async function readToken(given: NonNullable<Settings['license']>): Promise<strin
 }
 
 async function readSignedFacts(context: Context): Promise<SignedFacts> {
-  const { environment, store } = context;
+  const { store } = context;
   const catalog = await storedCatalog(context);
   const tier = installedTier(context);
   if (catalog === null || tier === null) {

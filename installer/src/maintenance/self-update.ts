@@ -4,10 +4,10 @@ import { readInstaller, type InstallerBundle, type WriteSession } from '@hypersy
 import type { TrustedCatalog } from '@hypersync/trust';
 import { checkInterrupted, type Context } from '../context.ts';
 import { expectedLauncher } from '../launchers.ts';
+import { completeCommands } from '../suggest.ts';
 import { fetchInstallerFiles, fetchInstallerList, hasFiles, type PublishedInstaller } from './published-installer.ts';
 import { requireInstallation, withRefreshedCatalog } from './refresh.ts';
 import { tryInstaller } from './trial.ts';
-import { completeCommands } from '../suggest.ts';
 
 type Outcome =
   | 'updated'

@@ -80,8 +80,7 @@ export async function checkNodes(context: Context, target: Target): Promise<Node
 }
 
 async function readSavedLicense(context: Context): Promise<License | null> {
-  const { store, environment } = context;
-  const token = store.readLicense();
+  const token = context.store.readLicense();
   if (token === null) return null;
   const catalog = await storedCatalog(context);
   return catalog === null ? null : signedLicense(token, parseLicenseKeys(catalog.licenseKeys, 'license-keys.json'));

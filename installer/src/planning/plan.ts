@@ -1,5 +1,4 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { isFileFailure } from '../error-kinds.ts';
 import {
   planChanges,
   type ArtifactEntry,
@@ -10,6 +9,7 @@ import {
 } from '@hypersync/manifest';
 import { loadGeneration } from '@hypersync/store';
 import { loadSkippedNotes, type SkippedNotes } from '@hypersync/trust';
+import { isFileFailure } from '../error-kinds.ts';
 import { anchorOf, type Context } from '../context.ts';
 import { describeRevokedSigners } from '../diagnosis/revoked-signers.ts';
 import { activeManifest } from '../installed.ts';

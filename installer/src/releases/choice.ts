@@ -2,7 +2,7 @@
 import { codes, HyperSyncError, parseJson, toUtf8 } from '@hypersync/base';
 import { STABLE } from '@hypersync/manifest';
 import { fileMetadataStore } from '@hypersync/store';
-import type { Place } from './generation.ts';
+import type { InstallationContext } from '../context.ts';
 
 /** The channel that a host follows, its pinned release and its declined releases, stored in `<root>/choice.json`. */
 export interface Choice {
@@ -23,7 +23,7 @@ export const MAX_DECLINED = 50;
  * Reads the choice.
  * @throws HS-1623 if the file is damaged. Falling back to `stable` would move a pinned host.
  */
-export function readChoice({ environment: { fs }, store }: Place): Choice {
+export function readChoice({ environment: { fs }, store }: InstallationContext): Choice {
   const path = `${store.root}/${FILE}`;
   try {
     if (fs.stat(path) === null) return DEFAULT_CHOICE;
@@ -36,9 +36,9 @@ export function readChoice({ environment: { fs }, store }: Place): Choice {
 }
 
 /** Like {@link readChoice}, but returns null if the file is damaged. */
-export function intactChoice(place: Place): Choice | null {
+export function intactChoice(context: InstallationContext): Choice | null {
   try {
-    return readChoice(place);
+    return readChoice(context);
   } catch (thrown) {
     if (thrown instanceof HyperSyncError && thrown.code === codes.choiceDamaged) return null;
     throw thrown;
@@ -46,8 +46,8 @@ export function intactChoice(place: Place): Choice | null {
 }
 
 /** Whether the choice file holds exactly this choice. */
-export function isSaved(place: Place, choice: Choice): boolean {
-  const saved = intactChoice(place);
+export function isSaved(context: InstallationContext, choice: Choice): boolean {
+  const saved = intactChoice(context);
   return saved !== null && serialize(saved) === serialize(choice);
 }
 
@@ -56,10 +56,14 @@ export function isSaved(place: Place, choice: Choice): boolean {
  * After a crash between the two steps, the next upgrade completes what the operator asked for. The caller holds the
  * installation lock.
  */
-export async function withChoice<T>(place: Place, choice: Choice, action: () => Promise<T>): Promise<T> {
-  removeTemporaryFiles(place);
-  if (isSaved(place, choice)) return action();
-  const files = fileMetadataStore(place.store.root, place.environment.fs);
+export async function withChoice<T>(
+  context: InstallationContext,
+  choice: Choice,
+  action: () => Promise<T>,
+): Promise<T> {
+  removeTemporaryFiles(context);
+  if (isSaved(context, choice)) return action();
+  const files = fileMetadataStore(context.store.root, context.environment.fs);
   const old = await files.read(FILE);
   await files.write(FILE, toUtf8(serialize(choice)));
   try {
@@ -84,7 +88,7 @@ export function afterRollback(
 }
 
 /** Removes the temporary files of a command that was killed while it saved the choice or the history. */
-function removeTemporaryFiles({ environment: { fs }, store: { root } }: Place): void {
+function removeTemporaryFiles({ environment: { fs }, store: { root } }: InstallationContext): void {
   for (const name of fs.readDirectory(root))
     if (/^\.new-\d+-(choice|history)\.json$/.test(name)) fs.remove(`${root}/${name}`);
 }

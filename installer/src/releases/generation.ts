@@ -1,28 +1,25 @@
 /** @file Reads which release a generation holds. */
 import { LIMITS, sha512Hex } from '@hypersync/base';
-import { isFileFailure } from '../error-kinds.ts';
 import { contentDigest, parseTierManifest, type LockFile, type TierId, type TierManifest } from '@hypersync/manifest';
 import { openStoredCatalog, unlessAbsent, type TierReleases, type TrustedCatalog } from '@hypersync/trust';
-import { anchorOf, type Context } from '../context.ts';
-
-/** The part of a command's context that reading an installation needs. */
-export type Place = Pick<Context, 'environment' | 'store'>;
+import { isFileFailure } from '../error-kinds.ts';
+import { anchorOf, type InstallationContext } from '../context.ts';
 
 /** Returns the lock file of a generation, by default of the active one, or null if it is missing or damaged. */
-export function findLock({ store }: Place, generation?: number | null): LockFile | null {
+export function findLock({ store }: InstallationContext, generation?: number | null): LockFile | null {
   const { current, generations } = store.state();
   const wanted = generation === undefined ? current : generation;
   return generations.find(({ id }) => id === wanted)?.lock ?? null;
 }
 
 /** Returns the content digest of a generation's release, or null if its records are damaged. */
-export function contentsOf(place: Place, lock: LockFile | null): string | null {
-  const manifest = findManifest(place, lock);
+export function contentsOf(context: InstallationContext, lock: LockFile | null): string | null {
+  const manifest = findManifest(context, lock);
   return manifest && contentDigest(manifest);
 }
 
 /** Returns the manifest of a generation's release, or null if its records are damaged. */
-export function findManifest({ environment, store }: Place, lock: LockFile | null): TierManifest | null {
+export function findManifest({ environment, store }: InstallationContext, lock: LockFile | null): TierManifest | null {
   if (lock === null) return null;
   const path = `${store.root}/generations/${lock.generation}/manifest.json`;
   try {
@@ -40,14 +37,14 @@ export function findManifest({ environment, store }: Place, lock: LockFile | nul
  * carry the release.
  */
 export async function findRelease(
-  place: Place,
+  context: InstallationContext,
   releases: TierReleases | null,
   tier: TierId,
   release: number,
 ): Promise<TierManifest | null> {
-  const { generations } = place.store.state();
+  const { generations } = context.store.state();
   const kept = generations.findLast(({ lock }) => lock?.tier === tier && lock.manifest.release === release);
-  const stored = findManifest(place, kept?.lock ?? null);
+  const stored = findManifest(context, kept?.lock ?? null);
   if (stored !== null || releases === null) return stored;
   const entry = await unlessAbsent(releases.find(release));
   return entry && unlessAbsent(releases.preview?.(entry));
@@ -57,27 +54,27 @@ export async function findRelease(
  * Whether a generation's release was the release of `stable` when the generation was written. Only other releases are
  * looked up through the index, and so leave a `<tier>.release.json` in the generation's metadata.
  */
-export function wasStable({ environment, store }: Place, { generation, tier }: LockFile): boolean {
+export function wasStable({ environment, store }: InstallationContext, { generation, tier }: LockFile): boolean {
   return environment.fs.stat(`${store.root}/generations/${generation}/metadata/${tier}.release.json`) === null;
 }
 
 /** Verifies the metadata that a generation stores. */
 export async function openGenerationCatalog(
-  place: Place,
+  context: InstallationContext,
   { generation }: LockFile,
 ): Promise<{ readonly catalog: TrustedCatalog; readonly files: ReadonlyMap<string, Uint8Array> }> {
-  const { fs } = place.environment;
-  const folder = `${place.store.root}/generations/${generation}/metadata`;
+  const { fs } = context.environment;
+  const folder = `${context.store.root}/generations/${generation}/metadata`;
   const files = new Map(
     fs.readDirectory(folder).map((name) => [name, fs.readFile(`${folder}/${name}`, LIMITS.tufTargetsBytes)]),
   );
-  return { catalog: await openStoredCatalog({ anchor: { ...anchorOf(place), floor: 0 }, files }), files };
+  return { catalog: await openStoredCatalog({ anchor: { ...anchorOf(context), floor: 0 }, files }), files };
 }
 
 /** Returns the name of a generation's release, or null if it has none or the generation stores no intact index. */
-export async function findReleaseName(place: Place, lock: LockFile): Promise<string | null> {
+export async function findReleaseName(context: InstallationContext, lock: LockFile): Promise<string | null> {
   try {
-    const { catalog } = await openGenerationCatalog(place, lock);
+    const { catalog } = await openGenerationCatalog(context, lock);
     const releases = await catalog.releases?.(lock.tier);
     return (await releases?.find(lock.manifest.release))?.name ?? null;
   } catch {

@@ -9,14 +9,14 @@ import {
   type LockFile,
   type TierManifest,
 } from '@hypersync/manifest';
-import { newestCatalog } from '@hypersync/store';
 import { unlessAbsent, type TierReleases } from '@hypersync/trust';
-import { anchorOf } from '../context.ts';
-import { findManifest, findRelease, openGenerationCatalog, type Place } from './generation.ts';
+import { storedCatalog } from '../sources/revocations.ts';
+import { type InstallationContext } from '../context.ts';
+import { findManifest, findRelease, openGenerationCatalog } from './generation.ts';
 
 /** Names the required steps that a host goes back across. A step that changes nothing for its tier is left out. */
 export async function describeUndoneSteps(
-  place: Place,
+  context: InstallationContext,
   { releaseLines, releases }: { readonly releaseLines: ReleaseLines; readonly releases: TierReleases | null },
   left: LockFile,
   landing: TierManifest,
@@ -24,7 +24,7 @@ export async function describeUndoneSteps(
   const from = left.manifest.release;
   const sentences: string[] = [];
   for (const { release } of undoneSteps(releaseLines, from, landing.release)) {
-    const step = await findRelease(place, releases, landing.tier, release);
+    const step = await findRelease(context, releases, landing.tier, release);
     if (step !== null && contentDigest(step) === contentDigest(landing)) continue;
     sentences.push(
       `Going back from release ${from} to release ${landing.release} crosses the required release ${release}. Ask the vendor whether release ${landing.release} can read what the nodes have stored since.`,
@@ -39,13 +39,13 @@ export async function describeUndoneSteps(
  * @param left The generation that the host has run since, or null if there is none.
  */
 export async function describeReturn(
-  place: Place,
+  context: InstallationContext,
   left: LockFile | null,
   landing: LockFile,
 ): Promise<readonly string[]> {
   const warnings: string[] = [];
   try {
-    const catalog = await newestCatalog({ root: place.store.root, anchor: anchorOf(place), fs: place.environment.fs });
+    const catalog = await storedCatalog(context);
     for (const { name, version } of [landing.runtime, ...Object.values(landing.plugins)]) {
       const yank = catalog && yankOf(catalog.revocations, name, version);
       if (yank === null) continue;
@@ -53,14 +53,14 @@ export async function describeReturn(
         `Release ${landing.manifest.release} has the recalled ${name} ${version} (level ${yank.level}): ${yank.reason.replace(/\.$/, '')}.`,
       );
     }
-    const manifest = findManifest(place, landing);
+    const manifest = findManifest(context, landing);
     if (left === null || manifest === null) return warnings;
     // The last refresh lacks the tier's role if it was for another tier.
     const releaseLines =
       (await unlessAbsent(catalog?.releaseLines?.(left.tier))) ??
-      (await (await openGenerationCatalog(place, left)).catalog.releaseLines?.(left.tier)) ??
+      (await (await openGenerationCatalog(context, left)).catalog.releaseLines?.(left.tier)) ??
       SINGLE_RELEASE_LINE;
-    return [...warnings, ...(await describeUndoneSteps(place, { releaseLines, releases: null }, left, manifest))];
+    return [...warnings, ...(await describeUndoneSteps(context, { releaseLines, releases: null }, left, manifest))];
   } catch (thrown) {
     return [...warnings, `Recalls and required steps could not be checked. ${errorFrom(thrown).message}`];
   }

@@ -6,12 +6,12 @@
  */
 import { errorFrom, parseJson } from '@hypersync/base';
 import * as shape from '@hypersync/base/shape';
-import { isFileFailure, isMissingOrDamaged } from '../error-kinds.ts';
 import { changeBetween, contentDigest, hasChange, type LockFile, type ReleaseChange } from '@hypersync/manifest';
 import { fileMetadataStore } from '@hypersync/store';
-import type { Context } from '../context.ts';
+import { isFileFailure, isMissingOrDamaged } from '../error-kinds.ts';
+import type { Context, InstallationContext } from '../context.ts';
 import { afterRollback, intactChoice, withChoice } from './choice.ts';
-import { contentsOf, findLock, findManifest, type Place } from './generation.ts';
+import { contentsOf, findLock, findManifest } from './generation.ts';
 
 /** A release that is not installed again unless the operator asks for it. */
 export interface Decline {
@@ -69,27 +69,27 @@ const isHistory = shape.record<History>({
  * Reads the history, and adds the releases that only the choice file declines. The active release is never declined. If
  * the history file cannot be read, the numbers in the choice file still apply, so a rollback stays possible.
  */
-export function readHistory(place: Place): History {
+export function readHistory(context: InstallationContext): History {
   let stored = EMPTY;
   try {
-    stored = readStored(place);
+    stored = readStored(context);
   } catch (thrown) {
     if (!isFileFailure(thrown)) throw thrown;
   }
-  return reconcile(place, stored);
+  return reconcile(context, stored);
 }
 
 /** Brings a stored history in line with the choice file and with the generations that exist now. */
-function reconcile(place: Place, stored: History): History {
-  const { current, generations } = place.store.state();
-  const byNumber = (intactChoice(place)?.declined ?? [])
+function reconcile(context: InstallationContext, stored: History): History {
+  const { current, generations } = context.store.state();
+  const byNumber = (intactChoice(context)?.declined ?? [])
     .filter((number) => !stored.declined.some(({ release }) => release === number))
     .map((release): Decline => {
       const lock = generations.findLast((one) => one.lock?.manifest.release === release)?.lock ?? null;
-      return lock === null ? { release, contents: null, reason: 'rolled-back' } : declineOf(place, lock);
+      return lock === null ? { release, contents: null, reason: 'rolled-back' } : declineOf(context, lock);
     });
   const declined = [...stored.declined, ...byNumber];
-  const manifest = declined.length === 0 ? null : findManifest(place, findLock(place));
+  const manifest = declined.length === 0 ? null : findManifest(context, findLock(context));
   const active = manifest && contentDigest(manifest);
   const isTaken = ({ change }: Decline): boolean => change != null && manifest !== null && hasChange(manifest, change);
   return {
@@ -102,16 +102,16 @@ function reconcile(place: Place, stored: History): History {
 }
 
 /** Lists the releases that an upgrade leaves alone, each once. Declines of other tiers do not affect it. */
-export function declinesInForce(place: Place): readonly Decline[] {
-  const active = findLock(place);
+export function declinesInForce(context: InstallationContext): readonly Decline[] {
+  const active = findLock(context);
   const applies = ({ release, tier }: Decline): boolean =>
     active === null || ((tier ?? active.tier) === active.tier && release !== active.manifest.release);
-  const declines = readHistory(place).declined.filter(applies);
+  const declines = readHistory(context).declined.filter(applies);
   return [...new Map(declines.map((decline) => [decline.release, decline])).values()];
 }
 
 /** Reads the history file. A missing or damaged file counts as empty, but an I/O error is thrown. */
-function readStored({ environment: { fs }, store }: Place): History {
+function readStored({ environment: { fs }, store }: InstallationContext): History {
   const path = `${store.root}/${FILE}`;
   try {
     const value: unknown = parseJson(fs.readFile(path, MAX_BYTES), { maxBytes: MAX_BYTES, maxDepth: 8, source: path });
@@ -123,8 +123,12 @@ function readStored({ environment: { fs }, store }: Place): History {
 }
 
 /** Describes the rollback from the generation `left` to `landing`, by default the active one. */
-export function declineOf(place: Place, left: LockFile, landing: LockFile | null = findLock(place)): Decline {
-  const [manifest, base] = [findManifest(place, left), findManifest(place, landing)];
+export function declineOf(
+  context: InstallationContext,
+  left: LockFile,
+  landing: LockFile | null = findLock(context),
+): Decline {
+  const [manifest, base] = [findManifest(context, left), findManifest(context, landing)];
   return {
     release: left.manifest.release,
     contents: manifest && contentDigest(manifest),

@@ -1,5 +1,6 @@
 import type { LockFile } from '@hypersync/manifest';
-import { contentsOf, findLock, type Place } from './generation.ts';
+import type { InstallationContext } from '../context.ts';
+import { contentsOf, findLock } from './generation.ts';
 import { readHistory } from './history.ts';
 
 /** A generation to which a rollback could return. */
@@ -14,14 +15,14 @@ export interface RollbackTarget {
  * Lists the generations that a rollback tries, in order: the earlier ones that ran something else than the active one,
  * unless they failed or the host has gone back from them.
  */
-export function rollbackTargets(place: Place): readonly RollbackTarget[] {
-  const { current, generations } = place.store.state();
-  const { declined, abandoned } = readHistory(place);
-  const activeLock = findLock(place);
-  const active = activeLock && identify(activeLock, contentsOf(place, activeLock));
+export function rollbackTargets(context: InstallationContext): readonly RollbackTarget[] {
+  const { current, generations } = context.store.state();
+  const { declined, abandoned } = readHistory(context);
+  const activeLock = findLock(context);
+  const active = activeLock && identify(activeLock, contentsOf(context, activeLock));
   return generations.toReversed().flatMap(({ id, healthy, lock }) => {
     if (!healthy || lock === null || id >= (current ?? Infinity) || abandoned.includes(id)) return [];
-    const contents = contentsOf(place, lock);
+    const contents = contentsOf(context, lock);
     const runs = identify(lock, contents);
     const isExcluded = runs !== null && (runs === active || declined.some((one) => one.contents === contents));
     return isExcluded ? [] : [{ id, lock, runs }];

@@ -1,13 +1,13 @@
 /** @file Keeps the units in step with the active generation, on a host whose services belong to the installation. */
 import { codes, errorFrom } from '@hypersync/base';
 import type { Context } from '../context.ts';
+import { completeCommands, suggest } from '../suggest.ts';
 import { describeShadow, findManualCopies } from './adopt.ts';
 import { applyUnits, needsRoot } from './apply.ts';
 import { addLinks } from './links.ts';
 import { hasServices, hasUnitsOf } from './record.ts';
 import { releaseUnits } from './release-units.ts';
 import { labelLaunchers } from './selinux.ts';
-import { completeCommands, suggest } from '../suggest.ts';
 
 /**
  * How long to wait for the installation's lock. The updaters of several nodes may share an installation, and each holds

@@ -1,10 +1,10 @@
 /** @file The links that put the installation's programs on the PATH. */
+import { systemCodeOf } from '@hypersync/base/system-error';
 import { namesIn, type FileSystem } from '@hypersync/store';
 import type { Context } from '../context.ts';
 import { linkTarget, readText, removeFile, writeLink } from './files.ts';
 import { LINK_FOLDER, SUDO_LINK_FOLDER } from './paths.ts';
 import { servicesRoot } from './root.ts';
-import { systemCodeOf } from '@hypersync/base/system-error';
 
 const PROGRAMS = ['hypersync', 'hyper-install'] as const;
 const SUDOERS_FILES = ['/etc/sudoers', '/usr/etc/sudoers'] as const;

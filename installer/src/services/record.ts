@@ -4,7 +4,7 @@ import { toUtf8 } from '@hypersync/base';
 import * as shape from '@hypersync/base/shape';
 import { systemCodeOf } from '@hypersync/base/system-error';
 import type { FileSystem } from '@hypersync/store';
-import type { Context } from '../context.ts';
+import type { InstallationContext } from '../context.ts';
 import { readText, writeText } from './files.ts';
 import { isServiceFile, RECORD_FOLDER } from './paths.ts';
 import { servicesRoot } from './root.ts';
@@ -46,7 +46,7 @@ export function writeRecord(fs: FileSystem, record: ServicesRecord): Promise<voi
 }
 
 /** Checks whether the host's services belong to this installation. */
-export function hasServices({ environment, store }: Pick<Context, 'environment' | 'store'>): boolean {
+export function hasServices({ environment, store }: InstallationContext): boolean {
   try {
     const record = readRecord(environment.fs);
     return record !== null && record.root === servicesRoot({ environment, store });
@@ -58,10 +58,7 @@ export function hasServices({ environment, store }: Pick<Context, 'environment' 
 }
 
 /** Checks, without reading the units, whether systemd has loaded those of a generation. */
-export function hasUnitsOf(
-  { environment, store }: Pick<Context, 'environment' | 'store'>,
-  generation: number,
-): boolean {
+export function hasUnitsOf({ environment, store }: InstallationContext, generation: number): boolean {
   const { current, generations } = store.state();
   const lock = generations.find(({ id }) => id === generation)?.lock;
   const record = readRecord(environment.fs);

@@ -1,11 +1,11 @@
 /** @file The path by which the services know an installation. */
-import type { Context } from '../context.ts';
+import type { InstallationContext } from '../context.ts';
 
 /** The root that the shipped units name. */
 const DEFAULT_ROOT = '/var/lib/hypersync';
 
 /** Returns one path for every spelling of the root. The default root keeps its name if it is a link to another disk. */
-export function servicesRoot({ environment, store }: Pick<Context, 'environment' | 'store'>): string {
+export function servicesRoot({ environment, store }: InstallationContext): string {
   const { realPath = (path: string): string => path } = environment;
   const real = realPath(store.root);
   return real === realPath(DEFAULT_ROOT) ? DEFAULT_ROOT : real;

@@ -1,9 +1,9 @@
 import { codes, fromUtf8, HyperSyncError } from '@hypersync/base';
-import { isFileFailure } from '../error-kinds.ts';
 import type { RevocationList } from '@hypersync/manifest';
 import { fileMetadataStore, keepRefresh, newestCatalog } from '@hypersync/store';
 import type { TrustedCatalog } from '@hypersync/trust';
-import { anchorOf, type Context } from '../context.ts';
+import { isFileFailure } from '../error-kinds.ts';
+import { anchorOf, type Context, type InstallationContext } from '../context.ts';
 
 /** Saves the refreshed catalog for {@link newestRevocations}. */
 export async function noteRefresh({ environment, store }: Context, catalog: TrustedCatalog): Promise<void> {
@@ -17,7 +17,7 @@ export async function noteRefresh({ environment, store }: Context, catalog: Trus
 }
 
 /** Returns the newest catalog stored on this host that verifies against the trust anchor, or null if none does. */
-export function storedCatalog(context: Pick<Context, 'environment' | 'store'>): Promise<TrustedCatalog | null> {
+export function storedCatalog(context: InstallationContext): Promise<TrustedCatalog | null> {
   return newestCatalog({ root: context.store.root, anchor: anchorOf(context), fs: context.environment.fs });
 }
 
@@ -31,7 +31,7 @@ export async function newestRevocations(context: Context): Promise<RevocationLis
  * could undo a revocation. Call it while holding the installation lock.
  */
 export async function refuseOldCatalog(
-  { environment, store }: Pick<Context, 'environment' | 'store'>,
+  { environment, store }: InstallationContext,
   catalog: Pick<TrustedCatalog, 'files'>,
 ): Promise<void> {
   const name = 'timestamp.json';

@@ -2,7 +2,7 @@
 import { codes, HyperSyncError, LIMITS, sha256Hex, toUtf8 } from '@hypersync/base';
 import { isJobStatus, shape, type JobStatus } from '@hypersync/base/updater';
 import { fileMetadataStore, namesIn, nodeLockFiles } from '@hypersync/store';
-import type { Context } from '../context.ts';
+import type { InstallationContext } from '../context.ts';
 import { isChoice, type Choice } from '../releases/choice.ts';
 
 /** An updater's work on one upgrade. */
@@ -28,8 +28,6 @@ interface Entry extends NodePaths {
   readonly job: Job | null;
 }
 
-type Place = Pick<Context, 'environment' | 'store'>;
-
 const hasJobFields = shape.record<Omit<Job, keyof JobStatus>>({
   release: shape.count,
   timeoutSeconds: shape.count,
@@ -45,7 +43,7 @@ const isEntry = shape.record<Entry>({
   job: shape.nullable((value): value is Job => isJobStatus(value) && hasJobFields(value)),
 });
 
-const folderOf = ({ store }: Place): string => `${store.root}/updaters`;
+const folderOf = ({ store }: InstallationContext): string => `${store.root}/updaters`;
 
 /** An updater's open journal. Disposing of it releases the updater's lock. */
 export interface Journal extends Disposable {
@@ -58,9 +56,9 @@ export interface Journal extends Disposable {
  * Opens and locks the journal of a node's updater.
  * @throws HS-1650 if another updater serves this node.
  */
-export async function openJournal(place: Place, node: NodePaths): Promise<Journal> {
-  const { fs, locks = nodeLockFiles } = place.environment;
-  const folder = folderOf(place);
+export async function openJournal(context: InstallationContext, node: NodePaths): Promise<Journal> {
+  const { fs, locks = nodeLockFiles } = context.environment;
+  const folder = folderOf(context);
   const name = sha256Hex(toUtf8(node.dataDir)).slice(0, 16);
   const files = fileMetadataStore(folder, fs);
   const save = async (job: Job | null): Promise<void> => {
@@ -77,7 +75,7 @@ export async function openJournal(place: Place, node: NodePaths): Promise<Journa
   const release = locks.acquire(`${folder}/${name}.lock`, 'exclusive');
   if (release === null)
     throw new HyperSyncError(codes.updaterRunning, `The node in ${node.dataDir} already has an updater.`);
-  return { job: readEntry(place, name)?.job ?? null, save, [Symbol.dispose]: release };
+  return { job: readEntry(context, name)?.job ?? null, save, [Symbol.dispose]: release };
 }
 
 /**
@@ -85,8 +83,8 @@ export async function openJournal(place: Place, node: NodePaths): Promise<Journa
  * so that an operator can always repair a host.
  * @throws HS-1651.
  */
-export function refuseDuringUpgrade(place: Place): void {
-  const upgrading = upgradingUpdater(place);
+export function refuseDuringUpgrade(context: InstallationContext): void {
+  const upgrading = upgradingUpdater(context);
   if (upgrading === null) return;
   throw new HyperSyncError(
     codes.installationUpgrading,
@@ -95,12 +93,14 @@ export function refuseDuringUpgrade(place: Place): void {
 }
 
 /** Finds a running updater of the installation that is in the middle of an upgrade. */
-export function upgradingUpdater(place: Place): { readonly dataDir: string; readonly release: number } | null {
-  const { fs, locks = nodeLockFiles } = place.environment;
-  const folder = folderOf(place);
+export function upgradingUpdater(
+  context: InstallationContext,
+): { readonly dataDir: string; readonly release: number } | null {
+  const { fs, locks = nodeLockFiles } = context.environment;
+  const folder = folderOf(context);
   for (const file of namesIn(fs, folder)) {
     const name = /^([0-9a-f]{16})\.lock$/.exec(file)?.[1];
-    const entry = name === undefined ? null : readEntry(place, name);
+    const entry = name === undefined ? null : readEntry(context, name);
     if (entry?.job?.isEnded !== false) continue;
     const release = locks.acquire(`${folder}/${file}`, 'shared');
     release?.();
@@ -109,9 +109,9 @@ export function upgradingUpdater(place: Place): { readonly dataDir: string; read
   return null;
 }
 
-function readEntry(place: Place, name: string): Entry | null {
-  const { fs } = place.environment;
-  const path = `${folderOf(place)}/${name}.json`;
+function readEntry(context: InstallationContext, name: string): Entry | null {
+  const { fs } = context.environment;
+  const path = `${folderOf(context)}/${name}.json`;
   const size = fs.stat(path)?.size ?? Infinity;
   return size > LIMITS.upgradeMessageBytes ? null : shape.decode(fs.readFile(path, size), isEntry);
 }

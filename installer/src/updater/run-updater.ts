@@ -4,8 +4,9 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
-import { refuseForeignLinks } from '@hypersync/base/foreign-folder';
 import { durationFlag } from '@hypersync/base/duration-flag';
+import { refuseForeignLinks } from '@hypersync/base/foreign-folder';
+import { systemCodeOf } from '@hypersync/base/system-error';
 import {
   installationIdentity,
   isNodeState,
@@ -21,7 +22,6 @@ import {
   type Selector,
   type UpdaterState,
 } from '@hypersync/base/updater';
-import { systemCodeOf } from '@hypersync/base/system-error';
 import { anchorOf, type Context } from '../context.ts';
 import { installedTier } from '../installed.ts';
 import { repairInstallation } from '../launchers.ts';

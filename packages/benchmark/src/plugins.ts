@@ -1,6 +1,6 @@
+import { hasSystemCode } from '@hypersync/base/system-error';
 import type { MechanismPlugin } from '@hypersync/interface';
 import type { ComplianceOptions } from '@hypersync/testkit/consensus';
-import { hasSystemCode } from '@hypersync/base/system-error';
 
 /** Imports a mechanism dynamically, because this package must not depend on one. Returns null if it does not exist. */
 export async function pluginOf(id: string): Promise<MechanismPlugin | null> {

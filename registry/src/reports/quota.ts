@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, type Clock } from '@hypersync/base';
-import * as shape from '@hypersync/base/shape';
 import { isReportName, SILENT_DAYS, type StoredReport } from '@hypersync/base/host-report';
+import * as shape from '@hypersync/base/shape';
 import { inParallel } from '@hypersync/object-store';
 import type { ReportStorage } from './storage.ts';
 

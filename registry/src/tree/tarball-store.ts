@@ -1,10 +1,10 @@
-import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
-import { LRUCache } from 'lru-cache';
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
+import { LRUCache } from 'lru-cache';
 import { openFileOf } from './tree-files.ts';
 
 /** A tarball and the SHA-512 digest of its content. */

@@ -1,9 +1,9 @@
-import { codes, HyperSyncError } from '@hypersync/base';
-import { BUNDLE_KINDS, bundleExtension, type BundleKind } from '@hypersync/manifest';
 import { constants, statSync } from 'node:fs';
 import { open, readdir, stat, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { systemCodeOf } from '@hypersync/base/system-error';
+import { BUNDLE_KINDS, bundleExtension, type BundleKind } from '@hypersync/manifest';
 
 export function packumentPath(name: string): string {
   return `packages/${name}/packument.json`;

@@ -1,6 +1,6 @@
-import { codes, HyperSyncError } from '@hypersync/base';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { systemCodeOf } from '@hypersync/base/system-error';
 
 /** The result of {@link listTree}. */

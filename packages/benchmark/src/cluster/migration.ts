@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import type { Client } from '@hypersync/client';
+import { median, type BenchmarkRow } from '../result.ts';
 import { clientOf, ours } from './contestants.ts';
 import { installCheckout } from './installation.ts';
-import { median, type BenchmarkRow } from '../result.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4'];
 const IN_FLIGHT = 16;

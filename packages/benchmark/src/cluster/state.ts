@@ -3,14 +3,14 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { megabytesOf } from '../lab.ts';
+import type { BenchmarkRow } from '../result.ts';
 import { ClientProcess } from './client-process.ts';
 import { etcd, isEtcdInstalled, JOINER, ours, type ManagedCluster } from './contestants.ts';
 import { stateSize, VALUE_BYTES, type StateSize } from './data/size.ts';
 import { installCheckout } from './installation.ts';
-import { megabytesOf } from '../lab.ts';
 import { backUpEtcd } from './load-targets.ts';
 import { stop } from './processes.ts';
-import type { BenchmarkRow } from '../result.ts';
 import { Variables } from './variables.ts';
 
 const SIZES_MIB = (process.env['BENCH_STATE_MIB'] ?? '200,2048').split(',').map(Number);

@@ -1,9 +1,9 @@
 import type { MechanismPlugin } from '@hypersync/interface';
-import { AgreementCluster } from './agreement-cluster.ts';
-import { writeApproximatePage, type Cell, type Curves } from './approximate-page.ts';
 import { pluginOf } from '../plugins.ts';
 import { median, type BenchmarkRow } from '../result.ts';
 import { seededIntegers } from '../random.ts';
+import { AgreementCluster } from './agreement-cluster.ts';
+import { writeApproximatePage, type Cell, type Curves } from './approximate-page.ts';
 
 type Plugin = MechanismPlugin<'approximate'>;
 

@@ -1,8 +1,8 @@
 import type { ConsensusMechanism, Effects, Input, MechanismPlugin, Micros } from '@hypersync/interface';
-import { fullViews, partialViews, type MemberViews } from './member-views.ts';
 import { pluginOf } from '../plugins.ts';
 import { median, type BenchmarkRow } from '../result.ts';
 import { seededIntegers } from '../random.ts';
+import { fullViews, partialViews, type MemberViews } from './member-views.ts';
 
 type G = 'convergent';
 

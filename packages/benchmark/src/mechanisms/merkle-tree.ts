@@ -1,6 +1,6 @@
 import { createHash, hash } from 'node:crypto';
-import { seededIntegers } from '../random.ts';
 import type { ConsensusMechanism, Effects, Input, MechanismPlugin } from '@hypersync/interface';
+import { seededIntegers } from '../random.ts';
 import { inTurn, pairedRatio } from '../paired.ts';
 import { importPeer, nameOfPeer } from '../peers.ts';
 import { median, type BenchmarkRow } from '../result.ts';

@@ -1,5 +1,5 @@
-import { bftSmartRate } from './bft-smart.ts';
 import { median, type BenchmarkRow } from '../result.ts';
+import { bftSmartRate } from './bft-smart.ts';
 import { runCluster, type ClusterFigures, type ClusterRun } from './process-cluster.ts';
 
 /**

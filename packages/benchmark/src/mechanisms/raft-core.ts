@@ -1,7 +1,7 @@
 import type { ConsensusMechanism, Effects, Input, MechanismPlugin } from '@hypersync/interface';
-import { buildEtcdRaft } from './etcd-raft.ts';
 import { pluginOf } from '../plugins.ts';
 import { median, type BenchmarkRow } from '../result.ts';
+import { buildEtcdRaft } from './etcd-raft.ts';
 
 const NODES = ['a', 'b', 'c'];
 /** Take the median of several rounds, because the machine may be shared. */

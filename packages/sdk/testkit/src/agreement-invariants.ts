@@ -5,7 +5,7 @@ import type { Invariant, NodeView } from './simulator/options.ts';
 const TRACKED_AGREEMENTS = 100;
 
 /** Checks one agreement on the node that has just stepped. Returns a violation message, or null. */
-type AgreementCheck<P, M> = (memory: M, protocol: P, node: NodeView, nodes: readonly NodeView[]) => string | null;
+type AgreementLook<P, M> = (memory: M, protocol: P, node: NodeView, nodes: readonly NodeView[]) => string | null;
 
 /**
  * Returns a factory for invariants over an `AgreementSeries`. After each step, `check` is called for every agreement
@@ -14,8 +14,8 @@ type AgreementCheck<P, M> = (memory: M, protocol: P, node: NodeView, nodes: read
  */
 export function ofAgreements<P extends AgreementProtocol>(
   appliesTo: (protocol: AgreementProtocol | null) => protocol is P,
-): <M>(name: string, createState: () => M, check: AgreementCheck<P, M>) => Invariant {
-  return <M>(name: string, createState: () => M, check: AgreementCheck<P, M>) => ({
+): <M>(name: string, createState: () => M, check: AgreementLook<P, M>) => Invariant {
+  return <M>(name: string, createState: () => M, check: AgreementLook<P, M>) => ({
     name,
     start() {
       const memories = new Map<number, M>();

@@ -1,6 +1,6 @@
+import { bytesEqual, concatBytes } from '@hypersync/base';
 import type { Effects, Guarantee, Micros, Send } from '@hypersync/interface';
 import { decodeEnvelope, type Prng } from '@hypersync/consensus-kit';
-import { bytesEqual, concatBytes } from '@hypersync/base';
 import type { Attacker } from '../simulator/options.ts';
 import { attacker, type AttackContext } from './wrapper.ts';
 import { amnesiac, forking, futureRound, increasingView } from './time-travel.ts';

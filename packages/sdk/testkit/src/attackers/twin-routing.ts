@@ -1,5 +1,5 @@
-import type { Micros, NodeId } from '@hypersync/interface';
 import { concatBytes } from '@hypersync/base';
+import type { Micros, NodeId } from '@hypersync/interface';
 import type { AttackContext } from './wrapper.ts';
 
 /** Identifies one of the two twins. */

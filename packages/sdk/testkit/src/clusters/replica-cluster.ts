@@ -1,4 +1,15 @@
-import type { ConsensusMechanism, Decision, Effects, Guarantee, Input, MechanismPlugin, Op, Outcome, ReadLevel, Sealed } from '@hypersync/interface';
+import type {
+  ConsensusMechanism,
+  Decision,
+  Effects,
+  Guarantee,
+  Input,
+  MechanismPlugin,
+  Op,
+  Outcome,
+  ReadLevel,
+  Sealed,
+} from '@hypersync/interface';
 import { formatAt } from '../feature-version.ts';
 import { applyWrites } from '../simulator/environment/disk.ts';
 

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { mock } from 'node:test';
 import type {
   ConsensusMechanism,
   Decision,
@@ -14,9 +15,8 @@ import type {
   Sealed,
   Send,
 } from '@hypersync/interface';
-import { mock } from 'node:test';
-import { applyWrites } from '../simulator/environment/disk.ts';
 import { ByteWriter, ServingBudget } from '@hypersync/consensus-kit';
+import { applyWrites } from '../simulator/environment/disk.ts';
 import { featuresAt } from '../feature-version.ts';
 
 type G = 'total-order';

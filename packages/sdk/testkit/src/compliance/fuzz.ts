@@ -1,5 +1,5 @@
-import type { ConsensusMechanism, CryptoRequest, Effects, Guarantee, Input, Micros } from '@hypersync/interface';
 import { toHex } from '@hypersync/base';
+import type { ConsensusMechanism, CryptoRequest, Effects, Guarantee, Input, Micros } from '@hypersync/interface';
 import { Prng } from '@hypersync/consensus-kit';
 import { mutateBytes, randomBytes } from '../attackers/attackers.ts';
 import { collectGarbage } from '../collect-garbage.ts';

@@ -15,9 +15,9 @@ import {
   type Send,
   type Token,
 } from '@hypersync/interface';
+import { featuresAt, formatAt } from '../feature-version.ts';
 import type { Administration } from './administration.ts';
 import type { Clients } from './clients.ts';
-import { featuresAt, formatAt } from '../feature-version.ts';
 import { Coverage } from './coverage.ts';
 import { EVENT } from './environment/event-queue.ts';
 import { InvariantChecks } from './invariant-checks.ts';
