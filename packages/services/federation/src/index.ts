@@ -47,7 +47,7 @@ export type {
   ReportAnswer,
   SwitchoverRequest,
 } from './protocol/messages.ts';
-export { Seals, signRequest } from './protocol/seal.ts';
+export { Seals, signRequest } from './protocol/signing.ts';
 export type { ContainerSummary, DeploymentStore, DeploySummary, EngineState, Workload } from './protocol/workload.ts';
 export type { GuardedOptions, GuardedResult } from './role/guarded-command.ts';
 export type { Hook, HookOptions } from './role/hooks.ts';

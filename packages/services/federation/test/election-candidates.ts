@@ -8,7 +8,7 @@ import type { Election } from '../src/election/election.ts';
 import { startForge } from '../src/forge/forge.ts';
 import { ForgeClient } from '../src/protocol/forge-client.ts';
 import type { Log } from '../src/protocol/log.ts';
-import { Seals } from '../src/protocol/seal.ts';
+import { Seals } from '../src/protocol/signing.ts';
 import { Role } from '../src/role/role.ts';
 
 export const SEAL = 'the seal of the election tests, 0123456789';

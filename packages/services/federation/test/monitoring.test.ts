@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { startAgent } from '../src/agent/agent.ts';
 import { startForge } from '../src/forge/forge.ts';
-import { Seals } from '../src/protocol/seal.ts';
+import { Seals } from '../src/protocol/signing.ts';
 
 const PREFIX = 'hypersync_federation_';
 const read = (path: string): string => readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8');

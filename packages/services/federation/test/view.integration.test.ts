@@ -7,7 +7,7 @@ import { accessibilityProblems, launchChromium } from '../../../runtime/web/test
 import { startForge } from '../src/forge/forge.ts';
 import { ForgeClient } from '../src/protocol/forge-client.ts';
 import type { Heartbeat } from '../src/protocol/messages.ts';
-import { Seals } from '../src/protocol/seal.ts';
+import { Seals } from '../src/protocol/signing.ts';
 import { deploySummary, WEB } from './forge/fixture.ts';
 
 const beat = (nodeId: string, more: Partial<Heartbeat> = {}): Heartbeat => ({

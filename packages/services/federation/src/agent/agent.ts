@@ -14,7 +14,7 @@ import { createElection, participationOf, type Participation } from './participa
 import { createServer, listen } from './server.ts';
 import type { AgentStatus } from './status.ts';
 
-/** A running agent. */
+/** A running federation agent: a process that takes part in one environment's election and manages its containers. */
 export interface Agent {
   readonly role: Role;
   /** The URL of its HTTP server, with the port that was bound. */
@@ -44,7 +44,7 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
   const defaults = { engine: null, deployments: deploymentStoreOf(participation, options, forge), seals };
   const handover = await openAgentHandover({ ...defaults, ...options.handover, environment, nodeId, role, log });
   opened.defer(() => handover.close());
-  addDeployRoute(app, { role, handover, environment, nodeId, log, deployTokens, seals: seals ?? null });
+  addDeployRoute(app, { role, handover, environment, nodeId, log, deployTokens, secrets: seals ?? null });
   const { url, address } = await listen(app, options);
   options.prepare?.(role);
   const workload = (): Workload => handover.workload();
@@ -52,7 +52,8 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
   opened.defer(() => election.stop());
   opened.defer(() => handover.finishDeploys());
   await abortable(election.start(), options.signal).catch((thrown: unknown) => {
-    // Otherwise the election would stop only after its pending request had timed out.
+    // Closing the client fails its pending request. The election would otherwise stop only after that request timed
+    // out.
     forge?.close();
     throw thrown;
   });
@@ -78,7 +79,9 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
   return { role, url, status, stop: () => (stopped ??= running.disposeAsync()) };
 }
 
-/** The service that elects the leader also keeps what the environment should run, because it can fence the writes. */
+/**
+ * Returns where deployment records are kept: in the service that elects the leader, because it can fence the writes.
+ */
 function deploymentStoreOf(
   { method }: Participation,
   { client, environment, nodeId }: AgentOptions,

@@ -2,7 +2,7 @@ import { Counter, Gauge, Registry } from '@prometheus-io/client';
 import type { Role } from '../role/role.ts';
 import type { AgentStatus } from './status.ts';
 
-/** An agent's metrics in the Prometheus text format. */
+/** A federation agent's metrics in the Prometheus text format. */
 export interface AgentMetrics {
   readonly contentType: string;
   render(status: AgentStatus): Promise<string>;
@@ -10,7 +10,7 @@ export interface AgentMetrics {
 
 const PREFIX = 'hypersync_federation_agent_';
 
-/** The gauges, with their values. Null leaves a gauge out. */
+/** The gauges, each with a function that reads its value. A gauge whose function returns null is not set. */
 const GAUGES: readonly (readonly [name: string, help: string, of: (status: AgentStatus) => number | null])[] = [
   ['is_leader', 'Whether this agent leads.', ({ role }) => Number(role === 'leader')],
   ['knows_leader', 'Whether this agent knows a leader.', ({ leader }) => Number(leader !== null)],

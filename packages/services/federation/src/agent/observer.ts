@@ -5,7 +5,7 @@ import type { ElectionMethod } from '../protocol/messages.ts';
 
 const DEFAULT_POLL_MS = 10_000;
 
-/** Follows the forge's leader without standing for election, so that a witness can refer callers to it. */
+/** Follows the forge's leader without being a candidate, so that a witness can refer callers to the leader. */
 export class Observer implements Election {
   readonly method: ElectionMethod;
   readonly #options: HighestEpochOptions;
@@ -39,7 +39,7 @@ export class Observer implements Election {
     const { role, environment, log, leaderPollIntervalMs = DEFAULT_POLL_MS } = this.#options;
     try {
       const { leader, address, term } = await forge.leader({ environment });
-      // The forge may still name an earlier process with this node ID, which must not promote this one.
+      // The forge may still name an earlier process with this node ID. Such an answer must not promote this process.
       role.setLeader(leader === role.nodeId ? null : leader, { address, fencingToken: term });
       this.#reachable = true;
     } catch (thrown) {

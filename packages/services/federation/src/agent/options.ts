@@ -3,9 +3,10 @@ import type { HandoverOptions } from '../containers/handover.ts';
 import type { ConsensusLeaseOptions, HighestEpochOptions } from '../election/election.ts';
 import type { ForgeClientOptions } from '../protocol/forge-client.ts';
 import type { ElectionMethod } from '../protocol/messages.ts';
-import type { Seals } from '../protocol/seal.ts';
+import type { Seals } from '../protocol/signing.ts';
 import type { Role } from '../role/role.ts';
 
+/** Where a federation agent listens unless it is configured otherwise. */
 export const DEFAULT_AGENT_LISTEN = { host: '127.0.0.1', port: 7878 } as const;
 
 type ElectionSettings = Omit<
@@ -13,16 +14,22 @@ type ElectionSettings = Omit<
   'role' | 'address' | 'forge' | 'client' | 'workload'
 >;
 
+/** The options of `startAgent`. */
 export interface AgentOptions extends ElectionSettings {
-  /** Unique in the environment. */
+  /** The agent's name, which must be unique in the environment. */
   readonly nodeId: string;
   /** @default 'consensus-lease' if there is a `client`, and otherwise 'highest-epoch' */
   readonly method?: ElectionMethod | undefined;
   /** The cluster that grants the lease. The caller closes it after the agent has stopped. */
   readonly client?: Client | undefined;
-  /** Requires `seals`. With neither a forge nor a cluster, the agent runs alone and leads. */
+  /**
+   * The forge to report to, which requires `seals`. With neither a forge nor a cluster, the agent runs alone and leads.
+   */
   readonly forge?: Omit<ForgeClientOptions, 'seals'> | undefined;
-  /** Signs messages to the forge, and verifies signed deploys. Call `seals.replace()` to rotate the seal. */
+  /**
+   * The federation secrets, which sign messages to the forge and verify signed deploys. Call `seals.replace()` to
+   * rotate them.
+   */
   readonly seals?: Seals | undefined;
   /** If false, the agent stands for no election and stays a witness. @default true */
   readonly consensusEnabled?: boolean | undefined;
@@ -40,7 +47,7 @@ export interface AgentOptions extends ElectionSettings {
   readonly tls?: { readonly cert: string; readonly key: string } | undefined;
   /** Returns the bearer tokens that `POST /deploy` accepts. It is called for each request. */
   readonly deployTokens?: (() => readonly string[]) | undefined;
-  /** Without it, the agent uses no container engine. */
+  /** The settings of container handover. Without them, the agent uses no container engine. */
   readonly handover?: Omit<HandoverOptions, 'environment' | 'nodeId' | 'role' | 'log'> | undefined;
   /** Called before the agent joins the election, so that hooks added here see the first promotion. */
   readonly prepare?: ((role: Role) => void) | undefined;

@@ -1,4 +1,4 @@
-/** @file Decides from an agent's options how it takes part in the election. */
+/** @file Decides from a federation agent's options how the agent takes part in the election. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import { ConsensusLeaseElection } from '../election/consensus-lease.ts';
 import type { Election, ElectionOptions } from '../election/election.ts';
@@ -8,13 +8,17 @@ import { Observer } from './observer.ts';
 import type { AgentOptions } from './options.ts';
 import type { AgentMode } from './status.ts';
 
+/** An agent's election method, its mode, and whether it talks to a forge. */
 export interface Participation {
   readonly method: ElectionMethod;
   readonly mode: AgentMode;
   readonly usesForge: boolean;
 }
 
-/** @throws HS-1007 for an invalid name or a missing cluster, and HS-2500 for a forge without a seal. */
+/**
+ * Checks the options, and derives how the agent takes part.
+ * @throws HS-1007 for an invalid name or a missing cluster, and HS-2500 for a forge without a federation secret.
+ */
 export function participationOf(options: AgentOptions): Participation {
   const { client, forge, consensusEnabled = true, heartbeatEnabled = true } = options;
   const { method = client === undefined ? 'highest-epoch' : 'consensus-lease' } = options;
@@ -24,13 +28,16 @@ export function participationOf(options: AgentOptions): Participation {
     throw new HyperSyncError(codes.sealMissing, 'A forge is configured, but there is no seal to sign messages with.');
   const hasForge = forge !== undefined;
   if (!consensusEnabled) return { method, mode: 'observer', usesForge: hasForge };
-  if (method === 'highest-epoch')
-    return { method, mode: hasForge ? (heartbeatEnabled ? 'candidate' : 'observer') : 'alone', usesForge: hasForge };
+  if (method === 'highest-epoch') {
+    if (!hasForge) return { method, mode: 'alone', usesForge: false };
+    return { method, mode: heartbeatEnabled ? 'candidate' : 'observer', usesForge: true };
+  }
   if (client === undefined)
     throw new HyperSyncError(codes.invalidConfiguration, 'The method consensus-lease requires the option client.');
   return { method, mode: 'candidate', usesForge: hasForge && heartbeatEnabled };
 }
 
+/** Creates the election for the method and mode. The caller starts it. */
 export function createElection(
   { method, mode }: Participation,
   options: AgentOptions,

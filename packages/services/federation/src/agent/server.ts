@@ -3,6 +3,7 @@ import { hostname } from 'node:os';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { createHttpServer } from '@hypersync/http-server';
 import type { FastifyInstance, FastifyReply } from 'fastify';
+import { systemCodeOf } from '@hypersync/base/system-error';
 import { PROBLEM_TYPE, problemOf } from '../protocol/problem.ts';
 import type { AgentMetrics } from './metrics.ts';
 import { DEFAULT_AGENT_LISTEN, type AgentOptions } from './options.ts';
@@ -68,7 +69,7 @@ export async function listen(app: FastifyInstance, options: AgentOptions): Promi
   try {
     await app.listen({ host, port });
   } catch (cause) {
-    const { code = 'unknown error' } = cause as NodeJS.ErrnoException;
+    const code = systemCodeOf(cause) ?? 'unknown error';
     if (options.listen !== undefined || code !== 'EADDRINUSE') {
       const message = `The agent cannot listen on ${urlOf(host, port)}: ${code}.`;
       throw new HyperSyncError(codes.agentListenFailed, message, { cause });

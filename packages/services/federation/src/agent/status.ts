@@ -3,7 +3,7 @@ import type { Peer } from '../election/election.ts';
 import { describeFailure, HttpClient, type HttpOptions } from '../protocol/http.ts';
 import type { ElectionMethod } from '../protocol/messages.ts';
 
-/** Whether an agent stands for election, leads alone because it has neither forge nor cluster, or only follows. */
+/** Whether a federation agent is a candidate, leads alone because it has neither forge nor cluster, or only follows. */
 export type AgentMode = 'candidate' | 'alone' | 'observer';
 
 /** The answer of an agent's `GET /status`. */
@@ -16,7 +16,7 @@ export interface AgentStatus {
   readonly mode: AgentMode;
   /** The URL at which the agent listens. */
   readonly url: string;
-  /** The URL that it advertises. */
+  /** The URL at which other hosts reach the agent. */
   readonly address: string;
   readonly role: 'leader' | 'witness';
   readonly leader: string | null;

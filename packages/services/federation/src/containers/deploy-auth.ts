@@ -1,28 +1,30 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import { HEADERS, requestContent, SIGNATURE_WINDOW_MS, type Seals } from '../protocol/seal.ts';
+import { HEADERS, requestContent, SIGNATURE_WINDOW_MS, type Seals } from '../protocol/signing.ts';
 import type { Nonce } from './engine/used-nonces.ts';
 
+/** The identity of a federation agent, and the credentials that it accepts for deploys. */
 export interface DeployAuthOptions {
   readonly environment: string;
   readonly nodeId: string;
   /** Returns the accepted bearer tokens. It is called for each request, so they can be rotated. */
   readonly deployTokens: () => readonly string[];
-  readonly seals: Seals | null;
+  readonly secrets: Seals | null;
   /** Returns the time in Unix milliseconds. @default Date.now */
   readonly now?: (() => number) | undefined;
 }
 
 /**
- * Returns the path and query of a signed deploy request, or with `name` those of a request to remove that container.
- * They tie its signature to one agent.
+ * Returns the path and query of a signed deploy request or, with `name`, of a request to remove that container. The
+ * query names the agent, so the signature is valid at no other agent.
  */
 export function signedDeployTarget(environment: string, nodeId: string, name?: string): string {
   const path = name === undefined ? '/deploy' : `/deploy/${name}`;
   return `${path}?${new URLSearchParams({ environment, node: nodeId }).toString()}`;
 }
 
+/** The parts of an HTTP request that authentication needs. */
 export interface ReceivedRequest {
   readonly method: string;
   readonly target: string;
@@ -32,7 +34,7 @@ export interface ReceivedRequest {
   readonly name?: string;
 }
 
-/** Authenticates deploy requests by a bearer token or by a signature with the seal. */
+/** Authenticates deploy requests by a bearer token, or by a signature made with a federation secret. */
 export class DeployAuthenticator {
   readonly #options: DeployAuthOptions;
   readonly #now: () => number;
@@ -54,11 +56,11 @@ export class DeployAuthenticator {
    */
   authenticate(request: ReceivedRequest): Nonce | null {
     const { headers } = request;
-    const { deployTokens, seals } = this.#options;
+    const { deployTokens, secrets } = this.#options;
     const tokens = deployTokens();
-    if (tokens.length === 0 && seals === null)
+    if (tokens.length === 0 && secrets === null)
       throw new HyperSyncError(codes.deployNotConfigured, 'This agent has neither a deploy token nor a seal.');
-    if (seals !== null && headers[HEADERS.signature] !== undefined) return this.#checkSignature(seals, request);
+    if (secrets !== null && headers[HEADERS.signature] !== undefined) return this.#checkSignature(secrets, request);
     const given = /^Bearer +(.+)$/i.exec(headers.authorization ?? '')?.[1];
     if (given === undefined) throw refusal('The request has no credential that this agent accepts.');
     // Digests have equal lengths, so the time reveals neither the content nor the length of a token.
@@ -68,14 +70,14 @@ export class DeployAuthenticator {
     return null;
   }
 
-  #checkSignature(seals: Seals, { method, target, headers, body, name }: ReceivedRequest): Nonce {
+  #checkSignature(secrets: Seals, { method, target, headers, body, name }: ReceivedRequest): Nonce {
     const header = (name: string): string => String(headers[name] ?? '');
     const timestamp = header(HEADERS.timestamp);
     const nonce = header(HEADERS.nonce);
     if (!/^\d{1,12}$/.test(timestamp) || !/^[\w-]{16,64}$/.test(nonce))
       throw refusal('The timestamp or the nonce of the signed request is missing or malformed.');
     const content = requestContent({ method, target, timestamp, nonce, body });
-    if (seals.verify(content, header(HEADERS.signature)) === null) throw refusal('The signature is wrong.');
+    if (secrets.verify(content, header(HEADERS.signature)) === null) throw refusal('The signature is wrong.');
     const expected = signedDeployTarget(this.#options.environment, this.#options.nodeId, name);
     if (target !== expected)
       throw refusal(
@@ -93,7 +95,7 @@ export class DeployAuthenticator {
         `The timestamp is ${Math.round(Math.abs(now - signedAt) / 1000)} s from the agent's clock.`,
         clockHint,
       );
-    // If the clock has been set back since the start, the start is earlier by the corrected clock.
+    // The clock may have been set back since the agent started, so the start time is also derived from the uptime.
     const uptimeMs = performance.now() - this.#startedAtMonotonic;
     const startedAt = Math.min(this.#startedAt, now - uptimeMs);
     if (signedAt < Math.floor(startedAt / 1000) * 1000)
@@ -108,7 +110,10 @@ export class DeployAuthenticator {
   }
 }
 
-/** @internal */
+/**
+ * Returns the error for a replayed request.
+ * @internal
+ */
 export function nonceUsed(): HyperSyncError {
   return refusal('The nonce was already used.', 'Sign every request, including a retry, with a new random nonce.');
 }

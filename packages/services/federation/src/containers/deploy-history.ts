@@ -1,6 +1,6 @@
 /**
- * @file The recent deploys of an agent. Each deploy is announced by an empty volume before it changes the engine, so
- * that it is listed even if the agent is killed before it can report the outcome.
+ * @file The recent deploys of a federation agent. Before a deploy changes the engine, the agent announces it by
+ * creating an empty volume. The deploy is then listed even if the agent is killed before it can report the outcome.
  */
 import { randomUUID } from 'node:crypto';
 import { codes, LIMITS } from '@hypersync/base';
@@ -14,6 +14,7 @@ const BEGAN_AT = 'hypersync.federation.began-at';
 export type Attempt = Pick<DeploySummary, 'id' | 'name' | 'image' | 'fencingToken'>;
 type Outcome = Pick<DeploySummary, 'outcome' | 'code'>;
 
+/** Lists the recent deploys, including those that a crash of the agent interrupted. */
 export class DeployHistory {
   readonly #environment: string;
   readonly #nodeId: string;
@@ -55,8 +56,8 @@ export class DeployHistory {
   }
 
   /**
-   * Lists the deploys that earlier processes of this agent announced, once the engine shows how they ended. It removes
-   * an announcement only at the next call, so that the deploy has been reported by then.
+   * Lists the deploys that earlier processes of this agent announced, once the engine shows how they ended. The
+   * announcement of a listed deploy is removed only by the next call, so that there is time to report the deploy.
    */
   async settle(engine: Engine): Promise<void> {
     const mine = { [LABELS.recordOf]: this.#environment, [LABELS.record]: 'deploy', [LABELS.node]: this.#nodeId };

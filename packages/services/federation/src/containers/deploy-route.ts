@@ -6,6 +6,7 @@ import { DeployAuthenticator, nonceUsed, type DeployAuthOptions, type ReceivedRe
 import type { DeployPatch } from './deploy-request.ts';
 import type { AgentHandover } from './handover.ts';
 
+/** What the deploy routes need from the federation agent. */
 export interface DeployRouteOptions extends DeployAuthOptions {
   readonly role: Role;
   readonly handover: Pick<AgentHandover, 'deploy' | 'remove' | 'recordNonce'>;

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { Log } from '../protocol/log.ts';
 import type { Role } from '../role/role.ts';
@@ -12,7 +11,9 @@ import type { Claim } from './lifecycle/leadership.ts';
 import { namesToRecover, recover } from './lifecycle/recover.ts';
 import type { Rescuer } from './lifecycle/rescuer.ts';
 import { ensureStopped } from './lifecycle/stop.ts';
+import { pause } from '../protocol/waiting.ts';
 
+/** The parts and settings of the handover that a former leader uses. */
 export interface FormerLeaderContext {
   readonly role: Role;
   readonly monitor: EngineMonitor;
@@ -25,10 +26,15 @@ export interface FormerLeaderContext {
   readonly log: Log;
 }
 
-/** How long a restarted agent that knows of no leader puts off its drain, since it may be about to lead again. */
+/**
+ * How long a restarted agent postpones its drain while it knows of no leader, because it may be about to lead again.
+ */
 const ELECTION_WAIT_MS = 60_000;
 
-/** The duties of a witness that was the last to lead on its engine: to settle interrupted deploys, and to drain. */
+/**
+ * The work of a witness that was the last leader on its engine: it completes or undoes interrupted deploys, and stops
+ * the containers if it is configured to drain.
+ */
 export class FormerLeader {
   readonly #owner: Owner;
   readonly #context: FormerLeaderContext;
@@ -48,7 +54,7 @@ export class FormerLeader {
       context.log('info', 'Released the containers, which keep running.', { fencingToken: owner.token });
   }
 
-  /** Does what is due, unless that is in progress. It never rejects. */
+  /** Does the work that is due, or waits for the pass that is already doing it. It never rejects. */
   async proceed(): Promise<void> {
     const { role, onDemotion, monitor, failures } = this.#context;
     if (this.#ended.signal.aborted) return;
@@ -70,7 +76,7 @@ export class FormerLeader {
     await this.proceed();
   }
 
-  /** Ends the duties, because the agent leads again. */
+  /** Abandons the remaining work, because the agent leads again. */
   cancel(): void {
     this.#ended.abort(new HyperSyncError(codes.staleFencingToken, `Agent "${this.#owner.nodeId}" leads again.`));
   }
@@ -78,7 +84,8 @@ export class FormerLeader {
   async #drainAfterDelay(): Promise<void> {
     const { drainMs, log } = this.#context;
     log('info', 'Draining the containers.', { drainMs });
-    this.#isDrainDue = await sleep(drainMs, true, { signal: this.#ended.signal }).catch(() => false);
+    await pause(drainMs, this.#ended.signal);
+    this.#isDrainDue = !this.#ended.signal.aborted;
     await this.#pass;
     await this.proceed();
   }

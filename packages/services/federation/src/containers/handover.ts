@@ -1,6 +1,6 @@
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { Log } from '../protocol/log.ts';
-import type { Seals } from '../protocol/seal.ts';
+import type { Seals } from '../protocol/signing.ts';
 import type { DeploymentStore, Workload } from '../protocol/workload.ts';
 import type { Demotion, Role } from '../role/role.ts';
 import { DeployHistory } from './deploy-history.ts';
@@ -18,17 +18,12 @@ import type { Leadership } from './lifecycle/leadership.ts';
 import { Rescuer } from './lifecycle/rescuer.ts';
 import { Reconciler, type ReconcilerContext } from './reconciler.ts';
 import { RecordCache } from './records/record-cache.ts';
-import {
-  deployRequested,
-  removeRequested,
-  type DeployResult,
-  type RemovalResult,
-  type RequestContext,
-} from './requests.ts';
+import { handleDeploy, handleRemoval, type DeployResult, type RemovalResult, type RequestContext } from './requests.ts';
 import { Admission } from './spec/admission.ts';
 import type { DeployBounds } from './spec/bounds.ts';
 import { checkName } from './spec/checks.ts';
 
+/** The options of container handover, by which an environment's containers follow its leader from agent to agent. */
 export interface HandoverOptions {
   readonly environment: string;
   readonly nodeId: string;
@@ -53,10 +48,11 @@ export interface HandoverOptions {
   readonly bounds?: DeployBounds | undefined;
   /** Holds what the environment should run. Without it, a leader runs only what its own engine has. */
   readonly deployments?: DeploymentStore | undefined;
-  /** Encrypts and authenticates the records in `deployments`. */
+  /** The federation secrets, which encrypt and authenticate the records in `deployments`. */
   readonly seals?: Seals | undefined;
 }
 
+/** Whether handover works on this agent, and which containers the agent owns. */
 export interface HandoverStatus {
   /** Whether an engine is configured and answered the latest check. */
   readonly enabled: boolean;
@@ -87,7 +83,10 @@ export interface Handover {
   close(): Promise<void>;
 }
 
-/** @internal */
+/**
+ * The handover as a federation agent's deploy route uses it.
+ * @internal
+ */
 export interface AgentHandover extends Handover {
   /** Records the nonce of a signed request on the engine. Returns false if the agent used it before a restart. */
   recordNonce(nonce: Nonce): Promise<boolean>;
@@ -101,7 +100,10 @@ export function openHandover(options: HandoverOptions): Promise<Handover> {
   return openAgentHandover(options);
 }
 
-/** @internal */
+/**
+ * Does what {@link openHandover} does, and returns the wider interface.
+ * @internal
+ */
 export async function openAgentHandover(options: HandoverOptions): Promise<AgentHandover> {
   if (options.engine === null) return turnedOff(options);
   const handover = new EngineHandover(options, options.engine);
@@ -142,11 +144,12 @@ interface Term {
 }
 
 /**
- * The agent's standing on its engine. It follows the role, but lags behind it while calls to the engine are pending.
+ * The agent's state on its engine. The state follows the role, but lags behind while calls to the engine are pending.
  * - `reading-fence`: the agent does not know who led last on the engine.
- * - `witness`: it has no claim. If it was the last to lead there, `cleanup` settles what it left.
- * - `claimed`: the fence has its token, and it has yet to adopt the containers.
- * - `leading`: it has begun the adoption. If the engine fails or the fence refuses the token, it is `claimed` again.
+ * - `witness`: the agent has no claim. If it was the last leader on the engine, `cleanup` finishes its work.
+ * - `claimed`: the fence has the agent's token, and the agent has yet to adopt the containers.
+ * - `leading`: the adoption has begun. If the engine fails or the fence refuses the token, the state is `claimed`
+ *   again.
  */
 type Phase =
   | { readonly kind: 'reading-fence' }
@@ -226,7 +229,7 @@ class EngineHandover implements AgentHandover {
     try {
       const result = await this.#runRequest(request.name, async (leadership) => {
         await this.#history.announce(leadership.engine, attempt);
-        return deployRequested(leadership, attempt.id, request, this.#context);
+        return handleDeploy(leadership, attempt.id, request, this.#context);
       });
       if (this.#phase.kind === 'leading') this.#phase.reconciler.noteDeploy(result.container);
       log('info', 'Deployed a container.', { ...fields, fencingToken });
@@ -243,7 +246,7 @@ class EngineHandover implements AgentHandover {
   async remove(name: string): Promise<RemovalResult> {
     checkName(name, 'name');
     const fencingToken = this.#admitRequest();
-    const result = await this.#runRequest(name, (leadership) => removeRequested(leadership, name, this.#context));
+    const result = await this.#runRequest(name, (leadership) => handleRemoval(leadership, name, this.#context));
     this.#options.log('info', 'Removed a container.', {
       container: result.container,
       volumes: result.volumes.join(', '),
@@ -257,7 +260,7 @@ class EngineHandover implements AgentHandover {
     try {
       return await this.#nonces.record(nonce, () => monitor.connect());
     } catch (thrown) {
-      // A witness names the leader even while its own engine is down.
+      // A witness must refer the caller to the leader even while the witness's own engine is down.
       if (isEngineFailure(thrown)) role.assertLeader();
       throw thrown;
     }
@@ -282,7 +285,7 @@ class EngineHandover implements AgentHandover {
     rescuer.close();
   }
 
-  /** Throws unless the agent takes another request, and returns its fencing token. */
+  /** Returns the fencing token for a new request, or throws if the agent does not lead, is stopping or is too busy. */
   #admitRequest(): number {
     const { role } = this.#options;
     const token = role.fencingToken();
@@ -309,7 +312,10 @@ class EngineHandover implements AgentHandover {
     }
   }
 
-  /** An agent that leaves by choice still has its lease, and keeps it for its rollbacks, but not for a drain. */
+  /**
+   * Reacts to a demotion. An agent that steps down by choice holds its lease until this hook resolves. The hook waits
+   * for rollbacks, so that they run under the lease, but not for a drain.
+   */
   async #onDemote({ reason }: Demotion): Promise<void> {
     const rollbacks = this.#context.queue.settled();
     this.#startPass();
@@ -326,7 +332,7 @@ class EngineHandover implements AgentHandover {
     void pass.then(() => this.#passes.delete(pass));
   }
 
-  /** Looks after the volumes that record this agent's requests, in any role. */
+  /** Maintains the volumes that record this agent's nonces and deploys, whatever its role. */
   async #maintainRecords(): Promise<void> {
     const { monitor } = this.#context;
     if (monitor.failure !== null) return;
@@ -339,14 +345,14 @@ class EngineHandover implements AgentHandover {
     return 'term' in this.#phase ? this.#phase.term : null;
   }
 
-  /** Changes the phase. A witness's duties end with its phase. */
+  /** Changes the phase. Leaving the `witness` phase cancels the cleanup. */
   #enter(next: Phase): void {
     if (this.#phase.kind === 'witness') this.#phase.cleanup?.cancel();
     this.#phase = next;
   }
 
   async #actAsLeader(leading: AbortSignal): Promise<void> {
-    // If this leadership ends before it has claimed the engine, the fence says which claim is left to clean up.
+    // This leadership may end before it has claimed the engine. The fence then says which claim needs cleaning up.
     if (this.#term?.leading !== leading) this.#enter({ kind: 'reading-fence' });
     if (this.#context.monitor.failure !== null) return this.#forgetAdoption();
     const leadership = await this.#claimEngine(leading).catch((thrown: unknown) => {
@@ -389,7 +395,7 @@ class EngineHandover implements AgentHandover {
     if (this.#phase.kind === 'witness') await this.#phase.cleanup?.proceed();
   }
 
-  /** Takes up the duties of an earlier leadership of this agent, such as that of a process that crashed. */
+  /** Resumes the cleanup after an earlier leadership of this agent, such as that of a process that crashed. */
   async #resumeEarlierClaim(): Promise<void> {
     const { environment, nodeId, role } = this.#options;
     const owner = await latestOwner(await this.#context.monitor.connect(), environment);
@@ -398,14 +404,15 @@ class EngineHandover implements AgentHandover {
     this.#enter({ kind: 'witness', cleanup });
   }
 
-  /** Records the token of the leadership that `leading` belongs to, and returns the means to act under it. */
+  /** Records the fencing token on the engine, and returns a client that works only until `leading` aborts. */
   async #claimEngine(leading: AbortSignal): Promise<Leadership> {
     const { environment, nodeId } = this.#options;
     const { role, monitor, stopSeconds, log } = this.#context;
     const signal = AbortSignal.any([leading, this.#closing.signal]);
     const accepting = AbortSignal.any([signal, this.#finishing.signal]);
     const confirm = (): void => {
-      // This call checks the lease's deadline. The signal tells this leadership from a later one of the same agent.
+      // `assertLeader` checks the lease's deadline. The signal is checked too, because the agent may have lost this
+      // leadership and won a later one.
       role.assertLeader();
       signal.throwIfAborted();
     };

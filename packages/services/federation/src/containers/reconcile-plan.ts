@@ -54,7 +54,10 @@ export function planRepair(record: StoredRecord | undefined, local: ContainerDet
   return record?.needsRewrite ? { kind: 'write', record } : { kind: 'keep' };
 }
 
-/** A container that was stopped elsewhere and has not run here since changes nothing. */
+/**
+ * Updates a record's ID and state from this engine. A container that was stopped on another host and does not run here
+ * stays recorded as it is.
+ */
 function withObservedState(recorded: RecordedContainer, local: ContainerDetails): RecordedContainer {
   if (recorded.isStopped && !isActive(local)) return recorded;
   return { ...recorded, id: local.id, isStopped: isStopped(local) };

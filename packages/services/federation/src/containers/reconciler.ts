@@ -16,6 +16,7 @@ import { changeFromRecord, describeContainer } from './records/convert.ts';
 import type { RecordCache } from './records/record-cache.ts';
 import type { DeploymentRecord, RecordedContainer } from './records/record.ts';
 
+/** The parts and settings of the handover that a reconciler uses. */
 export interface ReconcilerContext extends DeployContext {
   readonly records: RecordCache;
   readonly queue: KeyedQueue;
@@ -34,12 +35,18 @@ interface Retry {
   readonly dueAt: number;
 }
 
-/** Brings the engine and the records into agreement during one leadership. Of the two, the newer version wins. */
+/**
+ * Keeps the engine and the deployment records in agreement during one leadership. Where they differ, the newer version
+ * wins.
+ */
 export class Reconciler {
   readonly #context: ReconcilerContext;
   /** The work that is queued or in progress, by container name. */
   readonly #pending = new Map<string, Promise<void>>();
-  /** The version of each container that has run here. It is not started again, since an operator may have ended it. */
+  /**
+   * The version of each container that has run here. That version is not started again, because an operator may have
+   * stopped it.
+   */
   readonly #started = new Map<string, number>();
   readonly #retries = new Map<string, Retry>();
   readonly #images = new ImageKeeper();
@@ -92,7 +99,7 @@ export class Reconciler {
     for (const name of records.names()) {
       const record = records.get(name);
       const local = byName.get(name);
-      if (!record?.isUsable || record.needsRewrite || !describes(record, local)) differing.push(name);
+      if (!record?.isUsable || record.needsRewrite || !matchesRecord(record, local)) differing.push(name);
       else if (local !== undefined) this.#started.set(name, record.version);
     }
     return differing;
@@ -108,7 +115,7 @@ export class Reconciler {
 
   /** Changes the engine as the record requires. */
   async #follow(leadership: Leadership, name: string, record: DeploymentRecord): Promise<void> {
-    // A drained container may be outdated, so it does not start yet.
+    // A drained container may be outdated, so it is not started before it has been compared with the record.
     await recoverForDeploy(leadership, name);
     const local = await ownContainer(leadership, name);
     const action = planAction(record, local, this.#started.get(name));
@@ -123,7 +130,7 @@ export class Reconciler {
         return;
       case 'deploy': {
         const isDeployed = await this.#deployIfDue(leadership, name, record.version, action.recorded);
-        // If the recorded version cannot start, an older one that was drained is better than none.
+        // If the recorded version cannot start, running the older, drained version is better than running nothing.
         await recover(leadership, name, 'all');
         if (!isDeployed) return;
         break;
@@ -136,7 +143,10 @@ export class Reconciler {
     if (action.recorded.id !== local?.id) warnOfLocalData(leadership, name, action.recorded);
   }
 
-  /** Returns whether it deployed. Retries become rarer, because each one can interrupt an older container. */
+  /**
+   * Deploys the recorded version unless a retry is pending, and returns whether it did. Retries back off, because each
+   * attempt can interrupt an older container.
+   */
   async #deployIfDue(
     leadership: Leadership,
     name: string,
@@ -199,7 +209,7 @@ export class Reconciler {
   }
 }
 
-function describes({ container }: DeploymentRecord, local: Container | undefined): boolean {
+function matchesRecord({ container }: DeploymentRecord, local: Container | undefined): boolean {
   if (container === null) return local === undefined;
   return container.id === local?.id && container.isStopped !== isActive(local);
 }
@@ -209,8 +219,8 @@ async function resume(leadership: Leadership, name: string, record: DeploymentRe
   await recover(leadership, name, 'all');
   const local = await ownContainer(leadership, name);
   if (local === null || planAction(record, local).kind !== 'start') return;
-  const refusal = await leadership.engine.start(local.id);
-  if (refusal !== null) throw startFailure(name, refusal);
+  const start = await leadership.engine.start(local.id);
+  if (start.kind === 'refused') throw startFailure(name, start.reason);
   leadership.log('info', 'Started a container that the environment should run.', {
     container: name,
     image: local.image,

@@ -14,6 +14,7 @@ import { applyRequest } from './spec/apply-request.ts';
 import type { Deployment } from './spec/request.ts';
 import { EMPTY_SPEC, type ContainerSpec } from './spec/spec.ts';
 
+/** The parts and settings of the handover that a request uses. */
 export interface RequestContext extends DeployContext {
   readonly records: RecordCache;
   readonly network: string | undefined;
@@ -36,13 +37,18 @@ export interface DeployResult extends Result, Deployed {
   readonly recorded: boolean;
 }
 
+/** The answer to a successful removal. */
 export interface RemovalResult extends Result {
   readonly status: 'removed';
   /** The names of the volumes that the container had on this engine. They still exist. */
   readonly volumes: readonly string[];
 }
 
-export async function deployRequested(
+/**
+ * Deploys a container with the request's changes to its latest settings, and records the result under the deploy's
+ * `id`.
+ */
+export async function handleDeploy(
   leadership: Leadership,
   id: string,
   request: Deployment,
@@ -51,7 +57,7 @@ export async function deployRequested(
   const { records, network } = context;
   const result = describeRequest(leadership, request.name, request.image.text);
   const name = result.container;
-  const store = await records.refresh(leadership);
+  const storeState = await records.refresh(leadership);
   const record = records.get(name);
   const { reset = false, pull = 'missing' } = request;
 
@@ -59,7 +65,8 @@ export async function deployRequested(
   const latestSpec = (inherited: ContainerSpec, previous: ContainerDetails | null): ContainerSpec => {
     if (!record?.isUsable || !supersedes(record, previous)) return inherited;
     if (record.container === null) return EMPTY_SPEC;
-    const waived = reset === true ? record.container.requires : reset || [];
+    const resetByName = typeof reset === 'boolean' ? [] : reset;
+    const waived = reset === true ? record.container.requires : resetByName;
     return applyRecord(name, inherited, record.container, waived);
   };
   const change: Change = {
@@ -77,7 +84,7 @@ export async function deployRequested(
     provideImage: async () => ({ image: request.image.text, pulled: await pullIfNeeded(leadership, request) }),
   };
   const deployed = await deploy(leadership, change, context);
-  const recorded = store !== 'absent' && (await recordDeploy(leadership, name, records));
+  const recorded = storeState !== 'absent' && (await recordDeploy(leadership, name, records));
   return { status: 'deployed', ...result, ...deployed, recorded };
 }
 
@@ -103,14 +110,16 @@ async function pullIfNeeded({ engine, accepting }: Leadership, { image, pull, au
   return true;
 }
 
-/** Returns whether it succeeded. If not, each check of the engine tries again. */
+/**
+ * Records a deploy for other hosts, and returns whether that succeeded. If not, each check of the engine tries again.
+ */
 async function recordDeploy(leadership: Leadership, name: string, records: RecordCache): Promise<boolean> {
   try {
     const container = await ownContainer(leadership, name);
     if (container !== null) await records.put(leadership, name, await describeContainer(leadership, container));
     return container !== null;
   } catch (thrown) {
-    // The next leader does not know of the deploy, so the caller has to repeat it there.
+    // If the leadership has ended, the next leader does not know of the deploy, so the caller has to repeat it there.
     leadership.signal.throwIfAborted();
     const { code, message } = errorFrom(thrown);
     leadership.log('warn', 'A deploy is not recorded for other hosts yet.', { container: name, code, error: message });
@@ -118,16 +127,19 @@ async function recordDeploy(leadership: Leadership, name: string, records: Recor
   }
 }
 
-/** Records the removal first, since otherwise the next leader would start the container again. */
-export async function removeRequested(
+/**
+ * Removes a container. The removal is recorded first, because the next leader would otherwise start the container
+ * again.
+ */
+export async function handleRemoval(
   leadership: Leadership,
   requested: string,
   { records }: RequestContext,
 ): Promise<RemovalResult> {
   const { environment } = leadership.owner;
   const name = containerName(environment, requested);
-  const store = await records.refresh(leadership);
-  if (store === 'unreachable')
+  const storeState = await records.refresh(leadership);
+  if (storeState === 'unreachable')
     throw new HyperSyncError(codes.deploymentRecordsUnavailable, `The removal of ${name} cannot be recorded.`);
   await recoverForDeploy(leadership, name);
   const local = await ownContainer(leadership, name);
@@ -138,7 +150,7 @@ export async function removeRequested(
       codes.containerNotFound,
       `The environment "${environment}" has no container "${requested}".`,
     );
-  if (store === 'available')
+  if (storeState === 'available')
     await records.put(leadership, name, { version: versionAfter(record, local), container: null });
   await removeContainer(leadership, name);
   const recordedImage = record?.isUsable ? record.container?.image : undefined;

@@ -5,9 +5,9 @@ import type { DemotionReason } from '../role/role.ts';
 import type { CandidateRegister } from './candidate-register.ts';
 import type { LeaderHistory } from './cluster/leader-history.ts';
 import type { Settings } from './settings.ts';
-import { pause, untilAborted, waitAtMost } from './waiting.ts';
+import { pause, untilAborted, waitAtMost } from '../protocol/waiting.ts';
 
-/** How long an agent tries to revoke a lease. Otherwise the lease expires. */
+/** How long a federation agent tries to revoke a lease before it leaves the lease to expire. */
 export const RELEASE_TIMEOUT_MS = 2000;
 /** The pause after a failed campaign. */
 const RETRY_MS = 250;
@@ -19,6 +19,7 @@ const HISTORY_REASONS: Readonly<Record<DemotionReason, HistoryEntry['reason']>> 
   replaced: 'leader-resigned',
 };
 
+/** What a campaign uses, and how it notifies its election. */
 export interface CampaignDeps {
   readonly register: CandidateRegister;
   readonly history: LeaderHistory;
@@ -29,7 +30,10 @@ export interface CampaignDeps {
   readonly onResigned: (fencingToken: number) => void;
 }
 
-/** One turn at the lock: waits for it, leads while it is valid, runs the demotion hooks and releases it. */
+/**
+ * One attempt to lead. The agent waits for the lock, leads while the lock is valid, runs the demotion hooks and
+ * releases the lock.
+ */
 export class Campaign {
   /** Resolves when the agent has left the queue of the lock. It never rejects. */
   readonly done: Promise<void>;

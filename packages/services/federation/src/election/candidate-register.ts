@@ -13,7 +13,7 @@ import {
 } from './cluster/election-view.ts';
 import { keysOf, type EnvironmentKeys } from './cluster/keys.ts';
 import type { Settings } from './settings.ts';
-import { pause } from './waiting.ts';
+import { pause } from '../protocol/waiting.ts';
 
 const onWatchFailed = bestEffortErrorHandler('Watching the election');
 
@@ -22,7 +22,10 @@ const RETRY_MS = 200;
 /** How long a watch is trusted before the keys are read again. */
 const RECHECK_MS = 10_000;
 
-/** One agent's access to the keys of the election. Each key that it writes is attached to one of its leases. */
+/**
+ * A federation agent's access to the keys of the election. Each key that the agent writes is attached to one of its
+ * leases.
+ */
 export class CandidateRegister {
   readonly self: Registration;
   readonly #client: Client;
@@ -41,8 +44,9 @@ export class CandidateRegister {
   }
 
   /**
-   * Registers this agent under `lease`. If the node ID is taken, it leaves a claim and waits. A running agent deletes
-   * the claim, and the registration of a dead one expires, so a duplicate is told from a restart without a timeout.
+   * Registers this agent under `lease`. If the node ID is taken, the agent writes a claim and waits. A holder that is
+   * running deletes the claim, while the registration of a dead holder expires. That tells a duplicate from a restart
+   * without a timeout.
    * @throws HS-2521 if a running agent has the node ID.
    */
   async join(state: CandidateState, lease: Lease, signal: AbortSignal): Promise<void> {
@@ -79,7 +83,10 @@ export class CandidateRegister {
     if (!succeeded) throw this.#deleted();
   }
 
-  /** @throws HS-2403 if this agent is no longer registered. */
+  /**
+   * Returns this agent's registration.
+   * @throws HS-2403 if the agent is no longer registered.
+   */
   registrationIn({ candidates }: ElectionView): Registration {
     const own = candidates.find(({ instanceId }) => instanceId === this.self.instanceId);
     if (own === undefined) throw this.#deleted();

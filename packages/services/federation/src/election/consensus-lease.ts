@@ -11,7 +11,7 @@ import { causeToResign, rankCandidates, type ResignationCause } from './cluster/
 import { peerOf, type ConsensusLeaseOptions, type Election, type Peer } from './election.ts';
 import { ForgeSession } from './forge-session.ts';
 import { settingsOf, type Settings } from './settings.ts';
-import { pause, waitAtMost } from './waiting.ts';
+import { pause, waitAtMost } from '../protocol/waiting.ts';
 import { WorkloadReporter } from './workload-reporter.ts';
 
 const onRevokeFailed = bestEffortErrorHandler('Revoking the lease of a candidate');
@@ -44,9 +44,11 @@ export class ConsensusLeaseElection implements Election {
   #stopped: Promise<void> | undefined;
   #candidates: readonly Registration[] = [];
   #campaign: Campaign | undefined;
-  /** Aborts when the keys must be read again although none has changed. */
+  /** Aborts to make the agent read the keys again although none has changed. */
   #wake = new AbortController();
-  /** The next in the queue, if there is a cause to resign for it, and since when. */
+  /**
+   * The next agent in the queue, while there is a cause to resign for it, and the time since which the cause has held.
+   */
   #challenger: { readonly fencingToken: number; readonly cause: ResignationCause; readonly since: number } | undefined;
   /** The leadership that the application last gave up. */
   #resigned: { readonly term: number; readonly until: number } | undefined;
@@ -123,7 +125,7 @@ export class ConsensusLeaseElection implements Election {
     onAttempt(undefined);
   }
 
-  /** Stands as a candidate under one lease, and throws the reason why that ended. */
+  /** Takes part as a candidate under one lease, and throws the reason why the candidacy ended. */
   async #runCandidacy(onJoined: () => void): Promise<never> {
     const { ttlSeconds } = this.#register.self;
     const granted = this.#client.leases.grant(ttlSeconds, { timeoutMs: ttlSeconds * 1000 });
@@ -164,7 +166,7 @@ export class ConsensusLeaseElection implements Election {
     const state = this.#state(view);
     if (view.switchover !== undefined && state.acceptedSwitchover !== undefined && this.#campaign?.isLeading === true) {
       this.#campaign.isChosen = true;
-      // The operator is told only after the registration has ceased to say that this agent waits.
+      // The switchover is reported as complete only once the registration no longer says that this agent is waiting.
       if (published.isWaiting !== true) await register.completeSwitchover(view.switchover, ended);
     }
     const waitMs = this.#decide(view);
@@ -179,7 +181,10 @@ export class ConsensusLeaseElection implements Election {
       .finally(() => clearInterval(poll));
   }
 
-  /** A cluster that refuses writes, as when it is full, still renews leases. The leadership then goes on. */
+  /**
+   * Updates the registration. A cluster that refuses writes, as when it is full, still renews leases, so a refusal does
+   * not end the leadership.
+   */
   async #publish(state: CandidateState, lease: Lease, ended: AbortSignal): Promise<void> {
     try {
       await this.#register.publish(state, lease, ended);
@@ -240,7 +245,10 @@ export class ConsensusLeaseElection implements Election {
     return undefined;
   }
 
-  /** The default delay exceeds the challenger's TTL, so a challenger that has died leaves the queue before it ends. */
+  /**
+   * Returns how long a cause must last before the leader resigns. The default exceeds the challenger's TTL, so that a
+   * challenger that has died leaves the queue first.
+   */
   #delayMs(cause: ResignationCause, challenger: Registration): number {
     if (cause === 'switchover') return 0;
     const ttlMs = challenger.ttlSeconds * 1000;

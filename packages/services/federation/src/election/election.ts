@@ -11,7 +11,7 @@ export interface Peer extends Candidate {
   readonly address: string | null;
 }
 
-/** Leaves out what only one of the methods knows about a peer. */
+/** Returns only the fields of a peer that both election methods know. */
 export function peerOf({ nodeId, address, priority, epoch, preferred }: Peer): Peer {
   return { nodeId, address, priority, epoch, preferred };
 }
@@ -32,6 +32,7 @@ export interface Election {
   forgeReachable(): boolean | null;
 }
 
+/** The options that both election methods take. */
 export interface ElectionOptions {
   /** Supplies the node ID, and receives the results. */
   readonly role: Role;
@@ -40,11 +41,17 @@ export interface ElectionOptions {
   readonly address?: string | null | undefined;
   /** A higher priority wins. @default 0 */
   readonly priority?: number | undefined;
-  /** The node ID that wins whenever it is active. It takes effect in the options of that node. */
+  /** The node ID that wins whenever it is active. The option has an effect only on the agent with that node ID. */
   readonly preferredLeader?: string | undefined;
-  /** @default The current time in Unix seconds. */
+  /**
+   * The agent's start time, by which `highest-epoch` ranks it. The latest start wins. It is unrelated to a cluster's
+   * epochs.
+   * @default The current time in Unix seconds.
+   */
   readonly epoch?: number | undefined;
-  /** The caller owns it. Without one, `highest-epoch` runs alone and leads. */
+  /**
+   * The client of the forge, which the caller closes. Without a forge, a `highest-epoch` agent runs alone and leads.
+   */
   readonly forge?: ForgeClient | undefined;
   /** @default 60000 */
   readonly heartbeatIntervalMs?: number | undefined;

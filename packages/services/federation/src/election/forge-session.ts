@@ -11,7 +11,7 @@ import type {
   OfflineLeadership,
 } from '../protocol/messages.ts';
 import type { Settings } from './settings.ts';
-import { pause } from './waiting.ts';
+import { pause } from '../protocol/waiting.ts';
 import { ForgeWorkloadReporter } from './forge-workload.ts';
 import { isClockError } from './wrong-clock.ts';
 
@@ -19,7 +19,10 @@ import { isClockError } from './wrong-clock.ts';
 const CHANGE_CHECK_MS = 500;
 /** The longest delay before a failed request is repeated. */
 const RETRY_MS = 2000;
-/** The longest silence with `consensus-lease`. The polls reveal a restarted forge, and show it that a leader lives. */
+/**
+ * The longest time between polls with `consensus-lease`. Polls let the agent notice that the forge has restarted, and
+ * show the forge that a leader is alive.
+ */
 const LEASE_POLL_MS = { leader: 2000, witness: 10_000 };
 
 /** The part of a heartbeat that changes while an agent runs. The forge is told of a change at once. */
@@ -28,7 +31,7 @@ type AgentState = Pick<Heartbeat, 'leadingTerm' | 'engine' | 'epoch' | 'stopping
 /** The part of an election method that decides what to tell the forge, and what to do with its answers. */
 export interface ForgeHandler {
   readonly method: ElectionMethod;
-  /** The longest time between two requests. Those that are neither a heartbeat nor a report ask who leads. */
+  /** The longest time between two requests. If no heartbeat or report is due by then, the agent asks who leads. */
   readonly contactIntervalMs: number;
   /** Returns the winner to report, given the active peers. */
   winner(peers: HeartbeatAnswer['peers']): string | null;
@@ -66,7 +69,7 @@ export class ForgeSession {
     this.#workload = new ForgeWorkloadReporter(forge, this.#identity, settings);
   }
 
-  /** Whether the forge answered the last request, if only to refuse it. */
+  /** Whether the forge answered the last request. A refusal counts as an answer. */
   get reachable(): boolean {
     return this.#reachable;
   }
@@ -137,7 +140,10 @@ export class ForgeSession {
     return Math.min(contactIntervalMs, LEASE_POLL_MS[this.#settings.role.amLeader() ? 'leader' : 'witness']);
   }
 
-  /** Waits until a request is due, or there is something new to tell a forge that accepts requests. */
+  /**
+   * Waits until a request is due or the agent's state has changed. After a failure, it waits for the retry delay
+   * instead.
+   */
   async #untilDue(signal: AbortSignal): Promise<void> {
     if (this.#failure !== undefined) {
       const retryMs = equalJitter(RETRY_MS, systemRandom);
@@ -171,14 +177,14 @@ export class ForgeSession {
       const answer = await this.#forge.leader(this.#identity);
       if (!this.#needsHeartbeat(answer)) return this.#acceptLeader(answer);
     }
-    const { peers } = await this.#beat((heartbeat) => this.#forge.heartbeat(heartbeat));
+    const { peers } = await this.#sendHeartbeat((heartbeat) => this.#forge.heartbeat(heartbeat));
     if (now < this.#electionAt) return;
     const leader = this.#handler.winner(peers);
-    await this.#beat((heartbeat) => this.#forge.report({ ...heartbeat, leader }));
+    await this.#sendHeartbeat((heartbeat) => this.#forge.report({ ...heartbeat, leader }));
     this.#electionAt = now + this.#settings.electionIntervalMs;
   }
 
-  async #beat(send: (heartbeat: Heartbeat) => Promise<HeartbeatAnswer>): Promise<HeartbeatAnswer> {
+  async #sendHeartbeat(send: (heartbeat: Heartbeat) => Promise<HeartbeatAnswer>): Promise<HeartbeatAnswer> {
     const { self, staleAfterMs, heartbeatIntervalMs } = this.#settings;
     const sentAt = performance.now();
     const state = this.#state();

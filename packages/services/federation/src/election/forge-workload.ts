@@ -19,7 +19,7 @@ export class ForgeWorkloadReporter {
     this.#settings = settings;
   }
 
-  /** Learns whether the forge takes workloads, and whether it still has this one. */
+  /** Learns from a heartbeat's answer whether the forge accepts workloads, and whether it needs this agent's again. */
   onAnswer({ needsWorkload }: HeartbeatAnswer): void {
     this.#isSupported = needsWorkload !== undefined;
     if (needsWorkload === true) this.#lastSent = undefined;
@@ -55,7 +55,7 @@ export class ForgeWorkloadReporter {
   }
 }
 
-/** Keeps one unusual name from making the forge refuse the whole report. */
+/** Shortens and cleans the names, so that one unusual name does not make the forge refuse the whole report. */
 function withPrintableNames<T extends { readonly name: string; readonly image: string }>(item: T): T {
   const printable = (text: string): string => text.slice(0, LIMITS.forgeWorkloadText).replaceAll(/[^ -~]/g, '?');
   return { ...item, name: printable(item.name), image: printable(item.image) };

@@ -5,7 +5,7 @@ import type { Election, HighestEpochOptions, Peer } from './election.ts';
 import { ForgeSession } from './forge-session.ts';
 import { RoleDriver } from './role-driver.ts';
 import { settingsOf, type Settings } from './settings.ts';
-import { pause } from './waiting.ts';
+import { pause } from '../protocol/waiting.ts';
 import { isClockError, StartTime } from './wrong-clock.ts';
 
 const DEFAULT_POLL_INTERVAL_MS = 10_000;
@@ -21,7 +21,7 @@ export class HighestEpochElection implements Election {
   readonly #settings: Settings;
   readonly #session: ForgeSession | undefined;
   readonly #driver: RoleDriver;
-  /** The source of the epoch, unless one is configured. */
+  /** The start time by which the agent ranks, unless the option `epoch` sets one. */
   readonly #startTime: StartTime | undefined;
   readonly #stopping = new AbortController();
   #running: Promise<unknown> = Promise.resolve();
@@ -50,7 +50,7 @@ export class HighestEpochElection implements Election {
         onFailure: (error) => this.#onFailure(error),
         ledOffline: () => this.#ledOffline(),
         state: () => ({
-          epoch: this.#epoch(),
+          epoch: this.#startTimeSeconds(),
           stopping: this.#driver.isStopping,
           resignedTerm: this.#driver.resignedTerm,
         }),
@@ -68,6 +68,7 @@ export class HighestEpochElection implements Election {
     const joined = this.#join(session);
     this.#running = joined.then(
       () => session.run(this.#stopping.signal),
+      // A failure to join is thrown below.
       () => {},
     );
     await joined;
@@ -86,7 +87,10 @@ export class HighestEpochElection implements Election {
     return this.#session?.reachable ?? null;
   }
 
-  /** A node ID in use may belong to this agent's previous process, so only a second refusal proves a duplicate. */
+  /**
+   * Makes the first contact with the forge. A node ID in use may belong to this agent's previous process, so only a
+   * second refusal proves a duplicate.
+   */
   async #join(session: ForgeSession): Promise<void> {
     const { signal } = this.#stopping;
     let error = await session.exchange();
@@ -108,15 +112,18 @@ export class HighestEpochElection implements Election {
     await this.#session?.leave();
   }
 
-  #epoch(): number {
+  #startTimeSeconds(): number {
     return this.#startTime?.update() ?? this.#settings.self.epoch;
   }
 
-  /** Keeps the order of the forge, which also knows of engines and switchovers, if its list has this agent. */
+  /**
+   * Returns the peers and this agent, best first. The forge's order is kept if it includes this agent, because the
+   * forge also knows of engines and switchovers.
+   */
   #ranked(peers: readonly Peer[]): Peer[] {
-    const self = { ...this.#settings.self, epoch: this.#epoch() };
-    const place = peers.findIndex(({ nodeId }) => nodeId === self.nodeId);
-    return place >= 0 ? peers.with(place, self) : [self, ...peers].sort((a, b) => compareCandidates(a, b, this.method));
+    const self = { ...this.#settings.self, epoch: this.#startTimeSeconds() };
+    const index = peers.findIndex(({ nodeId }) => nodeId === self.nodeId);
+    return index >= 0 ? peers.with(index, self) : [self, ...peers].sort((a, b) => compareCandidates(a, b, this.method));
   }
 
   #onPeers(peers: HeartbeatAnswer['peers']): void {
@@ -137,11 +144,14 @@ export class HighestEpochElection implements Election {
     else if (leader !== role.nodeId) driver.follow(leader, { address, fencingToken: term });
     else if (instanceId !== this.#settings.instanceId) driver.follow(null);
     else if (term !== driver.resignedTerm) driver.lead(term);
-    // A forge of version 0.2.0 ignores a resignation.
+    // A forge of version 0.2.0 ignores a resignation, so the agent ends its term by leaving and joining again.
     else if (!driver.isStopping) this.#session?.rejoin();
   }
 
-  /** Tells the forge that a leadership has ended or stopped. An agent that runs alone leads again once it has. */
+  /**
+   * Tells the forge that a leadership has ended, or that its hooks and commands have stopped. An agent that runs alone
+   * leads again once they have stopped.
+   */
   #onDemotionProgress(): void {
     const { role } = this.#settings;
     if (this.#stopping.signal.aborted) return;
@@ -155,7 +165,8 @@ export class HighestEpochElection implements Election {
     if (this.#stopping.signal.aborted) return;
     const now = performance.now();
     const isStale = now - this.#heardAt >= staleAfterMs;
-    // A forge that refuses this agent is running, and appoints another one. That holds until it accepts a heartbeat.
+    // A forge that refuses this agent is running and will appoint another agent, so this agent must not elect itself
+    // until the forge accepts a heartbeat again.
     this.#isRefused ||= error.code !== codes.forgeUnreachable || isClockError(error);
     if (this.#isRefused && (isStale || error.code === codes.duplicateNodeId)) {
       this.#driver.follow(null, { reason: 'expired' });

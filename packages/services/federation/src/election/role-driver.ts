@@ -1,6 +1,6 @@
 import type { LeaderDetails } from '../role/role.ts';
 import type { Settings } from './settings.ts';
-import { pause } from './waiting.ts';
+import { pause } from '../protocol/waiting.ts';
 
 /** The pause after a resignation, so that an agent that is promoted again and resigns again does not spin. */
 const RESIGNATION_PAUSE_MS = 1000;

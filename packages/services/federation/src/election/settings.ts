@@ -9,7 +9,7 @@ export interface Settings {
   readonly role: Role;
   readonly environment: string;
   readonly self: Peer;
-  /** Tells this election from another one with the same node ID. */
+  /** Distinguishes this process from another process with the same node ID. */
   readonly instanceId: string;
   readonly heartbeatIntervalMs: number;
   readonly staleAfterMs: number;
@@ -20,10 +20,17 @@ export interface Settings {
 
 const withoutEngine = (): Workload => ({ engine: 'off', containers: [], deploys: [] });
 
+/** Applies the defaults, and chooses the instance ID. */
 export function settingsOf(options: ElectionOptions): Settings {
-  const { role, environment, address = null, priority = 0, epoch = Math.floor(Date.now() / 1000) } = options;
+  const { role, environment, address = null, priority = 0, epoch: startTime = Math.floor(Date.now() / 1000) } = options;
   const { heartbeatIntervalMs = 60_000, staleAfterMs = 300_000, electionIntervalMs = 180_000, log = noLog } = options;
-  const self = { nodeId: role.nodeId, address, priority, epoch, preferred: options.preferredLeader === role.nodeId };
+  const self = {
+    nodeId: role.nodeId,
+    address,
+    priority,
+    epoch: startTime,
+    preferred: options.preferredLeader === role.nodeId,
+  };
   const { workload = withoutEngine } = options;
   const instanceId = randomUUID();
   return { role, environment, self, instanceId, heartbeatIntervalMs, staleAfterMs, electionIntervalMs, workload, log };

@@ -2,7 +2,7 @@ import { errorFrom } from '@hypersync/base';
 import type { Client, Lease } from '@hypersync/client';
 import { WorkloadRecords } from './cluster/workload-records.ts';
 import type { Settings } from './settings.ts';
-import { pause } from './waiting.ts';
+import { pause } from '../protocol/waiting.ts';
 
 const POLL_MS = 250;
 const RETRY_MS = 5000;

@@ -1,6 +1,6 @@
 /** @file What an agent needs in order to start before its host's clock is set. */
 import { codes, type HyperSyncError } from '@hypersync/base';
-import { SIGNATURE_WINDOW_MS } from '../protocol/seal.ts';
+import { SIGNATURE_WINDOW_MS } from '../protocol/signing.ts';
 
 const CERTIFICATE_TIME_ERRORS: readonly unknown[] = ['CERT_NOT_YET_VALID', 'CERT_HAS_EXPIRED'];
 
@@ -16,7 +16,10 @@ export class StartTime {
   #wallStart = Date.now();
   #isConfirmed = false;
 
-  /** Notes that the forge has accepted the clock. From then on, a step that it would tolerate changes no rank. */
+  /**
+   * Notes that the forge has accepted the clock. From then on, a clock step within the forge's tolerance does not
+   * change the start time.
+   */
   confirm(): void {
     this.#isConfirmed = true;
   }

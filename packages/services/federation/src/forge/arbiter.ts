@@ -2,7 +2,7 @@ import type { Clock } from '@hypersync/base';
 import type { HistoryEntry, OfflineLeadership } from '../protocol/messages.ts';
 import type { Leadership, Reason } from './leadership.ts';
 import { idOf, isResponsive, MISSED_CONTACTS, type Member, type Roster } from './roster.ts';
-import type { EnvironmentRecord } from './store.ts';
+import type { EnvironmentRecord } from './database.ts';
 
 /** How long a successor waits for an old leader that stays in contact but does not stop. */
 const STEP_DOWN_TIMEOUT_MS = 300_000;
@@ -25,7 +25,10 @@ interface StepDown {
   readonly deadline: number;
 }
 
-/** Decides who leads a `highest-epoch` environment. The forge can, because it hears every node that an agent knows. */
+/**
+ * Decides who leads a `highest-epoch` environment. The forge can decide this because agents know of each other only
+ * through the forge.
+ */
 export class Arbiter {
   readonly #deps: ArbiterDeps;
   /** The nodes that have been without their engine since they last led. */
@@ -42,7 +45,10 @@ export class Arbiter {
     return this.#stepDown;
   }
 
-  /** Returns the node that an election would choose now. One that seems to have crashed is the last resort. */
+  /**
+   * Returns the node that an election would choose now. A node that seems to have crashed is chosen only if there is no
+   * other.
+   */
   best(): Member | undefined {
     const { roster, leadership, monotonic } = this.#deps;
     const now = monotonic.now();
@@ -50,7 +56,7 @@ export class Arbiter {
     return roster.ranked(now).find(canLead) ?? roster.ranked(now).next().value;
   }
 
-  /** With `isReport`, it also holds an election. */
+  /** Applies a node's heartbeat. If the heartbeat is a report, an election is held too. */
   onHeartbeat(member: Member, ledOffline: OfflineLeadership | undefined, isReport: boolean): void {
     const { leadingTerm, stopping = false, engine } = member.heartbeat;
     if (engine === 'unavailable') this.#lostEngine.add(member);
@@ -58,7 +64,7 @@ export class Arbiter {
     this.#checkClaim(member);
     this.#demoteUnfitLeader();
     if (this.#stepDown === null) this.#elect(member, isReport);
-    // An agent sends one request at a time, so no earlier answer can still promote it.
+    // The old leader has stopped. An agent sends one request at a time, so no earlier answer can still promote it.
     if (member === this.#stepDown?.member && leadingTerm === null && !stopping) this.#finishStepDown(this.#stepDown);
   }
 
@@ -115,7 +121,8 @@ export class Arbiter {
     const winner = isReport || isVacant ? this.best() : leader;
     if (!winner) return;
     if (winner === leader) {
-      // The leader's term must fence every other claim, including those from before the loss of a data directory.
+      // The leader's term must exceed every other claim, including claims from before the forge lost its data
+      // directory.
       const claim = sender.heartbeat.leadingTerm;
       const isOutbid = claim !== null && (sender === leader ? claim > term : claim >= term);
       if (isOutbid) this.#appoint(winner, 'reconciled');

@@ -1,16 +1,17 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { codes, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
-import { HEADERS, requestContent, SIGNATURE_WINDOW_MS, type Seals, type Signer } from '../protocol/seal.ts';
-import type { ForgeStore } from './store.ts';
+import { HEADERS, requestContent, SIGNATURE_WINDOW_MS, type Seals, type Signer } from '../protocol/signing.ts';
+import type { ForgeDatabase } from './database.ts';
 
+/** The forms of the timestamp and nonce headers. */
 export const TIMESTAMP_PATTERN = /^\d{1,15}$/;
 export const NONCE_PATTERN = /^[A-Za-z0-9_-]{16,64}$/;
 
-/** A request that was signed with an accepted seal. */
+/** The sender of a request that was signed with an accepted federation secret. */
 export interface Sender {
   readonly timestamp: number;
   readonly nonce: string;
-  /** Signs with the sender's seal, which during a rotation need not be the forge's first one. */
+  /** Signs the answer with the sender's secret, which during a rotation need not be the forge's first secret. */
   readonly sign: Signer;
 }
 
@@ -22,23 +23,26 @@ interface Request {
 
 /** Checks the signatures and the freshness of requests. */
 export class Authenticator {
-  readonly #seals: Seals;
-  readonly #store: ForgeStore;
+  readonly #secrets: Seals;
+  readonly #database: ForgeDatabase;
   readonly #clock: Clock;
   #forgottenBefore = 0;
 
-  constructor(seals: Seals, store: ForgeStore, clock: Clock) {
-    this.#seals = seals;
-    this.#store = store;
+  constructor(secrets: Seals, database: ForgeDatabase, clock: Clock) {
+    this.#secrets = secrets;
+    this.#database = database;
     this.#clock = clock;
   }
 
-  /** @throws HS-2501 unless the request is signed with an accepted seal. */
+  /**
+   * Checks a request's signature.
+   * @throws HS-2501 unless the request is signed with an accepted federation secret.
+   */
   verify({ method, url, headers }: Request, body: Uint8Array): Sender {
     const timestamp = header(headers, HEADERS.timestamp, TIMESTAMP_PATTERN, 'the Unix time in seconds');
     const nonce = header(headers, HEADERS.nonce, NONCE_PATTERN, '16 to 64 letters, digits, hyphens or underscores');
     const content = requestContent({ method, target: url, timestamp, nonce, body });
-    const sign = this.#seals.verify(content, String(headers[HEADERS.signature]));
+    const sign = this.#secrets.verify(content, String(headers[HEADERS.signature]));
     if (sign === null) {
       const message = `The header ${HEADERS.signature} does not match the request under any seal of this forge.`;
       throw new HyperSyncError(codes.signatureRejected, message);
@@ -61,12 +65,12 @@ export class Authenticator {
     }
     if (this.#forgottenBefore !== now - window) {
       this.#forgottenBefore = now - window;
-      this.#store.forgetNoncesBefore(this.#forgottenBefore);
+      this.#database.forgetNoncesBefore(this.#forgottenBefore);
     }
-    if (this.#store.nonces >= LIMITS.forgeNonces) {
+    if (this.#database.nonces >= LIMITS.forgeNonces) {
       throw new HyperSyncError(codes.forgeFull, `The forge already remembers ${LIMITS.forgeNonces} nonces.`);
     }
-    if (!this.#store.rememberNonce(timestamp, nonce)) {
+    if (!this.#database.rememberNonce(timestamp, nonce)) {
       throw new HyperSyncError(
         codes.requestReplayed,
         `The forge has already received the request with nonce ${nonce}.`,

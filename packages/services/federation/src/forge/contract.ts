@@ -12,9 +12,9 @@ import {
 import type { Problem } from '../protocol/problem.ts';
 import { DEPLOY_OUTCOMES, ENGINE_STATES, type ContainerSummary, type DeploySummary } from '../protocol/workload.ts';
 import { list, nullable, object, type Schema } from './schema.ts';
-import { DEFAULT_HISTORY_LIMIT } from './store.ts';
+import { DEFAULT_HISTORY_LIMIT } from './database.ts';
 
-/** Leaves room to count upwards without losing precision. */
+/** The largest number that a message may hold. It leaves room to count upwards without losing precision. */
 const LARGEST = 2 ** 52;
 const UTC_TIME = /^\d{4}-(0[1-9]|1[0-2])-(0[1-9]|[12]\d|3[01])T([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d{1,9})?Z$/;
 
@@ -30,7 +30,7 @@ const method: Schema = { type: 'string', enum: ELECTION_METHODS };
 const address = about(nullable({ type: 'string', pattern: '^[!-~]{1,512}$' }), "The URL of the agent's API.");
 const term = about(count, 'The fencing token of the current or last leader.');
 
-/** Has no control characters, because terminals display it. */
+/** A text without control characters, which is safe to print on a terminal. */
 const printable: Schema = { type: 'string', pattern: `^[ -~]{0,${LIMITS.forgeWorkloadText}}$` };
 const containerName: Schema = { type: 'string', pattern: '^[A-Za-z0-9][A-Za-z0-9._-]{0,254}$' };
 const engine: Schema = { type: 'string', enum: ENGINE_STATES };
@@ -132,6 +132,7 @@ const environmentStatus = object<m.EnvironmentStatus>(
   ['deploys'],
 );
 
+/** The schema of an error answer. */
 export const PROBLEM = object<Problem>({
   type: text,
   title: text,
@@ -153,6 +154,7 @@ export interface Operation {
   readonly answer: Schema;
 }
 
+/** The forge's operations, by their OpenAPI operation IDs. */
 export const OPERATIONS = {
   heartbeat: {
     path: ROUTES.heartbeat,

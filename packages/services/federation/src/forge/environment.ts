@@ -6,8 +6,9 @@ import { Arbiter } from './arbiter.ts';
 import { Leadership, type Reason } from './leadership.ts';
 import { LeaseFollower } from './lease-follower.ts';
 import { idOf, isResponsive, MISSED_CONTACTS, Roster, staleAt, type Member } from './roster.ts';
-import type { EnvironmentRecord, HistoryEvent } from './store.ts';
+import type { EnvironmentRecord, HistoryEvent } from './database.ts';
 
+/** The clocks, the log and the storage that an environment uses. */
 export interface EnvironmentDeps {
   readonly clock: Clock;
   /** Measures silence, so that a step of the wall clock makes no node stale. */
@@ -20,7 +21,10 @@ export interface EnvironmentDeps {
   readonly history: (environment: string) => IteratorObject<HistoryEntry>;
 }
 
-/** One election. It admits nodes and applies the rules of their method. Call `expire()` before using it. */
+/**
+ * The election of one environment at the forge. It admits nodes and applies the rules of their method. Call `expire()`
+ * before each use.
+ */
 export class Environment {
   readonly name: string;
   readonly roster = new Roster();
@@ -75,7 +79,7 @@ export class Environment {
    * Takes in a heartbeat. With `isReport`, a highest-epoch environment also holds an election.
    * @throws HS-2505 or HS-2510, before anything has changed.
    */
-  recordHeartbeat({ ledOffline, ...heartbeat }: Heartbeat, isReport: boolean): Member {
+  recordHeartbeat({ ledOffline, ...heartbeat }: Heartbeat, { isReport }: { readonly isReport: boolean }): Member {
     const known = this.roster.get(heartbeat.nodeId);
     const isStored = known !== null && (known === this.leadership.leader || known === this.roster.chosen);
     const mustSave = isStored && !isDeepStrictEqual(known.heartbeat, heartbeat);
@@ -92,7 +96,8 @@ export class Environment {
     if (this.#method === 'consensus-lease') this.#leaseFollower.onHeartbeat(member);
     else this.#arbiter.onHeartbeat(member, ledOffline, isReport);
     this.leadership.healIfAgreed();
-    // After a restart, an outdated rank or engine state would cause a failover.
+    // The heartbeat is saved because an outdated rank or engine state would cause a failover after a restart of the
+    // forge.
     if (mustSave) this.#deps.save(this.#toRecord());
     return member;
   }
@@ -153,9 +158,9 @@ export class Environment {
   }
 
   /**
-   * Removes the nodes of the other method. A cluster elects whatever the forge says, so the change to `consensus-lease`
-   * does not wait until crashed nodes are stale.
-   * @throws HS-2510 if one of them may still be running.
+   * Changes the election method, and removes the nodes that use the old method. A cluster elects a leader regardless of
+   * the forge, so a change to `consensus-lease` does not wait until crashed nodes are stale.
+   * @throws HS-2510 if a node with the old method may still be running.
    */
   #changeMethod({ nodeId, method }: Heartbeat, replaced: Member | null): void {
     const now = this.#deps.monotonic.now();
@@ -170,7 +175,7 @@ export class Environment {
     this.#method = method;
   }
 
-  /** Draws the consequences of nodes that have left the active ones. */
+  /** Ends the claims and leaderships of nodes that are no longer active. */
   #onGone(members: readonly Member[], reason: Reason): void {
     const rules = this.#method === 'consensus-lease' ? this.#leaseFollower : this.#arbiter;
     for (const member of members) this.leadership.claimants.delete(member);

@@ -3,27 +3,29 @@ import { codes, errorFrom, HyperSyncError, systemClock, type Clock } from '@hype
 import type { FastifyInstance } from 'fastify';
 import { noLog, type Log, type LogLevel } from '../protocol/log.ts';
 import type { HistoryEntry } from '../protocol/messages.ts';
-import type { Seals } from '../protocol/seal.ts';
+import type { Seals } from '../protocol/signing.ts';
 import { Authenticator } from './authenticate.ts';
 import { LeaseIssuer } from './lease-issuer.ts';
 import { LedgerForwarder, ledgerUrl, type LedgerOptions } from './ledger.ts';
 import { ForgeMetrics } from './metrics.ts';
 import { Resolver } from './resolver.ts';
 import type { ServerDeps } from './server.ts';
-import { ForgeStore, type HistoryEvent } from './store.ts';
+import { ForgeDatabase, type HistoryEvent } from './database.ts';
 
 export type { LedgerOptions };
 
+/** The options of a forge: the server that tells federation agents who leads, and records the history of leaders. */
 export interface ForgeOptions {
   readonly host: string;
   /** Zero picks a free port. */
   readonly port: number;
   /** Holds the forge's database, including the lease key. It is created if it does not exist. */
   readonly dataDir: string;
-  /** Call `seals.replace()` to rotate the seal while the forge runs. */
+  /** The federation secrets. Call `seals.replace()` to rotate them while the forge runs. */
   readonly seals: Seals;
   /** The PEM certificate chain and key with which to serve HTTPS. */
   readonly tls?: { readonly cert: string; readonly key: string } | undefined;
+  /** The external ledger to which the history of leaders is forwarded. */
   readonly ledger?: LedgerOptions | undefined;
   readonly log?: Log | undefined;
   /** Replaces both the wall clock and the monotonic clock. */
@@ -40,7 +42,7 @@ export interface Forge {
 
 /** How often silent nodes are looked for when no request prompts it. */
 const EXPIRY_INTERVAL_MS = 1000;
-/** Holds the connections of all agents when they return at once after a restart. */
+/** The backlog is large enough for all agents to reconnect at once after a restart of the forge. */
 const LISTEN_BACKLOG = 4096;
 
 const EVENT_LOG: Readonly<Record<HistoryEntry['kind'], readonly [LogLevel, string]>> = {
@@ -57,43 +59,43 @@ const EVENT_LOG: Readonly<Record<HistoryEntry['kind'], readonly [LogLevel, strin
 export async function startForge(options: ForgeOptions): Promise<Forge> {
   const { log = noLog } = options;
   if (options.ledger !== undefined) ledgerUrl(options.ledger.url);
-  const store = new ForgeStore({
+  const database = new ForgeDatabase({
     directory: options.dataDir,
     forwards: options.ledger !== undefined,
     onFailure: ({ message }) => log('error', 'The forge cannot write its data.', { reason: message }),
   });
   try {
-    const deps = await assemble(store, options);
-    await store.durable();
-    return running(await listen(deps, options), deps, options);
+    const deps = await assemble(database, options);
+    await database.durable();
+    return startBackgroundWork(await listen(deps, options), deps, options);
   } catch (thrown) {
-    await store.close();
+    await database.close();
     throw thrown;
   }
 }
 
-async function assemble(store: ForgeStore, options: ForgeOptions): Promise<ServerDeps> {
+async function assemble(database: ForgeDatabase, options: ForgeOptions): Promise<ServerDeps> {
   const { seals, tls, log = noLog, clock = systemClock } = options;
-  const issuer = await LeaseIssuer.open(store);
+  const issuer = await LeaseIssuer.open(database);
   const metrics = new ForgeMetrics();
-  const ledgerDeps = { store, seals, forgeId: issuer.keyId, clock, log };
+  const ledgerDeps = { database, secrets: seals, forgeId: issuer.keyId, clock, log };
   const ledger = options.ledger === undefined ? null : new LedgerForwarder(options.ledger, ledgerDeps);
-  const resolver = new Resolver(store, issuer, {
+  const resolver = new Resolver(database, issuer, {
     clock,
     monotonic: options.clock ?? performance,
     log,
-    history: (environment) => store.walkHistory(environment),
-    save: (record) => store.save(record),
+    history: (environment) => database.walkHistory(environment),
+    save: (record) => database.save(record),
     append: (event, record) => {
-      const dropped = store.append(event, record);
+      const dropped = database.append(event, record);
       if (dropped > 0) log('error', 'The ledger outbox is full; its oldest entry was dropped.');
       metrics.recorded(event, dropped);
       logEvent(log, event);
       ledger?.wake();
     },
   });
-  const authenticator = new Authenticator(seals, store, clock);
-  return { tls, authenticator, resolver, store, issuer, ledger, metrics, clock, log };
+  const authenticator = new Authenticator(seals, database, clock);
+  return { tls, authenticator, resolver, database, issuer, ledger, metrics, clock, log };
 }
 
 function logEvent(log: Log, { kind, environment, reason, leader, previous, term, nodes }: HistoryEvent): void {
@@ -114,12 +116,16 @@ async function listen(deps: ServerDeps, { host, port }: ForgeOptions): Promise<F
   }
 }
 
-function running(app: FastifyInstance, { resolver, ledger, store, tls }: ServerDeps, { host }: ForgeOptions): Forge {
+function startBackgroundWork(
+  app: FastifyInstance,
+  { resolver, ledger, database, tls }: ServerDeps,
+  { host }: ForgeOptions,
+): Forge {
   const timer = setInterval(() => {
     try {
       resolver.current();
     } catch (thrown) {
-      // The store has logged its failure, and every request now reports it.
+      // The database has logged its failure, and every request now reports it.
       if (errorFrom(thrown).code !== codes.forgeStorageFailed) throw thrown;
     }
   }, EXPIRY_INTERVAL_MS);
@@ -128,7 +134,7 @@ function running(app: FastifyInstance, { resolver, ledger, store, tls }: ServerD
     clearInterval(timer);
     await app.close();
     await ledger?.close();
-    await store.close();
+    await database.close();
   };
   let closed: Promise<void> | undefined;
   const { port } = app.server.address() as AddressInfo;

@@ -1,8 +1,9 @@
 import type { Clock } from '@hypersync/base';
 import type { HistoryEntry, SplitBrain } from '../protocol/messages.ts';
 import { idOf, type Member, type Roster } from './roster.ts';
-import type { EnvironmentRecord, HistoryEvent } from './store.ts';
+import type { EnvironmentRecord, HistoryEvent } from './database.ts';
 
+/** Why the leader changed, as the history names it. */
 export type Reason = HistoryEntry['reason'];
 
 /** The leader of one environment, its term and any split brain. Every change becomes an event of the history. */

@@ -10,8 +10,9 @@ const leadershipId = ({ heartbeat }: Member, term: number): string =>
   `${heartbeat.nodeId}/${heartbeat.instanceId}/${term}`;
 
 /**
- * Records who leads a `consensus-lease` environment. The cluster has decided, so a higher fencing token wins at once.
- * A lower one is either a delayed message or comes from another cluster, as after a restore. Only the latter persists.
+ * Records who leads a `consensus-lease` environment. The cluster has decided, so a higher fencing token wins at once. A
+ * claim with a lower token is either a delayed message or comes from another cluster, as after a restore. The two are
+ * told apart by waiting: only a claim from another cluster is repeated.
  */
 export class LeaseFollower {
   readonly #leadership: Leadership;

@@ -1,10 +1,11 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { codes, HyperSyncError, type Clock } from '@hypersync/base';
 import { describeFailure, HttpClient, type HttpOptions } from '../protocol/http.ts';
 import type { Log } from '../protocol/log.ts';
-import { signRequest, type Seals } from '../protocol/seal.ts';
-import type { ForgeStore } from './store.ts';
+import { signRequest, type Seals } from '../protocol/signing.ts';
+import type { ForgeDatabase } from './database.ts';
+import { pause } from '../protocol/waiting.ts';
 
+/** The external ledger: an HTTP service of the operator's that receives a copy of the forge's history. */
 export interface LedgerOptions extends HttpOptions {
   /** The HTTP(S) URL to which history entries are posted. */
   readonly url: string;
@@ -13,9 +14,9 @@ export interface LedgerOptions extends HttpOptions {
 }
 
 interface LedgerDeps {
-  readonly store: ForgeStore;
-  readonly seals: Seals;
-  /** Tells this forge's sequence numbers from those of another. */
+  readonly database: ForgeDatabase;
+  readonly secrets: Seals;
+  /** Lets the external ledger distinguish the sequence numbers of several forges. */
   readonly forgeId: string;
   readonly clock: Clock;
   readonly log: Log;
@@ -23,9 +24,12 @@ interface LedgerDeps {
 
 const BATCH_ENTRIES = 100;
 const FIRST_RETRY_MS = 250;
-const LAST_RETRY_MS = 60_000;
+const MAX_RETRY_MS = 60_000;
 
-/** @throws HS-2508 unless the text is an HTTP(S) URL without credentials. */
+/**
+ * Parses the address of the external ledger.
+ * @throws HS-2508 unless the text is an HTTP(S) URL without credentials.
+ */
 export function ledgerUrl(text: string): URL {
   const url = URL.parse(text);
   if (url !== null && /^https?:$/.test(url.protocol) && url.username === '' && url.password === '') return url;
@@ -33,7 +37,7 @@ export function ledgerUrl(text: string): URL {
   throw new HyperSyncError(codes.forgeAddressInvalid, message, { hint: 'Write it as https://HOST[:PORT][/PATH].' });
 }
 
-/** Delivers the outbox to a ledger, in order and at least once. Elections never wait for it. */
+/** Delivers the outbox to the external ledger, in order and at least once. Elections never wait for a delivery. */
 export class LedgerForwarder {
   readonly #url: URL;
   readonly #token: string | undefined;
@@ -57,7 +61,7 @@ export class LedgerForwarder {
 
   /** Starts to deliver, unless a delivery is under way. */
   wake(): void {
-    if (this.#deps.store.pending > 0 && !this.#closing.signal.aborted) this.#draining ??= this.#drain();
+    if (this.#deps.database.pending > 0 && !this.#closing.signal.aborted) this.#draining ??= this.#drain();
   }
 
   async close(): Promise<void> {
@@ -67,7 +71,7 @@ export class LedgerForwarder {
   }
 
   async #drain(): Promise<void> {
-    const { store, log } = this.#deps;
+    const { database, log } = this.#deps;
     const { signal } = this.#closing;
     let retryMs = FIRST_RETRY_MS;
     do {
@@ -81,27 +85,27 @@ export class LedgerForwarder {
         const reason = describeFailure(thrown);
         if (this.#lastError === null) log('warn', 'Cannot forward to the ledger; retrying.', { reason });
         this.#lastError = reason;
-        await sleep(retryMs, undefined, { signal }).catch(() => undefined);
-        retryMs = Math.min(2 * retryMs, LAST_RETRY_MS);
+        await pause(retryMs, signal);
+        retryMs = Math.min(2 * retryMs, MAX_RETRY_MS);
       }
-    } while (store.pending > 0 && !signal.aborted);
+    } while (database.pending > 0 && !signal.aborted);
     this.#draining = null;
   }
 
   async #deliverBatch(): Promise<void> {
-    const { store, seals, forgeId, clock } = this.#deps;
-    const entries = store.outbox(BATCH_ENTRIES);
-    await store.durable();
+    const { database, secrets, forgeId, clock } = this.#deps;
+    const entries = database.outbox(BATCH_ENTRIES);
+    await database.durable();
     this.#closing.signal.throwIfAborted();
     const body = Buffer.from(JSON.stringify({ forge: forgeId, entries }));
     const { href, pathname, search } = this.#url;
     const headers = {
       'content-type': 'application/json',
-      ...signRequest(seals, { method: 'POST', target: pathname + search, body }, clock.now()),
+      ...signRequest(secrets, { method: 'POST', target: pathname + search, body }, clock.now()),
       ...(this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` }),
     };
     const { status } = await this.#http.send({ method: 'POST', url: href, headers, body });
     if (status < 200 || status > 299) throw new HyperSyncError(codes.ledgerRefused, `HTTP status ${status}`);
-    store.removeFromOutbox(entries.at(-1)!.sequence);
+    database.removeFromOutbox(entries.at(-1)!.sequence);
   }
 }

@@ -1,5 +1,5 @@
 import { PROBLEM_TYPE } from '../protocol/problem.ts';
-import { HEADERS } from '../protocol/seal.ts';
+import { HEADERS } from '../protocol/signing.ts';
 import { NONCE_PATTERN, TIMESTAMP_PATTERN } from './authenticate.ts';
 import { OPERATIONS, PROBLEM, type Operation } from './contract.ts';
 import type { Schema } from './schema.ts';

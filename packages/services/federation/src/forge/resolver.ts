@@ -13,14 +13,14 @@ import type {
   SwitchoverRequest,
   WorkloadReport,
 } from '../protocol/messages.ts';
-import { SIGNATURE_WINDOW_MS } from '../protocol/seal.ts';
+import { SIGNATURE_WINDOW_MS } from '../protocol/signing.ts';
 import { ByteBudget } from './byte-budget.ts';
 import type { DeploymentTables } from './deployment-tables.ts';
 import { Environment, type EnvironmentDeps } from './environment.ts';
 import type { LeaseIssuer } from './lease-issuer.ts';
 import { staleAt, type Member } from './roster.ts';
 import { countPeers, describeNodes, describePeer, summarize } from './status.ts';
-import type { ForgeStore } from './store.ts';
+import type { ForgeDatabase } from './database.ts';
 
 const RECENT_ENTRIES = 20;
 const UNKNOWN = { method: null, leader: null, instanceId: null, address: null, term: 0, since: null, lease: null };
@@ -34,11 +34,11 @@ export class Resolver {
   /** The token for each heartbeat of a leader, so that its polls in between cost no signature. */
   readonly #tokens = new WeakMap<Heartbeat, { readonly term: number; readonly token: Promise<string> }>();
 
-  constructor(store: ForgeStore, issuer: LeaseIssuer, deps: EnvironmentDeps) {
+  constructor(database: ForgeDatabase, issuer: LeaseIssuer, deps: EnvironmentDeps) {
     this.#deps = deps;
     this.#issuer = issuer;
-    this.#deployments = store.deployments;
-    for (const record of store.environments())
+    this.#deployments = database.deployments;
+    for (const record of database.environments())
       this.#environments.set(record.environment, new Environment(record, deps));
   }
 
@@ -50,11 +50,11 @@ export class Resolver {
   }
 
   heartbeat(heartbeat: Heartbeat): Promise<HeartbeatAnswer> {
-    return this.#recordHeartbeat(heartbeat, false);
+    return this.#recordHeartbeat(heartbeat, { isReport: false });
   }
 
   async report({ leader, ...heartbeat }: ConsensusReport): Promise<ReportAnswer> {
-    const answer = await this.#recordHeartbeat(heartbeat, true);
+    const answer = await this.#recordHeartbeat(heartbeat, { isReport: true });
     return { accepted: leader === answer.leader.leader, ...answer };
   }
 
@@ -99,8 +99,9 @@ export class Resolver {
   }
 
   /**
+   * Answers who leads an environment.
    * @param asker May have a node ID and an instance ID only if the request was signed.
-   * @throws HS-2509 if it names no environment and there are several.
+   * @throws HS-2509 if the request names no environment and there are several.
    */
   async leader(asker: Partial<AgentIdentity>): Promise<LeaderAnswer> {
     if (asker.environment === undefined && this.#environments.size > 1) {
@@ -117,7 +118,7 @@ export class Resolver {
     return { ...(await this.#leaderOf(environment, asker)), ...request };
   }
 
-  /** The environments get equal shares of the size limit for containers and deploys. */
+  /** Describes one environment or all. Each gets an equal share of the size limit for containers and deploys. */
   status(only: string | undefined): EnvironmentStatus[] {
     const listed = this.current().filter(({ name }) => only === undefined || name === only);
     const shareBytes = LIMITS.forgeStatusListBytes / listed.length;
@@ -139,12 +140,12 @@ export class Resolver {
     return environment;
   }
 
-  async #recordHeartbeat(heartbeat: Heartbeat, isReport: boolean): Promise<HeartbeatAnswer> {
+  async #recordHeartbeat(heartbeat: Heartbeat, options: { readonly isReport: boolean }): Promise<HeartbeatAnswer> {
     const known = this.#get(heartbeat.environment);
     if (!known?.roster.get(heartbeat.nodeId)) this.#checkCapacity(known === undefined);
     const environment = known ?? Environment.create(heartbeat, this.#deps);
     this.#environments.set(environment.name, environment);
-    const sender = environment.recordHeartbeat(heartbeat, isReport);
+    const sender = environment.recordHeartbeat(heartbeat, options);
     const now = this.#deps.monotonic.now();
     const best = environment.roster.ranked(now).take(LIMITS.federationPeers);
     return {
@@ -171,7 +172,7 @@ export class Resolver {
     return { ...answer, lease: asksItself ? await this.#issueLease(leader, term) : null };
   }
 
-  /** A lease lasts until its holder would become stale. */
+  /** Issues a lease that lasts until its holder would become stale. */
   async #issueLease(leader: Member, term: number): Promise<Lease> {
     const { heartbeat } = leader;
     const expiresInMs = Math.floor(staleAt(leader) - this.#deps.monotonic.now());

@@ -6,7 +6,10 @@ import type { ContainerSummary } from '../protocol/workload.ts';
 const FORGET_AFTER_MS = 3_600_000;
 /** A process that has missed this many contacts is presumed gone, and a replaced leader should have stepped down. */
 export const MISSED_CONTACTS = 3;
-/** A shorter silence may be one slow request, however often the agent polls. */
+/**
+ * The shortest silence that makes an agent unresponsive, however often it polls. A shorter one may be a single slow
+ * request.
+ */
 const MIN_SILENCE_MS = 5000;
 
 /** One agent process as the forge knows it. Times are monotonic. */
@@ -28,16 +31,19 @@ export interface Member {
   offlineReportedAt: number;
 }
 
+/** Returns the time after which a node is stale unless it sends another heartbeat. */
 export const staleAt = (member: Member): number => member.heartbeatAt + member.heartbeat.staleAfterMs;
 
 export const idOf = (member: Member): string => member.heartbeat.nodeId;
 
-/** Whether a node keeps in contact. One that has crashed fails this test long before it is stale. */
+/** Whether a node keeps in contact. A node that has crashed is unresponsive long before it is stale. */
 export function isResponsive({ contactAt, heartbeat }: Member, now: number): boolean {
   return now - contactAt <= Math.max(MIN_SILENCE_MS, MISSED_CONTACTS * heartbeat.contactIntervalMs);
 }
 
-/** Agents that keep resigning take turns, because the one that resigned last ranks last. */
+/**
+ * Orders nodes best first. The node that resigned most recently ranks last, so agents that keep resigning take turns.
+ */
 function compare(a: Heartbeat, b: Heartbeat): number {
   return (a.resignedTerm ?? -1) - (b.resignedTerm ?? -1) || compareCandidates(a, b, a.method);
 }
@@ -93,8 +99,8 @@ export class Roster {
     if (!keepsRank) {
       if (known !== undefined) this.#active = this.#active.filter((other) => other !== known);
       this.#members.set(heartbeat.nodeId, member);
-      const place = this.#active.findLastIndex((other) => compare(other.heartbeat, heartbeat) < 0) + 1;
-      this.#active.splice(place, 0, member);
+      const index = this.#active.findLastIndex((other) => compare(other.heartbeat, heartbeat) < 0) + 1;
+      this.#active.splice(index, 0, member);
     }
     if (heartbeat.engine === 'available') this.#withEngine.add(member);
     else this.#withEngine.delete(member);

@@ -23,6 +23,7 @@ export function object<T>(properties: Record<keyof T, Schema>, optional: readonl
   return { type: 'object', properties, required };
 }
 
+/** Returns a schema that also accepts null. */
 export function nullable(schema: Schema): Schema {
   return {
     ...schema,

@@ -16,7 +16,7 @@ import type {
   WorkloadReport,
 } from '../protocol/messages.ts';
 import { PROBLEM_TYPE, problemOf } from '../protocol/problem.ts';
-import { answerContent, HEADERS } from '../protocol/seal.ts';
+import { answerContent, HEADERS } from '../protocol/signing.ts';
 import type { Authenticator, Sender } from './authenticate.ts';
 import { OPERATIONS, type Operation } from './contract.ts';
 import type { LeaseIssuer } from './lease-issuer.ts';
@@ -25,13 +25,14 @@ import type { ForgeMetrics } from './metrics.ts';
 import { openApiDocument } from './open-api.ts';
 import type { Resolver } from './resolver.ts';
 import { conform, type Schema } from './schema.ts';
-import type { ForgeStore } from './store.ts';
+import type { ForgeDatabase } from './database.ts';
 
+/** The parts of the forge that its HTTP server uses. */
 export interface ServerDeps {
   readonly tls: { readonly cert: string; readonly key: string } | undefined;
   readonly authenticator: Authenticator;
   readonly resolver: Resolver;
-  readonly store: ForgeStore;
+  readonly database: ForgeDatabase;
   readonly issuer: LeaseIssuer;
   readonly ledger: LedgerForwarder | null;
   readonly metrics: ForgeMetrics;
@@ -49,7 +50,7 @@ const BODY_LIMITS = { maxDepth: 8, source: 'Request body' };
 
 /** Creates the forge's HTTP server. */
 export function createServer(deps: ServerDeps): FastifyInstance {
-  const { tls, authenticator, resolver, store, metrics } = deps;
+  const { tls, authenticator, resolver, database, metrics } = deps;
   const senders = new WeakMap<FastifyRequest, Sender>();
   const noteRefusal = refusalLog(deps);
   const refuse = (thrown: unknown, request: FastifyRequest, reply: FastifyReply): void => {
@@ -85,39 +86,39 @@ export function createServer(deps: ServerDeps): FastifyInstance {
         authenticator.admit(sender);
       }
       const answer = await handle(inputOf(operation, request, body) as never, isSigned);
-      await store.durable();
+      await database.durable();
       return send(reply, 200, answer, senders.get(request));
     });
   }
   app.get('/openapi.json', (_request, reply) => send(reply, 200, openApiDocument()));
   app.get('/metrics', async (_request, reply) => {
-    const text = await metrics.render(resolver.current(), store.pending);
-    await store.durable();
+    const text = await metrics.render(resolver.current(), database.pending);
+    await database.durable();
     return reply.type(metrics.contentType).send(text);
   });
   addPages(app, PAGE_FILES);
   return app;
 }
 
-function handlers({ resolver, store, issuer, ledger, clock }: ServerDeps): Record<keyof typeof OPERATIONS, Handler> {
+function handlers({ resolver, database, issuer, ledger, clock }: ServerDeps): Record<keyof typeof OPERATIONS, Handler> {
   return {
     heartbeat: (heartbeat: Heartbeat) => resolver.heartbeat(heartbeat),
     report: (report: ConsensusReport) => resolver.report(report),
     leave: (identity: AgentIdentity) => resolver.leave(identity),
     switchover: (request: SwitchoverRequest) => resolver.switchover(request),
     workload: (report: WorkloadReport) => resolver.recordWorkload(report),
-    listDeployments: (query: DeploymentQuery) => store.deployments.list(query),
+    listDeployments: (query: DeploymentQuery) => database.deployments.list(query),
     writeDeployment: (write: DeploymentWrite) => resolver.writeDeployment(write),
     leader: ({ nodeId, instanceId, ...rest }: AgentIdentity, isSigned) =>
       resolver.leader(isSigned ? { ...rest, nodeId, instanceId } : rest),
     status: ({ environment }: { environment?: string }): FederationStatus => ({
       now: new Date(clock.now()).toISOString(),
       environments: resolver.status(environment),
-      ledger: ledger && { pending: store.pending, lastError: ledger.lastError },
+      ledger: ledger && { pending: database.pending, lastError: ledger.lastError },
     }),
     history: (query: HistoryQuery) => {
       resolver.current();
-      return { entries: store.history(query) };
+      return { entries: database.history(query) };
     },
     keys: () => issuer.keys,
     health: () => ({ status: 'ok' }),
@@ -152,7 +153,9 @@ function send(reply: FastifyReply, status: number, answer: object, sender?: Send
     .send(body);
 }
 
-/** Also converts the errors that Fastify raises before a handler runs. */
+/**
+ * Converts a thrown value to the error for the caller, including the errors that Fastify raises before a handler runs.
+ */
 function errorOf(thrown: unknown, request: FastifyRequest): HyperSyncError {
   if (isHyperSyncError(thrown)) return thrown;
   const { statusCode = 500 } = thrown as { statusCode?: number };

@@ -7,6 +7,7 @@ import type { Member } from './roster.ts';
 type Summary = Pick<EnvironmentStatus, 'environment' | 'method' | 'leader' | 'address' | 'term' | 'since'>;
 type Containers = Pick<NodeStatus, 'containers' | 'omittedContainers'>;
 
+/** Returns an environment's method and leader. */
 export function summarize({ name, method, leadership }: Environment): Summary {
   const { leader, term, since } = leadership;
   const { nodeId = null, address = null } = leader?.heartbeat ?? {};
@@ -17,6 +18,7 @@ export function countPeers({ roster }: Environment): Pick<HeartbeatAnswer, 'acti
   return { activePeers: roster.active.length, stalePeers: roster.size - roster.active.length };
 }
 
+/** Describes a node to other agents. `now` is a monotonic time. */
 export function describePeer({ heartbeat, heartbeatAt }: Member, now: number): Peer {
   const { nodeId, epoch, priority, preferred, address } = heartbeat;
   return { nodeId, epoch, priority, preferred, address, silentMs: Math.floor(now - heartbeatAt) };

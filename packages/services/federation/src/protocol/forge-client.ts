@@ -21,12 +21,13 @@ import {
   type SwitchoverRequest,
   type WorkloadReport,
 } from './messages.ts';
-import { answerContent, HEADERS, signRequest, type Seals } from './seal.ts';
+import { answerContent, HEADERS, signRequest, type Seals } from './signing.ts';
 
+/** Where a forge is, and how to authenticate to it. */
 export interface ForgeClientOptions extends HttpOptions {
   /** A `dominion://`, `https://` or `http://` URL. */
   readonly address: string;
-  /** Without seals, the client can only read, and it cannot authenticate the answers. */
+  /** The federation secrets. Without them, the client can only read, and cannot authenticate the answers. */
   readonly seals?: Seals | undefined;
   readonly clock?: Clock | undefined;
 }
@@ -43,18 +44,21 @@ export class ForgeClient {
   /** The forge's base URL. */
   readonly url: string;
   readonly #http: HttpClient;
-  readonly #seals: Seals | undefined;
+  readonly #secrets: Seals | undefined;
   readonly #clock: Clock;
 
   /** @throws HS-2508 if the address is invalid. */
   constructor(options: ForgeClientOptions) {
     this.url = forgeUrl(options.address);
     this.#http = new HttpClient(this.url, options);
-    this.#seals = options.seals;
+    this.#secrets = options.seals;
     this.#clock = options.clock ?? systemClock;
   }
 
-  /** @throws HS-2505 if another process has this node ID. It is free after `details.retryAfterMs` of silence. */
+  /**
+   * Announces an agent.
+   * @throws HS-2505 if another process has this node ID. The ID is free after `details.retryAfterMs` of silence.
+   */
   heartbeat(heartbeat: Heartbeat): Promise<HeartbeatAnswer> {
     return this.#call(ROUTES.heartbeat, 'peers', heartbeat);
   }
@@ -112,7 +116,10 @@ export class ForgeClient {
     return this.#call(NEWER_ROUTES.listDeployments, 'records', query);
   }
 
-  /** @throws HS-2544 unless the node leads under this fencing token. */
+  /**
+   * Stores or deletes a deployment record.
+   * @throws HS-2544 unless the node leads under this fencing token.
+   */
   writeDeployment(write: DeploymentWrite): Promise<Acknowledgement> {
     return this.#call(NEWER_ROUTES.writeDeployment, 'accepted', write);
   }
@@ -122,14 +129,17 @@ export class ForgeClient {
     this.#http.close();
   }
 
-  /** @param field A member that the answer must have, which tells a forge from some other server. */
+  /**
+   * Sends a request, which is a POST if it has a `message`.
+   * @param field A member that the answer must have, which distinguishes a forge from another server.
+   */
   async #call<T>(target: string, field: keyof T & string, message?: object): Promise<T> {
-    if (message !== undefined && this.#seals === undefined) {
+    if (message !== undefined && this.#secrets === undefined) {
       throw new HyperSyncError(codes.sealMissing, `A request to ${target} must be signed, but no seal is configured.`);
     }
     const method = message === undefined ? 'GET' : 'POST';
     const body = Buffer.from(message === undefined ? '' : JSON.stringify(message));
-    const signed = this.#seals && signRequest(this.#seals, { method, target, body }, this.#clock.now());
+    const signed = this.#secrets && signRequest(this.#secrets, { method, target, body }, this.#clock.now());
     const headers = { ...signed, ...(message === undefined ? {} : { 'content-type': 'application/json' }) };
     const answer = await this.#http.send({ method, url: this.url + target, headers, body }).catch((cause: unknown) => {
       throw this.#unreachable(describeFailure(cause), cause);
@@ -150,7 +160,7 @@ export class ForgeClient {
 
   #isSigned({ status, headers, body }: HttpAnswer, nonce: string): boolean {
     const signature = String(headers[HEADERS.signature]);
-    return Boolean(this.#seals?.verify(answerContent(status, nonce, body), signature));
+    return Boolean(this.#secrets?.verify(answerContent(status, nonce, body), signature));
   }
 
   #refusal(status: number, problem: Record<string, unknown>, authentic: boolean): HyperSyncError {
@@ -192,6 +202,7 @@ function parseObject(body: Uint8Array): Record<string, unknown> {
     const value: unknown = JSON.parse(new TextDecoder().decode(body));
     return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
   } catch {
+    // The answer is not JSON, as with a proxy's error page. The caller reports it by its status or its missing fields.
     return {};
   }
 }

@@ -21,7 +21,8 @@ export function forgeDeploymentStore(
 
   async function write(name: string, record: string | null, fencingToken: number): Promise<void> {
     const request = { environment, nodeId, fencingToken, name, record };
-    // An older forge drops a large request before it looks for the route. A small one throws the real reason.
+    // An older forge drops a large request before it looks for the route. A small request is sent first to learn
+    // whether the routes exist.
     const isLarge = Buffer.byteLength(JSON.stringify(request)) > LIMITS.federationMessageBytes;
     if (isLarge) await forge.listDeployments({ environment });
     await forge.writeDeployment(request);

@@ -3,6 +3,7 @@ import https from 'node:https';
 import { getCACertificates } from 'node:tls';
 import { LIMITS } from '@hypersync/base';
 
+/** The TLS, proxy and timeout settings of an HTTP client. */
 export interface HttpOptions {
   /** PEM certificates to trust in addition to Node's own, which include those of `NODE_EXTRA_CA_CERTS`. */
   readonly ca?: string | undefined;

@@ -1,6 +1,7 @@
 import { codes, HyperSyncError, systemClock, type Clock } from '@hypersync/base';
 import type { AgentIdentity, LeaseKeys } from './messages.ts';
 
+/** The JWT algorithm, issuer and type of a lease token. */
 export const LEASE_ALGORITHM = 'EdDSA';
 export const LEASE_ISSUER = 'hypersync-forge';
 export const LEASE_TYPE = 'hypersync-lease+jwt';
@@ -19,6 +20,7 @@ export interface LeaseClaims extends AgentIdentity {
   readonly expiresAt: Date;
 }
 
+/** What a lease token is verified against. */
 export interface LeaseExpectations {
   /** The answer of `GET /federation/keys`. */
   readonly keys: LeaseKeys;

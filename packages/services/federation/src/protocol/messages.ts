@@ -1,4 +1,6 @@
-/** @file The messages between agents and the forge. Points in time are ISO 8601 strings by the forge's clock. */
+/**
+ * @file The messages between federation agents and the forge. Points in time are ISO 8601 strings by the forge's clock.
+ */
 import type { ContainerSummary, DeploySummary, EngineState } from './workload.ts';
 
 export const ELECTION_METHODS = ['highest-epoch', 'consensus-lease'] as const;
@@ -7,6 +9,7 @@ export type ElectionMethod = (typeof ELECTION_METHODS)[number];
 /** The form of node IDs, instance IDs and environment names. */
 export const NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$/;
 
+/** The routes that every version of the forge has. */
 export const ROUTES = {
   heartbeat: '/federation/heartbeat',
   consensus: '/federation/consensus',
@@ -29,14 +32,14 @@ export const NEWER_ROUTES = {
 export interface AgentIdentity {
   readonly environment: string;
   readonly nodeId: string;
-  /** Random for each process. It tells a second agent with the same node ID from the first. */
+  /** Random for each process, so that two processes with the same node ID can be told apart. */
   readonly instanceId: string;
 }
 
 /** What an election ranks a node by. */
 export interface Candidate {
   readonly nodeId: string;
-  /** The agent's start time in Unix seconds, unless configured. */
+  /** The agent's start time in Unix seconds, unless a value is configured. It is unrelated to a cluster's epochs. */
   readonly epoch: number;
   readonly priority: number;
   /** Whether this node is configured as the preferred leader. */
@@ -101,6 +104,7 @@ export interface Lease {
   readonly expiresInMs: number;
 }
 
+/** An active node, as the forge describes it to agents. */
 export interface Peer extends Candidate {
   readonly address: string | null;
   /** The time since the node's last heartbeat. */
@@ -144,6 +148,7 @@ export interface DeploymentQuery {
   readonly after?: string | undefined;
 }
 
+/** The answer of `POST /federation/deployments/list`. */
 export interface DeploymentPage {
   /** In the order of their names. */
   readonly records: readonly { readonly name: string; readonly record: string }[];
@@ -169,6 +174,7 @@ export interface Acknowledgement {
 
 export type NodeHealth = 'active' | 'stale';
 
+/** A node in the forge's status. */
 export interface NodeStatus extends Peer {
   readonly health: NodeHealth;
   readonly role: 'leader' | 'witness';
@@ -183,6 +189,7 @@ export interface NodeStatus extends Peer {
   readonly omittedContainers?: number;
 }
 
+/** A period in which several nodes have acted as the leader. */
 export interface SplitBrain {
   readonly since: string;
   /** The nodes that led at the same time, in alphabetical order. */
@@ -204,6 +211,7 @@ export const HISTORY_REASONS = [
   'engine-unavailable',
 ] as const;
 
+/** One event in the history of leaders. */
 export interface HistoryEntry {
   /** Rises by one with each entry of the forge, across all environments. */
   readonly sequence: number;
@@ -220,6 +228,7 @@ export interface HistoryEntry {
   readonly nodes: readonly string[];
 }
 
+/** One environment in the forge's status. */
 export interface EnvironmentStatus {
   readonly environment: string;
   readonly method: ElectionMethod;
@@ -243,10 +252,11 @@ export interface FederationStatus {
   readonly now: string;
   /** In alphabetical order. */
   readonly environments: readonly EnvironmentStatus[];
-  /** Null unless ledger forwarding is configured. */
+  /** The state of forwarding to the external ledger, or null if none is configured. */
   readonly ledger: { readonly pending: number; readonly lastError: string | null } | null;
 }
 
+/** The query of `GET /federation/history`. */
 export interface HistoryQuery {
   readonly environment?: string | undefined;
   /** @default 100 */

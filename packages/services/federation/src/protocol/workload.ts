@@ -1,6 +1,6 @@
 /** @file What the container handover shares with the elections, the forge and other agents. */
 
-/** `off` means that the agent is configured without an engine. */
+/** The states of a federation agent's container engine. `off` means that the agent is configured without one. */
 export const ENGINE_STATES = ['available', 'unavailable', 'off'] as const;
 export type EngineState = (typeof ENGINE_STATES)[number];
 
@@ -13,7 +13,7 @@ export const MISSING = 'missing';
 export interface ContainerSummary {
   readonly name: string;
   readonly image: string;
-  /** The engine's word for it, such as `running` or `exited`, or else `MISSING`. */
+  /** The state as the engine names it, such as `running` or `exited`, or else `MISSING`. */
   readonly state: string;
 }
 

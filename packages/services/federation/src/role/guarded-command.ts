@@ -3,6 +3,7 @@ import { GuardedCommand, resolveContainment } from '@hypersync/base/command-guar
 import type { Log } from '../protocol/log.ts';
 import { NotLeaderError } from './not-leader-error.ts';
 
+/** The options of `Role.shGuarded`. */
 export interface GuardedOptions {
   readonly cwd?: string | undefined;
   /** @default process.env */
@@ -21,6 +22,7 @@ export interface GuardedOptions {
   readonly containment?: 'process-tree' | 'pid-namespace' | 'strongest' | undefined;
 }
 
+/** How a guarded command ended, and what it printed. */
 export interface GuardedResult {
   /** Null if a signal ended the program. */
   readonly exitCode: number | null;
@@ -88,7 +90,7 @@ export async function runGuarded(
     throw new HyperSyncError(codes.guardedCommandFailed, `Cannot run ${name}: ${outcome.code}.`, { details });
   }
   signal.throwIfAborted();
-  // Otherwise the agent would keep the leadership while no host does the work.
+  // The guard stopped the command although the agent still leads. Unless the agent resigns, no host does the work.
   log('warn', 'A guarded command was stopped, so this agent resigns.', { program, reason: outcome.reason });
   guard.resign();
   if (outcome.reason === 'deadline')

@@ -1,6 +1,7 @@
 import { errorFrom } from '@hypersync/base';
 import type { Log } from '../protocol/log.ts';
 
+/** A function that runs after a change of role. The role waits for a promise that it returns. */
 export type Hook<Event> = (event: Event) => unknown;
 
 export interface HookOptions {
@@ -10,7 +11,9 @@ export interface HookOptions {
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 
-/** The hooks of one kind. They run one after another, and one that fails or hangs is logged and left behind. */
+/**
+ * The hooks of one kind, which run one after another. A hook that fails or times out is logged, and the next hook runs.
+ */
 export class Hooks<Event> {
   readonly #kind: string;
   readonly #log: Log;

@@ -14,6 +14,7 @@ export interface RoleOptions {
  */
 export type DemotionReason = 'stopped' | 'resigned' | 'expired' | 'replaced';
 
+/** What an election knows about a leader. */
 export interface LeaderDetails {
   /** Where the leader accepts requests. */
   readonly address?: string | null | undefined;
@@ -21,7 +22,7 @@ export interface LeaderDetails {
   readonly fencingToken?: number | undefined;
   /** The forge's signed lease token. If omitted, a leadership that continues keeps the one it has. */
   readonly leaseToken?: string | null | undefined;
-  /** Returns how much longer this agent may act without a renewal, in ms. By default there is no deadline. */
+  /** Returns how much longer this agent may act without a lease renewal, in ms. By default there is no deadline. */
   readonly remainingMs?: (() => number) | undefined;
   /**
    * Whether `remainingMs` stays accurate after a stop or a resignation, because the lease is renewed until `settled()`
@@ -33,12 +34,14 @@ export interface LeaderDetails {
   readonly reason?: DemotionReason | undefined;
 }
 
+/** What a promotion hook is told. */
 export interface Promotion {
   readonly fencingToken: number;
   /** Aborts when this leadership ends. */
   readonly signal: AbortSignal;
 }
 
+/** What a demotion hook is told. */
 export interface Demotion {
   /** The token of the leadership that has ended. */
   readonly fencingToken: number;
@@ -66,7 +69,7 @@ interface Leadership {
 /** The longest pause between two checks of the deadline. Timers notice neither a clock step nor a suspension. */
 const CHECK_MS = 250;
 
-/** Whether this agent is the leader or a witness. An election sets it, and applications read it. */
+/** Whether this federation agent is the leader or a witness. An election sets the role, and applications read it. */
 export class Role {
   readonly nodeId: string;
   readonly #log: Log;

@@ -19,6 +19,7 @@ async function poll(): Promise<void> {
     if (response.ok) status = (await response.json()) as FederationStatus;
     isCurrent = response.ok;
   } catch {
+    // Whatever has failed, the banner says that the page may be out of date, and the next poll tries again.
     isCurrent = false;
   }
   draw();
@@ -49,7 +50,7 @@ function banner({ state, headline, reason }: Summary): HTMLElement {
   );
 }
 
-/** Lists the environments. One that needs attention is marked, so that it is noticed while another is shown. */
+/** Lists the environments, and marks those that need attention. */
 function navigation(environments: readonly EnvironmentStatus[], shown: EnvironmentStatus | undefined): HTMLElement {
   const item = (one: EnvironmentStatus): HTMLElement => {
     const mark = summarize(one, true).state === 'healthy' ? null : h('strong', { class: 'bad' }, ' !');

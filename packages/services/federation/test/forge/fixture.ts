@@ -6,7 +6,7 @@ import { onTestFinished } from 'vitest';
 import { startForge, type ForgeOptions } from '../../src/forge/forge.ts';
 import { ForgeClient, type ForgeClientOptions } from '../../src/protocol/forge-client.ts';
 import type { ConsensusReport, Heartbeat } from '../../src/protocol/messages.ts';
-import { Seals } from '../../src/protocol/seal.ts';
+import { Seals } from '../../src/protocol/signing.ts';
 import type { ContainerSummary, DeploySummary } from '../../src/protocol/workload.ts';
 
 export const SEAL = 'the-seal-of-this-test';

@@ -10,7 +10,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { conform, type Schema } from '../../src/forge/schema.ts';
 import { forgeUrl } from '../../src/protocol/forge-address.ts';
 import { NEWER_ROUTES, ROUTES } from '../../src/protocol/messages.ts';
-import { HEADERS, requestContent, Seals, signRequest } from '../../src/protocol/seal.ts';
+import { HEADERS, requestContent, Seals, signRequest } from '../../src/protocol/signing.ts';
 import { beat, clientOf, deploySummary, SEAL, testForge, vote, WEB } from './fixture.ts';
 
 const MANUAL = readFileSync(new URL('../../../../docs/reference/federation/forge.md', import.meta.url), 'utf8');

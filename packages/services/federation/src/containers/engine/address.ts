@@ -11,7 +11,9 @@ interface TlsFiles {
   readonly key?: string;
 }
 
-/** The files are not members of an address, so that printing an address cannot reveal the key. */
+/**
+ * The contents of each context's files. They are kept out of the address, so that printing it cannot reveal the key.
+ */
 const tlsFiles = new WeakMap<SecureContext, TlsFiles>();
 
 /** Creates a TLS context that {@link requestOptionsFor} can describe to another process. */

@@ -2,7 +2,7 @@
 
 export type Labels = Readonly<Record<string, string>>;
 
-/** The settings that an image can supply too. */
+/** A container's `Config`: the settings for which an image can supply defaults. */
 export interface Config {
   Image?: string;
   Cmd?: readonly string[] | null;
@@ -26,6 +26,7 @@ export interface RestartPolicy {
   readonly MaximumRetryCount?: number;
 }
 
+/** A container's settings that depend on its host. */
 export interface HostConfig {
   AutoRemove?: boolean;
   Binds?: readonly string[] | null;
@@ -68,7 +69,7 @@ export interface MountSetting {
 interface TmpfsOptions {
   readonly SizeBytes?: number | undefined;
   readonly Mode?: number | undefined;
-  /** Each is a flag, or a name and a value. */
+  /** The mount options. Each option is a flag, or a name and a value. */
   readonly Options?: readonly (readonly string[])[];
 }
 
@@ -94,6 +95,7 @@ export interface Endpoint {
   readonly GwPriority?: unknown;
 }
 
+/** An item in the answer to `GET /containers/json`. */
 export interface ListedContainer {
   readonly Id: string;
   readonly Names: readonly string[] | null;
@@ -104,6 +106,7 @@ export interface ListedContainer {
   readonly HostConfig?: HostConfig;
 }
 
+/** The answer to `GET /containers/{id}/json`. */
 export interface InspectedContainer {
   readonly Id: string;
   readonly Name: string;
@@ -123,6 +126,7 @@ export interface InspectedContainer {
   };
 }
 
+/** The answer to `GET /images/{name}/json`. */
 export interface InspectedImage {
   readonly Id: string;
   readonly RepoTags?: readonly string[] | null;
@@ -130,12 +134,14 @@ export interface InspectedImage {
   readonly Config?: Config | null;
 }
 
+/** The answer to `GET /version`. */
 export interface EngineVersion {
   readonly ApiVersion?: string;
   readonly MinAPIVersion?: string;
   readonly Components?: readonly { readonly Name: string }[] | null;
 }
 
+/** The answer to `GET /volumes/{name}`. */
 export interface InspectedVolume {
   readonly Name: string;
   readonly Labels: Labels | null;

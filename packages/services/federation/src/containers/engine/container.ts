@@ -1,17 +1,19 @@
 import type { Config, Endpoint, HostConfig, InspectedContainer, Labels, ListedContainer, MountPoint } from './api.ts';
 
+/** A container as the engine lists it. */
 export interface Container {
   readonly id: string;
   readonly name: string;
   readonly image: string;
   readonly labels: Labels;
-  /** The engine's word for it, such as `created`, `running`, `restarting` or `exited`. */
+  /** The state as the engine names it, such as `created`, `running`, `restarting` or `exited`. */
   readonly state: string;
   readonly mounts: readonly MountPoint[];
   /** In a list of containers, only `NetworkMode` is set. */
   readonly host: Readonly<HostConfig>;
 }
 
+/** A container with the details that only an inspection returns. */
 export interface ContainerDetails extends Container {
   readonly imageId: string;
   readonly config: Readonly<Config>;
@@ -20,7 +22,7 @@ export interface ContainerDetails extends Container {
   readonly createdAt: number;
   readonly startedAt: string;
   readonly exitCode: number;
-  /** Whether it is down because the engine died under it, or failed to start it. */
+  /** Whether the container is down because the engine crashed, or failed to start it. */
   readonly isInterrupted: boolean;
   readonly restarts: number;
   /** `starting`, `healthy` or `unhealthy`, or null if the container has no health check. */
@@ -40,6 +42,7 @@ export function isBeingRemoved({ state, host }: ContainerDetails): boolean {
   return state === 'removing' || (host.AutoRemove === true && (state === 'exited' || state === 'dead'));
 }
 
+/** Converts an item of the engine's list of containers. */
 export function fromListing(listed: ListedContainer): Container {
   return {
     id: listed.Id,
@@ -53,6 +56,7 @@ export function fromListing(listed: ListedContainer): Container {
   };
 }
 
+/** Converts the engine's answer to an inspection. */
 export function fromInspection(inspected: InspectedContainer): ContainerDetails {
   const { Config: config, State: state } = inspected;
   return {

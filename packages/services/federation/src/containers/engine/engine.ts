@@ -27,7 +27,7 @@ export interface RegistryCredentials {
   readonly password: string;
 }
 
-/** The checks before each call that changes the engine. Either refuses the call by throwing. */
+/** The checks that run before each call that changes the engine. A check refuses the call by throwing. */
 export interface Guard {
   /** Runs first, and may query the engine. */
   readonly prepare?: () => Promise<void>;
@@ -35,11 +35,15 @@ export interface Guard {
   readonly confirm?: () => void;
 }
 
-/** The minor numbers of the API versions 1.x in which the calls below are the same. */
+/** The range of API versions 1.x, by minor number, in which the calls below behave alike. */
 const OLDEST_API = 40;
 const NEWEST_API = 51;
+/** The timeout of a call that only checks whether the engine answers. */
 export const PROBE_TIMEOUT_MS = 5000;
 const PULL_TIMEOUT_MS = 15 * 60_000;
+
+/** Whether a container has started, or why the engine could not start it. */
+export type StartOutcome = { readonly kind: 'started' } | { readonly kind: 'refused'; readonly reason: string };
 
 type Call = Omit<EngineRequest, 'timeoutMs'> & { readonly timeoutMs?: number };
 
@@ -129,7 +133,10 @@ export class Engine {
     await this.#call({ method: 'POST', path: `/images/${id}/tag`, query: { repo: repository, tag } }, [404]);
   }
 
-  /** Removes a tag. An image's last tag takes the image with it, and stays while a container uses the image. */
+  /**
+   * Removes a tag. Removing an image's last tag deletes the image, so the engine keeps that tag while a container uses
+   * it.
+   */
   async untagImage(repository: string, tag: string): Promise<void> {
     await this.#call(
       { method: 'DELETE', path: `/images/${repository}:${tag}`, query: { noprune: 'true' } },
@@ -137,7 +144,10 @@ export class Engine {
     );
   }
 
-  /** @throws HS-2548 if the pull fails. Once it has begun, the engine reports that inside an answer with status 200. */
+  /**
+   * Pulls an image. Once the pull has begun, the engine reports a failure inside an answer with status 200.
+   * @throws HS-2548 if the pull fails.
+   */
   async pull(image: ImageReference, credentials: RegistryCredentials | undefined, signal?: AbortSignal): Promise<void> {
     const call: Call = {
       method: 'POST',
@@ -173,13 +183,17 @@ export class Engine {
     return (parse(answer) as { Id: string }).Id;
   }
 
-  /** Starts a container. Returns null, or the engine's reason if the container cannot start. */
-  async start(id: string): Promise<string | null> {
+  /** Starts a container, unless it is running. */
+  async start(id: string): Promise<StartOutcome> {
     const answer = await this.#send({ method: 'POST', path: `/containers/${id}/start` }, 'all');
-    return answer.status === 204 || answer.status === 304 ? null : messageOf(answer);
+    if (answer.status === 204 || answer.status === 304) return { kind: 'started' };
+    return { kind: 'refused', reason: messageOf(answer) };
   }
 
-  /** Stops a container, unless it is stopped or gone. The engine kills it after `graceSeconds`, if not negative. */
+  /**
+   * Stops a container, unless it is stopped or gone. The engine kills it after `graceSeconds`; a negative value means
+   * never.
+   */
   async stop(id: string, graceSeconds: number): Promise<void> {
     const graceMs = graceSeconds < 0 ? Infinity : graceSeconds * 1000;
     const timeoutMs = Math.min(this.#connection.timeoutMs + graceMs, MAX_TIMER_MS);
@@ -259,7 +273,10 @@ function minorOf(version = ''): number {
   return Number(/^1\.(\d+)$/.exec(version)?.[1]);
 }
 
-/** Podman answers 500 instead of 404 if a container is removed during the call. */
+/**
+ * Whether a container was removed during the call. Podman then answers 500 instead of 404, and gives the cause only as
+ * text.
+ */
 function isRemovedMeanwhile({ status, text }: EngineAnswer): boolean {
   if (status !== 500) return false;
   const cause = objectIn(text)?.cause;
@@ -285,6 +302,7 @@ function objectIn(text: string): ErrorFields | null {
     const value: unknown = JSON.parse(text);
     return typeof value === 'object' ? value : null;
   } catch {
+    // The text is not JSON, as with a proxy's error page or a truncated line of a progress stream.
     return null;
   }
 }
@@ -320,7 +338,7 @@ function labelFilter(labels: Labels): string {
   return JSON.stringify({ label: Object.entries(labels).map(([key, value]) => `${key}=${value}`) });
 }
 
-/** Repeats the engine's filter, because Podman up to 4.5 lists the volumes that have any one of the labels. */
+/** Repeats the engine's filter, because Podman up to 4.5 lists every volume that has at least one of the labels. */
 function hasLabels({ labels }: Container | Volume, wanted: Labels): boolean {
   return Object.entries(wanted).every(([key, value]) => labels[key] === value);
 }

@@ -16,7 +16,8 @@ export async function checkFence(engine: Engine, owner: Owner): Promise<void> {
   if (recorded.some((record) => record.name === name)) return;
   const created = await engine.createVolume(name, { ...labelsOf(owner), [LABELS.record]: 'fence' });
   if (created.labels[LABELS.node] !== owner.nodeId) throw staleToken(owner, created);
-  // Each claimant writes before it reads, so of two concurrent ones the lower is refused here or at its next check.
+  // Each claimant writes its record before it reads the others. Of two concurrent claimants, the one with the lower
+  // token is therefore refused here or at its next check.
   for (const record of await checkRecords(engine, owner))
     if (tokenOf(record) < owner.token) await engine.removeVolume(record.name);
 }

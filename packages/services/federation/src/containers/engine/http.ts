@@ -26,7 +26,8 @@ export interface EngineAnswer {
 }
 
 /**
- * Sends a request on a new connection. Of a progress stream it keeps only the end, which has the outcome.
+ * Sends a request on a new connection.
+ * @param keep Use `end` for a progress stream, of which only the end, with the outcome, is kept.
  * @throws HS-2541 if there is no complete answer in time, or HS-2542 if the answer is too large.
  */
 export async function exchange(

@@ -7,7 +7,7 @@ export interface ImageReference {
   readonly text: string;
   /** The registry, if there is one, and the path. */
   readonly repository: string;
-  /** The digest, or else the tag, or else `latest`. Without one, the engine would pull every tag. */
+  /** The digest, or else the tag, or else `latest`. A pull without a version would fetch every tag. */
   readonly version: string;
 }
 

@@ -1,8 +1,12 @@
-/** @file How containers and records are identified. A label cannot change, so none says who owns a container now. */
+/**
+ * @file The labels and names by which a federation agent identifies its containers and records on an engine. Labels
+ * cannot be changed, so no label says which agent owns a container now.
+ */
 import { randomBytes } from 'node:crypto';
 import type { Labels } from './api.ts';
 import type { Container, ContainerDetails } from './container.ts';
 
+/** The keys of the agent's labels. */
 export const LABELS = {
   environment: 'hypersync.federation.environment',
   /** The name from the deploy request. */
@@ -39,14 +43,17 @@ export function parseList(text = '[]'): readonly string[] {
     const list: unknown = JSON.parse(text);
     return Array.isArray(list) ? list.filter((entry) => typeof entry === 'string') : [];
   } catch {
+    // A label that is not JSON was not written by an agent, and lists nothing.
     return [];
   }
 }
 
+/** Whether only the agent may set a label. */
 export function isReservedLabel(key: string): boolean {
   return key.toLowerCase().startsWith('hypersync.federation.');
 }
 
+/** Whether a volume name has a form that the agent uses for its records. */
 export function isReservedVolume(name: string): boolean {
   return /^hypersync-(?:fence|stop|nonce|deploy)-/i.test(name);
 }
@@ -58,6 +65,7 @@ export interface Owner {
   readonly token: number;
 }
 
+/** Returns the labels that mark an object as created under one leadership. */
 export function labelsOf({ environment, nodeId, token }: Owner): Labels {
   return { [LABELS.environment]: environment, [LABELS.node]: nodeId, [LABELS.token]: String(token) };
 }
@@ -83,7 +91,7 @@ export function finalNameOf({ name, labels }: Container): string {
   return name.startsWith(`${finalName}.next-`) ? finalName : name;
 }
 
-/** Returns a new name for a container's replacement or copy, which it has until it takes that container's place. */
+/** Returns a new name for a container's replacement or copy to have until it replaces the container. */
 export function temporaryName(finalName: string, kind: 'next' | 'copy'): string {
   return `${finalName}.${kind}-${randomBytes(4).toString('hex')}`;
 }
@@ -102,7 +110,7 @@ export function versionOf({ labels, state, createdAt }: ContainerDetails): numbe
 
 /**
  * Returns the version that follows `known`, by a hybrid logical clock. A counter or a fencing token would not do,
- * because both go back when the store is restored or lost.
+ * because both go back when the cluster or the forge is restored from a backup or loses its data.
  */
 export function nextVersion(...known: readonly number[]): number {
   return Math.max(Date.now(), ...known.map((version) => version + 1));

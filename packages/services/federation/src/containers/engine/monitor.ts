@@ -52,7 +52,10 @@ export class EngineMonitor {
     onChecked();
   }
 
-  /** Returns whether the engine lists the containers. One that hangs may still report its version. */
+  /**
+   * Returns whether the engine can list the containers. Asking for its version is not enough, because an engine that
+   * hangs may still report that.
+   */
   async check(): Promise<boolean> {
     const { address, environment, timeoutMs, log } = this.#options;
     try {
@@ -76,7 +79,7 @@ export class EngineMonitor {
     }
   }
 
-  /** Negotiates the API version anew, because the engine may have been replaced. */
+  /** Connects to the engine. The API version is negotiated each time, because the engine may have been replaced. */
   connect(): Promise<Engine> {
     return Engine.connect(this.#options.address, this.#options.timeoutMs);
   }

@@ -20,12 +20,15 @@ export interface Nonce {
   readonly expiresAt: number;
 }
 
-/** @internal */
+/**
+ * Records nonces on the engine, so that a request cannot be replayed after the agent has restarted.
+ * @internal
+ */
 export class UsedNonces {
   readonly #labels: Labels;
   readonly #prefix: string;
   readonly #nodeId: string;
-  /** Tells the volumes of this process from those of the agent's earlier ones. */
+  /** Distinguishes the volumes of this process from those that the agent created before a restart. */
   readonly #process = randomUUID();
   /** The nonces that this process has received and that have not expired, by the names of their volumes. */
   readonly #received = new Map<string, Nonce>();

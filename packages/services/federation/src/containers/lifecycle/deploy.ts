@@ -74,7 +74,8 @@ export async function deploy(leadership: Leadership, change: Change, context: De
     if (await rollBack(leadership, plan, id)) context.rescuer.cancel(name);
     leadership.signal.throwIfAborted();
     const current = await engine.inspect(name);
-    // After the commit, the recovery has completed the deploy instead of undoing it.
+    // Removing the previous container commits a deploy. If that had happened, the recovery has completed the deploy
+    // instead of undoing it, and the deploy has succeeded.
     if (current?.id !== id || errorFrom(thrown).code === codes.containerStartFailed) throw withOutcome(thrown, current);
   }
   return { containerId: id, replaced: plan.previous?.id ?? null, pulled };
@@ -122,9 +123,7 @@ async function swap(leadership: Leadership, plan: Plan, id: string, context: Dep
     );
     copyId = stop.copyId;
   }
-  const failure = await startAndWatch(leadership, id, context.startupMs);
-  if (failure !== null)
-    throw new HyperSyncError(codes.containerStartFailed, `The new container for ${name} ${failure}`);
+  await startAndWatch(leadership, { id, name }, context.startupMs);
   // The removal is not forced, so it fails if a rollback has started the previous container again.
   if (previous !== null && (await ownContainer(leadership, previous.id)) !== null)
     await engine.removeStopped(previous.id);
@@ -133,7 +132,10 @@ async function swap(leadership: Leadership, plan: Plan, id: string, context: Dep
   for (const record of await stopRecords(leadership, name)) await removeRecord(leadership, record);
 }
 
-/** Returns whether it succeeded. If not, the next check of the engine repeats it, or a newer leader on this engine. */
+/**
+ * Undoes a failed deploy, and returns whether that succeeded. A failed rollback is repeated at the next check of the
+ * engine, or by a newer leader on this engine.
+ */
 async function rollBack(leadership: Leadership, { name, previous }: Plan, id: string | null): Promise<boolean> {
   const claim = forRollback(leadership);
   try {
@@ -148,7 +150,7 @@ async function rollBack(leadership: Leadership, { name, previous }: Plan, id: st
   }
 }
 
-/** Adds to a failure of the new container what has become of the previous one. */
+/** Extends the error of a container that did not start with what has become of the previous container. */
 function withOutcome(thrown: unknown, kept: ContainerDetails | null): unknown {
   const { code, message } = errorFrom(thrown);
   if (code !== codes.containerStartFailed) return thrown;
@@ -156,25 +158,29 @@ function withOutcome(thrown: unknown, kept: ContainerDetails | null): unknown {
   return new HyperSyncError(code, `${message} ${outcome}`);
 }
 
-/** Starts a container. Returns null if it stays up and becomes healthy, and otherwise the end of a sentence. */
-async function startAndWatch(leadership: Leadership, id: string, startupMs: number): Promise<string | null> {
+/**
+ * Starts the new container, and waits until it has stayed up for `startupMs` and is healthy.
+ * @throws HS-2549 if it does not.
+ */
+async function startAndWatch(
+  leadership: Leadership,
+  { id, name }: { readonly id: string; readonly name: string },
+  startupMs: number,
+): Promise<void> {
   const { engine } = leadership;
-  const refusal = await engine.start(id);
-  if (refusal !== null) return `could not be started: ${refusal}.`;
+  const failed = (how: string): HyperSyncError =>
+    new HyperSyncError(codes.containerStartFailed, `The new container for ${name} ${how}`);
+  const start = await engine.start(id);
+  if (start.kind === 'refused') throw failed(`could not be started: ${start.reason}.`);
   const stableAt = performance.now() + startupMs;
-  let failure: string | null = null;
-  const isDecided = await pollUntil(leadership, startupMs + HEALTH_TIMEOUT_MS, async () => {
+  const isHealthy = await pollUntil(leadership, startupMs + HEALTH_TIMEOUT_MS, async () => {
     const isStable = performance.now() >= stableAt;
     const container = await engine.inspect(id);
-    failure = failureOf(container);
-    return failure !== null || (isStable && container?.health !== 'starting');
+    if (container === null) throw failed('exited or was removed while it started.');
+    if (container.state !== 'running') throw failed(`exited with code ${container.exitCode}.`);
+    if (container.restarts > 0) throw failed('exited and was restarted.');
+    if (container.health === 'unhealthy') throw failed('failed its health check.');
+    return isStable && container.health !== 'starting';
   });
-  return isDecided ? failure : `did not become healthy within ${HEALTH_TIMEOUT_MS / 1000} s.`;
-}
-
-function failureOf(container: ContainerDetails | null): string | null {
-  if (container === null) return 'exited or was removed while it started.';
-  if (container.state !== 'running') return `exited with code ${container.exitCode}.`;
-  if (container.restarts > 0) return 'exited and was restarted.';
-  return container.health === 'unhealthy' ? 'failed its health check.' : null;
+  if (!isHealthy) throw failed(`did not become healthy within ${HEALTH_TIMEOUT_MS / 1000} s.`);
 }

@@ -3,13 +3,14 @@ import type { Container } from '../engine/container.ts';
 import { LABELS } from '../engine/labels.ts';
 import type { Leadership } from './leadership.ts';
 
-/** No registry can have this name. */
+/** The repository of the agent's tags. The domain `.invalid` is reserved, so no registry can have this name. */
 const REPOSITORY = 'hypersync.invalid/kept';
 
 /**
- * Gives a second tag to the images that the agent will need again. With the containerd image store, a build that takes
- * an image's only tag deletes the image, even while a container runs it. An operator's container needs its image to
- * tell its own settings from the defaults, and one with `--rm` needs it to come back after a stop.
+ * Gives a second tag to the images that the federation agent will need again. With the containerd image store, a build
+ * that takes an image's only tag deletes the image, even while a container runs it. The agent needs the image of an
+ * operator's container to tell the container's own settings from the defaults. It needs the image of a container with
+ * `--rm` to recreate the container after a stop.
  */
 export class ImageKeeper {
   /** The ID of the image that each container needs, or null, by the container's ID. */
@@ -57,7 +58,7 @@ export class ImageKeeper {
   async #setTags({ engine, owner }: Leadership, images: readonly string[]): Promise<void> {
     this.#mayHaveTags = true;
     const shortHash = (text: string): string => sha256Hex(Buffer.from(text)).slice(0, 16);
-    // The name of an environment need not be valid in that of a repository.
+    // The environment's name is hashed, because it may contain characters that a repository's name may not.
     const repository = `${REPOSITORY}-${shortHash(owner.environment)}`;
     const wanted = new Map(images.map((image) => [shortHash(image), image]));
     const existing = await engine.imageTags(repository);
@@ -71,7 +72,8 @@ async function imageNeededBy({ engine }: Leadership, id: string): Promise<string
   const container = await engine.inspect(id);
   if (container === null) return null;
   if (LABELS.explicit in container.labels && container.host.AutoRemove !== true) return null;
-  // No build can take an image that has no tag, and removing the agent's tag would delete it.
+  // An image without a tag needs no protection from builds. Tagging it would do harm, because removing the agent's tag
+  // later would delete the image.
   const image = await engine.inspectImage(container.imageId);
   return image?.RepoTags?.length ? container.imageId : null;
 }

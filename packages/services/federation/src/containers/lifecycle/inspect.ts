@@ -11,6 +11,7 @@ import { stopRecords } from './stop-records.ts';
 
 const REMOVAL_TIMEOUT_MS = 30_000;
 
+/** Lists the containers of the claim's environment, running or not. */
 export function ownContainers({ engine, owner }: Claim): Promise<readonly Container[]> {
   return engine.containers({ [LABELS.environment]: owner.environment });
 }
@@ -52,7 +53,8 @@ async function withoutImageDefaults({ engine, log }: Claim, container: Container
   const defaults = image === null ? defaultsFromLabel(container) : (image.Config ?? {});
   if (defaults !== null) return inherit(container, defaults);
 
-  // Whatever differs from the image that now has the name may be the operator's, so it is kept.
+  // The container's image is gone, so the image that now has its name stands in. Any setting that differs from that
+  // image may be the operator's, and is kept.
   const successor = await engine.inspectImage(container.image);
   const spec = inherit(container, successor?.Config ?? {});
   log('warn', 'The image of a container is gone, so some of its defaults may be kept as settings.', {

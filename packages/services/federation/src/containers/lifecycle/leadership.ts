@@ -4,14 +4,17 @@ import type { Engine } from '../engine/engine.ts';
 import { checkFence } from '../engine/fence.ts';
 import type { Owner } from '../engine/labels.ts';
 
-/** What an agent works with while no newer leader has claimed its engine, whether or not it still leads. */
+/**
+ * A federation agent's right to change an engine. The claim lasts until a newer leader claims the engine, even if the
+ * agent has stopped leading.
+ */
 export interface Claim {
   readonly owner: Owner;
-  /** Checks the fence before each mutating call. */
+  /** A client that checks the fence before each mutating call. */
   readonly engine: Engine;
   /** The stop timeout of a container that has none of its own. */
   readonly stopSeconds: number;
-  /** Ends waiting. */
+  /** Cancels the waits of the work under this claim. */
   readonly signal?: AbortSignal;
   readonly log: Log;
 }

@@ -6,7 +6,7 @@ import { ownContainer, ownContainers } from './inspect.ts';
 import type { Claim } from './leadership.ts';
 import { stopRecords, stopTimeout, waitForStop, withdrawStop, type StopRecord } from './stop-records.ts';
 
-/** Which of the agents' stops a recovery undoes. */
+/** Which stops a recovery undoes: every stop by an agent, only the stops for a deploy, or none. */
 export type Undo = 'all' | 'deploys' | 'none';
 
 /** Returns the final names of the containers that need {@link recover}. */
@@ -48,7 +48,8 @@ export async function recover(claim: Claim, name: string, undo: Undo): Promise<v
     const wasInterrupted = previous.isInterrupted && replacements.length > 0;
     if (mayStart && (wasInterrupted || wasStoppedByAgent(previous, records))) await startAgain(claim, previous);
   }
-  // The replacement is removed last, because a delayed commit can remove the previous container until that runs.
+  // The replacement is removed last. Until the previous container runs again, a delayed request of the interrupted
+  // deploy can still remove it, and the replacement is then the only container left.
   for (const replacement of started) {
     if ((await ownContainer(claim, name)) === null) await complete(claim, replacement);
     else await discard(claim, replacement);
@@ -57,7 +58,10 @@ export async function recover(claim: Claim, name: string, undo: Undo): Promise<v
     for (const record of records) await withdrawStop(claim, record);
 }
 
-/** Settles an interrupted deploy. A container that cannot start does not stand in the way of its replacement. */
+/**
+ * Completes or undoes an interrupted deploy before a new one. A container that cannot start is left stopped, so that it
+ * can be replaced.
+ */
 export async function recoverForDeploy(claim: Claim, name: string): Promise<void> {
   try {
     await recover(claim, name, 'deploys');
@@ -78,16 +82,18 @@ function isUnstartedCopy({ name, state, labels }: Container): boolean {
 }
 
 async function startAgain({ engine, log }: Claim, { id, name }: ContainerDetails): Promise<void> {
-  const refusal = await engine.start(id);
-  if (refusal === null) return log('info', 'Started a container that an agent had stopped.', { container: name });
-  if ((await engine.inspect(id)) !== null) throw startFailure(name, refusal);
+  const start = await engine.start(id);
+  if (start.kind === 'started')
+    return log('info', 'Started a container that an agent had stopped.', { container: name });
+  if ((await engine.inspect(id)) !== null) throw startFailure(name, start.reason);
 }
 
+/** Returns the error for a container that the engine refused to start. */
 export function startFailure(name: string, refusal: string): HyperSyncError {
   return new HyperSyncError(codes.containerStartFailed, `The container ${name} could not be started: ${refusal}.`);
 }
 
-/** Gives a new container its stop timeout too, since it may have written to the volumes. */
+/** Stops a deploy's new container within its stop timeout, because it may already have written to the volumes. */
 async function stopReplacement(claim: Claim, id: string): Promise<void> {
   const container = await claim.engine.inspect(id);
   if (container !== null && isActive(container)) await claim.engine.stop(id, stopTimeout(claim, container));
@@ -104,13 +110,16 @@ async function discard(claim: Claim, replacement: Container): Promise<void> {
   claim.log('warn', 'Rolled back an interrupted deploy.', { container: finalNameOf(replacement) });
 }
 
-/** The replacement is down if the engine has restarted, or if a rollback stopped it just before the commit. */
+/**
+ * Completes a deploy by starting and renaming its new container. That container is down if the engine has restarted, or
+ * if a rollback stopped it just before the previous container was removed.
+ */
 async function complete({ engine, log }: Claim, replacement: Container): Promise<void> {
   const name = finalNameOf(replacement);
   const container = await engine.inspect(replacement.id);
   if (container === null) return;
-  const refusal = isActive(container) ? null : await engine.start(container.id);
+  const start = isActive(container) ? null : await engine.start(container.id);
   await engine.rename(container.id, name);
   log('warn', 'Completed an interrupted deploy.', { container: name });
-  if (refusal !== null) throw startFailure(name, refusal);
+  if (start?.kind === 'refused') throw startFailure(name, start.reason);
 }

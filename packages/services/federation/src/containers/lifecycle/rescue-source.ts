@@ -1,9 +1,12 @@
 import { LABELS } from '../engine/labels.ts';
 
 /**
- * The program that outlives the agent, for `node -e`. It is text because a bundled runtime has no file that could hold
- * it. Each line of its input lists the deploys in progress. When the input ends, it takes the steps of `recover.ts` for
- * each, in the same order, so an agent may recover at the same time. It reads the fence before every step.
+ * The source of the rescue process, which outlives the federation agent and rolls back its unfinished deploys. The
+ * program is a string for `node -e`, because a bundled runtime has no file that could hold it.
+ *
+ * Each line of the input lists the deploys in progress. When the input ends, the program takes the steps of
+ * `recover.ts` for each deploy. It takes them in the same order and reads the fence before every step, so a restarted
+ * agent can safely recover at the same time.
  */
 export const RESCUE_SOURCE = `
 const { existsSync } = require('node:fs');

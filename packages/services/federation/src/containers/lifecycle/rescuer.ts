@@ -32,7 +32,9 @@ export class Rescuer {
     this.#log = log;
   }
 
-  /** Resolves when the process will learn of the swap even if the agent dies at once. */
+  /**
+   * Tells the process about a swap. Once this resolves, the process learns of the swap even if the agent dies at once.
+   */
   async watch(swap: Swap, apiVersion: string): Promise<void> {
     clearTimeout(this.#idleTimer);
     this.#swaps.set(swap.record.finalName, { ...swap, apiVersion });
@@ -45,7 +47,7 @@ export class Rescuer {
     if (this.#swaps.size === 0) this.#idleTimer = setTimeout(() => this.close(), IDLE_MS).unref();
   }
 
-  /** Ends the process, or leaves to it the rollbacks that the agent could not finish. */
+  /** Ends the process. If the agent could not finish a rollback, the process is left running to finish it. */
   close(): void {
     clearTimeout(this.#idleTimer);
     if (this.#swaps.size === 0) this.#process?.kill('SIGKILL');
@@ -53,7 +55,7 @@ export class Rescuer {
     this.#process = null;
   }
 
-  /** Sends the whole state. It goes through a pipe because it can include a TLS key. */
+  /** Sends all swaps and the engine's address. They go through a pipe because the address can include a TLS key. */
   async #send(): Promise<void> {
     try {
       const connection = requestOptionsFor(this.#address);
@@ -83,7 +85,7 @@ export class Rescuer {
     child.once('exit', (code, signal) => {
       const isNeeded = this.#process === child && this.#swaps.size > 0;
       onError(new Error(`It ended with ${signal ?? code}.`));
-      // A process that ended by itself would do so again.
+      // Only a process that was killed is replaced. A process that exited by itself would exit again.
       if (isNeeded && signal === 'SIGKILL') void this.#send();
     });
     child.unref();

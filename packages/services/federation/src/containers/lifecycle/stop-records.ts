@@ -1,10 +1,12 @@
 /**
- * @file Records of the containers that an agent stops. The agent writes the record and then checks the fence, while a
- * new leader raises the fence and then reads the records. So either the stop is refused, or the new leader knows of it,
- * waits for it, and starts the container again. A container that an operator stopped has no record and stays stopped.
+ * @file Records of the containers that a federation agent stops. The agent writes the record and then checks the fence,
+ * while a new leader raises the fence and then reads the records. So either the stop is refused, or the new leader
+ * knows of the stop, waits for it, and starts the container again. A container that an operator stopped has no record
+ * and stays stopped.
  *
- * A record is a volume. A drain can last for months, during which unused volumes may be pruned, so its record is also
- * kept as a container that is never started. Pruning containers removes that one together with the drained one.
+ * A record is an empty volume. A container can stay drained for months, during which an operator may prune unused
+ * volumes. A drain is therefore also recorded as a container that is never started. Pruning containers removes that
+ * record only together with the drained container.
  */
 import { randomBytes } from 'node:crypto';
 import type { Labels, RestartPolicy } from '../engine/api.ts';
@@ -30,6 +32,7 @@ const UNLIMITED_GRACE_SECONDS = 3600;
 
 export type StopReason = 'deploy' | 'drain' | 'removal';
 
+/** An agent's recorded intention to stop one run of a container. */
 export interface StopRecord {
   readonly volume: string;
   readonly containerId: string;
@@ -40,7 +43,7 @@ export interface StopRecord {
   readonly timeoutMs: number;
   /** A {@link StopReason}, or null in a record of version 0.2.0. */
   readonly reason: string | null;
-  /** The policy to restore, if the container has another one while it is stopped. */
+  /** The restart policy to restore, if the agent changed the policy for the stop. */
   readonly restartPolicy: RestartPolicy | null;
 }
 
@@ -72,7 +75,7 @@ export async function recordStop(claim: Claim, container: ContainerDetails, reas
 export async function preserveRecord({ engine, owner }: Claim, record: StopRecord, image: string): Promise<void> {
   const volume = await engine.inspectVolume(record.volume);
   if (volume === null) return;
-  // Under the environment's label, agents would adopt the container.
+  // The environment's label is cleared, because agents would otherwise adopt the container.
   const labels = { ...volume.labels, [LABELS.environment]: '', [LABELS.recordOf]: owner.environment };
   const config = { Image: image, Labels: labels, Entrypoint: ['/never-started'], HostConfig: { NetworkMode: 'none' } };
   await engine.create(record.volume, config);
@@ -116,7 +119,10 @@ export async function withdrawStop({ engine }: Pick<Claim, 'engine'>, record: St
   await removeRecord({ engine }, record);
 }
 
-/** @internal */
+/**
+ * Removes a record's volume and, for a drain, the container that duplicates it.
+ * @internal
+ */
 export async function removeRecord({ engine }: Pick<Claim, 'engine'>, record: StopRecord): Promise<void> {
   if (record.reason === 'drain') await engine.removeWithVolumes(record.volume);
   await engine.removeVolume(record.volume);

@@ -18,6 +18,7 @@ import {
   type StopRecord,
 } from './stop-records.ts';
 
+/** What is needed to undo a stop. */
 export interface Stop {
   readonly record: StopRecord;
   /** The ID of the copy of a container that the engine removes when it stops. */
@@ -43,14 +44,17 @@ export async function stopContainer(
     if (record.restartPolicy !== null) await engine.setRestartPolicy(container.id, { Name: 'unless-stopped' });
     await engine.stop(container.id, stopTimeout(claim, container));
   } catch (thrown) {
-    // A stop that the guard refused was not sent, so nobody need wait for it.
+    // A stop that the guard refused was never sent, so the next leader need not wait for it.
     if (!isEngineFailure(thrown)) await withdrawStop({ engine: engine.guardedBy(null) }, record);
     throw thrown;
   }
   return { record, copyId };
 }
 
-/** A failure is only logged, because the drain matters more than the second copy of its record. */
+/**
+ * Duplicates a drain's record. A refusal by the engine is only logged, because the drain matters more than the
+ * duplicate.
+ */
 async function preserveDrain(claim: Claim, container: ContainerDetails, record: StopRecord): Promise<void> {
   const { engine, log } = claim;
   const image = (await engine.inspectImage(container.image)) === null ? container.imageId : container.image;
@@ -82,7 +86,7 @@ async function createCopy(claim: Claim, container: ContainerDetails): Promise<st
 }
 
 /**
- * Returns the container's own image or, if that is gone, the one that now has its name.
+ * Returns the container's own image or, if that is gone, the image that now has the same name.
  * @throws HS-2553 if the engine has neither.
  */
 async function imageForCopy({ engine, log }: Claim, { name, image, imageId }: ContainerDetails): Promise<string> {
@@ -99,7 +103,7 @@ async function imageForCopy({ engine, log }: Claim, { name, image, imageId }: Co
   return image;
 }
 
-/** Leaves at most one container of this name, which does not run. Returns whether it had to be stopped. */
+/** Leaves at most one container of this name, and leaves it stopped. Returns whether the container was running. */
 export async function ensureStopped(claim: Claim, name: string, reason: StopReason): Promise<boolean> {
   await recover(claim, name, 'none');
   const container = await ownContainer(claim, name);

@@ -11,6 +11,7 @@ import type { ContainerSpec } from '../spec/spec.ts';
 import { EXTENDED_MOUNTS, needsExtendedMounts } from './extended-mounts.ts';
 import type { DeploymentRecord, RecordedContainer } from './record.ts';
 
+/** Returns the record from which another host can start a container. */
 export async function describeContainer(
   leadership: Leadership,
   container: ContainerDetails,
@@ -26,7 +27,7 @@ export async function describeContainer(
       image,
       imageId,
       pinnedImage,
-      // In a registry, the name of an image that was built on the host could belong to anyone.
+      // An image that was built on the host is never pulled, because anyone could own its name in a registry.
       mayPull: pull === undefined ? pinnedImage !== null : pull !== 'never',
       spec: toPortableSpec(spec),
       requires: localSettings(spec),
@@ -37,6 +38,7 @@ export async function describeContainer(
   };
 }
 
+/** Whether a container has exited or was stopped, as opposed to having been interrupted by its engine. */
 export function isStopped(container: ContainerDetails): boolean {
   return !isActive(container) && !container.isInterrupted;
 }
@@ -50,7 +52,10 @@ async function pinImage({ engine }: Leadership, image: string, imageId: string):
   return match === undefined ? null : `${image}@${match.slice(prefix.length)}`;
 }
 
-/** Whether a record replaces the container on this engine. Those that operators ran on two hosts both stay. */
+/**
+ * Whether a record replaces the container on this engine. If operators created both containers by hand, each host keeps
+ * its own.
+ */
 export function supersedes(record: DeploymentRecord, local: ContainerDetails | null): boolean {
   if (local === null) return true;
   if (record.container?.isAdopted && isAdopted(local) && versionOf(local) > 0) return false;
@@ -81,6 +86,7 @@ export function applyRecord(
   );
 }
 
+/** Returns the deploy that starts a recorded container on this engine. */
 export function changeFromRecord(
   leadership: Leadership,
   name: string,
@@ -99,7 +105,10 @@ export function changeFromRecord(
   };
 }
 
-/** Prefers the exact image that the previous host ran, because its tag may have moved since. */
+/**
+ * Makes the recorded image available. It prefers the exact image that the previous host ran, because the tag may have
+ * moved since.
+ */
 async function provideRecordedImage(
   { engine, accepting, log }: Leadership,
   { image, imageId, pinnedImage, mayPull }: RecordedContainer,

@@ -1,6 +1,7 @@
 /**
- * @file Version 0.3.0 refuses a container with a mount or an option that it does not know, but ignores unknown fields
- * beside the container. A record therefore has its full list of mounts there, and a reduced one in the container.
+ * @file Keeps deployment records readable for agents of version 0.3.0. Those agents refuse a container with a mount or
+ * an option that they do not know, but ignore unknown top-level fields. A record therefore has its full list of mounts
+ * in a top-level field, and a reduced list in the container.
  */
 import { apiNeededBy } from '../spec/portable-mounts.ts';
 import type { ContainerSpec, Mount } from '../spec/spec.ts';

@@ -1,12 +1,12 @@
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
 import { abortable } from '@hypersync/client/abort';
 import type { Log } from '../../protocol/log.ts';
-import type { Seals } from '../../protocol/seal.ts';
+import type { Seals } from '../../protocol/signing.ts';
 import type { DeploymentStore } from '../../protocol/workload.ts';
 import { requestName } from '../engine/labels.ts';
 import type { Leadership } from '../lifecycle/leadership.ts';
 import { checkName, passes } from '../spec/checks.ts';
-import { decodeRecord, encodeRecord, type DeploymentRecord, type StoredRecord } from './record.ts';
+import { type RecordContext, decodeRecord, encodeRecord, type DeploymentRecord, type StoredRecord } from './record.ts';
 
 export interface RecordCacheOptions {
   readonly environment: string;
@@ -15,16 +15,19 @@ export interface RecordCacheOptions {
   readonly log: Log;
 }
 
-/** `absent` means that there is no store, or that the forge is too old to have one. */
-export type StoreState = 'available' | 'unreachable' | 'absent';
+/**
+ * Whether the deployment store answers. `absent` means that none is configured, or that the forge is too old to have
+ * one.
+ */
+export type DeploymentStoreState = 'available' | 'unreachable' | 'absent';
 
 const STORE_TIMEOUT_MS = 5000;
 
-/** The environment's records as this agent last read or wrote them. */
+/** The environment's deployment records as this agent last read or wrote them. */
 export class RecordCache {
   readonly #options: RecordCacheOptions;
   #records = new Map<string, StoredRecord>();
-  #state: StoreState = 'available';
+  #state: DeploymentStoreState = 'available';
 
   constructor(options: RecordCacheOptions) {
     this.#options = options;
@@ -43,8 +46,8 @@ export class RecordCache {
     return passes(checkName, requestName(this.#options.environment, name));
   }
 
-  /** Reads the store. If that fails, the records stay as they were. */
-  async refresh(leadership: Leadership): Promise<StoreState> {
+  /** Reads the deployment store. If that fails, the records stay as they were. */
+  async refresh(leadership: Leadership): Promise<DeploymentStoreState> {
     const { deployments, log } = this.#options;
     if (deployments === undefined) return 'absent';
     try {
@@ -62,22 +65,24 @@ export class RecordCache {
     return this.#state;
   }
 
-  /** A record is older than the cached one after the store has been restored from a backup. */
+  /** Decodes a stored record, but keeps the cached record if that is newer, as it is after a restore from a backup. */
   #decodeUnlessOlder(name: string, text: string): StoredRecord {
-    const { environment, seals } = this.#options;
-    const stored = decodeRecord(text, { environment, name, seals });
+    const stored = decodeRecord(text, this.#contextOf(name));
     const cached = this.#records.get(name);
     if (!cached?.isUsable) return stored;
     const isCachedBetter = cached.version > stored.version || (cached.version === stored.version && !stored.isUsable);
     return isCachedBetter ? { ...cached, needsRewrite: true } : stored;
   }
 
-  /** @throws HS-2555 if the record is invalid or the store does not answer, and any error of the store. */
+  /**
+   * Writes a record under the leadership's fencing token.
+   * @throws HS-2555 if the record is invalid or the deployment store does not answer, and any error of that store.
+   */
   async put(leadership: Leadership, name: string, record: DeploymentRecord): Promise<void> {
-    const { environment, deployments, seals } = this.#options;
+    const { deployments } = this.#options;
     if (deployments === undefined) return;
-    const text = encodeRecord(record, { environment, name, seals });
-    const stored = decodeRecord(text, { environment, name, seals });
+    const text = encodeRecord(record, this.#contextOf(name));
+    const stored = decodeRecord(text, this.#contextOf(name));
     if (!stored.isUsable)
       throw new HyperSyncError(codes.deploymentRecordsUnavailable, `${name} cannot be recorded. ${stored.problem}`);
     leadership.signal.throwIfAborted();
@@ -86,7 +91,7 @@ export class RecordCache {
     this.#records.set(name, stored);
   }
 
-  /** Deletes the oldest record of a removal from a full store. */
+  /** Deletes the oldest record of a removed container if the deployment store is full. */
   async #makeRoom(leadership: Leadership, deployments: DeploymentStore): Promise<void> {
     if (this.#records.size < LIMITS.federationContainers) return;
     const removals = [...this.#records].filter(([, record]) => record.isUsable && record.container === null);
@@ -94,6 +99,10 @@ export class RecordCache {
     if (oldest === undefined) return;
     await withTimeout(deployments.delete(oldest, leadership.owner.token), leadership);
     this.#records.delete(oldest);
+  }
+
+  #contextOf(name: string): RecordContext {
+    return { environment: this.#options.environment, name, secrets: this.#options.seals };
   }
 }
 

@@ -1,12 +1,14 @@
 /**
- * @file The stored description of a container. Its text is a JSON object with `format` (1), `version`, and either
- * `container` or `sealed`. The latter is the same value under AES-256-GCM, as the nonce, the tag and the ciphertext in
- * base64. The environment, the container's name and the version are authenticated with it. A record with extended
- * mounts also has `mounts`, which is a list, or its encrypted form if the container is sealed.
+ * @file The deployment record: the stored description of a container that an environment should run.
+ *
+ * A record is a JSON object with `format` (1), `version`, and either `container` or, if the agent has a federation
+ * secret, `sealed`. The field `sealed` is the container encrypted with AES-256-GCM: the nonce, the tag and the
+ * ciphertext in base64. The environment, the container's name and the version are authenticated with it. A record with
+ * extended mounts also has the field `mounts`, which is encrypted if the container is.
  */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
-import type { Seals } from '../../protocol/seal.ts';
+import type { Seals } from '../../protocol/signing.ts';
 import { parseImageReference } from '../engine/image-reference.ts';
 import {
   checkBoolean,
@@ -24,6 +26,7 @@ import { checkPortableSpec } from '../spec/portable.ts';
 import type { ContainerSpec, Mount } from '../spec/spec.ts';
 import { reduceMounts, restoreMounts } from './extended-mounts.ts';
 
+/** What another host needs in order to start a container. */
 export interface RecordedContainer {
   readonly image: string;
   readonly imageId: string;
@@ -31,30 +34,34 @@ export interface RecordedContainer {
   readonly pinnedImage: string | null;
   readonly mayPull: boolean;
   readonly spec: ContainerSpec;
-  /** The names of the settings that it needs, but that only the operator of each host can give it. */
+  /** The names of the settings that the container needs, but that only the operator of each host can give it. */
   readonly requires: readonly string[];
   readonly isAdopted: boolean;
   /** The ID of the container on the engine of the leader that wrote the record. */
   readonly id: string;
-  /** Whether it had ended there, or an operator had stopped it. */
+  /** Whether the container had exited on that engine, or an operator had stopped it. */
   readonly isStopped: boolean;
 }
 
+/** One version of what an environment should run under a container name. */
 export interface DeploymentRecord {
   readonly version: number;
   /** Null if the container was removed from the environment. */
   readonly container: RecordedContainer | null;
 }
 
-/** A record as it was found in the store. It needs rewriting if an older seal encrypts it, for example. */
+/**
+ * A record as it was read from the deployment store. It needs rewriting if, for example, an older secret encrypts it.
+ */
 export type StoredRecord =
   | (DeploymentRecord & { readonly isUsable: true; readonly needsRewrite: boolean })
   | { readonly isUsable: false; readonly version: number; readonly problem: string };
 
+/** What a record is bound to, and the federation secrets that encrypt it. */
 export interface RecordContext {
   readonly environment: string;
   readonly name: string;
-  readonly seals: Seals | undefined;
+  readonly secrets: Seals | undefined;
 }
 
 interface Envelope {
@@ -89,23 +96,26 @@ const CONTAINER_FIELDS: Readonly<Record<keyof RecordedContainer, Check>> = {
 };
 const checkContainer = orNull(objectOf(CONTAINER_FIELDS, Object.keys(CONTAINER_FIELDS)));
 
+/** Returns the text to store. The container is encrypted with the first federation secret, if there is one. */
 export function encodeRecord({ version, container: full }: DeploymentRecord, context: RecordContext): string {
   const reduced = full && reduceMounts(full);
   const container = full && { ...full, ...reduced };
   const mounts = reduced === null ? undefined : full?.spec.mounts;
-  const key = context.seals?.deriveKeys(KEY_PURPOSE)[0];
+  const key = context.secrets?.deriveKeys(KEY_PURPOSE)[0];
   if (key === undefined) return JSON.stringify({ format: FORMAT, version, container, mounts });
-  const sealed = encrypt(container, key, associatedData(context, version));
-  // Authenticating the sealed container with the mounts ties them to this record.
+  const encrypted = encrypt(container, key, associatedData(context, version));
+  // The encrypted container is the associated data of the mounts, so they cannot be moved to another record.
   return JSON.stringify({
     format: FORMAT,
     version,
-    sealed,
-    mounts: mounts && encrypt(mounts, key, Buffer.from(sealed)),
+    sealed: encrypted,
+    mounts: mounts && encrypt(mounts, key, Buffer.from(encrypted)),
   });
 }
 
-/** Decrypts and validates a record. One whose version is unreadable too has the version 0. */
+/**
+ * Decrypts and validates a record. If even its version is unreadable, the version is 0, so that any container is newer.
+ */
 export function decodeRecord(text: string, context: RecordContext): StoredRecord {
   let version = 0;
   try {
@@ -115,7 +125,7 @@ export function decodeRecord(text: string, context: RecordContext): StoredRecord
     wholeNumber(0, MAX_VERSION)(envelope.version, 'version');
     version = envelope.version;
     oneOf(FORMAT)(envelope.format, 'format');
-    const { container, mounts, needsRewrite } = open(envelope, context);
+    const { container, mounts, needsRewrite } = decryptEnvelope(envelope, context);
     return { isUsable: true, version, container: toContainer(container, mounts), needsRewrite };
   } catch (thrown) {
     return { isUsable: false, version, problem: errorFrom(thrown).message };
@@ -130,27 +140,31 @@ function toContainer(container: unknown, mounts: unknown): RecordedContainer | n
   return { ...recorded, ...restoreMounts(recorded, mounts as readonly Mount[]) };
 }
 
-function open(
-  { version, container, sealed, mounts }: Envelope,
+function decryptEnvelope(
+  { version, container, sealed: encrypted, mounts }: Envelope,
   context: RecordContext,
 ): { container: unknown; mounts: unknown; needsRewrite: boolean } {
-  const keys = context.seals?.deriveKeys(KEY_PURPOSE) ?? [];
-  if (typeof sealed !== 'string') {
+  const keys = context.secrets?.deriveKeys(KEY_PURPOSE) ?? [];
+  if (typeof encrypted !== 'string') {
     if (keys.length > 0) throw unusable('It is not encrypted, but this agent has a seal.');
     return { container, mounts, needsRewrite: false };
   }
   for (const [index, key] of keys.entries()) {
-    const plaintext = decrypt(Buffer.from(sealed, 'base64'), key, associatedData(context, version));
+    const plaintext = decrypt(Buffer.from(encrypted, 'base64'), key, associatedData(context, version));
     if (plaintext === null) continue;
-    return { container: parseQuietly(plaintext), mounts: openMounts(mounts, key, sealed), needsRewrite: index > 0 };
+    return {
+      container: parseQuietly(plaintext),
+      mounts: decryptMounts(mounts, key, encrypted),
+      needsRewrite: index > 0,
+    };
   }
   throw unusable('No seal of this agent decrypts it.');
 }
 
-function openMounts(mounts: unknown, key: Buffer, sealed: string): unknown {
+function decryptMounts(mounts: unknown, key: Buffer, encryptedContainer: string): unknown {
   if (mounts === undefined) return undefined;
   const plaintext =
-    typeof mounts === 'string' ? decrypt(Buffer.from(mounts, 'base64'), key, Buffer.from(sealed)) : null;
+    typeof mounts === 'string' ? decrypt(Buffer.from(mounts, 'base64'), key, Buffer.from(encryptedContainer)) : null;
   if (plaintext === null) throw unusable('Its mounts were not sealed with it.');
   return parseQuietly(plaintext);
 }
@@ -162,14 +176,15 @@ function encrypt(value: unknown, key: Buffer, associated: Buffer): string {
   return Buffer.concat([nonce, cipher.getAuthTag(), ciphertext]).toString('base64');
 }
 
-function decrypt(sealed: Buffer, key: Buffer, associated: Buffer): string | null {
+function decrypt(data: Buffer, key: Buffer, associated: Buffer): string | null {
   try {
-    const decipher = createDecipheriv('aes-256-gcm', key, sealed.subarray(0, NONCE_BYTES), {
+    const decipher = createDecipheriv('aes-256-gcm', key, data.subarray(0, NONCE_BYTES), {
       authTagLength: TAG_BYTES,
     });
-    decipher.setAAD(associated).setAuthTag(sealed.subarray(NONCE_BYTES, NONCE_BYTES + TAG_BYTES));
-    return Buffer.concat([decipher.update(sealed.subarray(NONCE_BYTES + TAG_BYTES)), decipher.final()]).toString();
+    decipher.setAAD(associated).setAuthTag(data.subarray(NONCE_BYTES, NONCE_BYTES + TAG_BYTES));
+    return Buffer.concat([decipher.update(data.subarray(NONCE_BYTES + TAG_BYTES)), decipher.final()]).toString();
   } catch {
+    // The data is truncated or was not encrypted with this key. Node.js gives the latter error no code.
     return null;
   }
 }
@@ -178,7 +193,7 @@ function associatedData({ environment, name }: RecordContext, version: number): 
   return Buffer.from(JSON.stringify([FORMAT, environment, name, version]));
 }
 
-/** Drops the parser's message, because it may quote a secret. */
+/** Parses JSON, and drops the parser's message because it may quote a secret. */
 function parseQuietly(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -23,13 +23,16 @@ export class Admission {
     this.#hostPaths = new HostPaths(bounds.hostPaths ?? [], isEngineLocal);
   }
 
-  /** Returns the settings to create the container with. `previous` are those of the container on this engine. */
+  /**
+   * Returns the settings to create the container with. `previous` holds the settings of the container on this engine.
+   */
   async admit(engine: Engine, spec: ContainerSpec, previous: ContainerSpec): Promise<ContainerSpec> {
     checkLabels(spec, previous, this.#bounds);
     const host = boundLimits(spec, previous, this.#bounds);
     const mounts: Mount[] = [];
     for (const mount of spec.mounts) {
-      // A record has all the options of these two types. The others keep the options that they have on this host.
+      // A record holds every option of a tmpfs or image mount, so those mounts are compared in full. A mount of another
+      // type keeps the options that it has on this host.
       const isSame = mount.Type === 'tmpfs' || mount.Type === 'image' ? isDeepStrictEqual : isSameMount;
       const inherited = previous.mounts.find((other) => isSame(other, mount));
       mounts.push(inherited ?? (await this.#admitMount(engine, mount)));
@@ -87,7 +90,10 @@ export class Admission {
   }
 }
 
-/** @throws HS-2553 if the engine is too old for a mount. It would ignore the options that it does not know. */
+/**
+ * Refuses a mount that the engine is too old for, because the engine would silently ignore unknown options.
+ * @throws HS-2553
+ */
 function checkSupported(engine: Engine, mount: Mount): void {
   const minor = apiNeededBy(mount);
   if (minor === null || engine.hasApi(minor)) return;

@@ -63,7 +63,7 @@ function portBindings(ports: readonly PublishedPort[]): Record<string, unknown> 
   return Object.fromEntries(published.map(([port, bindings]) => [port, bindings.map(toBinding)]));
 }
 
-/** A network that the container is not on yet replaces all of its networks. */
+/** Sets the primary network. If the container is not on that network yet, it leaves all of its other networks. */
 function changeNetwork(spec: ContainerSpec, network: string | undefined): ContainerSpec {
   const host = { ...spec.host, NetworkMode: network };
   if (network === spec.host.NetworkMode || Object.hasOwn(spec.networks, primaryNetwork(host))) return { ...spec, host };

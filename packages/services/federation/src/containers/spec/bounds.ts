@@ -51,6 +51,7 @@ export function outOfBounds(message: string, setting?: string): HyperSyncError {
   return new HyperSyncError(codes.deployOutOfBounds, message, { hint });
 }
 
+/** Whether `text` matches one of the patterns, in which `*` stands for any text. */
 export function matchesAny(patterns: readonly string[], text: string): boolean {
   return patterns.some((pattern) => {
     const literals = pattern.split('*').map((literal) => literal.replaceAll(/\W/g, '\\$&'));

@@ -1,25 +1,29 @@
 /** @file The checks from which the validation of deploy requests and stored records is composed. */
 import { posix } from 'node:path';
-import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { isHyperSyncError, codes, HyperSyncError, LIMITS } from '@hypersync/base';
 
 /** Throws unless `value` is valid for the field at `path`. The message never quotes a value, which may be a secret. */
 export type Check = (value: unknown, path: string) => void;
 
+/** Returns the error for an invalid field. The empty path is the root of the request. */
 export function invalid(path: string, problem: string): HyperSyncError {
   const subject = path === '' ? 'The deploy request' : `The field ${JSON.stringify(path.slice(0, 100))}`;
   return new HyperSyncError(codes.invalidDeployRequest, `${subject} ${problem}.`);
 }
 
+/** Creates a check from a predicate. `expected` completes the message "… must be". */
 export function rule(expected: string, isValid: (value: unknown) => boolean): Check {
   return (value, path) => {
     if (!isValid(value)) throw invalid(path, `must be ${expected}`);
   };
 }
 
+/** Creates a check that accepts only the given values. */
 export function oneOf(...words: readonly unknown[]): Check {
   return rule(`one of ${words.join(', ')}`, (value) => words.includes(value));
 }
 
+/** Creates a check for a list of bounded length. */
 export function listOf(check: Check): Check {
   return (value, path) => {
     if (!Array.isArray(value) || value.length > LIMITS.deployListed)
@@ -33,6 +37,7 @@ function entriesOf(value: unknown, path: string): readonly (readonly [string, un
   return Object.entries(value);
 }
 
+/** Creates a check for an object that has no fields but the given ones. */
 export function objectOf(fields: Readonly<Record<string, Check>>, required: readonly string[] = []): Check {
   return (value, path) => {
     const pathOf = (field: string): string => (path === '' ? field : `${path}.${field}`);
@@ -48,10 +53,12 @@ export function objectOf(fields: Readonly<Record<string, Check>>, required: read
 
 export const MAX_NAME_LENGTH = 63;
 
+/** Checks the name of a container or a network. */
 export const checkName = rule(
   `at most ${MAX_NAME_LENGTH} letters, digits, dots, dashes and underscores, beginning with a letter or digit`,
   (value) => typeof value === 'string' && value.length <= MAX_NAME_LENGTH && /^[a-zA-Z0-9][\w.-]*$/.test(value),
 );
+/** Checks a string that is passed to the engine. */
 export const checkText = rule(
   `a string of at most ${LIMITS.deployTextBytes} bytes without a NUL character`,
   (value) => typeof value === 'string' && Buffer.byteLength(value) <= LIMITS.deployTextBytes && !value.includes('\0'),
@@ -60,6 +67,7 @@ export const checkBoolean = rule('true or false', (value) => typeof value === 'b
 
 const MAX_PATH_LENGTH = 4096;
 
+/** Whether a value is an absolute path without `..`. */
 export function isAbsolutePath(value: unknown): value is string {
   if (typeof value !== 'string' || value.length > MAX_PATH_LENGTH) return false;
   return value.startsWith('/') && !value.includes('\0') && !value.split('/').includes('..');
@@ -69,6 +77,7 @@ export function isVolumeName(value: unknown): boolean {
   return typeof value === 'string' && /^[a-zA-Z0-9][\w.-]{1,254}$/.test(value);
 }
 
+/** Checks the path in a container at which something is mounted. */
 export const checkTarget = rule(
   'an absolute path other than "/", without ".."',
   (value) => isAbsolutePath(value) && posix.resolve(value) !== '/',
@@ -99,11 +108,13 @@ export function mapOf(keyKind: string, keyPattern: RegExp, check: Check): Check 
   };
 }
 
+/** Whether a check accepts a value. */
 export function passes(check: Check, value: unknown): boolean {
   try {
     check(value, '');
     return true;
-  } catch {
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown)) throw thrown;
     return false;
   }
 }

@@ -1,5 +1,6 @@
 import { realpath } from 'node:fs/promises';
 import { posix } from 'node:path';
+import { fallbackIf, isSystemCallError } from '@hypersync/base/system-error';
 import type { Container } from '../engine/container.ts';
 import { outOfBounds } from './bounds.ts';
 import { isBelow, type Mount } from './spec.ts';
@@ -11,7 +12,9 @@ interface Access {
   readonly isReadOnly: boolean;
 }
 
-/** The host paths that the operator allows. A listed path is trusted as written, and one below it is resolved. */
+/**
+ * The host paths that the operator allows. A listed path is trusted as written. In a path below it, links are resolved.
+ */
 export class HostPaths {
   readonly #allowed: readonly Access[];
   readonly #isEngineLocal: boolean;
@@ -87,6 +90,6 @@ export class HostPaths {
 
   /** Returns null if the agent cannot see the path. */
   async #resolve(path: string): Promise<string | null> {
-    return this.#isEngineLocal ? realpath(path).catch(() => null) : null;
+    return this.#isEngineLocal ? realpath(path).catch(fallbackIf(isSystemCallError, null)) : null;
   }
 }

@@ -1,10 +1,13 @@
-/** @file Tells a container's own settings from its image's without the image, by a label that names them. */
+/**
+ * @file Separates a container's own settings from its image's defaults when the image is gone, by a label that names
+ * the former.
+ */
 import type { Config } from '../engine/api.ts';
 import type { ContainerDetails } from '../engine/container.ts';
 import { LABELS, parseList } from '../engine/labels.ts';
 import { filterEntries, IMAGE_FIELDS, variableName } from './spec.ts';
 
-/** Returns the settings that a container was not created with, or null if it lacks the label. */
+/** Returns the settings that a container took from its image, or null if the container lacks the label. */
 export function defaultsFromLabel({ config, labels }: ContainerDetails): Config | null {
   if (labels[LABELS.explicit] === undefined) return null;
   const explicit = new Set(parseList(labels[LABELS.explicit]));

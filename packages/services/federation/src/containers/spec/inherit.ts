@@ -21,7 +21,10 @@ export function inheritSpec(container: ContainerDetails, defaults: Readonly<Conf
   };
 }
 
-/** The engine reports the container's settings merged with the image's, which must not override the next image's. */
+/**
+ * Returns the container's own `Config`. The engine reports it merged with the image's defaults, which are removed here
+ * so that they do not override the defaults of the next image.
+ */
 function inheritConfig(container: ContainerDetails, defaults: Readonly<Config>): Config {
   const merged = container.config;
   const explicit = new Set(parseList(container.labels[LABELS.explicit]));
@@ -50,7 +53,8 @@ function inheritConfig(container: ContainerDetails, defaults: Readonly<Config>):
   );
   if (Object.keys(healthCheck).length > 0) config.Healthcheck = healthCheck;
 
-  // One empty argument turns off the image's entry point. With an entry point of its own, no command is inherited.
+  // An entry point of one empty argument turns off the image's entry point. A container with its own entry point does
+  // not inherit the image's command, so its command is always its own.
   if (!merged.Entrypoint?.length) {
     delete config.Entrypoint;
     if (defaults.Entrypoint?.length || explicit.has('Entrypoint')) config.Entrypoint = [''];
@@ -104,7 +108,7 @@ function repeatMount(point: MountPoint, target: string, binds: readonly string[]
   return mount;
 }
 
-/** Leaves out the IP addresses and the alias that the engine generated. */
+/** Returns the container's networks, without the IP addresses and the alias that the engine generated. */
 function inheritNetworks(container: ContainerDetails): Record<string, Endpoint> {
   const endpoints = Object.entries(container.networks).map(([network, endpoint]) => {
     const { IPAMConfig, Links, DriverOpts, GwPriority } = endpoint;
@@ -116,8 +120,9 @@ function inheritNetworks(container: ContainerDetails): Record<string, Endpoint> 
 }
 
 /**
- * The engine does not say whether an address was requested. A random one is safe to keep. One that was derived from a
- * dynamic IP address is not, because the next container with that IP address gets it too.
+ * Returns the MAC address to keep. The engine does not say whether an address was requested. A random address is safe
+ * to keep. An address that was derived from a dynamic IP address is not, because the next container with that IP
+ * address gets it too.
  */
 function inheritMacAddress({ labels }: ContainerDetails, network: string, endpoint: Endpoint): string | undefined {
   const { MacAddress, IPAddress = '', IPAMConfig } = endpoint;

@@ -9,7 +9,10 @@ import { defaultsFromLabel } from './image-defaults.ts';
 import { inheritSpec } from './inherit.ts';
 import { filterEntries, omit, variableName, type ContainerSpec } from './spec.ts';
 
-/** Podman derives these from other settings. A copied one would bring back a dropped setting, such as `--rm`. */
+/**
+ * The annotations that Podman derives from other settings. Copying them would bring back a dropped setting, such as
+ * `--rm`.
+ */
 const GENERATED_ANNOTATIONS = [
   'io.podman.annotations.',
   'io.container.manager',

@@ -29,7 +29,7 @@ const checkTmpfsOptions = objectOf({
 const checkVolumeOptions = objectOf({ NoCopy: checkBoolean }, ['NoCopy']);
 const checkBindOptions = objectOf({ ReadOnlyForceRecursive: checkBoolean });
 
-/** None of these gives a container more access to its host than a deploy request can. */
+/** The permitted forms of a mount. None gives a container more access to its host than a deploy request can. */
 const FORMS: readonly Check[] = [
   form('volume', { Source: rule('a name', isVolumeName), VolumeOptions: checkVolumeOptions }),
   form('bind', { Source: rule('a path', isAbsolutePath), BindOptions: checkBindOptions }, ['Source']),
@@ -37,11 +37,15 @@ const FORMS: readonly Check[] = [
   form('image', { Source: checkText, ImageOptions: objectOf({ Subpath: checkSubpath }) }, ['Source']),
 ];
 
+/** Checks the mounts in a stored record. */
 export const checkPortableMounts: Check = listOf(
   rule('a volume, a host path, a tmpfs or an image', (mount) => FORMS.some((check) => passes(check, mount))),
 );
 
-/** Returns null if only the operator of a host can make such a mount, as with a cluster volume or a named pipe. */
+/**
+ * Returns a mount as a record holds it, or null if only a host's operator can make it, as with a cluster volume or a
+ * named pipe.
+ */
 export function toPortableMount(mount: Mount): Mount | null {
   const { Type, Source, Target, ReadOnly, TmpfsOptions, ImageOptions } = mount;
   const isAnonymous = Type === 'volume' && /^[0-9a-f]{64}$/.test(Source ?? '');

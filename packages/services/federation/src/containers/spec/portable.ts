@@ -21,7 +21,8 @@ import { filterEntries, omit, type ContainerSpec, type Mount } from './spec.ts';
 
 type Fields = Readonly<Record<string, Check>>;
 
-// The size of a record limits these. They may exceed the limits of one request, since requests add to them.
+// Only the size of a record limits these lists. They may exceed the limits of one request, because each request can add
+// to them.
 const checkTexts = rule(
   'a list of strings',
   (value) => Array.isArray(value) && value.every((entry) => typeof entry === 'string'),
@@ -44,7 +45,7 @@ const CONFIG_FIELDS: Fields = {
   }),
 };
 
-/** None of these gives a container more access to its host than a deploy request can. */
+/** The portable host settings. None gives a container more access to its host than a deploy request can. */
 const HOST_FIELDS: Fields = {
   ...each(checkNumber, 'Memory', 'MemorySwap', 'MemoryReservation', 'ShmSize', 'PidsLimit'),
   ...each(checkNumber, 'NanoCpus', 'CpuQuota', 'CpuPeriod', 'CpuShares'),
@@ -81,6 +82,7 @@ const PRIVILEGES: Readonly<Record<string, readonly unknown[]>> = {
 /** The settings that a request can reset by name. */
 export const SETTING_NAMES: readonly string[] = Object.keys({ ...CONFIG_FIELDS, ...HOST_FIELDS, ...PRIVILEGES }).sort();
 
+/** Checks the settings in a stored record. */
 export const checkPortableSpec: Check = objectOf(
   {
     config: objectOf(CONFIG_FIELDS),
@@ -92,6 +94,7 @@ export const checkPortableSpec: Check = objectOf(
   ['config', 'host', 'mounts', 'detached', 'networks'],
 );
 
+/** Returns the part of a container's settings that a record holds. */
 export function toPortableSpec({ config, host, mounts, detached, networks }: ContainerSpec): ContainerSpec {
   const portableConfig: Config = filterEntries(config, (field, value) => isPortable(CONFIG_FIELDS, field, value));
   const portableHost: HostConfig = filterEntries(host, (field, value) => isPortable(HOST_FIELDS, field, value));

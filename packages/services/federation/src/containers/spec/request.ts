@@ -19,7 +19,7 @@ export interface VolumeMount {
   readonly readOnly?: boolean;
 }
 
-/** Null removes a limit. */
+/** The resource limits of a container. Null removes a limit. */
 export interface ResourceLimits {
   /** A number of bytes, or a size such as `512MiB` or `2g`. */
   readonly memory?: number | string | null;
@@ -34,11 +34,11 @@ export interface DeployPatch {
   readonly name?: string;
   /** Replaces the image's command. No shell interprets it. */
   readonly command?: readonly string[] | null;
-  /** Is merged into the previous variables. A null value removes one. */
+  /** Environment variables, which are merged into the previous ones. A null value removes a variable. */
   readonly env?: Readonly<Record<string, string | null>> | null;
-  /** Is merged into the previous labels. A null value removes one. */
+  /** Labels, which are merged into the previous ones. A null value removes a label. */
   readonly labels?: Readonly<Record<string, string | null>> | null;
-  /** Is merged into the previous mounts by target. */
+  /** Mounts, each of which replaces the previous mount with the same target. */
   readonly volumes?: readonly VolumeMount[];
   readonly limits?: ResourceLimits | null;
   readonly ports?: readonly PublishedPort[] | null;

@@ -8,6 +8,7 @@ interface Resource {
 
 const DEFAULT_CPU_PERIOD = 100_000;
 
+/** The limits that a deploy request can set. */
 export const RESOURCES: Readonly<Record<'memory' | 'cpus' | 'pids', Resource>> = {
   memory: {
     read: ({ Memory = 0 }) => Memory,

@@ -2,6 +2,7 @@ import type { Config, Endpoint, HostConfig, Labels, MountSetting } from '../engi
 import type { Engine } from '../engine/engine.ts';
 import { LABELS } from '../engine/labels.ts';
 
+/** A mount in a container's settings. */
 export interface Mount extends MountSetting {
   /** The mount as an entry of `Binds`, if it was one. Only that form can carry SELinux options. */
   readonly bind?: string;
@@ -90,13 +91,19 @@ export async function createContainer(
   return id;
 }
 
-/** Podman ignores the labels in a mount, and without them a new volume would not belong to the environment. */
+/**
+ * Creates the volumes that need labels. Podman ignores the labels in a mount, and an unlabelled volume would not belong
+ * to the environment.
+ */
 async function createLabelledVolumes(engine: Engine, mounts: readonly Mount[]): Promise<void> {
   for (const { Source, VolumeOptions } of mounts)
     if (Source !== undefined && VolumeOptions?.Labels) await engine.createVolume(Source, VolumeOptions.Labels);
 }
 
-/** The engine refuses an address that differs from the primary endpoint's, as it can after a change of that network. */
+/**
+ * Returns the MAC address for `Config`. The engine refuses an address that differs from the primary endpoint's, as it
+ * can after a change of the primary network.
+ */
 function primaryMacAddress(
   { MacAddress }: Readonly<Config>,
   networks: ContainerSpec['networks'],
@@ -107,12 +114,18 @@ function primaryMacAddress(
   return networks[primary]?.MacAddress ?? (isTaken ? undefined : MacAddress);
 }
 
-/** The first entry declares that the label covers ports. */
+/**
+ * Names the container's own exposed ports. The entry `ExposedPorts` distinguishes the label from that of version 0.3.0,
+ * which omitted ports.
+ */
 function explicitPorts({ ExposedPorts }: Readonly<Config>): readonly string[] {
   return ['ExposedPorts', ...Object.keys(ExposedPorts ?? {}).map((port) => `ExposedPorts.${port}`)];
 }
 
-/** Names the settings in `config`. Later on, nothing else tells them from defaults of the image with equal values. */
+/**
+ * Names the settings in `config`. They go into a label, because the engine cannot later tell a setting from an equal
+ * default of the image.
+ */
 export function explicitSettings(config: Readonly<Config>): readonly string[] {
   return [
     ...IMAGE_FIELDS.filter((field) => Boolean(config[field])),

@@ -8,9 +8,9 @@ import { decode, type EnvironmentKeys } from './keys.ts';
 /** The part of a registration that changes while the agent runs. An agent of version 0.2.0 publishes none of it. */
 export interface CandidateState {
   readonly engine?: EngineState | undefined;
-  /** Whether it is first in the queue, but waits until a leader whose key was removed must have stopped. */
+  /** Whether the agent is first in the queue, but waits until a leader whose key was removed must have stopped. */
   readonly isWaiting?: boolean | undefined;
-  /** The fencing token of the leadership that its application has recently given up. */
+  /** The fencing token of the leadership that the agent's application has recently given up. */
   readonly resignedTerm?: number | undefined;
   /** The ID of the pending switchover to this agent. It shows that the agent was running after the request. */
   readonly acceptedSwitchover?: string | undefined;
@@ -23,7 +23,7 @@ export interface Registration extends Candidate, CandidateState {
   readonly ttlSeconds: number;
 }
 
-/** A place in the queue of the lock. */
+/** An entry in the queue of the lock. */
 export interface Contender {
   readonly key: string;
   readonly fencingToken: number;
@@ -31,7 +31,7 @@ export interface Contender {
   readonly agent: Registration | undefined;
 }
 
-/** A request that one agent should lead. That agent deletes it once it does. */
+/** A request that one agent should lead. The agent deletes the request once it leads. */
 export interface Switchover {
   readonly id: string;
   readonly instanceId: string;
@@ -63,10 +63,12 @@ const REGISTRATION: Fields<Registration> = {
 };
 const SWITCHOVER: Fields<Switchover> = { id: anyText, instanceId: anyText };
 
+/** Decodes a registration, or returns undefined if the value was not written by an agent. */
 export function registrationIn(entry: Entry): Registration | undefined {
   return decode<Registration>(entry, REGISTRATION);
 }
 
+/** Reads an environment's election in one request. */
 export async function readElection(client: Client, keys: EnvironmentKeys): Promise<ElectionView> {
   const { entries, revision } = await client.kv.list(keys.election);
   const leased = entries.filter(({ lease }) => lease !== 0);

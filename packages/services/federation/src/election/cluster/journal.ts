@@ -6,6 +6,7 @@ import { decode } from './keys.ts';
 const DIGITS = 12;
 const SEQUENCE = new RegExp(`^\\d{${DIGITS}}$`);
 
+/** A record with its position in a journal. */
 export interface Numbered<T> {
   readonly sequence: number;
   readonly record: T;
@@ -30,8 +31,8 @@ export class Journal<T extends object> {
   }
 
   /**
-   * Appends the record that `create` derives from the recent ones, newest first, unless it returns undefined.
-   * @param lock If it is given, nothing is appended once it has been lost.
+   * Appends a record. `create` receives the recent records, newest first, and returns undefined to append nothing.
+   * @param lock If given, nothing is appended once this lock has been lost.
    */
   async append(create: (recent: readonly T[]) => T | undefined, lock?: Lock): Promise<void> {
     for (;;) {

@@ -2,6 +2,7 @@
 import { record, type Fields } from '@hypersync/base/shape';
 import type { Entry, Keys } from '@hypersync/client';
 
+/** The prefix of the keys of all environments. */
 export const ROOT = 'federation/';
 
 /** The keys of one environment. Those that end with a slash are prefixes. */
@@ -11,7 +12,7 @@ export interface EnvironmentKeys {
   /** The name of the lock. */
   readonly lock: string;
   readonly switchover: string;
-  /** The range of the keys above. The larger records sort after it, so an election never reads them. */
+  /** The range of the keys above. The larger records below sort after this range, so an election never reads them. */
   readonly election: Keys;
   readonly terms: string;
   readonly containers: string;
@@ -19,6 +20,7 @@ export interface EnvironmentKeys {
   readonly deployments: string;
 }
 
+/** Returns the keys of an environment. */
 export function keysOf(environment: string): EnvironmentKeys {
   const prefix = `${ROOT}${encodeURIComponent(environment)}/`;
   return {
@@ -54,6 +56,7 @@ function jsonIn({ value }: Entry): unknown {
   try {
     return value.json();
   } catch {
+    // Any client can write these keys, and a value that is not JSON is ignored like any other foreign value.
     return undefined;
   }
 }

@@ -15,7 +15,10 @@ const EVENT: Fields<Event> = {
   previous: nullable(anyText),
 };
 
-/** The leader changes of an environment. Each leader records its own while it holds the lock, by its own clock. */
+/**
+ * The leader changes of an environment. Each leader records its own start and end, by its own clock, while it holds the
+ * lock.
+ */
 export class LeaderHistory {
   readonly #environment: string;
   readonly #journal: Journal<Event>;
@@ -31,7 +34,7 @@ export class LeaderHistory {
     return events.map(({ sequence, record }) => ({ sequence, environment: this.#environment, ...record, nodes: [] }));
   }
 
-  /** Records the start of a leadership, with the reason why the one before it ended. */
+  /** Records the start of a leadership, with the reason why the previous leadership ended. */
   recordStart(lock: Lock, leader: string): Promise<void> {
     const at = new Date().toISOString();
     const term = lock.fencingToken;

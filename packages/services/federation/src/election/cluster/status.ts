@@ -20,6 +20,7 @@ export interface ClusterNodeStatus extends Omit<NodeStatus, 'silentMs' | 'lastSe
   readonly lastSeen: null;
 }
 
+/** The status of an environment as a cluster knows it. */
 export interface ClusterEnvironmentStatus extends Omit<EnvironmentStatus, 'nodes'> {
   readonly nodes: readonly ClusterNodeStatus[];
 }
@@ -52,7 +53,7 @@ export async function readClusterHistory(client: Client, query: HistoryQuery = {
   return entries.slice(0, limit);
 }
 
-/** Reads one key of each environment. */
+/** Lists the environments by reading one key of each and skipping the rest. */
 async function listEnvironments(client: Client): Promise<string[]> {
   const names: string[] = [];
   const to = ROOT.slice(0, -1) + AFTER_SLASH;

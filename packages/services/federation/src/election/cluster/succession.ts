@@ -1,4 +1,7 @@
-/** @file Decides who waits for the lock, and when a leader makes way. It depends on the view alone. */
+/**
+ * @file Decides which federation agent waits for the lock, and when a leader resigns. Each decision depends only on the
+ * `ElectionView`.
+ */
 import { compareCandidates } from '../../protocol/ranking.ts';
 import type { ElectionView, Registration } from './election-view.ts';
 
@@ -18,7 +21,8 @@ export function lacksEngine(agent: Registration, { candidates }: ElectionView): 
 /** Returns the candidates with the best first. */
 export function rankCandidates(view: ElectionView): Registration[] {
   const ranked = view.candidates.toSorted((a, b) => compareCandidates(a, b, 'consensus-lease'));
-  // If two agents ranked differently, each might leave the lock to the other.
+  // An older agent ranks by `compareCandidates` alone. If two agents ranked differently, each might leave the lock to
+  // the other.
   if (olderCandidateIn(view) !== undefined) return ranked;
   const holder = view.queue[0]?.agent;
   const needsEngine = holder !== undefined && lacksEngine(holder, view);

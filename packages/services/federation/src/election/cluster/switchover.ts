@@ -11,6 +11,7 @@ import { lacksEngine, olderCandidateIn } from './succession.ts';
 
 const onRevokeFailed = bestEffortErrorHandler('Withdrawing a switchover');
 
+/** The result of a completed switchover. */
 export interface SwitchoverResult {
   /** The leader when the request was made. */
   readonly previous: string | null;

@@ -4,6 +4,7 @@ import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 /** How far the timestamp of a signed request may be from the forge's clock, in either direction. */
 export const SIGNATURE_WINDOW_MS = 300_000;
 
+/** The headers of a signed request. A signed answer has only the signature. */
 export const HEADERS = {
   timestamp: 'x-federation-timestamp',
   nonce: 'x-federation-nonce',
@@ -15,20 +16,23 @@ const SIGNATURE_LENGTH = 32;
 const DERIVED_KEY_BYTES = 32;
 const SIGNATURE = /^[0-9a-f]{32}$/;
 
-/** Signs bytes with one seal. */
+/** Signs bytes with one federation secret. */
 export type Signer = (content: Uint8Array) => string;
 
-/** The shared secrets of a federation. The first one signs, and all are accepted, so a seal can be rotated. */
+/**
+ * The federation secrets, which the forge and its agents share and which the setting `DOMINION_SEAL` supplies. The
+ * first secret signs and all are accepted, so a secret can be rotated.
+ */
 export class Seals {
-  #seals: readonly string[] = [];
+  #secrets: readonly string[] = [];
   #signers: readonly Signer[] = [];
 
-  /** @throws HS-2500 if there is no seal, or if there are too many. */
-  constructor(seals: readonly string[]) {
-    this.replace(seals);
+  /** @throws HS-2500 if there is no secret, or if there are too many. */
+  constructor(secrets: readonly string[]) {
+    this.replace(secrets);
   }
 
-  /** Splits the text of a seal file, which has one seal on each line. Surrounding white space is not part of a seal. */
+  /** Splits the text of a file that has one secret on each line. Surrounding white space is not part of a secret. */
   static split(text: string): string[] {
     return text
       .split('\n')
@@ -41,34 +45,36 @@ export class Seals {
   }
 
   /**
-   * Replaces all seals. Every client and forge that holds this object uses them from its next message on.
-   * @throws HS-2500, and keeps the current seals, if the list is unusable.
+   * Replaces all secrets. Every client and forge that holds this object uses them from its next message on.
+   * @throws HS-2500, and keeps the current secrets, if the list is unusable.
    */
-  replace(seals: readonly string[]): void {
-    if (seals.length === 0 || seals.some((seal) => seal.trim() === '')) {
+  replace(secrets: readonly string[]): void {
+    if (secrets.length === 0 || secrets.some((secret) => secret.trim() === '')) {
       throw new HyperSyncError(codes.sealMissing, 'The seal is missing or empty.');
     }
-    if (seals.length > LIMITS.federationSeals) {
-      const message = `${seals.length} seals are configured, but the limit is ${LIMITS.federationSeals}.`;
+    if (secrets.length > LIMITS.federationSeals) {
+      const message = `${secrets.length} seals are configured, but the limit is ${LIMITS.federationSeals}.`;
       throw new HyperSyncError(codes.sealMissing, message, { hint: 'Remove the seals that no agent uses any more.' });
     }
-    this.#seals = [...seals];
-    this.#signers = seals.map(
-      (seal) => (content) => createHmac('sha256', seal).update(content).digest('hex').slice(0, SIGNATURE_LENGTH),
+    this.#secrets = [...secrets];
+    this.#signers = secrets.map(
+      (secret) => (content) => createHmac('sha256', secret).update(content).digest('hex').slice(0, SIGNATURE_LENGTH),
     );
   }
 
-  /** Returns the first 32 hex characters of the HMAC-SHA256 of `content` under the first seal. */
+  /** Returns the first 32 hex characters of the HMAC-SHA256 of `content` under the first secret. */
   sign(content: Uint8Array): string {
     return this.#signers[0]!(content);
   }
 
-  /** Derives a 32-byte key for one purpose from each seal with HKDF-SHA256. That of the signing seal comes first. */
+  /**
+   * Derives a 32-byte key for one purpose from each secret with HKDF-SHA256. The key of the signing secret comes first.
+   */
   deriveKeys(purpose: string): readonly Buffer[] {
-    return this.#seals.map((seal) => Buffer.from(hkdfSync('sha256', seal, VERSION, purpose, DERIVED_KEY_BYTES)));
+    return this.#secrets.map((secret) => Buffer.from(hkdfSync('sha256', secret, VERSION, purpose, DERIVED_KEY_BYTES)));
   }
 
-  /** Compares in constant time with every seal. Returns the signer of the seal that matches, or null. */
+  /** Compares in constant time with every secret. Returns the signer of the secret that matches, or null. */
   verify(content: Uint8Array, signature: string): Signer | null {
     if (!SIGNATURE.test(signature)) return null;
     const given = Buffer.from(signature);
@@ -99,7 +105,7 @@ export function answerContent(status: number, nonce: string, body: Uint8Array): 
 
 /** Signs a request with a new nonce and returns its three headers. */
 export function signRequest(
-  seals: Seals,
+  secrets: Seals,
   request: Pick<SignedRequest, 'method' | 'target' | 'body'>,
   now: number,
 ): Record<(typeof HEADERS)[keyof typeof HEADERS], string> {
@@ -108,6 +114,6 @@ export function signRequest(
   return {
     [HEADERS.timestamp]: timestamp,
     [HEADERS.nonce]: nonce,
-    [HEADERS.signature]: seals.sign(requestContent({ ...request, timestamp, nonce })),
+    [HEADERS.signature]: secrets.sign(requestContent({ ...request, timestamp, nonce })),
   };
 }

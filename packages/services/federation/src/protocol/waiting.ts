@@ -2,7 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MAX_TIMER_MS } from '@hypersync/base/duration';
 
+/** Resolves after `ms`, or as soon as `signal` aborts. */
 export function pause(ms: number, signal: AbortSignal): Promise<void> {
+  // The timer rejects only when the signal aborts.
   return sleep(Math.min(Math.max(0, Math.ceil(ms)), MAX_TIMER_MS), undefined, { signal }).catch(() => {});
 }
 
