@@ -8,8 +8,9 @@ export const DEPLOYMENT: string = join(import.meta.dirname, '../../../deployment
 export const FOLDERS: readonly string[] = ['generated', 'helm/generated'];
 
 /**
- * Each file of the controller becomes a ConfigMap, which must fit the 256 KiB annotation in which `kubectl apply` keeps
- * a copy. A file's name has the hash of its content, so a pod cannot mix the files of two charts.
+ * Splits the controller into several files. Each file becomes a ConfigMap, which must fit the 256 KiB annotation in
+ * which `kubectl apply` keeps a copy. A file's name has the hash of its content, so a pod cannot mix the files of two
+ * charts.
  */
 const CONTROLLER: OutputOptions = {
   minify: true,

@@ -1,4 +1,7 @@
-/** @file An agent registry and message router that runs in one process or across gateways on NATS. */
+/**
+ * @file A registry of messaging agents and a router of their messages, which runs in one process or across gateways on
+ * NATS.
+ */
 export { checkName, checkQuery, checkSpec } from './core/checks.ts';
 export type {
   AgentGateway,

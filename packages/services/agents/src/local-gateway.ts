@@ -15,7 +15,7 @@ import type {
   SendOptions,
 } from './core/types.ts';
 
-/** A gateway whose agents all run in this process. */
+/** A gateway whose messaging agents all run in this process. */
 export class LocalGateway implements AgentGateway {
   readonly id: string;
   readonly #host: AgentHost;

@@ -3,7 +3,8 @@ import type { AgentGateway, GatewayOptions } from './core/types.ts';
 import { LocalGateway } from './local-gateway.ts';
 
 /**
- * Opens a gateway. Without `options.nats`, it needs no server and routes only among its own agents.
+ * Opens a gateway for messaging agents. Without `options.nats`, it needs no server and routes only among its own
+ * agents.
  * @throws HS-2708 for invalid NATS settings, HS-2707 if NATS is unavailable.
  */
 export async function openGateway(options: GatewayOptions = {}): Promise<AgentGateway> {

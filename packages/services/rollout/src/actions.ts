@@ -19,20 +19,26 @@ interface Budget {
   readonly spec: { readonly maxUnavailable?: number | string; readonly minAvailable?: number | string };
 }
 
-/** A pod that is replaced does not wait to be removed from the cluster, so it needs no longer to stop. */
+/**
+ * Returns the options for replacing a pod. The grace period is short, because the pod does not wait to be removed from
+ * the cluster.
+ */
 const deleteOptions = ({ uid }: Pod): object => ({ preconditions: { uid }, gracePeriodSeconds: 30 });
 
 export async function deletePod(pod: Pod): Promise<void> {
   await call('DELETE', 'pods', `/${pod.name}`, deleteOptions(pod));
 }
 
-/** The API server checks an eviction against the budget, so that a rollout and a drain cannot take two pods. */
+/**
+ * Evicts a pod. The API server checks an eviction against the disruption budget, so a rollout and a node drain cannot
+ * each take a pod.
+ */
 export async function evictPod(pod: Pod): Promise<void> {
   const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: pod.name } };
   await call('POST', 'pods', `/${pod.name}/eviction`, { ...eviction, deleteOptions: deleteOptions(pod) });
 }
 
-/** See templates/_strategy.tpl. */
+/** Sets the update strategy to `OnDelete`, so that only the rollout replaces pods. See templates/_strategy.tpl. */
 export async function stopRollingUpdates({ metadata }: StatefulSet): Promise<void> {
   const spec = { updateStrategy: { type: 'OnDelete', rollingUpdate: null } };
   await disown('statefulsets', await update<StatefulSet>('statefulsets', metadata, { spec }));
@@ -46,7 +52,7 @@ export async function setSizing({ metadata }: StatefulSet, sizing: Sizing): Prom
   await disown('statefulsets', await update<StatefulSet>('statefulsets', metadata, changes));
 }
 
-/** It leaves a budget alone that a patch has removed or given a `minAvailable`. */
+/** Sets the disruption budget, unless the operator has removed the budget or given it a `minAvailable`. */
 export async function setBudget(name: string, maxUnavailable: number): Promise<void> {
   let budget = await find<Budget>('poddisruptionbudgets', name);
   if (budget === null || budget.spec.minAvailable !== undefined) return;
@@ -55,7 +61,10 @@ export async function setBudget(name: string, maxUnavailable: number): Promise<v
   await disown('poddisruptionbudgets', budget);
 }
 
-/** A changed annotation also makes the kubelet update the pod's volumes at once, instead of within minutes. */
+/**
+ * Annotates pods. A changed annotation makes the kubelet update the pod's mounted Secrets and ConfigMaps at once,
+ * instead of within minutes.
+ */
 export async function annotatePods(pods: readonly PodObject[], annotations: Entries): Promise<void> {
   for (const { metadata } of pods) {
     const isAnnotated = Object.entries(annotations).every(([key, value]) => metadata.annotations?.[key] === value);
@@ -73,7 +82,10 @@ export async function recordRelease(name: string, pod: PodObject): Promise<void>
   await patch('configmaps', `${name}-releases`, { data: { [installed.key]: installed.release } });
 }
 
-/** A Job runs once. If it stayed, Helm would report its failure again although the cause is gone. */
+/**
+ * Deletes the chart's Job if it has failed. A Job runs only once, so Helm would otherwise report the failure again
+ * after its cause is gone.
+ */
 export async function deleteFailedJob(name: string): Promise<void> {
   type Job = { readonly status: { readonly conditions?: readonly { readonly type: string }[] } };
   const job = await find<Job>('jobs', name);

@@ -9,17 +9,22 @@ export type View =
   /** The access policy denies the node's own certificate. */
   | { readonly kind: 'denied'; readonly isReady: boolean };
 
-/** What a node is to the quorum. `needed` is also the answer in doubt. */
+/**
+ * Whether a node is down, can stop without breaking the quorum, or is needed for the quorum. In doubt, a node is
+ * `needed`.
+ */
 export type Role = 'down' | 'spare' | 'needed';
 
 /**
+ * Returns the role of one service's node.
  * @param services The services of the project that are nodes.
  * @param views The view of each service that has answered.
  */
 export function roleOf(service: string, services: readonly string[], views: ReadonlyMap<string, View>): Role {
   const answers = [...views].flatMap(([name, view]) => (view.kind === 'judgement' ? { name, ...view } : []));
   const judgements = answers.map(({ judgement }) => judgement);
-  // A node that does not tell its ID has that of its service, unless the others show that the two differ.
+  // A node that has not answered is assumed to have its service's name as its ID. If other nodes show that IDs and
+  // names differ, it cannot be identified and counts as needed.
   const idOf = (name: string): string => answers.find((one) => one.name === name)?.judgement.node ?? name;
   const id = idOf(service);
   if (answers.some(({ name }) => idOf(name) !== name) && !answers.some(({ name }) => name === service)) return 'needed';
@@ -31,7 +36,7 @@ export function roleOf(service: string, services: readonly string[], views: Read
   const isSpare = mayStop(id, health, { allowDowntime: false });
 
   const peers = judgements.filter(({ node }) => node !== id);
-  const isWrittenOff = peers.length > 0 ? !peers.some(({ up }) => up.includes(id)) : isSpare;
-  if (!ready.includes(id) && isWrittenOff) return 'down';
+  const isDownForPeers = peers.length > 0 ? !peers.some(({ up }) => up.includes(id)) : isSpare;
+  if (!ready.includes(id) && isDownForPeers) return 'down';
   return isSpare ? 'spare' : 'needed';
 }

@@ -3,6 +3,7 @@ import type { Report } from './members.ts';
 import type { Pod } from './pods.ts';
 import type { ClusterRecord, Member, Membership } from './record.ts';
 
+/** What the rollout knows when it updates the record of the cluster. */
 export interface FoundingFacts {
   /** The UID of the StatefulSet. */
   readonly owner: string;
@@ -11,7 +12,10 @@ export interface FoundingFacts {
   readonly pods: readonly Pod[];
 }
 
-/** Returns the reports of the newest epoch. A kept claim may hold a removed member or another cluster. */
+/**
+ * Returns the members' reports of the newest epoch. Other nodes are ignored, because a retained volume may hold a
+ * removed member or another cluster.
+ */
 export function currentReports(pods: readonly Pod[], known: Membership | null): readonly Report[] {
   const isKnown = ({ node, clusterId }: Report): boolean =>
     known === null || ((known.clusterId ?? clusterId) === clusterId && known.members.some(({ id }) => id === node));
@@ -36,19 +40,23 @@ export function nextRecord(stored: ClusterRecord | null, facts: FoundingFacts): 
   const isUnused = ({ wasBlank, wasReady, answer }: Pod): boolean =>
     (wasBlank && !wasReady) || answer.kind === 'report';
   if (replicas === 0 || pods.length !== replicas || !pods.every(isUnused)) return own;
-  // A founder that runs has been configured with the others, so their names can no longer change.
+  // A running founder has been configured with the other founders, so their names can no longer change.
   const isUnderWay = pods.some(({ name, node }) => name in founders && node === 'running');
   const chosen = pods.filter(({ name }) => !isUnderWay || name in founders);
   return { owner, founders: Object.fromEntries(chosen.map(({ name, uid }) => [name, uid])), founded, candidates };
 }
 
-/** @param earlier The recorded cluster, also if it is that of a StatefulSet which has been deleted. */
+/**
+ * Returns the cluster's current membership, or null if no founded cluster is known.
+ * @param own The recorded cluster, if it belongs to this StatefulSet.
+ * @param earlier The recorded cluster, even if it belongs to a StatefulSet that has been deleted.
+ */
 function membershipOf(own: Membership | null, earlier: Membership | null, facts: FoundingFacts): Membership | null {
   const known = currentReports(facts.pods, earlier);
   const reports = own === null && known.length === 0 ? currentReports(facts.pods, null) : known;
   const report = reports.find(({ isReady }) => isReady) ?? reports[0];
   if (report === undefined) {
-    // A policy may keep the rollout from asking, but a pod is ready only in a founded cluster.
+    // A policy may keep the rollout from asking the nodes, but a ready pod proves that the cluster is founded.
     const isHidden = facts.pods.some(({ isReady, answer }) => isReady && answer.kind === 'none');
     return own ?? (isHidden ? { clusterId: null, epoch: 0, mechanism: '', members: facts.candidates } : null);
   }

@@ -1,20 +1,31 @@
-/** @file Combines the members' judgements with what is known about their containers. It knows no quorum rule. */
+/**
+ * @file Combines the members' own judgements of the cluster's health with what is known about their containers. Quorum
+ * rules stay in the members.
+ */
 import type { Availability } from '@hypersync/base/may-stop';
 import type { Judgement } from './report.ts';
 
+/** The health of a cluster, as the rollout sees it. */
 export interface Health extends Availability {
   readonly hasQuorum: boolean;
 }
 
+/** What is known about the members. */
 export interface Evidence {
   readonly judgements: readonly Judgement[];
-  /** The members that pass their readiness probe, but that an access policy or a network policy hides. */
+  /**
+   * The members that pass their readiness probe, but that an access policy or a network policy keeps the rollout from
+   * asking.
+   */
   readonly hidden: readonly string[];
   /** Whether a member's container is gone or about to be, which its peers may not have noticed yet. */
   readonly isStopping: (id: string) => boolean;
 }
 
-/** A member is up, and a set of members is a quorum, only if every ready member says so. */
+/**
+ * Combines the evidence conservatively: a member is up, and a set of members is a quorum, only if every ready member
+ * says so.
+ */
 export function combineJudgements(members: readonly string[], { judgements, hidden, isStopping }: Evidence): Health {
   const ready = judgements.filter(({ isReady }) => isReady);
   const running = members.filter((id) => !isStopping(id));

@@ -26,12 +26,13 @@ export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);
 }
 
-/** Reads an error of the Kubernetes API or of a node. */
+/** Returns the message in an error response of the Kubernetes API or of a node. */
 function messageIn(body: string): string | undefined {
   try {
     const { message, detail } = JSON.parse(body) as { readonly message?: string; readonly detail?: string };
     return detail ?? message;
   } catch {
+    // The body is not a JSON object, so the error names only the status.
     return undefined;
   }
 }

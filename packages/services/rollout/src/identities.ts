@@ -1,38 +1,48 @@
-/** @file Reads the pods' identities from their Secrets, and keeps the generated ones up to date. */
+/** @file Reads the pods' keys and certificates from their Secrets, and keeps the generated ones up to date. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import { accessList, Issuer, publicKeyInfo, renewAuthority, revokedIn, withoutMembers } from './issuer.ts';
 import { decodeSecret, ensure, find, namespace, update, type DataObject, type Entries } from './kubernetes.ts';
 import { labelsOf, sha256, type Member, type Settings } from './record.ts';
 
+/** A pod's TLS files, in PEM. */
 export interface Credentials {
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
 }
 
+/** What one pod's Secrets say about it. */
 export interface Identity {
   readonly member: Member;
   readonly credentials: Credentials;
-  /** Covers the files that take effect only in a new pod. prepare.sh computes it too. */
+  /** The digest of the files that take effect only in a new pod. prepare.sh computes the same digest. */
   readonly startDigest: string;
 }
 
+/** The identities of all pods. */
 export interface Identities {
   readonly byPod: ReadonlyMap<string, Identity>;
-  /** Changes whenever one of their files does. */
+  /** A digest that changes whenever one of the pods' files does. */
   readonly version: string;
   /** The pods that have generated keys, including those that are gone. */
   readonly generated: readonly string[];
-  /** The record of credentials. The ConfigMap keeps a copy, because a Secret may be restored from a backup. */
+  /**
+   * The record of credentials: the token file and the digests of the clients' keys. The ConfigMap keeps a copy, because
+   * a Secret may be restored from an old backup.
+   */
   readonly access: Entries;
 }
 
+/** Which identities to read or generate. */
 export interface IdentityRequest {
   /** The pods that the StatefulSet asks for. Only they get new keys. */
   readonly wanted: readonly string[];
-  /** Those, and the pods that are still stopping. */
+  /** The wanted pods, and the pods that are still stopping. */
   readonly pods: readonly string[];
-  /** Whether the members have keys already, for which new ones would be no substitute. */
+  /**
+   * Whether the cluster is founded. Its members then have keys already, and newly generated keys could not replace
+   * them.
+   */
   readonly isFounded: boolean;
   /** The copies of the record of credentials outside the Secret. */
   readonly copies: readonly Entries[];
@@ -42,6 +52,7 @@ const ED25519_KEY_BYTES = 32;
 
 const findSecret = (name: string): Promise<DataObject | null> => find('secrets', name);
 
+/** Returns the pods' identities. Unless the operator provides them, it first generates or renews what is due. */
 export async function syncIdentities(settings: Settings, request: IdentityRequest): Promise<Identities> {
   const { pods } = request;
   const { name, identitiesSecret, licenseSecret } = settings;
@@ -98,7 +109,10 @@ async function readIssued(pods: readonly string[]): Promise<Entries> {
   return files;
 }
 
-/** Returns null if the members' Secret is lost. */
+/**
+ * Brings the generated Secrets up to date. Returns null, and generates nothing, if the members' Secret of a founded
+ * cluster is lost.
+ */
 async function generate(
   settings: Settings,
   { wanted, pods, isFounded, copies }: IdentityRequest,

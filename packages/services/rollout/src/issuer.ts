@@ -1,4 +1,7 @@
-/** @file Computes the content of the generated Secrets from their present content. It keeps what is still good. */
+/**
+ * @file Computes the content of the generated Secrets from their present content, and keeps every key and certificate
+ * that is still valid.
+ */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, randomBytes, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { systemRandom } from '@hypersync/base';
@@ -24,9 +27,13 @@ const BACKDATING_MS = 300_000;
 const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
 
 const newTlsKey = (): string => pemOf(newTlsKeys().privateKey);
+/** Returns the DER encoding of the public key of a private key in PEM. */
 export const publicKeyInfo = (key: string): Buffer => createPublicKey(key).export({ type: 'spki', format: 'der' });
 
-/** The CA keeps its key and name, so a client with an earlier `ca.crt` works until that expires. */
+/**
+ * Creates or renews the CA. A renewed CA keeps its key and name, so a client with an earlier `ca.crt` works until that
+ * expires.
+ */
 export function renewAuthority(present: Entries, now: number): Entries {
   const { 'tls.key': pem = newTlsKey(), 'tls.crt': text } = present;
   const key = createPrivateKey(pem);
@@ -36,6 +43,7 @@ export function renewAuthority(present: Entries, now: number): Entries {
   return { 'tls.key': pem, 'tls.crt': signAuthority(AUTHORITY, { key, certificate }, now, systemRandom) };
 }
 
+/** Issues the certificates of pods and clients from the chart's generated CA. */
 export class Issuer {
   readonly #authority: Authority;
   readonly #ca: string;
@@ -51,10 +59,10 @@ export class Issuer {
     this.#now = now;
   }
 
-  /** Returns the content of a client's Secret. If its key or its token is among the revoked ones, both are replaced. */
+  /** Returns the content of a client's Secret. If its key or its token is revoked, both are replaced. */
   client(name: string, role: Role, secret: Entries, revoked: ReadonlySet<string>): Entries {
     const present = digestsOf(secret).some((digest) => revoked.has(digest)) ? {} : secret;
-    // A certificate names its role, so another role takes another key.
+    // A certificate names its role, so a change of role needs a new key, which lets the old certificate be revoked.
     const kept = present['role'] === role ? present : {};
     const key = kept['tls.key'] ?? newTlsKey();
     const token = present['token'] ?? randomBytes(32).toString('hex');
@@ -129,7 +137,7 @@ export function accessList(clients: ReadonlyMap<string, Entries>, ...copies: rea
   const tokens = [...clients].map(([name, { role, token }]) => `${role} ${name} ${sha256(token!.trim())}\n`);
   return {
     'api.tokens': [...tokens, ...revoked.map(revocation)].join('') || '\n',
-    // After a rollback, the chart of release 0.4.0 revokes what this lists and no client has.
+    // After a rollback, the chart of release 0.4.0 revokes each key in this list that no client has.
     'client-keys': [...[...clients.values()].map((client) => keyDigest(client['tls.key']!)), ...revoked].join('\n'),
   };
 }
@@ -141,7 +149,10 @@ export function withoutMembers(secret: Entries, pods: readonly string[]): Entrie
   return { ...Object.fromEntries(kept), 'api.tokens': [secret['api.tokens'], ...revocations].join('') };
 }
 
-/** A certificate is renewed after a third of its lifetime, and when the lifetime is shortened. */
+/**
+ * Whether a certificate can stay. It is renewed after a third of its lifetime, when the lifetime is shortened, and when
+ * its key changes.
+ */
 function isCurrent(certificate: X509Certificate, key: string, lifetimeMs: number, now: number): boolean {
   const leftMs = certificate.validToDate.getTime() - now;
   const isInTime = leftMs > (2 * lifetimeMs) / 3 && leftMs <= lifetimeMs + BACKDATING_MS;

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { checkHostOrAddress } from '@hypersync/base/server-identity';
 import { HttpError, requestJson } from './https.ts';
 
+/** Labels, annotations, or the data of a ConfigMap or a Secret. */
 export type Entries = Readonly<Record<string, string>>;
 
 /** An entry of `managedFields`: the fields that one client has written last. */
@@ -49,7 +50,10 @@ const GROUPS = {
   secrets: 'api/v1',
   statefulsets: 'apis/apps/v1',
 } as const;
-/** Argo CD takes an object with a release's labels for its own, and would delete one that the chart lacks. */
+/**
+ * The annotations of the objects that the rollout creates. Without them, Argo CD would delete an object that has the
+ * release's labels but is not in the chart.
+ */
 const NOT_PRUNED = {
   'argocd.argoproj.io/compare-options': 'IgnoreExtraneous',
   'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',
@@ -58,12 +62,16 @@ const NOT_PRUNED = {
 type Changes = Partial<Record<'metadata' | 'spec' | 'data', object>>;
 type Resource = keyof typeof GROUPS;
 
-/** The kubelet rotates the token, so the files are read for every request. */
+/** Reads a file of the service account. The kubelet rotates the token, so nothing is cached. */
 const accountFile = (name: string): string => readFileSync(`${ACCOUNT}/${name}`, 'utf8').trim();
 
+/** Returns the namespace of this pod. */
 export const namespace = (): string => accountFile('namespace');
 
-/** @param rest What follows the resource in the URL, such as `/NAME` or a query. */
+/**
+ * Sends a request to the API server.
+ * @param rest What follows the resource in the URL, such as `/NAME` or a query.
+ */
 export function call<T>(method: string, resource: Resource, rest: string, body?: unknown, type = 'json'): Promise<T> {
   const options = {
     method,
@@ -83,7 +91,7 @@ export function call<T>(method: string, resource: Resource, rest: string, body?:
   return requestJson(options, body);
 }
 
-/** Returns null if the object does not exist. */
+/** Returns an object, or null if it does not exist. */
 export async function find<T>(resource: Resource, name: string): Promise<T | null> {
   try {
     return await call<T>('GET', resource, `/${name}`);
@@ -93,6 +101,7 @@ export async function find<T>(resource: Resource, name: string): Promise<T | nul
   }
 }
 
+/** Applies a merge patch to an object. */
 export function patch<T>(resource: Resource, name: string, changes: object): Promise<T> {
   return call('PATCH', resource, `/${name}?fieldManager=${MANAGER}`, changes, 'merge-patch+json');
 }
@@ -103,8 +112,8 @@ export function update<T>(resource: Resource, { name, resourceVersion }: Metadat
 }
 
 /**
- * Removes the rollout from the owners of an object's fields, because a Helm release that declares one of them, as
- * after a rollback, would fail with a conflict. The values stay.
+ * Removes the rollout from the owners of an object's fields, and keeps the values. A Helm release that declares one of
+ * those fields, as after a rollback, would otherwise fail with a conflict.
  */
 export async function disown(resource: Resource, { metadata }: { readonly metadata: Metadata }): Promise<void> {
   const { name, resourceVersion, managedFields = [] } = metadata;
@@ -118,7 +127,10 @@ export async function disown(resource: Resource, { metadata }: { readonly metada
   }
 }
 
-/** Returns an object, which is empty if it did not exist. Unlike a POST, this needs no right to other names. */
+/**
+ * Returns an object, and first creates it empty if it does not exist. It uses an apply patch, because the right to POST
+ * cannot be limited to one name.
+ */
 export async function ensure(resource: 'configmaps' | 'secrets', name: string, labels: Entries): Promise<DataObject> {
   const empty = {
     apiVersion: 'v1',
@@ -129,6 +141,7 @@ export async function ensure(resource: 'configmaps' | 'secrets', name: string, l
   return found ?? call('PATCH', resource, `/${name}?fieldManager=${MANAGER}`, empty, 'apply-patch+yaml');
 }
 
+/** Returns a Secret's data as text. A missing Secret has none. */
 export function decodeSecret(secret: DataObject | null): Entries {
   const entries = Object.entries(secret?.data ?? {});
   return Object.fromEntries(entries.map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]));

@@ -2,7 +2,7 @@ import { messageOf } from './https.ts';
 import type { Facts, Step } from './plan.ts';
 
 const RETRY_MS = 3000;
-/** After this many failures in a row, a refusal is unlikely to pass by itself, and attempts become rare. */
+/** After this many failures in a row, a refusal is unlikely to end by itself, so it is retried less often. */
 const LASTING_FAILURES = 5;
 const LASTING_RETRY_MS = 120_000;
 
@@ -34,7 +34,7 @@ export class MemberChange {
     }
   }
 
-  /** Call when the cause of a refusal may be gone. */
+  /** Allows an immediate retry. Call it when the cause of a refusal may be gone. */
   reset(): void {
     this.#failure = null;
   }

@@ -7,6 +7,7 @@ import type { Credentials } from './identities.ts';
 import type { Member, Membership } from './record.ts';
 import { judgementOf, type ClusterAnswer, type Judgement } from './report.ts';
 
+/** What one member says about its cluster. */
 export interface Report extends Judgement, Membership {
   readonly isFounded: boolean;
   readonly isMigrating: boolean;
@@ -15,6 +16,7 @@ export interface Report extends Judgement, Membership {
   readonly minMembers: number;
 }
 
+/** The result of asking a pod's node. */
 export type Answer =
   | { readonly kind: 'report'; readonly report: Report }
   /** The node runs, and waits to be added or readmitted. */
@@ -25,7 +27,9 @@ type EpochFacts = Pick<Report, 'epoch' | 'members' | 'minMembers'>;
 
 const FIRST_VERSION_WITH_ID = 4;
 
-/** The API of one pod. Like a command in that pod, it presents the node's own certificate. */
+/**
+ * The REST API of one pod. The rollout authenticates with that node's own certificate, as a command in the pod would.
+ */
 export class MemberApi {
   host = '';
   credentials: Credentials | null = null;
@@ -38,7 +42,7 @@ export class MemberApi {
         return { kind: 'outside' };
       if (this.#facts?.epoch !== cluster.epoch) this.#facts = await this.#readEpoch(cluster, signal);
       if (this.#facts.epoch !== cluster.epoch) {
-        // The facts mix two epochs.
+        // The epoch changed between the requests, so the facts mix two epochs.
         this.#facts = null;
         return { kind: 'none', problem: 'The node is entering another epoch.' };
       }
@@ -49,7 +53,7 @@ export class MemberApi {
     }
   }
 
-  /** It has no time limit, because a new member first fetches the state. */
+  /** Sends a request without a time limit, because adding a member lasts until the member has fetched the state. */
   async post<T>(path: string, body: object): Promise<T> {
     const headers = { 'content-type': 'application/json' };
     return requestJson({ ...this.#connection(), method: 'POST', path, headers }, body);
@@ -86,7 +90,10 @@ export class MemberApi {
   }
 }
 
-/** Starts an epoch with other members. Byzantine members do not trust a relayed request, so each of them is asked. */
+/**
+ * Starts an epoch with other members. Under a Byzantine mechanism, members do not trust a relayed request, so each of
+ * them is asked.
+ */
 export async function changeMembers(
   apis: readonly MemberApi[],
   { epoch, mechanism, members }: Membership,
@@ -120,7 +127,10 @@ function reportOf(cluster: ClusterAnswer, facts: EpochFacts): Report {
   };
 }
 
-/** Returns what a renewal keeps of a certificate, and another member's lacks. */
+/**
+ * Returns the name that identifies a member in its certificate. The name stays the same when the certificate is
+ * renewed.
+ */
 function subjectOf(certificate: string | Buffer): string | undefined {
   const { subjectAltName } = new X509Certificate(certificate);
   return subjectAltName?.match(/URI:urn:hypersync:node:[^,]+/)?.[0] ?? subjectAltName;

@@ -1,13 +1,14 @@
-/** @file Collects the state of a release from Kubernetes and from its nodes. */
+/** @file Collects the state of a Helm release from Kubernetes and from its nodes. */
 import { revokeMembers, syncIdentities, type Identities } from './identities.ts';
 import { call, find, type Entries, type Metadata, type StatefulSet } from './kubernetes.ts';
 import { MemberApi, type Answer } from './members.ts';
 import { describePod, nodeStateOf, type Pod, type PodObject } from './pods.ts';
 import { labelsOf, ordinalOf, podNames, versionOf, type Settings } from './record.ts';
 
+/** The pods of a release and their identities at one moment. */
 export interface Observation {
   readonly identities: Identities;
-  /** Both lists are in the order of the ordinals. */
+  /** The pods as Kubernetes describes them. This list and `pods` are both in the order of the ordinals. */
   readonly objects: readonly PodObject[];
   readonly pods: readonly Pod[];
 }
@@ -24,12 +25,13 @@ interface Known {
 /** While no pod changes, the Secrets are read this often. */
 const SECRETS_MS = 10_000;
 const ANSWER_MS = 5000;
-/** The address of a terminating pod may be gone already, and the rollout would only wait. */
+/** The shorter timeout for a terminating pod, whose address may be gone already. */
 const TERMINATING_MS = 1000;
 
+/** Observes a release. It caches the Secrets, and keeps an API client for each pod. */
 export class Observer {
   #apis: ReadonlyMap<string, MemberApi> = new Map();
-  #cached: { readonly key: string; readonly at: number; readonly identities: Identities } | null = null;
+  #cached: { readonly key: string | null; readonly at: number; readonly identities: Identities } | null = null;
 
   apiOf({ uid }: Pod): MemberApi {
     return this.#apis.get(uid)!;
@@ -37,7 +39,7 @@ export class Observer {
 
   /** Revokes the keys of these pods, and has the next observation read the Secrets again. */
   async revoke(name: string, pods: readonly string[]): Promise<void> {
-    this.#cached &&= { ...this.#cached, key: '' };
+    this.#cached &&= { ...this.#cached, key: null };
     await revokeMembers(name, pods);
   }
 
@@ -84,12 +86,15 @@ export async function isSuperseded(name: string): Promise<boolean> {
   );
 }
 
-/** The pods of an uninstalled release may still be stopping, and say nothing about this one. */
+/**
+ * Lists the StatefulSet's own pods. The pods of an uninstalled release with the same labels may still be stopping, and
+ * are left out.
+ */
 async function listPods(name: string, set: StatefulSet): Promise<readonly PodObject[]> {
   const selector = Object.entries(labelsOf(name)).map((label) => label.join('='));
   const query = `?labelSelector=${encodeURIComponent(selector.join())}`;
   const { items } = await call<{ readonly items: readonly PodObject[] }>('GET', 'pods', query);
   return items
     .filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === set.metadata.uid))
-    .sort((a, b) => ordinalOf(name, a.metadata.name) - ordinalOf(name, b.metadata.name));
+    .sort((a, b) => ordinalOf(name, a.metadata.name)! - ordinalOf(name, b.metadata.name)!);
 }

@@ -2,14 +2,16 @@
 import { mayStop } from '@hypersync/base/may-stop';
 import { areAllUp, type Health } from './health.ts';
 import { hasInstalled, type Pod } from './pods.ts';
-import { ordinalOf, podNames, type Settings, type Status } from './record.ts';
+import { isBeyondReplicas, ordinalOf, podNames, type Settings, type Status } from './record.ts';
 
+/** The health of the cluster, with what the members report about its mechanism. */
 export interface ClusterHealth extends Health {
   readonly leader: string | null;
   readonly isMigrating: boolean;
   readonly minMembers: number;
 }
 
+/** Everything on which the next step depends. */
 export interface Facts {
   readonly settings: Pick<Settings, 'name' | 'allowDowntime' | 'minReadySeconds'>;
   /** The replicas of the StatefulSet. They exceed `wanted` until the surplus members have been removed. */
@@ -20,16 +22,17 @@ export interface Facts {
   readonly isNew: boolean;
   readonly pods: readonly Pod[];
   readonly health: ClusterHealth;
-  /** The UIDs of the terminating pods whose nodes keep running. */
+  /** The UIDs of the terminating pods whose preStop hook keeps their nodes running. */
   readonly held: readonly string[];
-  /** How long the cluster has had more members than pods, since it last removed one. */
+  /** How long the cluster has had more members than replicas, counted from the last change in that difference. */
   readonly surplusSeconds: number;
-  /** Why the last change of members has failed, until it is tried again. */
+  /** Why the last change of members failed, or null once it may be tried again. */
   readonly refusal: { readonly message: string; readonly isLasting: boolean } | null;
   /** The pods that have generated keys, including those that are gone. */
   readonly generated: readonly string[];
 }
 
+/** One action of the rollout or, if there is nothing to do now, its state. The message is shown to the operator. */
 export type Step = { readonly message: string } & (
   | { readonly kind: Status['state'] }
   | { readonly kind: 'delete' | 'evict' | 'release'; readonly pod: Pod }
@@ -38,7 +41,7 @@ export type Step = { readonly message: string } & (
   | { readonly kind: 'scale'; readonly replicas: number }
 );
 
-/** An election or a restart of a container is over by then. */
+/** How long the rollout waits for an election or a restart of a container to end by itself. */
 const PATIENCE_SECONDS = 20;
 /** A new pod whose node has crashed must be ready for this long before the next one is replaced. */
 const AFTER_CRASH_SECONDS = 60;
@@ -46,6 +49,7 @@ const AFTER_CRASH_SECONDS = 60;
 const waiting = (message: string): Step => ({ kind: 'waiting', message });
 const blocked = (message: string): Step => ({ kind: 'blocked', message });
 
+/** Returns the next step: the first rule's action if any rule has one, and otherwise the first reason to wait. */
 export function planStep(facts: Facts): Step {
   if (facts.wanted === 0) return { kind: 'done', message: 'The StatefulSet has no replicas. The members are kept.' };
   // Pods are replaced before members are added, because a new member needs the others' security settings.
@@ -55,10 +59,10 @@ export function planStep(facts: Facts): Step {
 
 /** Returns the members that have no pod at this number of replicas. */
 export function surplusOf(name: string, members: readonly string[], replicas: number): readonly string[] {
-  return replicas === 0 ? [] : members.filter((id) => ordinalOf(name, id) >= replicas);
+  return replicas === 0 ? [] : members.filter((id) => isBeyondReplicas(name, id, replicas));
 }
 
-/** Returns the reason against each smaller number of replicas. */
+/** Returns, for each smaller number of replicas that the cluster could not shrink to, the reason why. */
 export function refusalsOf(facts: Facts): Readonly<Record<number, string>> {
   const refusals: Record<number, string> = {};
   for (let replicas = 1; replicas < facts.replicas; replicas++) {
@@ -81,7 +85,10 @@ export function budgetOf(facts: Facts, isAdding: boolean): number {
   return 1 + podNames(settings.name, replicas).filter((name) => !counts(name)).length;
 }
 
-/** The first pod of a new cluster installs alone, so that the others take its release even if the channel moves. */
+/**
+ * Raises `replicas`. The first pod of a new cluster installs alone, so that the other pods install the same release
+ * even if the channel moves.
+ */
 function addPods({ replicas, wanted, pods, isNew }: Facts): Step | null {
   const isFirstInstalling = isNew && replicas === 1 && !pods.some(hasInstalled);
   if (replicas >= wanted || isFirstInstalling) return null;
@@ -89,13 +96,14 @@ function addPods({ replicas, wanted, pods, isNew }: Facts): Step | null {
 }
 
 /**
- * Removes a member, and then its pod. Members change one at a time, because the keys of personal data need overlapping
- * majorities. If somebody has lowered `replicas` directly and the members cannot follow, their pods are brought back.
+ * Removes a surplus member, and then its pod. Members change one at a time, because the keys of personal data need
+ * overlapping majorities. If somebody has lowered `replicas` directly and the members cannot be removed, their pods are
+ * brought back.
  */
 function shrink(facts: Facts): Step | null {
   const { settings, replicas, wanted, health } = facts;
   const ids = surplusOf(settings.name, health.members, wanted);
-  const needed = Math.max(wanted, ...ids.map((id) => ordinalOf(settings.name, id) + 1));
+  const needed = Math.max(wanted, ...ids.map((id) => ordinalOf(settings.name, id)! + 1));
   if (replicas > needed) {
     // A cluster whose members are unknown may need every pod that has data.
     if (health.members.length === 0 && facts.pods.some((pod) => hasInstalled(pod) && !pod.wasBlank))
@@ -112,7 +120,10 @@ function shrink(facts: Facts): Step | null {
   return replicas < needed && isDue ? { kind: 'scale', replicas: needed, message } : { ...obstacle, message };
 }
 
-/** It cannot be undone, so a quorum must have said who the members are. */
+/**
+ * Revokes the keys of removed members. A revocation cannot be undone, so a quorum must have confirmed who the members
+ * are.
+ */
 function revoke({ settings, replicas, wanted, generated, health, pods }: Facts): Step | null {
   const size = Math.max(replicas, wanted);
   const ids = surplusOf(settings.name, generated, size).filter((id) => !health.members.includes(id));
@@ -127,11 +138,11 @@ function obstacleToRemoving(ids: readonly string[], { health, pods }: Facts): St
   if (!health.hasQuorum) return waiting('It has no quorum.');
   const down = staying.filter((id) => !health.up.includes(id));
   if (down.length > 0) return waiting(`It would depend on members that are down: ${down.join(', ')}.`);
-  const silence = silenceOf(pods);
+  const silence = describeNoAnswer(pods);
   return silence === null ? null : waiting(silence);
 }
 
-function silenceOf(pods: readonly Pod[]): string | null {
+function describeNoAnswer(pods: readonly Pod[]): string | null {
   const problems = pods.flatMap(({ answer }) => (answer.kind === 'none' ? answer.problem : []));
   return problems.length === pods.length ? `No member answers the rollout: ${problems[0]}` : null;
 }
@@ -141,20 +152,23 @@ function obstacleToChange({ health, refusal }: Facts): Step | null {
   return health.isMigrating ? waiting('A migration is in progress.') : null;
 }
 
-/** Kubernetes cannot take back the deletion of a pod, so those that are needed after all restart one at a time. */
+/**
+ * Lets a held pod terminate. Kubernetes cannot take back the deletion of a pod, so deleted pods that are still needed
+ * restart one at a time.
+ */
 function release(facts: Facts): Step | null {
   const { settings, replicas, pods, held, health } = facts;
-  const needed = pods.filter(({ name, uid }) => held.includes(uid) && ordinalOf(settings.name, name) < replicas);
+  const needed = pods.filter(({ name, uid }) => held.includes(uid) && !isBeyondReplicas(settings.name, name, replicas));
   if (needed.length === 0) return null;
   const pod = needed.find(({ id }) => mayStop(id, health, { allowDowntime: true }));
   if (pod === undefined) return waiting(`${needed[0]!.name} keeps running, because the quorum depends on it.`);
   return { kind: 'release', pod, message: `Restarting ${pod.name}, which is still a member.` };
 }
 
-/** Replaces a pod that is not ready, if a new one may do better. */
+/** Replaces a pod that is not ready, if a new pod may do better. */
 function repair(facts: Facts): Step | null {
   const { settings, pods, health } = facts;
-  // A bad revision must not take a member that would have come back by itself.
+  // A revision that has not proved itself must not replace a member that would have come back by itself.
   const isServing = pods.some(({ isReady }) => isReady);
   const isFine = (pod: Pod): boolean => (isServing && health.members.includes(pod.id) ? pod.isReady : hasStarted(pod));
   const mayRisk = pods.every((pod) => !pod.isTerminating && (!pod.isCurrent || isFine(pod)));
@@ -170,7 +184,7 @@ function repair(facts: Facts): Step | null {
   return pod === undefined ? null : { kind: 'delete', pod, message: `Replacing ${pod.name}, which is not ready.` };
 }
 
-/** Replaces one healthy pod, if those before it have come back and the quorum does not need it. */
+/** Replaces one healthy but outdated pod, if the pods replaced before it are back and the quorum does not need it. */
 function replace(facts: Facts): Step | null {
   const { settings, health, pods } = facts;
   const outdated = wantedPods(facts).filter(({ isCurrent }) => !isCurrent);
@@ -195,15 +209,18 @@ function replace(facts: Facts): Step | null {
   return { kind: 'evict', pod, message: `Replacing ${pod.name}.` };
 }
 
-/** A new node accepts only the pods before it as members, so they are added in order. */
+/**
+ * Adds the next pod to the cluster. Pods are added in order, because a new node accepts only the pods before it as
+ * members.
+ */
 function grow(facts: Facts): Step | null {
   const { settings, wanted, health } = facts;
   const podNamed = (name: string): Pod | undefined => wantedPods(facts).find((pod) => pod.name === name);
   const id = podNames(settings.name, wanted).find((name) => !health.members.includes(podNamed(name)?.id ?? name));
   if (id === undefined || (podNamed(id)?.answer.kind ?? 'none') === 'none' || !health.hasQuorum) return null;
-  // A cluster that is too small to replace a pod grows first.
+  // Outdated pods are replaced first, unless the cluster is too small to replace a pod.
   if (wantedPods(facts).some(({ isCurrent }) => !isCurrent) && (mayAnyStop(facts) || !areAllUp(health))) return null;
-  // The larger quorum would depend on the new member at once.
+  // With a member down and none to spare, the larger quorum would depend on the new member at once.
   if (!areAllUp(health) && !mayAnyStop(facts)) return null;
   const obstacle = obstacleToChange(facts);
   if (obstacle !== null) return { ...obstacle, message: `${id} cannot be added. ${obstacle.message}` };
@@ -214,10 +231,12 @@ function finish(facts: Facts): Step {
   const delay = firstDelay(facts, (pod) => isHealthy(pod, facts.health));
   if (delay !== null) return delay;
   if (facts.pods.length > facts.replicas) return waiting('Waiting for the removed pods to stop.');
-  return { kind: 'done', message: `Every pod is current and ready. ${silenceOf(facts.pods) ?? ''}`.trim() };
+  return { kind: 'done', message: `Every pod is current and ready. ${describeNoAnswer(facts.pods) ?? ''}`.trim() };
 }
 
-/** Names the pod that is furthest from being fine, because the others may only be waiting for it. */
+/**
+ * Returns a wait for the pod with the most serious problem, because the other pods may only be waiting for that pod.
+ */
 function firstDelay(facts: Facts, isFine: (pod: Pod) => boolean): Step | null {
   const pods = wantedPods(facts);
   const absent = podNames(facts.settings.name, facts.replicas).find((name) => !pods.some((pod) => pod.name === name));
@@ -236,7 +255,7 @@ function firstDelay(facts: Facts, isFine: (pod: Pod) => boolean): Step | null {
 }
 
 function wantedPods({ settings, replicas, pods }: Facts): readonly Pod[] {
-  return pods.filter(({ name, isTerminating }) => !isTerminating && ordinalOf(settings.name, name) < replicas);
+  return pods.filter(({ name, isTerminating }) => !isTerminating && !isBeyondReplicas(settings.name, name, replicas));
 }
 
 const mayAnyStop = ({ health, settings }: Facts): boolean =>

@@ -28,6 +28,7 @@ interface Variable {
   readonly valueFrom?: { readonly configMapKeyRef?: { readonly key: string } };
 }
 
+/** The fields of a Kubernetes pod that the rollout reads. */
 export interface PodObject {
   readonly metadata: Metadata;
   readonly spec: {
@@ -42,6 +43,7 @@ export interface PodObject {
   };
 }
 
+/** A pod and its node, as the planner sees them. */
 export interface Pod {
   readonly name: string;
   readonly uid: string;
@@ -51,16 +53,19 @@ export interface Pod {
   readonly isCurrent: boolean;
   readonly isTerminating: boolean;
   readonly isReady: boolean;
-  /** How long it has been ready, or not ready. */
+  /** How long the pod's readiness has stayed the same. */
   readonly steadySeconds: number;
   readonly wasReady: boolean;
   /** Whether its data volume was empty when it started. */
   readonly wasBlank: boolean;
-  /** Whether its node waits to be removed before it stops, which those of earlier charts do not. */
+  /**
+   * Whether the pod has the preStop hook that keeps its node running until the member is removed. Pods of earlier
+   * charts do not.
+   */
   readonly isGuarded: boolean;
   readonly node: 'not-started' | 'running' | 'stopped' | 'crashing';
   readonly restarts: number;
-  /** Why a container keeps failing; otherwise null. */
+  /** Why a container keeps failing, or null. */
   readonly failure: string | null;
   /** Why it is not scheduled or not ready, in the words of Kubernetes. */
   readonly delay: string | null;
@@ -71,8 +76,10 @@ interface Wanted {
   readonly startDigest: string | undefined;
 }
 
+/** The restarts after which a container counts as crashing. */
 const CRASHES = 2;
 
+/** Combines a pod with its node's answer. The pod is current if it has the wanted revision and start files. */
 export function describePod(pod: PodObject, answer: Answer, wanted: Wanted, now: number): Pod {
   const { name, uid, labels, deletionTimestamp } = pod.metadata;
   const condition = (type: string): Condition | undefined => pod.status.conditions?.find((one) => one.type === type);
@@ -108,6 +115,7 @@ export function containerOf(pod: PodObject, name: string): ContainerStatus | und
   return containersOf(pod).find((container) => container.name === name);
 }
 
+/** Returns the state of the container that runs the node. */
 export function nodeStateOf(pod: PodObject): Pod['node'] {
   const node = containerOf(pod, 'node');
   if (node?.state.running !== undefined) return 'running';
@@ -115,7 +123,10 @@ export function nodeStateOf(pod: PodObject): Pod['node'] {
   return node.restartCount >= CRASHES ? 'crashing' : 'stopped';
 }
 
-/** Returns the release of a pod, and its key in templates/releases.yaml. An older image reports none. */
+/**
+ * Returns the release that a pod has installed, and its key in templates/releases.yaml. The result is null for an older
+ * image, which reports no release.
+ */
 export function releaseOf(pod: PodObject): { readonly key: string; readonly release: string } | null {
   const variables = pod.spec.initContainers.flatMap(({ env = [] }) => env);
   const key = variables.find(({ name }) => name === 'HYPERSYNC_REVISION_RELEASE')?.valueFrom?.configMapKeyRef?.key;

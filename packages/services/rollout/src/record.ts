@@ -2,9 +2,13 @@
 import { createHash } from 'node:crypto';
 import type { Entries, StatefulSet } from './kubernetes.ts';
 
+/** The role of a client. */
 export type Role = 'read' | 'write' | 'admin';
 
-/** The chart's values for the rollout. They are an annotation of the StatefulSet, so that both change at once. */
+/**
+ * The chart's values for the rollout. They are an annotation of the StatefulSet, so that the values and the StatefulSet
+ * change at once.
+ */
 export interface Settings {
   readonly name: string;
   readonly replicas: number;
@@ -23,6 +27,7 @@ export interface Settings {
   readonly restores: boolean;
 }
 
+/** A member of the cluster, or a pod that can become one. */
 export interface Member {
   readonly id: string;
   readonly address: string;
@@ -30,8 +35,9 @@ export interface Member {
   readonly publicKey: string;
 }
 
+/** The members and the mechanism of one epoch. */
 export interface Membership {
-  /** Null below feature version 4. */
+  /** The cluster's ID, or null below feature version 4. */
   readonly clusterId: string | null;
   readonly epoch: number;
   readonly mechanism: string;
@@ -50,7 +56,9 @@ export interface ClusterRecord {
   readonly candidates: readonly Member[];
 }
 
-/** The other keys of that ConfigMap. */
+/**
+ * The rollout's status, in the other keys of the ConfigMap `<name>-cluster`. The values of a ConfigMap are all strings.
+ */
 export interface Status {
   readonly state: 'waiting' | 'blocked' | 'done';
   readonly message: string;
@@ -64,34 +72,46 @@ export interface Status {
   readonly completed: string;
   /** The UIDs of the terminating pods whose nodes must keep running, separated by spaces. */
   readonly held: string;
-  /** A JSON object with the reason against each smaller number of replicas, for templates/_checks.tpl. */
+  /**
+   * A JSON object with the reason why the cluster cannot shrink to each smaller number of replicas, for
+   * templates/_checks.tpl.
+   */
   readonly refusals: string;
   /** `pending` while a new cluster lacks the backup from which it starts. */
   readonly restore: string;
 }
 
+/** The annotation of the StatefulSet that holds the {@link Settings}. */
 export const SETTINGS = 'hypersync/desired';
 export const RECORD_KEY = 'cluster.json';
 
+/** Returns the record in the data of the ConfigMap, or null if there is none yet. */
 export function recordIn(data: Entries = {}): ClusterRecord | null {
   const text = data[RECORD_KEY];
   return text === undefined ? null : (JSON.parse(text) as ClusterRecord);
 }
 
-/** Returns null if a chart without a rollout has been applied. templates/_rollout.tpl explains the two names. */
+/**
+ * Returns the chart's settings, or null if a chart without a rollout has been applied. templates/_rollout.tpl explains
+ * the two annotations.
+ */
 export function settingsOf({ metadata }: StatefulSet): Settings | null {
   const text = metadata.annotations?.[SETTINGS] ?? metadata.annotations?.['hypersync/rollout'];
   return text === undefined ? null : (JSON.parse(text) as Settings);
 }
 
-/** Changes with every change of the chart or its values. */
+/** Returns a digest that changes with every change of the chart or its values. */
 export const changeOf = ({ metadata }: StatefulSet): string => metadata.annotations?.['hypersync/change'] ?? '';
 
-/** Changes with every change of the chart's values or of the StatefulSet. helm.sh computes it too. */
+/**
+ * Returns a text that changes with every change of the chart's values or of the StatefulSet. helm.sh computes the same
+ * text.
+ */
 export function versionOf(set: StatefulSet): string {
   return `${set.metadata.uid}/${set.metadata.generation}/${changeOf(set)}`;
 }
 
+/** Returns the labels of a release's objects. */
 export function labelsOf(name: string): Entries {
   return { 'app.kubernetes.io/name': 'hypersync', 'app.kubernetes.io/instance': name };
 }
@@ -99,10 +119,16 @@ export function labelsOf(name: string): Entries {
 export const podNames = (name: string, count: number): string[] =>
   Array.from({ length: count }, (_, i) => `${name}-${i}`);
 
-/** Returns -1 for a member that is not a pod of this StatefulSet. */
-export function ordinalOf(name: string, id: string): number {
+/** Returns the ordinal of a pod of this StatefulSet, or null for any other member. */
+export function ordinalOf(name: string, id: string): number | null {
   const [, prefix, digits] = /^(.+)-(\d+)$/.exec(id) ?? [];
-  return prefix === name ? Number(digits) : -1;
+  return prefix === name ? Number(digits) : null;
+}
+
+/** Whether an ID names a pod that this StatefulSet does not have at this number of replicas. */
+export function isBeyondReplicas(name: string, id: string, replicas: number): boolean {
+  const ordinal = ordinalOf(name, id);
+  return ordinal !== null && ordinal >= replicas;
 }
 
 export const sha256 = (content: string | Uint8Array): string => createHash('sha256').update(content).digest('hex');

@@ -1,16 +1,18 @@
 /**
- * @file Tells how many members are wanted. The chart states its number in an annotation and leaves `spec.replicas` to
- * the rollout, so a tool that keeps applying the manifests never deletes the pod of a member. Whoever does write that
- * field, as `kubectl scale` does, asks for that number until the chart's next change.
+ * @file Works out how many members the operator wants. The chart states its number in an annotation and leaves
+ * `spec.replicas` to the rollout, so a tool that keeps applying the manifests never deletes the pod of a member. If
+ * something else writes `spec.replicas`, as `kubectl scale` does, that number is wanted until the chart's next change.
  */
 import type { StatefulSet } from './kubernetes.ts';
 import { changeOf, SETTINGS, type Settings } from './record.ts';
 
 /** The rollout's annotation of the StatefulSet. It is written together with `spec.replicas`, so both always agree. */
 export interface Sizing {
-  /** The chart's change to which this refers. */
+  /** The digest of the chart's change for which this sizing was computed. */
   readonly change: string;
-  /** Whether the manifests declare `spec.replicas` after all, through a patch or as those of an earlier release. */
+  /**
+   * Whether the manifests declare `spec.replicas` themselves, as a patched chart or that of an earlier release does.
+   */
   readonly isDeclared: boolean;
   readonly wanted: number;
   /** The `spec.replicas` that the rollout has last seen or set, and the StatefulSet's generation at that time. */
@@ -18,9 +20,10 @@ export interface Sizing {
   readonly generation: number;
 }
 
+/** The annotation that holds the {@link Sizing}. */
 export const SIZING = 'hypersync/sizing';
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
-/** Kubernetes resets the field to this when manifests stop declaring it. */
+/** The value to which Kubernetes resets `spec.replicas` when manifests stop declaring it. */
 const DEFAULT_REPLICAS = 1;
 
 /** Returns the annotation as it should be now. */
@@ -28,7 +31,7 @@ export function sizingOf(set: StatefulSet, settings: Pick<Settings, 'replicas'>)
   const [{ replicas }, { generation = 0 }] = [set.spec, set.metadata];
   const now = { change: changeOf(set), isDeclared: declaresReplicas(set), replicas, generation };
   const last = JSON.parse(set.metadata.annotations?.[SIZING] ?? 'null') as Sizing | null;
-  // Manifests that declared the field may also have come and gone in generations that the rollout has missed.
+  // Manifests that declared the field may also have been applied and replaced again while the rollout was not looking.
   const mayHaveDeclared = last !== null && (last.isDeclared || generation > last.generation + 1);
   const isReset = mayHaveDeclared && !now.isDeclared && replicas === DEFAULT_REPLICAS && replicas !== last.replicas;
   if (last?.change !== now.change || isReset) return { ...now, wanted: now.isDeclared ? replicas : settings.replicas };
@@ -48,7 +51,8 @@ export function resized(sizing: Sizing, replicas: number, settings: Pick<Setting
 function declaresReplicas(set: StatefulSet): boolean {
   const { annotations = {}, managedFields = [] } = set.metadata;
   if (!(SETTINGS in annotations)) return true;
-  // A tool that has changed to server-side apply leaves an outdated copy behind.
+  // The copy counts only if it is current, because a tool that has changed to server-side apply leaves an outdated copy
+  // behind.
   const applied = JSON.parse(annotations[LAST_APPLIED] ?? 'null') as StatefulSet | null;
   if (applied !== null && changeOf(applied) === changeOf(set)) return 'replicas' in applied.spec;
   return managedFields.some(({ operation, fieldsV1 }) => operation === 'Apply' && fieldsV1?.['f:spec']?.['f:replicas']);

@@ -20,7 +20,10 @@ export interface Judgement {
   readonly isReady: boolean;
   /** The members that count toward the quorum. */
   readonly up: readonly string[];
-  /** How many of the members in `up` may fail, whichever they are. */
+  /**
+   * The remaining fault tolerance: how many of the members in `up` may fail, whichever they are. The name is that of
+   * the REST API.
+   */
   readonly mayStillFail: number;
 }
 

@@ -1,4 +1,4 @@
-/** @file Makes the members and the pods of one release follow its StatefulSet, one step at a time. */
+/** @file Makes the members and the pods of one Helm release follow its StatefulSet, one step at a time. */
 import * as actions from './actions.ts';
 import { currentReports, nextRecord } from './founding.ts';
 import { combineJudgements } from './health.ts';
@@ -34,19 +34,23 @@ interface Round extends Observation {
   readonly record: ClusterRecord | null;
 }
 
+/** The controller of one release. Call `step` in a loop. */
 export class Rollout {
   readonly #name: string;
   readonly #observer = new Observer();
   readonly #change = new MemberChange();
   #surplus = { count: 0, since: 0 };
-  /** Describes the cluster, so that a refused change of members is tried again at once when it differs. */
+  /** A fingerprint of the cluster's state. When it changes, a refused change of members is tried again at once. */
   #circumstances = '';
 
   constructor(name: string) {
     this.#name = name;
   }
 
-  /** Takes at most one step. What must outlast this process is in the ConfigMap before the step is taken. */
+  /**
+   * Takes at most one step. Whatever must survive a crash of this process is written to the ConfigMap before the step
+   * is taken.
+   */
   async step(): Promise<Step> {
     const set = await find<StatefulSet>('statefulsets', this.#name);
     const settings = set && settingsOf(set);
@@ -60,15 +64,18 @@ export class Rollout {
 
     const { running } = this.#change;
     const round = await this.#read(set, settings);
-    const facts = this.#judge(round);
+    const facts = this.#gatherFacts(round);
     const step: Step =
-      running === null ? await reconsider(planStep(facts), round) : { kind: 'waiting', message: running.message };
+      running === null
+        ? await waitIfPodCannotStart(planStep(facts), round)
+        : { kind: 'waiting', message: running.message };
     await actions.setBudget(this.#name, budgetOf(facts, (running ?? step).kind === 'add'));
     const current = round.objects[round.pods.findIndex((pod) => decidesRelease(pod, round))];
     if (current !== undefined && round.status.state !== 'done') await actions.recordRelease(this.#name, current);
     const { sizing } = round;
-    // The sizing comes before the status, so that a `kubectl scale` after a completed change is seen as one. A change
-    // of the replicas comes after it, because the pods that are brought back must be held by then.
+    // The sizing is stored before the status, so that a `kubectl scale` after a completed change is recognized. A
+    // change of `replicas` is stored after the status, because the pods that it brings back must be marked as held by
+    // then.
     if (step.kind !== 'scale') await actions.setSizing(set, sizing);
     await publish(round, statusAfter(step, round, facts));
     if (step.kind === 'scale') await actions.setSizing(set, resized(sizing, step.replicas, settings));
@@ -93,12 +100,12 @@ export class Rollout {
     return { ...observed, set, settings, sizing, stored, record, status };
   }
 
-  #judge({ settings, sizing, stored, status, record, pods, identities }: Round): Facts {
+  #gatherFacts({ settings, sizing, stored, status, record, pods, identities }: Round): Facts {
     const { replicas, wanted } = sizing;
     const founded = record?.founded ?? null;
     const members = founded?.members.map(({ id }) => id) ?? [];
     const surplus = surplusOf(this.#name, members, replicas);
-    // The members that stay may need the removed ones until they have entered the next epoch.
+    // The members that stay may need the removed members until the next epoch has started, so those are held too.
     const isRemoving = this.#change.running?.kind === 'remove';
     const held = pods
       .filter(({ id, isGuarded }) => isGuarded && (isRemoving || members.includes(id)))
@@ -106,7 +113,7 @@ export class Rollout {
       .map(({ uid }) => uid);
     const isStopping = (id: string): boolean => {
       const pod = pods.find((one) => one.id === id);
-      if (pod === undefined) return ordinalOf(this.#name, id) >= 0;
+      if (pod === undefined) return ordinalOf(this.#name, id) !== null;
       return pod.node !== 'running' || (pod.isTerminating && !held.includes(pod.uid));
     };
     const judgements = currentReports(pods, founded);
@@ -145,10 +152,10 @@ export class Rollout {
 }
 
 /**
- * Takes no member down for a pod that could not start: one without an identity, or with an image or a security context
- * with which the rollout's own pod has not started.
+ * Replaces a step with a wait if a new pod could not start: because it has no identity, or because the rollout's own
+ * pod has not started with the new image or security context.
  */
-async function reconsider(step: Step, { set, settings, identities }: Round): Promise<Step> {
+async function waitIfPodCannotStart(step: Step, { set, settings, identities }: Round): Promise<Step> {
   if (step.kind === 'evict' && (await isSuperseded(settings.name)))
     return {
       kind: 'waiting',
@@ -160,7 +167,10 @@ async function reconsider(step: Step, { set, settings, identities }: Round): Pro
   return { kind: 'waiting', message: `Waiting for the files of ${pod} in the Secret ${secrets.join(' or ')}.` };
 }
 
-/** Later pods install the release of the first ready pod. No pod of a new cluster is ready without the others. */
+/**
+ * Whether later pods should install this pod's release. That is the first ready pod or, in a new cluster, where no pod
+ * is ready alone, the first that has installed.
+ */
 function decidesRelease(pod: Pod, { record }: Round): boolean {
   return pod.isCurrent && (record?.founded == null ? hasInstalled(pod) : pod.isReady);
 }
@@ -186,7 +196,10 @@ function statusAfter(step: Step, round: Round, facts: Facts): Status {
   };
 }
 
-/** Only a cluster that this StatefulSet founds is restored. The first pod's container is ready once it has done so. */
+/**
+ * Whether the cluster still waits for its backup. Only a cluster that this StatefulSet founds is restored. The first
+ * pod's `restore` container becomes ready when it has finished.
+ */
 function isRestorePending({ settings, record, status, objects }: Round): boolean {
   if (!settings.restores) return false;
   if (record?.founded === null) return true;
@@ -199,7 +212,8 @@ async function publish({ stored, record, objects, identities }: Round, status: S
   const data: Entries = { ...status, ...identities.access, ...(text !== null && { [RECORD_KEY]: text }) };
   let { metadata } = stored;
   if (status.state === 'done' && stored.data?.['completed'] === '') {
-    // A script watches for the generation that it has applied, which the rollout's change of `replicas` has raised.
+    // A script may be watching for the generation that it applied. The rollout's change of `replicas` has raised the
+    // generation by one, so the earlier number is published first.
     const completed = String(Number(status.completed) - 1);
     ({ metadata } = await update<DataObject>('configmaps', metadata, { data: { ...data, completed } }));
   }

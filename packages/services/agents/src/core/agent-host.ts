@@ -7,15 +7,22 @@ import { Mailboxes } from './mailboxes.ts';
 import { OpenRequests } from './open-requests.ts';
 import type { AgentInfo, AgentPage } from './types.ts';
 
+/** The options of a gateway, with their defaults applied. */
 export interface HostSettings {
   readonly timeoutMs: number;
   readonly onError: (error: HyperSyncError) => void;
 }
 
+/**
+ * What became of a message: a mailbox accepted it, the agent is not on this gateway, or a mailbox limit was reached.
+ */
 export type DeliveryStatus = 'accepted' | 'absent' | 'full';
 export type GroupCounts = readonly [delivered: number, dropped: number];
 
-/** The part that both gateways share: the agents in this process, their mailboxes and the open requests. */
+/**
+ * The part that both kinds of gateway share: the messaging agents in this process, their mailboxes and the open
+ * requests.
+ */
 export class AgentHost {
   readonly id = randomBytes(12).toString('hex');
   readonly agents = new AgentTable();
@@ -65,7 +72,10 @@ export class AgentHost {
   }
 }
 
-/** Builds a page from the candidates of one or more hosts, each of which offers one agent more than `limit`. */
+/**
+ * Builds a page from the candidates of one or more hosts. Each host offers up to `limit` + 1 agents, which shows
+ * whether a next page exists.
+ */
 export function pageOf(candidates: readonly AgentInfo[], limit: number, unreachable: readonly string[]): AgentPage {
   const agents = candidates.toSorted(inPageOrder).slice(0, limit);
   return { agents, next: candidates.length > limit ? agents.at(-1)!.id : null, unreachable };

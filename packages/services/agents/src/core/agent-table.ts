@@ -14,14 +14,21 @@ export function shardOf(id: string): number {
 export const inPageOrder = (a: { readonly id: string }, b: { readonly id: string }): number =>
   shardOf(a.id) - shardOf(b.id) || (a.id < b.id ? -1 : 1);
 
-/** Receives a request's reply, or as a string the reason why its handler failed. */
-export type Respond = (outcome: Uint8Array | string) => void;
+/** Receives the outcome of a request. */
+export type Respond = (outcome: Outcome) => void;
 
+/** The handler's reply to a request, or the reason why the handler failed. */
+export type Outcome =
+  | { readonly kind: 'reply'; readonly payload: Uint8Array }
+  | { readonly kind: 'failure'; readonly reason: string };
+
+/** A message in a mailbox. A request has a `respond` function. */
 export interface Delivery {
   readonly message: AgentMessage;
   readonly respond: Respond | undefined;
 }
 
+/** A messaging agent that is registered on this gateway. */
 export interface HostedAgent {
   readonly id: string;
   readonly profile: Profile;

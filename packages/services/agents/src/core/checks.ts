@@ -6,17 +6,22 @@ export const MAX_TIMEOUT_MS = 3_600_000;
 
 const NAME = /^[A-Za-z0-9][\w.:@/-]*$/;
 
+/** Whether a value is a valid ID of a messaging agent, capability or group name. */
 export function isName(name: unknown): name is string {
   return typeof name === 'string' && name.length <= LIMITS.agentNameChars && NAME.test(name);
 }
 
-/** @throws HS-2700 unless `name` is a valid agent ID, capability or group name. */
+/**
+ * Checks a name. `what` says in the error which kind of name it is.
+ * @throws HS-2700 unless `name` is a valid agent ID, capability or group name.
+ */
 export function checkName(name: unknown, what: string): void {
   if (isName(name)) return;
   const shown = typeof name === 'string' ? JSON.stringify(name.slice(0, 40)) : `A value of type ${typeof name}`;
   throw new HyperSyncError(codes.agentNameInvalid, `${shown} is not a valid ${what}.`);
 }
 
+/** Throws a usage error unless `value` is an integer from `least` to `most`. `what` names the value in the error. */
 export function checkInteger(value: number, what: string, least: number, most: number): void {
   if (Number.isInteger(value) && value >= least && value <= most) return;
   throw new HyperSyncError(codes.invalidUsage, `${what} must be an integer from ${least} to ${most}.`);

@@ -1,4 +1,4 @@
-/** @file The errors that both gateways raise. */
+/** @file The errors that both kinds of gateway raise about messaging agents. */
 import { codes, HyperSyncError } from '@hypersync/base';
 
 export const idTaken = (id: string): HyperSyncError =>

@@ -4,11 +4,14 @@ import { copyPayload, isPayload } from './checks.ts';
 import { handlerFailed } from './errors.ts';
 import type { AgentMessage } from './types.ts';
 
-/** What a queued message counts in addition to its payload, so that empty messages are bounded too. */
+/**
+ * The bytes that a queued message counts in addition to its payload, so that the number of empty messages is bounded
+ * too.
+ */
 const MESSAGE_OVERHEAD_BYTES = 256;
 const MAX_REASON_CHARS = 1000;
 
-/** The bounded queues of a gateway's agents. */
+/** The bounded message queues of a gateway's messaging agents. */
 export class Mailboxes {
   readonly #woken: HostedAgent[] = [];
   readonly #onError: (error: HyperSyncError) => void;
@@ -74,11 +77,11 @@ export class Mailboxes {
       returned = Promise.reject(thrown);
     }
     return Promise.resolve(returned)
-      .then((reply) => respond?.(copyPayload(isPayload(reply) ? reply : '')))
+      .then((reply) => respond?.({ kind: 'reply', payload: copyPayload(isPayload(reply) ? reply : '') }))
       .catch((thrown: unknown) => {
         const reason = errorFrom(thrown).message.slice(0, MAX_REASON_CHARS);
         if (respond === undefined) this.#onError(handlerFailed(id, reason));
-        else respond(reason);
+        else respond({ kind: 'failure', reason });
       });
   }
 }

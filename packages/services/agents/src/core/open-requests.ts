@@ -1,6 +1,7 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { checkInteger, MAX_TIMEOUT_MS } from './checks.ts';
 import { gatewayClosed, handlerFailed } from './errors.ts';
+import type { Outcome } from './agent-table.ts';
 
 interface OpenRequest {
   readonly to: string;
@@ -31,10 +32,10 @@ export class OpenRequests {
   }
 
   /** Completes a request with its reply, or with the reason why its handler failed. A late outcome is ignored. */
-  settle(id: number, outcome: Uint8Array | string): void {
+  settle(id: number, outcome: Outcome): void {
     const request = this.#take(id);
-    if (typeof outcome === 'string') request?.reject(handlerFailed(request.to, outcome));
-    else request?.resolve(outcome);
+    if (outcome.kind === 'failure') request?.reject(handlerFailed(request.to, outcome.reason));
+    else request?.resolve(outcome.payload);
   }
 
   close(): void {

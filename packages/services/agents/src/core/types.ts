@@ -3,14 +3,16 @@ import type { HyperSyncError } from '@hypersync/base';
 /** The content of a message. Text is sent as UTF-8. */
 export type Payload = Uint8Array | string;
 
+/** What a messaging agent registers with. */
 export interface AgentSpec {
   readonly id: string;
-  /** What the agent can do. Others find it by these names. */
+  /** What the agent can do. `find` selects agents by these names. */
   readonly capabilities?: readonly string[] | undefined;
   /** The groups whose messages the agent receives. */
   readonly groups?: readonly string[] | undefined;
 }
 
+/** A registered agent, as `lookup` and `find` report it. */
 export interface AgentInfo {
   readonly id: string;
   readonly capabilities: readonly string[];
@@ -20,6 +22,7 @@ export interface AgentInfo {
   readonly presence: 'online' | 'offline';
 }
 
+/** A message as a handler receives it. */
 export interface AgentMessage {
   readonly kind: 'direct' | 'group' | 'request';
   /** The receiving agent, so that many agents can share one handler. */
@@ -34,6 +37,7 @@ export interface AgentMessage {
 /** Handles an agent's messages, one at a time. For a request, a returned string or byte array is the reply. */
 export type AgentHandler = (message: AgentMessage) => unknown;
 
+/** The filter and the paging of `find`. */
 export interface AgentQuery {
   readonly capability?: string | undefined;
   /** The page size. @default 100 */
@@ -42,14 +46,16 @@ export interface AgentQuery {
   readonly after?: string | undefined;
 }
 
+/** One page of the result of `find`. */
 export interface AgentPage {
   readonly agents: readonly AgentInfo[];
-  /** Continues the listing, or is null on the last page. */
+  /** The value of `after` for the next page, or null on the last page. */
   readonly next: string | null;
   /** Online gateways that did not answer. Their agents are missing from the page. */
   readonly unreachable: readonly string[];
 }
 
+/** The result of `publish`. */
 export interface GroupReceipt {
   /** Members whose mailbox accepted the message. */
   readonly delivered: number;
@@ -116,6 +122,7 @@ export interface NatsOptions {
   readonly replicas?: number | undefined;
 }
 
+/** The options of `openGateway`. */
 export interface GatewayOptions {
   readonly nats?: NatsOptions | undefined;
   /** Timeout for a reply and for each exchange with NATS, in ms. @default 5000 */

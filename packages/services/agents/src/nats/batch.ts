@@ -10,18 +10,21 @@ import { isGatewayId } from './subjects.ts';
 
 const KINDS = ['direct', 'request', 'group', 'reply', 'failure'] as const;
 
+/** One message in a batch. */
 export interface WireMessage extends Envelope {
   readonly kind: (typeof KINDS)[number];
   /** Connects a reply or failure to its request. It is 0 for other messages. */
   readonly requestId: number;
 }
 
+/** The messages that one gateway sends to another in one NATS request. */
 export interface Batch {
   readonly gateway: string;
   readonly sequence: number;
   readonly messages: readonly WireMessage[];
 }
 
+/** The result for one message: its status or, for a group message, its counts. */
 export type Result = DeliveryStatus | GroupCounts;
 type Header = [string, number, [number, string, string | null, number, number][]];
 

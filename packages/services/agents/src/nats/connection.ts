@@ -1,4 +1,6 @@
-/** @file Validates the NATS settings and opens the connection. No message of this file contains a credential. */
+/**
+ * @file Validates the NATS settings and opens the connection. No error message from this file contains a credential.
+ */
 import { checkServerIdentity, createSecureContext, type PeerCertificate } from 'node:tls';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { connect, credsAuthenticator, type NatsConnection, type NodeConnectionOptions } from '@nats-io/transport-node';
@@ -10,9 +12,11 @@ const REQUIRED_MAX_PAYLOAD = 1024 * 1024;
 export const invalidOptions = (message: string): HyperSyncError =>
   new HyperSyncError(codes.gatewayOptionsInvalid, message);
 
+/** Returns the error for a failure of NATS. `what` is the start of its message. */
 export const unavailable = (what: string, cause: unknown): HyperSyncError =>
   new HyperSyncError(codes.natsUnavailable, `${what}: ${errorFrom(cause).message.replace(/\.$/, '')}.`);
 
+/** Connects to NATS. The connection reconnects by itself for as long as it is open. */
 export async function connectTo(options: NatsOptions, timeoutMs: number): Promise<NatsConnection> {
   // The client would fall back to a local server if the list were empty.
   if (!Array.isArray(options.servers) || options.servers.length === 0) throw invalidOptions('No NATS server is named.');

@@ -15,16 +15,19 @@ export interface DirectoryOptions extends StreamOptions {
   readonly timeoutMs: number;
 }
 
-/** From NATS 2.11 on, a replicated stream gives the second code while a competing write is in flight. */
+/**
+ * The error codes of a lost compare-and-swap. From NATS 2.11 on, a replicated stream gives the second code while a
+ * competing write is in flight.
+ */
 const LOST_COMPARE_AND_SWAP = [
   JetStreamApiCodes.StreamWrongLastSequence,
   JetStreamApiCodes.StreamWrongLastSequenceUnknown,
 ];
 
 /**
- * The registry in JetStream. One stream holds the last registration of each agent, and changes by compare-and-swap.
- * Another holds the last heartbeat of each gateway until it expires. Reads go to the stream's leader. A call that
- * finds a stream missing creates it again.
+ * The registry of messaging agents in JetStream. One stream holds the last registration of each agent, which changes by
+ * compare-and-swap. A second stream holds the last heartbeat of each gateway until it expires. Reads go to the stream's
+ * leader. A call that finds a stream missing creates it again.
  */
 export class Directory {
   readonly #manager: JetStreamManager;
@@ -53,7 +56,7 @@ export class Directory {
     }
   }
 
-  /** The namespace's presence TTL, which the gateway that created it chose. */
+  /** The namespace's presence TTL, as chosen by the gateway that created the namespace. */
   get presenceTtlMs(): number {
     return this.#streams.presenceTtlMs;
   }
@@ -113,8 +116,8 @@ export class Directory {
   }
 
   /**
-   * Renews a gateway's presence, and returns the registry's ID. Another ID than before means that the registrations
-   * were lost. It is exempt from the limit on open calls, so that load cannot starve it.
+   * Renews a gateway's presence, and returns the registry's ID. A changed ID means that the registrations were lost.
+   * The call is exempt from the limit on open calls, so that load cannot starve it.
    */
   async heartbeat(gateway: string): Promise<string> {
     try {
@@ -147,7 +150,10 @@ export class Directory {
     }
   }
 
-  /** Runs a call, and once more after creating the streams if one is missing. Nothing has been stored in that case. */
+  /**
+   * Runs a call. If a stream is missing, the call has stored nothing, so it is repeated after the streams have been
+   * created.
+   */
   async #withStreams<T>(call: () => Promise<T>): Promise<T> {
     try {
       return await call();
@@ -160,7 +166,7 @@ export class Directory {
     }
   }
 
-  /** Returns the random ID that the registry holds beside the registrations, and gives it one if it has none. */
+  /** Returns the random ID that the registry holds beside the registrations, and creates the ID if there is none. */
   async #identifyRegistry(): Promise<string> {
     const { registryStream, registryId: subject } = this.#subjects;
     for (;;) {

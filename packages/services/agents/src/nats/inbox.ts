@@ -6,7 +6,7 @@ import type { Router } from './router.ts';
 
 const REMEMBERED_SENDERS = 10_000;
 
-/** Hands the batches from other gateways to this gateway's agents and open requests. */
+/** Hands the batches from other gateways to this gateway's messaging agents and open requests. */
 export class Inbox {
   readonly #host: AgentHost;
   readonly #presence: Presence;
@@ -22,7 +22,10 @@ export class Inbox {
     this.#onError = onError;
   }
 
-  /** Returns the results of a batch. Throws if it is malformed, or was overtaken after its sender gave up on it. */
+  /**
+   * Delivers a batch and returns its results. Throws if the batch is malformed, or arrives after a later batch of its
+   * sender.
+   */
   receive(bytes: Uint8Array): Result[] {
     const { gateway, sequence, messages } = decodeBatch(bytes);
     if (sequence <= (this.#sequences.get(gateway) ?? 0)) throw new RangeError('the batch is out of order');
@@ -36,17 +39,15 @@ export class Inbox {
   #accept(sender: string, message: WireMessage, isServing: boolean): Result {
     const { kind, to, requestId, payload } = message;
     if (kind === 'reply' || kind === 'failure') {
-      this.#host.requests.settle(requestId, kind === 'reply' ? payload : Buffer.from(payload).toString());
+      const outcome = kind === 'reply' ? { kind, payload } : { kind, reason: Buffer.from(payload).toString() };
+      this.#host.requests.settle(requestId, outcome);
       return 'accepted';
     }
     if (!isServing) return 'absent';
     if (kind === 'group') return this.#host.deliverToGroup(message);
     if (kind === 'direct') return this.#host.deliver(message);
     return this.#host.deliver(message, (outcome) => {
-      const reply =
-        typeof outcome === 'string'
-          ? ({ kind: 'failure', payload: Buffer.from(outcome) } as const)
-          : ({ kind: 'reply', payload: outcome } as const);
+      const reply = outcome.kind === 'reply' ? outcome : { kind: outcome.kind, payload: Buffer.from(outcome.reason) };
       this.#router
         .toGateway(sender, { ...reply, to: sender, from: to, requestId })
         .catch((thrown: unknown) => this.#onError(errorFrom(thrown)));

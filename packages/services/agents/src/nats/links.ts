@@ -2,18 +2,19 @@ import { RequestError, type NatsConnection } from '@nats-io/transport-node';
 import { decodeResults, encodeBatch, encodedSizeOf, type Result, type WireMessage } from './batch.ts';
 import type { Subjects } from './subjects.ts';
 
-/** Half of the server's default `max_payload`. */
+/** The largest batch, which is half of the server's default `max_payload`. */
 const BATCH_BYTES = 512 * 1024;
 
+/** A message that waits in a queue. */
 export interface Outgoing {
   readonly message: WireMessage;
-  /** Receives the result. `absent` is certain not to be delivered, and `unknown` may have been. */
+  /** Receives the result. With `absent`, the message was certainly not delivered. With `unknown`, it may have been. */
   readonly settle: (result: Result | 'unknown') => void;
 }
 
 /**
- * The queues to other gateways. Each has one batch in flight, and collects the next while it waits. This keeps messages
- * in order and limits what NATS buffers to one batch per pair of gateways. Nothing is sent twice.
+ * The queues to other gateways. Each queue has one batch in flight, and collects the next batch while it waits. This
+ * keeps messages in order, and limits what NATS buffers to one batch for each pair of gateways. Nothing is sent twice.
  */
 export class Links {
   readonly #queues = new Map<string, Outgoing[]>();
@@ -43,8 +44,8 @@ export class Links {
       const end = queue.findIndex(({ message }) => (bytes += encodedSizeOf(message)) > BATCH_BYTES);
       const batch = queue.splice(0, end < 0 ? queue.length : end);
       const results = await this.#exchange(gateway, batch);
-      // Messages that wait behind a refused one are refused with it, so that none overtakes it on a new route. If the
-      // gateway did not answer, all are refused, so that none waits for several timeouts.
+      // Queued messages for an absent agent are refused too, so that they cannot overtake the refused message on a new
+      // route. If the gateway did not answer, all queued messages are refused, so that none waits for several timeouts.
       const isSilent = typeof results === 'string';
       const absent = new Set(batch.filter((_, i) => results[i] === 'absent').map(({ message }) => message.to));
       const isRefused = ({ message }: Outgoing): boolean => isSilent || absent.has(message.to);

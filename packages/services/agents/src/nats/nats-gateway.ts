@@ -33,7 +33,9 @@ import { Presence } from './presence.ts';
 import { Router } from './router.ts';
 import { Subjects } from './subjects.ts';
 
-/** A gateway on NATS. It uses one connection, three subscriptions and one heartbeat for any number of agents. */
+/**
+ * A gateway on NATS. It uses one connection, three subscriptions and one heartbeat for any number of messaging agents.
+ */
 export class NatsGateway implements AgentGateway {
   readonly id: string;
   readonly #connection: NatsConnection;
@@ -124,6 +126,7 @@ export class NatsGateway implements AgentGateway {
     this.#host.assertOpen();
     const checked = checkQuery(query);
     const gateways = await this.#directory.onlineGateways();
+    // However a gateway fails to answer, the page reports it as unreachable.
     const answers = await Promise.all(gateways.map((gateway) => this.#ask(gateway, checked).catch(() => null)));
     const unreachable = gateways.filter((_, i) => answers[i] === null);
     return pageOf(
@@ -133,7 +136,7 @@ export class NatsGateway implements AgentGateway {
     );
   }
 
-  // Not `async`, which would double the number of promises per message.
+  // This method is not `async`, because that would double the number of promises for each message.
   send(to: string, payload: Payload, options?: SendOptions): Promise<void> {
     try {
       this.#host.assertOpen();
@@ -162,7 +165,7 @@ export class NatsGateway implements AgentGateway {
     return (this.#closed ??= this.#presence.stop().then(() => this.#connection.close()));
   }
 
-  /** Ends when the connection is closed. */
+  /** Renews the presence after each reconnect, until the connection is closed. */
   async #followReconnects(): Promise<void> {
     for await (const { type } of this.#connection.status()) if (type === 'reconnect') this.#presence.renewSoon();
   }
@@ -177,7 +180,10 @@ export class NatsGateway implements AgentGateway {
     }
   }
 
-  /** Asks a gateway for its candidates for a page. Rejects if it is silent, not serving or answers nonsense. */
+  /**
+   * Asks a gateway for its candidates for a page. Rejects if the gateway is silent or not serving, or its answer is
+   * malformed.
+   */
   async #ask(gateway: string, query: CheckedQuery): Promise<AgentInfo[]> {
     const options = { timeout: this.#settings.timeoutMs };
     const reply = await this.#connection.request(this.#subjects.query(gateway), JSON.stringify(query), options);

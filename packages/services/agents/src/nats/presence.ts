@@ -3,15 +3,18 @@ import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { AgentHost } from '../core/agent-host.ts';
 import type { Directory } from './directory.ts';
 
-/** The gateway stops serving this early, to allow for differences between its clock and those of the servers. */
+/**
+ * The share of the TTL after which the gateway stops serving, to allow for differences between its clock and the
+ * servers' clocks.
+ */
 const USABLE_SHARE_OF_TTL = 0.8;
 const HEARTBEATS_PER_TTL = 6;
 const CONFIRMATIONS_AT_ONCE = 128;
 
 /**
- * A gateway's lease on all of its agents. When the lease lapses, other gateways may take the agents' IDs, so this one
- * accepts no messages until it has renewed the lease and confirmed each registration. The lease also ends when NATS
- * loses the registry, and the gateway then registers its agents again.
+ * A gateway's lease on all of its messaging agents. When the lease lapses, other gateways may take the agents' IDs, so
+ * this gateway accepts no messages until it has renewed the lease and confirmed each registration. The lease also ends
+ * when NATS loses the registry, and the gateway then registers its agents again.
  */
 export class Presence {
   readonly #host: AgentHost;
@@ -24,9 +27,12 @@ export class Presence {
   #term = 0;
   #confirmedTerm = 0;
   #isConfirming = false;
-  /** The registry of the last heartbeat, and the one that is known to hold this gateway's registrations. */
-  #registryId = '';
-  #confirmedRegistryId = '';
+  /**
+   * The registry's ID at the last heartbeat, and the ID of the registry that is known to hold this gateway's
+   * registrations.
+   */
+  #registryId: string | null = null;
+  #confirmedRegistryId: string | null = null;
   /** Aborted to end the pause before the next heartbeat. */
   #pause = new AbortController();
 
@@ -56,7 +62,7 @@ export class Presence {
     ));
   }
 
-  /** Sends the next heartbeat at once. Call it after a reconnect, because the server may have lost its store. */
+  /** Sends the next heartbeat at once. Call it after a reconnect, because the server may have lost its streams. */
   renewSoon(): void {
     this.#pause.abort();
   }
@@ -70,7 +76,7 @@ export class Presence {
       await this.#heartbeats;
       await this.#directory.leave(this.#host.id);
     } catch {
-      // The lease then ends by expiry.
+      // Whatever has failed, the lease still ends when it expires.
     }
   }
 
@@ -100,8 +106,8 @@ export class Presence {
   }
 
   /**
-   * Drops the agents that the gateway lost during a lapse, and registers the others again if the registry is a new one.
-   * After a failure, the next heartbeat starts again.
+   * Drops the agents that the gateway lost during a lapse, and registers the remaining agents again if the registry was
+   * lost. After a failure, the next heartbeat starts the confirmation again.
    */
   async #confirmAgents(): Promise<void> {
     this.#isConfirming = true;

@@ -13,7 +13,10 @@ interface Pending {
   readonly finish: (error?: unknown) => void;
 }
 
-/** Finds the gateways for outgoing messages, keeps their order while it does, and bounds their total size. */
+/**
+ * Routes outgoing messages to the gateways of their messaging agents. It keeps the messages in order during lookups,
+ * and bounds their total size.
+ */
 export class Router {
   readonly #directory: Directory;
   readonly #links: Links;
@@ -41,7 +44,7 @@ export class Router {
       };
       const gateway = this.#routes.get(message.to);
       if (gateway === undefined) this.#lookUp({ message, finish });
-      else this.#forward(gateway, { message, finish }, true);
+      else this.#forward(gateway, { message, finish }, 'cached');
     });
   }
 
@@ -85,6 +88,7 @@ export class Router {
       this.#nextListing = null;
       return this.#directory.onlineGateways();
     });
+    // The callers get the error through `listing`. The next listing only needs to know that this one has ended.
     this.#lastListing = listing.catch(() => undefined);
     return (this.#nextListing = listing);
   }
@@ -102,22 +106,22 @@ export class Router {
       if (agent.presence === 'offline') throw offline(to);
       if (this.#routes.size >= LIMITS.gatewayRoutes) this.#routes.clear();
       this.#routes.set(to, agent.gateway);
-      for (const pending of waiting) this.#forward(agent.gateway, pending, false);
+      for (const pending of waiting) this.#forward(agent.gateway, pending, 'fresh');
     } catch (error) {
       for (const { finish } of waiting) finish(error);
     }
     this.#unrouted.delete(to);
   }
 
-  /** Sends a message to a gateway. If a remembered route is out of date, the agent is looked up once more. */
-  #forward(gateway: string, pending: Pending, isRemembered: boolean): void {
+  /** Sends a message to a gateway. If a cached route is out of date, the agent is looked up once more. */
+  #forward(gateway: string, pending: Pending, route: 'cached' | 'fresh'): void {
     const { message, finish } = pending;
     const settle = (result: Result | 'unknown'): void => {
       if (result === 'accepted') return finish();
       if (result === 'full') return finish(mailboxFull(message.to));
       this.#routes.delete(message.to);
       if (result !== 'absent') finish(unacknowledged(message.to));
-      else if (isRemembered) this.#lookUp(pending);
+      else if (route === 'cached') this.#lookUp(pending);
       else finish(offline(message.to));
     };
     this.#links.push(gateway, { message, settle });

@@ -10,10 +10,11 @@ import {
 import { millis, nanos } from '@nats-io/transport-node';
 import type { Subjects } from './subjects.ts';
 
+/** The settings with which missing streams are created. */
 export interface StreamOptions {
   readonly presenceTtlMs: number;
   readonly replicas: number;
-  /** Whether the number of replicas is a guess, so that one is enough on a server that cannot replicate. */
+  /** Whether `replicas` is only a default, so that one replica is acceptable on a server that cannot replicate. */
   readonly mayUseOneReplica?: boolean;
 }
 
@@ -22,7 +23,7 @@ type Wanted = Partial<StreamConfig> & { readonly name: string };
 /** Error codes of the server that the client library does not name. */
 const REPLICAS_NOT_SUPPORTED = 10_074;
 const MAX_BYTES_REQUIRED = 10_113;
-/** Insufficient resources, insufficient storage, and more than the account allows for one stream. */
+/** The codes for insufficient resources, insufficient storage, and more than the account allows for one stream. */
 const TOO_LARGE = [10_023, 10_047, 10_122];
 
 /** The sizes to ask for if the account requires one. The server reserves them, and a refused size is halved. */
@@ -30,6 +31,7 @@ const REGISTRY_BYTES = 64 * 1024 * 1024;
 const PRESENCE_BYTES = 1024 * 1024;
 const MIN_BYTES = 64 * 1024;
 
+/** Whether JetStream has refused a call with one of these codes. */
 export const hasCode = (thrown: unknown, ...codes: readonly number[]): boolean =>
   thrown instanceof JetStreamApiError && codes.includes(thrown.code);
 
@@ -54,7 +56,7 @@ export class Streams {
     };
   }
 
-  /** The namespace's presence TTL, which the gateway that created it chose. */
+  /** The namespace's presence TTL, as chosen by the gateway that created the namespace. */
   get presenceTtlMs(): number {
     return millis(this.#presence.max_age!);
   }

@@ -4,14 +4,17 @@ import { invalidOptions } from './connection.ts';
 export const isGatewayId = (id: unknown): id is string => typeof id === 'string' && /^[0-9a-f]{24}$/.test(id);
 
 /**
- * The subjects and streams of a namespace. An agent ID appears only as base64url, so it is always one literal token.
- * Capabilities and group names never appear in a subject.
+ * The subjects and streams of a namespace. The ID of a messaging agent appears only as base64url, so it is always one
+ * literal token. Capabilities and group names never appear in a subject.
  */
 export class Subjects {
   readonly registryStream: string;
   readonly presenceStream: string;
   readonly allAgents: string;
-  /** Holds the registry's ID. It matches `allAgents`, and no agent's subject, whose shard is a number. */
+  /**
+   * The subject of the registry's ID. It matches `allAgents`, but cannot be an agent's subject, because a shard is a
+   * number.
+   */
   readonly registryId: string;
   readonly #prefix: string;
 

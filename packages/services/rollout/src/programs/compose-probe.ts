@@ -3,7 +3,7 @@
  * the installation nor a valid configuration, which the change that is being rolled out may have broken.
  *
  * - `view` prints `READY MECHANISM VIEW` for this node. The mechanism is `-` if it is unknown, and the view is JSON.
- * - `roles SERVICES VIEWS` prints `SERVICE ROLE` for each service. `VIEWS` has those lines, each after its service.
+ * - `roles SERVICES VIEWS` prints `SERVICE ROLE` for each service. `VIEWS` has each service's name and its `view` line.
  */
 import { readFileSync } from 'node:fs';
 import http from 'node:http';
@@ -21,6 +21,7 @@ function readIfPresent(name: string): string {
   try {
     return readFileSync(resolve(dirname(CONFIGURATION), name), 'utf8');
   } catch {
+    // The probe must work with a broken configuration. Without a file, it tries the defaults or no certificate.
     return '';
   }
 }
@@ -70,6 +71,7 @@ async function ask(client: Client, port: string): Promise<string> {
 function askOwnNode(): Promise<string> {
   const configuredPort = findSetting('CONSENSUS_API_ADDRESS', 'api_address')?.split(':').at(-1);
   const ports = [...new Set([USUAL_PORT, configuredPort ?? USUAL_PORT])];
+  // The node may serve HTTPS or plain HTTP, so any failure of the first is a reason to try the second.
   return Promise.any(ports.map((port) => ask(https, port).catch(() => ask(http, port))));
 }
 

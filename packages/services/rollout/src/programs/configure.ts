@@ -17,13 +17,18 @@ interface NodeValues {
   readonly config: { readonly protocol?: { readonly config?: object }; readonly security?: object };
 }
 
+/** The exit code of sysexits.h for a wrong configuration. */
+const EX_CONFIG = 78;
 const HOME = '/run/hypersync';
 const { POD_NAME: pod = '', POD_UID: uid, CONSENSUS_DATA_DIR: dataDir } = process.env;
 const values = JSON.parse(readFileSync('/settings/node.json', 'utf8')) as NodeValues;
 
 const readIfThere = (path: string): string | null => (existsSync(path) ? readFileSync(path, 'utf8') : null);
 
-/** A node with data starts without the rollout. A blank one needs a record that is no older than its pod. */
+/**
+ * Waits for the record of the cluster. A node with data starts without the rollout. A node without data needs a record
+ * that is no older than its pod, so that it cannot found a second cluster.
+ */
 async function awaitRecord(): Promise<ClusterRecord | null> {
   const hasData = globSync(`${dataDir}/epochs/*`).length > 0;
   for (let attempt = 0; ; attempt++) {
@@ -37,7 +42,7 @@ async function awaitRecord(): Promise<ClusterRecord | null> {
   }
 }
 
-/** Chooses as `hypersync init` does: the strongest guarantee that the tier offers for this size. */
+/** Chooses a mechanism as `hypersync init` does: the strongest guarantee that the tier offers for this size. */
 function recommend(size: number): string {
   for (const consistency of ['order', 'linearizable', 'causal', 'eventual']) {
     const needs = [`--nodes=${size}`, `--failures=${size > 2 ? 1 : 0}`, `--consistency=${consistency}`];
@@ -50,13 +55,16 @@ function recommend(size: number): string {
     if (best !== undefined) return best.mechanism;
   }
   console.error(`error: The tier ${values.tier} has no mechanism for ${size} members. Change replicas or tier.`);
-  return process.exit(78);
+  return process.exit(EX_CONFIG);
 }
 
-/** A new member knows the present ones, and those that are added before it. */
+/**
+ * Returns a node's peers. A founder knows the other founders. A new member knows the present members and the pods that
+ * are added before it.
+ */
 function peersOf({ founders, founded, candidates }: ClusterRecord, founds: boolean): readonly Member[] {
   if (founds || founded === null) return candidates.filter(({ id }) => id in founders);
-  const earlier = candidates.filter(({ id }) => ordinalOf(values.name, id) <= ordinalOf(values.name, pod));
+  const earlier = candidates.filter(({ id }) => ordinalOf(values.name, id)! <= ordinalOf(values.name, pod)!);
   const members = founded.members.map((member) => candidates.find(({ id }) => id === member.id) ?? member);
   return [...new Set([...members, ...earlier])];
 }
@@ -77,7 +85,8 @@ function configurationOf(record: ClusterRecord | null, founds: boolean): object 
       address: address || `${id}.${name}-peers:7000`,
       public_key: publicKey || undefined,
     })),
-    // The mechanism's settings count only at the founding, and would be invalid for another one after a migration.
+    // The mechanism's settings count only at the founding. After a migration, they would be invalid for the new
+    // mechanism.
     protocol: { ...config.protocol, type, config: founds ? config.protocol?.config : undefined },
     security: { ...config.security, ...files },
   };
@@ -87,6 +96,7 @@ const record = await awaitRecord();
 const founded = record?.founded ?? null;
 const clusterFile = `${HOME}/cluster.json`;
 const founds = record?.founders[pod] === uid && (founded?.epoch ?? 1) <= 1 && !existsSync(clusterFile);
+// A member that lost its data learns its cluster from this file. The field `incarnation` is the storage ID.
 if (!founds && founded?.clusterId != null && founded.members.some(({ id }) => id === pod))
   writeFileSync(clusterFile, JSON.stringify({ ...founded, incarnation: '' }));
 if (!existsSync('/settings/node.yaml'))

@@ -5,26 +5,34 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HttpError } from '../https.ts';
 import { find, type DataObject, type StatefulSet } from '../kubernetes.ts';
-import { ordinalOf, recordIn } from '../record.ts';
+import { isBeyondReplicas, recordIn } from '../record.ts';
 
 const name = process.argv[2]!;
 const { POD_NAME: pod = '', POD_UID: uid = '' } = process.env;
 
-/** The rollout holds a pod before it restores `replicas`, so the StatefulSet is read first. */
+/**
+ * Whether the node must keep running. The StatefulSet is read before the ConfigMap, because the rollout marks a pod as
+ * held before it restores `replicas`.
+ */
 async function isNeeded(): Promise<boolean> {
   const set = await find<StatefulSet>('statefulsets', name);
   if (set === null || set.metadata.deletionTimestamp !== undefined || set.spec.replicas === 0) return false;
   const { data = {} } = (await find<DataObject>('configmaps', `${name}-cluster`)) ?? {};
   const record = recordIn(data);
   const isMember = record?.owner === set.metadata.uid && record.founded?.members.some(({ id }) => id === pod) === true;
-  return (isMember && ordinalOf(name, pod) >= set.spec.replicas) || data['held']?.includes(uid) === true;
+  return (isMember && isBeyondReplicas(name, pod, set.spec.replicas)) || data['held']?.includes(uid) === true;
 }
 
-/** The account loses its rights when the release is uninstalled. Any other failure changes nothing. */
-const isPassing = (thrown: unknown): boolean => !(thrown instanceof HttpError && [401, 403].includes(thrown.status));
+/**
+ * Whether to keep waiting after a failure. A 401 or 403 means that the release was uninstalled. Any other failure may
+ * be temporary.
+ */
+const mayBeTemporary = (thrown: unknown): boolean =>
+  !(thrown instanceof HttpError && [401, 403].includes(thrown.status));
 
+// If the first check fails for any reason, the node stops, so that an unreachable API server does not block every stop.
 let waits = await isNeeded().catch(() => false);
 while (waits) {
   await sleep(500);
-  waits = await isNeeded().catch(isPassing);
+  waits = await isNeeded().catch(mayBeTemporary);
 }

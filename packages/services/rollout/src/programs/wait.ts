@@ -7,15 +7,16 @@ import { versionOf, type Status } from '../record.ts';
 const BLOCKED_MS = 60_000;
 const name = process.argv[2]!;
 
-/** The exit code is undefined while the rollout goes on. */
-async function look(): Promise<{ readonly message: string; readonly exitCode?: number }> {
+/** Reads the rollout's status. The exit code is undefined while the rollout continues. */
+async function readStatus(): Promise<{ readonly message: string; readonly exitCode?: number }> {
   const set = await find<StatefulSet>('statefulsets', name);
   const status = (await find<DataObject>('configmaps', `${name}-cluster`))?.data as Status | undefined;
   if (set === null || status?.observed !== versionOf(set))
     return { message: `Waiting for deployment/${name}-rollout.` };
   const { state, message, since } = status;
   if (state === 'done') return { message, exitCode: 0 };
-  // Helm deletes a failed Job with the next change. `kubectl apply` would leave it there.
+  // The Job fails only under Helm, which deletes a failed Job with the next change. `kubectl apply` would leave it
+  // there.
   const isFromHelm = set.metadata.annotations?.['meta.helm.sh/release-name'] !== undefined;
   const hasFailed = isFromHelm && state === 'blocked' && Date.now() - Date.parse(since) > BLOCKED_MS;
   return hasFailed ? { message, exitCode: 1 } : { message };
@@ -24,7 +25,7 @@ async function look(): Promise<{ readonly message: string; readonly exitCode?: n
 process.once('SIGTERM', () => process.exit(143));
 
 for (let last = ''; ; await sleep(1000)) {
-  const { message, exitCode } = await look().catch((thrown: unknown) => ({
+  const { message, exitCode } = await readStatus().catch((thrown: unknown) => ({
     message: `Retrying: ${messageOf(thrown)}`,
     // The account is gone, so the release has been uninstalled.
     exitCode: thrown instanceof HttpError && thrown.status === 401 ? 1 : undefined,
