@@ -30,14 +30,15 @@ import type { ListenerSettings } from './settings.ts';
 /** The methods whose calls may stay open for as long as the client likes. */
 const LASTING = /\/(Watch|LeaseKeepAlive|Observe|Lock|Campaign)$/;
 
-/** Returns for how long the calls of a method stay on a node that is not ready. */
+/** Returns how long the calls of a method may stay open on a node that is not ready. */
 function patienceOf(path: string): Patience {
-  // Operators need these most when something is wrong.
+  // These calls are never ended, because operators need them most when something is wrong.
   if (/\.(Maintenance|Cluster|Auth)\//.test(path)) return {};
   if (/\/(Watch|LeaseKeepAlive)$/.test(path)) return PATIENCE.stream;
   return LASTING.test(path) ? PATIENCE.waitingCall : PATIENCE.call;
 }
 
+/** Returns the class under which the calls of a method count against their client's memory. */
 function tenureOf(path: string): Tenure {
   if (/\/(LeaseKeepAlive|Status)$/.test(path)) return 'urgent';
   return LASTING.test(path) ? 'lasting' : 'passing';
@@ -45,7 +46,9 @@ function tenureOf(path: string): Tenure {
 
 const txnOverhead = (request: Buffer): number => overheadOf(TxnRequestSchema, request);
 
-/** Counts a call that needs no authentication, or refuses it. */
+/**
+ * Wraps a method that needs no authentication, so that its calls count against the memory that anonymous callers share.
+ */
 export function anonymous(memory: ClientMemory, method: Method): Method {
   const { connections } = memory;
   return (call) => {
@@ -61,7 +64,10 @@ function refuse(call: Call): void {
   call.fail(code, message);
 }
 
-/** The listener's own setting can only lower what its responses may take. */
+/**
+ * Returns the memory pools for responses. The listener's setting can lower the node's budget for them, but not raise
+ * it.
+ */
 function responseLanes({ responses, budget }: ClientMemory, { responseMemoryBytes }: ListenerSettings): Lanes {
   return responseMemoryBytes < budget.responses ? new Lanes(responseMemoryBytes, responsePool) : responses;
 }
@@ -85,7 +91,9 @@ export function authenticated(
   const watchAccounts = new Accounts({ requests: settings.clientWatches }, time);
   const responses = new ResponseMemory(responseLanes(memory, settings), ClientMemory.planOf(memory).responseKeyBytes);
   const known = new WeakMap<Socket, ExchangeDeps>();
-  /** The calls of a connection share what depends only on their client, for as long as that is the same. */
+  /**
+   * Returns what depends only on a call's client. The calls of a connection share it while their client stays the same.
+   */
   const depsFor = (client: ClientIdentity, socket: Socket): ExchangeDeps => {
     const last = known.get(socket);
     if (last?.client.name === client.name && last.client.role === client.role) return last;

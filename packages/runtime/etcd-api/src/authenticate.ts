@@ -8,15 +8,18 @@ import { AuthenticateRequestSchema, AuthenticateResponseSchema } from './generat
 import { decode, encode } from './methods.ts';
 import type { CallMetrics } from './metrics.ts';
 
+/** The path of the method `Authenticate`. */
 export const AUTHENTICATE = '/etcdserverpb.Auth/Authenticate';
 
 /** The size of the largest request from a client that has not authenticated. */
 const ANONYMOUS_REQUEST_BYTES = 4096;
 
-/** Starts a token that stands for a password which a header cannot carry. */
+/** The prefix of a token that holds a password in base64, because a header cannot carry that password as it is. */
 const ENCODED = 'hypersync-base64.';
 
-/** The values of gRPC's metadata are printable ASCII, without spaces at either end. */
+/**
+ * Returns the token for a password. A value of gRPC's metadata must be printable ASCII without spaces at either end.
+ */
 function tokenFor(password: string): string {
   const fitsHeader = /^[ -~]+$/.test(password) && password.trim() === password;
   const isAmbiguous = /^Bearer /i.test(password) || password.startsWith(ENCODED);
@@ -32,8 +35,9 @@ export function authorizationOf(call: Call): string {
 }
 
 /**
- * `Authenticate` of the Auth service, which is how most etcd clients obtain the token for their calls. The user is the
- * name of a client and the password is its token, so what is returned is valid on every member.
+ * Serves `Authenticate` of the Auth service, which is how most etcd clients obtain the token for their calls. The user
+ * is the name of a HyperSync client, and the password is that client's token. The token is returned as etcd's token, so
+ * it is valid on every member.
  */
 export function authenticateMethod(access: ClientAuthenticator, refusals: Refusals, metrics: CallMetrics): Method {
   const counts = metrics.add(AUTHENTICATE);

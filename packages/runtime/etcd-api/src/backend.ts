@@ -15,6 +15,7 @@ import { etcdError } from './errors.ts';
 import { ResponseHeaderSchema } from './generated/rpc_pb.ts';
 import { encodeHeaderOnly } from './put-codec.ts';
 
+/** The fields of a response's header. */
 export type Header = MessageInitShape<typeof ResponseHeaderSchema>;
 
 /** Derives the 64-bit ID of a member or a cluster from its name. */
@@ -27,7 +28,7 @@ export class Backend {
   readonly #identity: ClusterIdentity;
   readonly #memberId: bigint;
   #revision = 0;
-  /** The encoded header of a term, without a revision. */
+  /** The encoded header without its revision, which is kept while the cluster ID and the term stay the same. */
   #encoded: { readonly identity: Identity; readonly fields: Uint8Array } | null = null;
 
   constructor(node: Node, clusterName: string, audit: AuditLog | null, termFile?: string) {
@@ -67,7 +68,7 @@ export class Backend {
     return this.#identity.current.raftTerm;
   }
 
-  /** Why the cluster's mechanism or feature version rules out the API, or null if they do not. */
+  /** Why the cluster's mechanism or feature version rules out the API, or null if the API is available. */
   get unsupported(): HyperSyncError | null {
     const { node } = this;
     if (!node.isMember || node.store.isAvailable) return null;
@@ -79,12 +80,15 @@ export class Backend {
     return new HyperSyncError(codes.unsupportedOperation, `The etcd API needs ${needs}.`);
   }
 
-  /** @throws Unless this node is a member of a cluster whose store has the revisions on which etcd's clients rely. */
+  /** Throws unless this node is a member of a cluster whose store has the revisions on which etcd's clients rely. */
   requireStore(): void {
     if (!this.node.store.isAvailable) throw this.unsupported ?? this.node.ended ?? etcdError('noLeader');
   }
 
-  /** Returns the store's ID for a lease. If this node knows no such lease, that is one that no other lease has. */
+  /**
+   * Returns the store's ID for an etcd lease. For a lease that this node does not know, it returns an ID that no lease
+   * has.
+   */
   leaseOf(id: bigint): number {
     const lease = narrowLeaseId(id);
     if (lease < FIRST_NARROWED_ID) return lease || UNREACHED;
@@ -112,7 +116,10 @@ export class Backend {
     await moveLeaderFor({ by, audit: this.#audit }, this.node, target);
   }
 
-  /** Carries out a request. The node gives each command a session, so its own retries take effect once. */
+  /**
+   * Carries out a request. The node gives each command a session, so a command that the node retries takes effect only
+   * once.
+   */
   execute<Request extends StoreRequest>(
     by: string,
     request: Request,

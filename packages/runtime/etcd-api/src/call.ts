@@ -1,20 +1,26 @@
-/** @file What the handlers need of a transport. gRPC is one; every message is in protobuf's encoding. */
+/**
+ * @file The interface between the handlers and a transport, which is gRPC or the JSON gateway. Every message is encoded
+ * in protobuf.
+ */
 import type { Socket } from 'node:net';
 import type { status } from '@grpc/grpc-js';
 import type { Intake } from '@hypersync/network/server';
 
 /** A client's connection to the listener. */
 export interface Connection {
-  /** Has the client's address and certificate. */
+  /** The socket, which has the client's address and certificate. */
   readonly socket: Socket;
-  /** If not, it carries one call at a time. */
+  /** Whether the connection speaks HTTP/2. An HTTP/1.1 connection carries one call at a time. */
   readonly isHttp2: boolean;
   /**
    * Exempts the connection from eviction and from the timeout for idle unauthenticated connections. Returns false if
    * the client has no memory for it.
    */
   markAuthenticated(client: string): boolean;
-  /** Suspends that timeout for a call that needs no authentication. Returns the function that restarts it. */
+  /**
+   * Suspends the idle timeout during a call that needs no authentication. Returns the function that restarts the
+   * timeout.
+   */
   keepOpen(): () => void;
 }
 
@@ -22,8 +28,9 @@ export interface Connection {
 export interface Call {
   readonly connection: Connection;
   /**
-   * Whether the transport writes pieces as they are, as gRPC does. A piece may then end anywhere, which makes its
-   * memory independent of the size of values. Between responses, it may also be whole ones with their gRPC prefixes.
+   * Whether the transport writes pieces unchanged, as gRPC does. A piece may then end anywhere, so its size does not
+   * depend on the size of values. Between responses, a piece may also consist of whole responses with their gRPC
+   * prefixes.
    */
   readonly splitsFields?: boolean;
 
@@ -31,8 +38,9 @@ export interface Call {
   header(name: string): string;
 
   /**
-   * Starts to take requests, which are dropped until then. The call closes the intake when it ends.
-   * @param overheadOf Returns the memory that the work for a request needs beyond its size.
+   * Starts to accept requests. Until then, requests are dropped. The call closes the intake when it ends.
+   * @param intake Counts the memory of the requests against their client.
+   * @param overheadOf Returns the memory that the work for a request needs beyond the request's size.
    */
   open(intake: Intake, overheadOf?: (request: Buffer) => number): void;
 
@@ -54,8 +62,8 @@ export interface Call {
 
   /**
    * Sends the next bytes of the response that has begun. Without `splitsFields`, a piece consists of whole top-level
-   * fields, except in the response of `Txn`. `taken` is as for `send`, and
-   * the sender waits for it before it produces more.
+   * fields, except in the response of `Txn`. `taken` is called as for `send`, and the sender waits for it before it
+   * produces more.
    */
   sendPiece(piece: Uint8Array, taken: () => void): void;
 
@@ -65,7 +73,10 @@ export interface Call {
   /** Ends the call with an error, after the responses sent so far. The last of them may be incomplete. */
   fail(code: status, message: string): void;
 
-  /** Ends the call at once and drops what the client has not read. Other calls are not affected if possible. */
+  /**
+   * Ends the call at once and drops what the client has not read. Where the protocol allows it, the connection's other
+   * calls continue.
+   */
   close(): void;
 
   /** Calls `listener` once when the transport is done with the call: it has ended, was cancelled or has timed out. */

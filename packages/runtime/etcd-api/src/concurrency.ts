@@ -35,7 +35,10 @@ const createdAt = (key: Uint8Array, operand: number): Comparison => ({
   operand,
 });
 
-/** etcd implements these services with its own client, which drops the status code of the error. */
+/**
+ * Rethrows an error, and gives a missing lease the status `Unknown`. etcd does so because it implements these services
+ * with its own client, which drops the status code.
+ */
 function asUnknownIfNoLease(thrown: unknown): never {
   throw hasCode(thrown, codes.leaseNotFound) ? new EtcdError(status.UNKNOWN, statusOf(thrown).message) : thrown;
 }
@@ -63,8 +66,11 @@ async function* changesAfter(exchange: Exchange, range: KeyRange, revision: numb
   if (exchange.isOver) throw etcdError('timeout');
 }
 
-/** Returns the contenders of a lock or election, and ends the call once the client may no longer watch them. */
-function watchable(exchange: Exchange, name: Uint8Array): KeyRange {
+/**
+ * Returns the key range of a lock's or an election's contenders, and ends the call once the client may no longer watch
+ * that range.
+ */
+function authorizeContenders(exchange: Exchange, name: Uint8Array): KeyRange {
   const range = contendersOf(name);
   const permissions = permissionsFor('keys:watch', range);
   exchange.guard.require(permissions);
@@ -73,12 +79,14 @@ function watchable(exchange: Exchange, name: Uint8Array): KeyRange {
 }
 
 /**
- * Joins the contenders and waits until all older ones are gone. A call that fails or is cancelled leaves again, with
- * two exceptions. One that repeats an earlier call does not give up what that call may have won. One that the listener
- * ends as unavailable keeps its place, because its client goes on at another node.
+ * Joins the contenders, and waits until all older contenders are gone.
+ *
+ * A call that fails or is cancelled deletes its key, with two exceptions. A call that repeats an earlier call keeps the
+ * key, because the earlier call may have won. A call that the listener ends as unavailable keeps its position, because
+ * the client continues at another node.
  */
 async function contend(exchange: Exchange, name: Uint8Array, id: bigint, value: Uint8Array) {
-  const range = watchable(exchange, name);
+  const range = authorizeContenders(exchange, name);
   const lease = id === 0n ? (await grant({ id, ttl: DEFAULT_TTL_SECONDS }, exchange)).id : id;
   const key = Buffer.concat([range.key, Buffer.from(lease.toString(16))]);
   const put: KeyRequest = { type: 'put', key, value, lease: exchange.backend.leaseOf(lease) };
@@ -117,14 +125,18 @@ async function contend(exchange: Exchange, name: Uint8Array, id: bigint, value: 
         if (type === 'delete') break;
     }
   } catch (thrown) {
-    // If the deletion fails too, the key goes when its lease ends.
-    if (!mayBeHeld && exchange.outcome !== status.UNAVAILABLE)
+    if (!mayBeHeld && exchange.outcome !== status.UNAVAILABLE) {
+      // Any failure is harmless: the key is deleted when its lease ends, and the client needs the first error.
       await ifCreatedAt(exchange, key, rev, { type: 'delete', key }).catch(() => {});
+    }
     throw thrown;
   }
 }
 
-/** Waits while a holder of the client library has lost its key but may still be acting. Returns whether it had to. */
+/**
+ * Waits while a former holder that uses HyperSync's client library has lost its key but may still be acting. Returns
+ * whether it had to wait.
+ */
 async function waitForFormerHolder(exchange: Exchange, key: Uint8Array): Promise<boolean> {
   const { store } = exchange.backend.node;
   if (!store.isBlockedByClaim(key)) return false;
@@ -132,12 +144,12 @@ async function waitForFormerHolder(exchange: Exchange, key: Uint8Array): Promise
   return true;
 }
 
-/** Returns the contender before the one with this key, if any, and the revision at which that was so. */
+/** Returns the contender before the given key, if any, and the revision at which the queue was read. */
 async function predecessorOf(exchange: Exchange, range: KeyRange, key: Buffer, created: number) {
   const { queue, revision } = await queueOf(exchange, range);
-  const place = queue.findIndex((entry) => entry.createRevision === created && key.equals(entry.key));
-  if (place < 0) throw etcdError('sessionExpired');
-  return { predecessor: queue[place - 1], revision };
+  const position = queue.findIndex((entry) => entry.createRevision === created && key.equals(entry.key));
+  if (position < 0) throw etcdError('sessionExpired');
+  return { predecessor: queue[position - 1], revision };
 }
 
 async function ifCreatedAt(exchange: Exchange, key: Uint8Array, revision: number, request: KeyRequest) {
@@ -147,7 +159,7 @@ async function ifCreatedAt(exchange: Exchange, key: Uint8Array, revision: number
 
 /** Sends the leader's key whenever the leader or its value changes. */
 async function observe({ name }: etcd.LeaderRequest, exchange: Exchange): Promise<void> {
-  const range = watchable(exchange, name);
+  const range = authorizeContenders(exchange, name);
   const send = async (leader: KeyEntry, revision: number): Promise<void> => {
     exchange.send(
       encode(etcd.LeaderResponseSchema, { header: exchange.backend.header(revision), kv: keyValueOf(leader) }),
@@ -167,6 +179,7 @@ async function observe({ name }: etcd.LeaderRequest, exchange: Exchange): Promis
   }
 }
 
+/** The handlers of the Lock service. */
 export const LOCK: Service = {
   '/v3lockpb.Lock/Lock': unary(etcd.LockRequestSchema, etcd.LockResponseSchema, async ({ name, lease }, exchange) => {
     const { contender, wonAt } = await contend(exchange, name, lease, NO_BYTES);
@@ -179,6 +192,7 @@ export const LOCK: Service = {
   }),
 };
 
+/** The handlers of the Election service. */
 export const ELECTION: Service = {
   '/v3electionpb.Election/Campaign': unary(
     etcd.CampaignRequestSchema,

@@ -1,4 +1,7 @@
-/** @file The statuses with which calls fail. etcd's clients recognize an error by its text, so these are etcd's. */
+/**
+ * @file The statuses with which calls fail. etcd's clients recognize an error by its text, so the texts are exactly
+ * etcd's.
+ */
 import { status } from '@grpc/grpc-js';
 import { codes, errorFrom, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 
@@ -56,20 +59,25 @@ type Condition = keyof typeof STATUSES;
 /** A gRPC status. */
 export class EtcdError extends Error {
   readonly code: status;
+  /** The name of the status, if it is one of the fixed statuses above. */
+  readonly condition: Condition | null;
 
-  constructor(code: status, message: string) {
+  constructor(code: status, message: string, condition: Condition | null = null) {
     super(message);
     this.code = code;
+    this.condition = condition;
   }
 }
 
+/** Returns the status for a named condition. */
 export function etcdError(condition: Condition): EtcdError {
   const [code, message] = STATUSES[condition];
-  return new EtcdError(code, message);
+  return new EtcdError(code, message, condition);
 }
 
+/** Whether an error was created by {@link etcdError} for this condition. */
 export function isCondition(thrown: unknown, condition: Condition): boolean {
-  return thrown instanceof EtcdError && thrown.message === STATUSES[condition][1];
+  return thrown instanceof EtcdError && thrown.condition === condition;
 }
 
 /** What etcd's transport accepts beyond the size of a request. */
@@ -110,7 +118,7 @@ const OTHER_CODES: Partial<Record<ErrorCode, status>> = {
   [codes.unsupportedOperation]: status.FAILED_PRECONDITION,
 };
 
-/** Returns the status for an error. One that etcd does not have keeps its own code and message. */
+/** Returns the status for an error. An error that has no counterpart in etcd keeps its HyperSync code and message. */
 export function statusOf(thrown: unknown): EtcdError {
   if (thrown instanceof EtcdError) return thrown;
   const { code, message, details } = errorFrom(thrown);
@@ -123,6 +131,7 @@ export function statusOf(thrown: unknown): EtcdError {
   return new EtcdError(OTHER_CODES[code] ?? fallback, `${code}: ${message}`);
 }
 
+/** Whether a thrown value is a HyperSync error with this code. */
 export function hasCode(thrown: unknown, code: ErrorCode): boolean {
   return isHyperSyncError(thrown) && thrown.code === code;
 }

@@ -12,9 +12,13 @@ import type { Call } from './call.ts';
 import { etcdError, statusOf } from './errors.ts';
 import type { MethodCounts } from './metrics.ts';
 
+/** What the calls of one client share. */
 export interface ExchangeDeps {
   readonly account: Account;
-  /** Watches have their own quota, so that any number of them leaves the client's other calls alone. */
+  /**
+   * Returns the client's quota for watches. It is separate, so that watches cannot use up the quota for the client's
+   * other calls.
+   */
   readonly watchQuota: () => Account['quota'];
   readonly memory: ClientMemory;
   readonly responses: ResponseMemory;
@@ -24,7 +28,7 @@ export interface ExchangeDeps {
   readonly refused: (code: ErrorCode, what: string) => void;
 }
 
-/** A stream takes no further request while this many responses wait for the end of a turn. */
+/** A stream takes no further request while this many responses wait for the end of a turn. See `Exchange.inTurn`. */
 const MAX_DEFERRED = 256;
 
 /** Serves an encoded request. */
@@ -39,19 +43,19 @@ export class Exchange implements Holder {
   readonly #deps: ExchangeDeps;
   readonly #counts: MethodCounts;
   readonly #intake: Intake;
-  /** Null until the call has been counted among its client's connections. */
+  /** The class under which the call counts against its client's memory, or null until `open` has counted it. */
   #tenure: Tenure | null = null;
-  /** The transport and the work, while they go on. The call is counted until both have ended. */
+  /** How many of the transport and the handler are still using the call. Its memory is freed when both have ended. */
   #users = 1;
   #cleanups: Set<() => void> | null = null;
   #pace: Pace | null = null;
   #outcome: status | null = null;
-  /** The size of the responses that the transport has not taken yet, and since when it has taken none. */
+  /** The size of the responses that the transport has not taken yet, and the time at which it last made progress. */
   #unread = 0;
   #stalledSince = 0;
-  /** The memory of the large messages among them. */
+  /** The memory that is reserved for the large unread messages. */
   #claim: Claim | null = null;
-  /** Resolves when those who wait for their turn so far have had it. */
+  /** Resolves when all turns that are queued so far have ended. */
   #lastTurn: Promise<unknown> | null = null;
   /** The messages that wait for the end of a turn; null between turns. */
   #deferred: Uint8Array[] | null = null;
@@ -77,8 +81,8 @@ export class Exchange implements Holder {
   }
 
   /**
-   * Counts the call and its connection, and starts to take requests. See `Call.open`.
-   * @throws If the client has no memory for them.
+   * Counts the call and its connection against the client's memory, and starts to accept requests. See `Call.open`.
+   * @throws If the client has no memory left.
    */
   open(tenure: Tenure, overheadOf?: (request: Buffer) => number): void {
     if (!this.call.connection.markAuthenticated(this.clientName))
@@ -106,7 +110,7 @@ export class Exchange implements Holder {
     return this.#outcome;
   }
 
-  /** Calls `cleanup` when the call is over. Returns a function that withdraws it. */
+  /** Calls `cleanup` when the call is over. Returns a function that unregisters it. */
   onEnd(cleanup: () => void): () => void {
     if (this.isOver) cleanup();
     else (this.#cleanups ??= new Set()).add(cleanup);
@@ -144,18 +148,20 @@ export class Exchange implements Holder {
 
   /** Carries out a store request, if the client is allowed to and within its rate. */
   execute<Request extends StoreRequest>(request: Request, options?: StoreOptions): Promise<StoreResponse<Request>> {
-    if (options?.room === undefined && mayReturnMuch(request)) return this.#executeWithRoom(request, options);
+    if (options?.room === undefined && mayHaveLargeResult(request)) return this.#executeWithRoom(request, options);
     const { backend, client, guard, account } = this.#deps;
     return guard.execute(request, {
       run: (actor, requirePermission) => {
         if (!isStoreQuery(request) && !account.proposals.take())
           throw this.#overLimit('exceeded its proposals per second');
-        // An epoch without the store would answer without a revision.
-        const readmit = (): void => {
+        // The store is checked again with the permission, because an epoch without the store would answer without a
+        // revision.
+        const reauthorize = (): void => {
           backend.requireStore();
           requirePermission();
         };
-        return backend.execute(client.name, request, { ...options, actor, readmit });
+        // The node's option for reauthorizing has the released name `readmit`.
+        return backend.execute(client.name, request, { ...options, actor, readmit: reauthorize });
       },
       query: (query, actor) => backend.execute(client.name, query, { actor }),
     });
@@ -172,7 +178,10 @@ export class Exchange implements Holder {
     if (!this.isOver) this.call.send(message, this.#countUnread(message.length, message.length > MIN_PIECE_BYTES));
   }
 
-  /** Sends a piece of a message as part of a turn. The first comes with the `length` of the message. */
+  /**
+   * Sends a piece of a message as part of a turn. `length` is the message's length for its first piece, and otherwise
+   * null.
+   */
   sendPiece(piece: Uint8Array, length: number | null): void {
     if (this.isOver) return;
     if (length !== null) this.call.beginMessage(length);
@@ -180,8 +189,8 @@ export class Exchange implements Holder {
   }
 
   /**
-   * Lets one of the senders of a stream send without others in between, once the client has room. If it fails in the
-   * middle of a message, it must end the call.
+   * Gives one of a stream's senders a turn: once the client has room, `send` runs with no other messages in between. If
+   * `send` fails in the middle of a message, the caller must end the call.
    */
   inTurn(send: () => Promise<void>): Promise<void> {
     const turn = (this.#lastTurn ?? Promise.resolve()).then(async () => {
@@ -195,6 +204,7 @@ export class Exchange implements Holder {
         for (const message of deferred) this.sendWhole(message);
       }
     });
+    // The caller gets the error through `turn`. The next turn only needs to know that this one has ended.
     this.#lastTurn = turn.catch(() => {});
     return turn;
   }
@@ -210,7 +220,7 @@ export class Exchange implements Holder {
     return Math.min(this.memory.pieceBytes, this.#pace?.maxPieceBytes ?? Number.POSITIVE_INFINITY);
   }
 
-  /** Like `drained`, but on a slow link it also lets the connection's other calls in. */
+  /** Like `drained`, but on a slow link it also pauses so that the connection's other calls are served. */
   untilNextPiece(): Promise<void> {
     this.#pace ??= new Pace();
     return this.#pace.after(this.drained());
@@ -237,7 +247,7 @@ export class Exchange implements Holder {
     this.call.close();
   }
 
-  /** Returns the function to call when the transport has taken the bytes. */
+  /** Counts bytes as unread, and returns the function to call when the transport has taken them. */
   #countUnread(length: number, needsMemory: boolean): () => void {
     if (this.#unread === 0) this.#stalledSince = performance.now();
     this.#unread += length;
@@ -255,7 +265,10 @@ export class Exchange implements Holder {
     };
   }
 
-  /** Holds quota and memory until the work is done, even if the client cancels its call earlier. */
+  /**
+   * Receives the request and serves it. Quota and memory are held until the work is done, even if the client cancels
+   * the call earlier.
+   */
   async #answer(serve: ServeFrame): Promise<void> {
     const { quota } = this.#deps.account;
     let reserved: number | null = 0;
@@ -270,7 +283,7 @@ export class Exchange implements Holder {
       this.#openQuota(frame.length);
       reserved = frame.length;
       if (this.#tenure === 'lasting') {
-        // Other requests must not wait until a lock is free.
+        // The call may wait long for a lock, so its memory moves out of the pool for which other requests wait.
         const cost = COSTS.watch + frame.length;
         this.#hold(cost, 'lasting');
         this.onEnd(() => this.#deps.memory.connections.free(this.clientName, cost));
@@ -288,7 +301,10 @@ export class Exchange implements Holder {
     }
   }
 
-  /** Keeps the memory for the rest of the turn, by when the caller has sent the result or reserved what it keeps. */
+  /**
+   * Executes a request whose result may be large, with memory reserved for the result. The memory is kept for the rest
+   * of this turn of the event loop, by when the caller has sent the result or reserved what it keeps.
+   */
   async #executeWithRoom<Request extends StoreRequest>(
     request: Request,
     options?: StoreOptions,
@@ -336,7 +352,7 @@ export class Exchange implements Holder {
     return etcdError('tooManyRequests');
   }
 
-  /** Returns false if the call was over already. */
+  /** Marks the call as over and runs its cleanups. Returns false if the call was over already. */
   #finish(outcome: status): boolean {
     if (this.isOver) return false;
     this.#outcome = outcome;
@@ -348,7 +364,7 @@ export class Exchange implements Holder {
   }
 }
 
-function mayReturnMuch(request: StoreRequest): boolean {
+function mayHaveLargeResult(request: StoreRequest): boolean {
   if (request.type === 'range') return request.keysOnly !== true || request.limit !== 1;
   return request.type === 'leases' || (request.type === 'lease' && request.keys === true);
 }

@@ -27,8 +27,8 @@ export class GrpcHealth {
   /** The methods by their path. */
   get methods(): readonly (readonly [string, Method])[] {
     return [
-      ['/grpc.health.v1.Health/Check', anonymous((call, service) => this.#check(call, service))],
-      ['/grpc.health.v1.Health/Watch', anonymous((call, service) => this.#watch(call, service))],
+      ['/grpc.health.v1.Health/Check', healthMethod((call, service) => this.#check(call, service))],
+      ['/grpc.health.v1.Health/Watch', healthMethod((call, service) => this.#watch(call, service))],
     ];
   }
 
@@ -77,7 +77,7 @@ export class GrpcHealth {
 }
 
 /** Defines a method that anyone may call, and that takes one `HealthCheckRequest`. */
-function anonymous(serve: (call: Call, service: string) => void): Method {
+function healthMethod(serve: (call: Call, service: string) => void): Method {
   const answer = async (call: Call): Promise<void> => {
     const timer = setTimeout(() => call.close(), LIMITS.handshakeMs).unref();
     const frame = await call.receive(REQUEST_BYTES).finally(() => clearTimeout(timer));

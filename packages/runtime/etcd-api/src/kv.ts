@@ -9,6 +9,7 @@ import { range } from './range.ts';
 import { deleteOf, putOf, txnOf } from './requests.ts';
 import { answerCommand } from './write-responses.ts';
 
+/** The handlers of the KV service. */
 export const KV: Service = {
   '/etcdserverpb.KV/Range': serverStream(etcd.RangeRequestSchema, range),
 

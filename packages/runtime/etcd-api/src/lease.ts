@@ -5,14 +5,15 @@ import { etcdLeaseId, FIRST_NARROWED_ID, isWideLeaseId, narrowLeaseId } from '@h
 import { etcdError, hasCode } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import * as etcd from './generated/rpc_pb.ts';
-import { RenewalStream } from './answers/renewal-stream.ts';
+import { KeepAliveStream } from './answers/keep-alive-stream.ts';
 import { unary, type Fields, type Service } from './methods.ts';
 
-/** etcd raises a shorter TTL to this, with its default election timeout. */
+/** The shortest TTL. etcd, with its default election timeout, raises a shorter TTL to this value. */
 const MIN_TTL_SECONDS = 2;
 
 type LeaseResponse = Fields<typeof etcd.LeaseResponseSchema>;
 
+/** Grants a lease. If the request has no ID, it chooses a random ID that fits into a JavaScript number. */
 export async function grant(
   { id, ttl }: Pick<etcd.LeaseGrantRequest, 'id' | 'ttl'>,
   exchange: Exchange,
@@ -50,6 +51,7 @@ function nullIfMissing(thrown: unknown): null {
   throw thrown;
 }
 
+/** The handlers of the Lease service. */
 export const LEASE: Service = {
   '/etcdserverpb.Lease/LeaseGrant': unary(etcd.LeaseGrantRequestSchema, etcd.LeaseResponseSchema, grant),
 
@@ -60,7 +62,7 @@ export const LEASE: Service = {
 
   '/etcdserverpb.Lease/LeaseKeepAlive': (exchange) => {
     exchange.onEnd(exchange.reserve(0));
-    new RenewalStream(exchange).serve().then(
+    new KeepAliveStream(exchange).serve().then(
       () => exchange.end(),
       (thrown: unknown) => exchange.fail(thrown),
     );

@@ -1,4 +1,4 @@
-/** @file The kinds of gRPC method, over the encoded messages of a call. */
+/** @file Builds the handlers for the kinds of gRPC method, and encodes and decodes their messages. */
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { etcdError, MessageTooLarge } from './errors.ts';
@@ -17,6 +17,7 @@ export function encode<Schema extends DescMessage>(schema: Schema, message: Mess
   return toBinary(schema, create(schema, message));
 }
 
+/** Decodes a request, or throws the status for a malformed one. */
 export function decode<Schema extends DescMessage>(schema: Schema, frame: Uint8Array): MessageShape<Schema> {
   return decodeWith((bytes) => fromBinary(schema, bytes, { readUnknownFields: false }), frame);
 }
@@ -30,12 +31,12 @@ export function decodeWith<Message>(read: (frame: Uint8Array) => Message, frame:
   }
 }
 
-/** A method with one request, which does its own decoding and encoding. */
+/** Defines a method with one request, which does its own decoding and encoding. */
 export function encoded(serve: ServeFrame): Handler {
   return (exchange) => exchange.serveOne(serve);
 }
 
-/** A method with one request. The call ends when `serve` has sent its responses. */
+/** Defines a method with one request. The call ends when `serve` has sent its responses. */
 export function serverStream<Request extends DescMessage>(
   schema: Request,
   serve: (request: MessageShape<Request>, exchange: Exchange) => Promise<void>,
@@ -43,6 +44,7 @@ export function serverStream<Request extends DescMessage>(
   return encoded((frame, exchange) => serve(decode(schema, frame), exchange));
 }
 
+/** Defines a method with one request and one response. */
 export function unary<Request extends DescMessage, Response extends DescMessage>(
   request: Request,
   response: Response,

@@ -7,7 +7,7 @@ import { etcdError } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 
 const CHECK_MS = 500;
-/** When the node counts as having no leader. etcd also waits 3 s. */
+/** For each reason why the node is not ready, the ms after which it counts as having no leader. etcd also waits 3 s. */
 const NO_LEADER: Patience = {
   stalled: 0,
   behind: 5000,
@@ -28,7 +28,10 @@ interface OpenCall {
   readonly patience: Patience;
 }
 
-/** The calls of a listener, which it ends if their client's access is revoked, the node is unready or it closes. */
+/**
+ * Tracks a listener's open calls, and ends them if their client's access is revoked, the node stays unready or the
+ * listener closes.
+ */
 export class OpenCalls {
   readonly #calls = new PendingCalls<OpenCall>();
   #lastId = 0;
@@ -45,7 +48,7 @@ export class OpenCalls {
   }
 
   /**
-   * Keeps a call until the transport is done with it.
+   * Tracks a call until the transport is done with it.
    * @throws If the call cannot be served now.
    */
   add(call: OpenCall): void {
@@ -64,8 +67,9 @@ export class OpenCalls {
   }
 
   /**
-   * Ends the calls that rely on a connection's certificate. If that is only outdated, short calls finish, and clients
-   * resume the others on a new connection. One pass serves all connections that are refused together.
+   * Ends the calls that rely on a connection's certificate. If the certificate is only outdated, short calls finish,
+   * and clients resume lasting calls on a new connection. All connections that are refused in the same turn are handled
+   * in one pass over the calls.
    */
   endRefused(socket: Socket, objection: Objection): void {
     if (this.#refused.set(socket, objection).size > 1) return;
@@ -79,7 +83,7 @@ export class OpenCalls {
     });
   }
 
-  /** Ends and refuses lasting calls, and waits at most `drainMs` for the others, which are still served. */
+  /** Ends and refuses lasting calls, and waits at most `drainMs` for the short calls, which are still served. */
   async close(drainMs: number): Promise<void> {
     this.#isClosing = true;
     clearInterval(this.#timer);
@@ -93,12 +97,18 @@ export class OpenCalls {
     return this.#outage.reasonBeyond(NO_LEADER) !== null;
   }
 
-  /** The others then have a leader, so a stream that requires one should move to them. */
+  /**
+   * Whether only this node is stalled. The other members then have a leader, so a stream that requires one should move
+   * to them.
+   */
   get #isStalled(): boolean {
     return this.#outage.reasonBeyond(NO_LEADER)?.kind === 'stalled';
   }
 
-  /** etcd's clients give up a watch after "no leader", but resume it at another member after "server stopped". */
+  /**
+   * Ends a call that has waited too long for the node. The status matters: etcd's clients give up a watch after "no
+   * leader", but resume it at another member after "server stopped".
+   */
   #endIfOverdue({ exchange, isLasting, patience }: OpenCall): void {
     if (isLasting && requiresLeader(exchange) && !this.#isStalled) exchange.fail(etcdError('noLeader'));
     else if (this.#outage.reasonBeyond(patience) !== null) exchange.fail(etcdError(isLasting ? 'stopped' : 'timeout'));

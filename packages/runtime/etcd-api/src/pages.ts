@@ -4,8 +4,8 @@ import { etcdError } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 
 /**
- * Reads a range into memory, page by page at the revision of the first. The pages before the last count against the
- * client's quota meanwhile.
+ * Reads a whole range into memory, page by page, at the revision of the first page. Until the last page is read, the
+ * earlier pages count against the client's quota.
  */
 export async function readAll(exchange: Exchange, range: KeyRange): Promise<{ entries: KeyEntry[]; revision: number }> {
   let page = await exchange.execute({ type: 'range', ...range });

@@ -1,6 +1,6 @@
 /**
- * @file The messages of `Put` without the protobuf library's reflection, which costs more than the rest of this package
- * does for a write. A test compares the results with those of the generated code.
+ * @file Decodes and encodes the messages of `Put` by hand, because the protobuf library's reflection costs more than
+ * everything else that this package does for a write. A test compares the results with those of the generated code.
  */
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { delimitedTag, fieldBytes, varintBytes, varintTag, writeField } from '@hypersync/network/protobuf';
@@ -9,7 +9,10 @@ import type { PutRequest } from './generated/rpc_pb.ts';
 
 export type PutFields = Pick<PutRequest, 'key' | 'value' | 'lease' | 'prevKv' | 'ignoreValue' | 'ignoreLease'>;
 
-/** @throws If the message is malformed. */
+/**
+ * Decodes a `PutRequest`.
+ * @throws If the message is malformed.
+ */
 export function readPutRequest(frame: Uint8Array): PutFields {
   const put: PutFields = {
     key: NO_BYTES,

@@ -1,4 +1,4 @@
-/** @file etcd's Range over the scans of the store, which neither sorts nor filters. */
+/** @file Implements etcd's Range, with its sorting and filters, on the scans of the store, which have neither. */
 import { FIRST_NARROWED_ID, type KeyEntry, type KeyRange, type RangeRequest as PageRequest } from '@hypersync/kv-model';
 import { fieldBytes, numberField } from '@hypersync/network/protobuf';
 import { Answer, MAX_MESSAGE_BYTES } from './answers/answer.ts';
@@ -16,7 +16,7 @@ import { RangeResponseSchema, type RangeRequest } from './generated/rpc_pb.ts';
 const FIELD = RangeResponseSchema.field;
 const COUNT_OF_ONE = numberField(FIELD.count.number, 1);
 
-/** In the order of etcd's enumeration. */
+/** The sort targets, in the order of etcd's enumeration. */
 const ORDERS: readonly Order['by'][] = ['key', 'version', 'createRevision', 'modRevision', 'value'];
 
 /** The memory for an entry that the store has returned, besides its key and value. */
@@ -42,8 +42,9 @@ export function firstPageOf(request: RangeRequest): PageRequest {
 }
 
 /**
- * Returns how many keys, in key order, determine the entries of the response, or 0 if all do. Like etcd, it takes one
- * more than the limit, and does so before sorting if the request has a sort target but no sort order.
+ * Returns how many keys, in key order, determine the entries of the response. As in a store request, 0 means no limit.
+ * Like etcd, it takes one key more than the request's limit, and does so before sorting if the request has a sort
+ * target but no sort order.
  */
 function scanLimitOf(request: RangeRequest): number {
   const { countOnly, limit, sortOrder, sortTarget } = request;
@@ -96,7 +97,7 @@ export async function select(
   return { selection, count: scanned < scanLimit ? scanned : await countKeys(answer, entries) };
 }
 
-/** Returns the number of keys that it has found. */
+/** Scans a range into a selection, and returns the number of keys scanned. */
 async function scanInto(
   selection: Selection,
   answer: Answer,
@@ -111,7 +112,7 @@ async function scanInto(
     for (const { 0: key, 1: found } of page.value ?? []) {
       if (count++ >= scanLimit || !wants(found)) continue;
       const { locator, size, createRevision, modRevision, version, lease } = found;
-      // Only the record has the wide ID of a lease.
+      // The index lacks the full 64-bit ID of a lease, so that is read from the stored record.
       const wideLease = lease < FIRST_NARROWED_ID ? undefined : reader.viewAt(locator, 0).wideLease;
       selection.add({ locator, key, size, createRevision, modRevision, version, lease, wideLease });
     }
@@ -170,7 +171,8 @@ function smallResponse(request: RangeRequest, backend: Backend, revision: number
 export async function range(request: RangeRequest, exchange: Exchange): Promise<void> {
   const { backend } = exchange;
   const query = firstPageOf(request);
-  // This checks and records the access, and waits until the node has the revision that the read must see.
+  // This small read authorizes and audits the access, and waits until the node has the revision that the range must
+  // see.
   const probe = await exchange.execute(
     { ...query, limit: 1, keysOnly: true },
     request.serializable ? backend.local : {},

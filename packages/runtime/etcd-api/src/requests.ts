@@ -9,10 +9,11 @@ import type { Compare, DeleteRangeRequest, RequestOp, TxnRequest } from './gener
 import type { PutFields } from './put-codec.ts';
 import { firstPageOf } from './range.ts';
 
-/** In the order of etcd's enumerations. */
+/** The operators and targets of a comparison, in the order of etcd's enumerations. */
 const OPERATORS = ['=', '>', '<', '!='] as const;
 const TARGETS = ['version', 'createRevision', 'modRevision', 'value', 'lease'] as const;
 
+/** Checks a put, and translates it for the store. */
 export function putOf(
   { key, value, lease, prevKv, ignoreValue, ignoreLease }: PutFields,
   backend: Backend,
@@ -34,12 +35,13 @@ export function deleteOf(request: DeleteRangeRequest): store.DeleteRequest {
   return { type: 'delete', ...rangeOf(request), previous: request.prevKv };
 }
 
+/** Checks a transaction, and translates it for the store. */
 export function txnOf(request: TxnRequest, backend: Backend): store.TxnRequest {
   const txn = nestedTxnOf(request, backend);
   try {
     checkStoreRequest(txn, backend.node.store.limits);
   } catch (thrown) {
-    // The translation rules out every other way of being invalid.
+    // After the translation, writing a key twice is the only way in which a transaction can be invalid.
     throw hasCode(thrown, codes.invalidStoreRequest) ? etcdError('duplicateKey') : thrown;
   }
   return txn;
@@ -69,7 +71,7 @@ function operationOf({ request }: RequestOp, backend: Backend): store.KeyRequest
   }
 }
 
-/** As in etcd, an operand of another kind than the target counts as 0 or as empty. */
+/** Translates a comparison. As in etcd, an operand of another kind than the target counts as 0 or as empty. */
 function comparisonOf(compare: Compare, backend: Backend): store.Comparison {
   const { targetUnion: given } = compare;
   const [range, operator, target] = [rangeOf(compare), OPERATORS[compare.result], TARGETS[compare.target]];
@@ -80,6 +82,7 @@ function comparisonOf(compare: Compare, backend: Backend): store.Comparison {
   if (target === 'lease' && hasFeature(backend.node.store.limits.featureVersion, 'wideLeases'))
     return { ...range, operator, target, operand: 0, wideOperand: String(operand) };
   if (operand >= 0n) return { ...range, operator, target, operand: clamp(operand) };
-  // The store has no negative numbers. Every key is greater than one, so the result is the same for all keys.
+  // The store has no negative numbers. Every key's value is greater than a negative operand, so the comparison is
+  // replaced by one that is always true or always false.
   return { ...range, operator: operator === '>' || operator === '!=' ? '<' : '>', target, operand: UNREACHED };
 }

@@ -28,10 +28,11 @@ import { listen } from './transport/listener.ts';
 import { snapshotService } from './snapshot/service.ts';
 import { watchService } from './watch-stream.ts';
 
+/** The options of {@link openEtcdApi}. */
 export interface EtcdApiOptions
   extends Omit<ClientServiceOptions, 'handler'>, Omit<AddressSources, 'credentials'>, Partial<ListenerSettings> {
   readonly node: Node;
-  /** Determines the cluster ID in response headers, unless the cluster has a random one. */
+  /** The name from which the cluster ID in response headers is derived, unless the cluster has a random ID. */
   readonly clusterName?: string;
   /** The file that keeps the other members' addresses across restarts. */
   readonly membersFile?: string;
@@ -43,6 +44,7 @@ export interface EtcdApiOptions
   readonly spoolDirectory?: string | null;
 }
 
+/** A running listener for etcd's API. */
 export interface EtcdApi extends Omit<ClientService, 'clients'> {
   /** The `host:port` that `MemberList` reports for this node. */
   readonly advertisedAddress: string;
@@ -50,18 +52,21 @@ export interface EtcdApi extends Omit<ClientService, 'clients'> {
   readonly isAdvertisedHostCertified: boolean;
   /** The limit on connections, which the limit on open files may have lowered. */
   readonly maxConnections: number;
-  /** Returns why the cluster's mechanism or feature version rules out the API, or null if they do not. */
+  /** Returns why the cluster's mechanism or feature version rules out the API, or null if the API is available. */
   unsupported(): HyperSyncError | null;
   /** Returns the counts of calls in the Prometheus text format. */
   metrics(): string;
 }
 
-/** How long the calls in progress may take at a stop. One of them may have to wait for an election. */
+/** How long the calls in progress may take at a stop. It allows for a call that has to wait for an election. */
 const DRAIN_MS = 5000;
 /** How long clients then have to read what is left and disconnect. */
 const DISCONNECT_MS = 1000;
 
-/** etcdctl 3.4 has no TLS 1.3. Of TLS 1.2, only the ciphers that HTTP/2 permits are offered, without renegotiation. */
+/**
+ * Returns the TLS options. TLS 1.2 is allowed because etcdctl 3.4 has no TLS 1.3, but only with the ciphers that HTTP/2
+ * permits and without renegotiation.
+ */
 function etcdTlsOptions(credentials: Credentials): SecureContextOptions {
   return {
     ...tlsOptions(credentials),
@@ -71,7 +76,7 @@ function etcdTlsOptions(credentials: Credentials): SecureContextOptions {
   };
 }
 
-/** Returns null for plaintext. */
+/** Returns the listener's TLS options, or null for plaintext. */
 function tlsOf({ credentials, insecure }: EtcdApiOptions): SecureContextOptions | null {
   if (credentials !== undefined) return etcdTlsOptions(credentials);
   if (insecure === true) return null;

@@ -24,12 +24,16 @@ export interface ListenerSettings {
 /** The file descriptors that connections must leave for the store's segments, the other listeners and the logs. */
 const RESERVED_FILES = 5120;
 /**
- * The part of the connections' memory that the calls of one connection may take. With less, its watches and locks
- * could take every stream before they are refused, and block its other calls.
+ * The share of the connections' memory that the calls of one connection may take, which sets its number of streams.
+ * With fewer streams, a client's watches and locks could take them all before memory refuses any, and block its other
+ * calls.
  */
 const STREAMS_SHARE = 0.55;
 
-/** As in etcd. A client that is only busy cannot answer a ping, and some never open a lost watch again. */
+/**
+ * The default ping interval, which is etcd's. It is long because a busy client cannot answer a ping, and some clients
+ * never reopen a lost watch.
+ */
 const KEEPALIVE_INTERVAL_MS = 2 * 3_600_000;
 
 /** Fills in the defaults, and lowers the number of connections to what the process can open. */

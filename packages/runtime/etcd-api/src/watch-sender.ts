@@ -4,7 +4,10 @@ import type { Exchange } from './exchange.ts';
 
 /** The most that one watch sends at once from memory, and the size at which a turn ends. */
 const MAX_TURN_BYTES = 128 * 1024;
-/** This keeps a turn short if the filters of its watches drop most events. */
+/**
+ * The most watches in one turn. The limit keeps a turn short even if filters drop most events, so that few bytes add
+ * up.
+ */
 const MAX_TURN_WATCHES = 512;
 
 /** A watch that may have something to send. Both methods are called within a turn of its stream. */
@@ -51,7 +54,10 @@ export class WatchSender {
     await this.#exchange.untilNextPiece();
   }
 
-  /** Sends about as much as a piece of a long response. Returns its size, or null if the first watch needs the turn. */
+  /**
+   * Sends small responses of about the size of one piece. Returns their size, or null if the first watch needs a whole
+   * turn for itself.
+   */
   #sendSmall(): number | null {
     const maxBytes = Math.min(this.#exchange.memory.pieceBytes / 2, MAX_TURN_BYTES);
     const batch = new MessageBatch();

@@ -2,8 +2,9 @@
 import { codes, errorFrom } from '@hypersync/base';
 import { checkKeyWatch, type KeyRange } from '@hypersync/kv-model';
 import { permissionsFor } from '@hypersync/access';
+import { status } from '@grpc/grpc-js';
 import { rangeOf } from './convert.ts';
-import { etcdError, hasCode, isCondition, statusOf } from './errors.ts';
+import { EtcdError, etcdError, hasCode, isCondition, statusOf } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import { WatchRequestSchema, WatchResponseSchema } from './generated/rpc_pb.ts';
 import type { WatchCreateRequest, WatchRequest } from './generated/rpc_pb.ts';
@@ -23,7 +24,7 @@ const MAX_STARTING = 256;
 /** The field that confirms a watch. */
 const IS_CREATED = encode(WatchResponseSchema, { created: true });
 
-/** Go's clients compare the reason with this text, which includes the status. */
+/** The reason for a denied watch. Go's clients compare the reason with exactly this text. */
 const DENIED = 'rpc error: code = PermissionDenied desc = etcdserver: permission denied';
 
 function reasonOf(thrown: unknown): string {
@@ -42,7 +43,9 @@ class WatchStream {
   #unanswered = 0;
   /** The highest revision in any response. */
   #sent = 0;
-  /** The watches of a stream mostly report the same revision one after the other. */
+  /**
+   * The last encoded header. It is cached because consecutive responses of a stream mostly report the same revision.
+   */
   #lastHeader: { readonly revision: number; readonly epoch: number; readonly field: Uint8Array } | null = null;
   #progressTimer: NodeJS.Timeout | undefined;
 
@@ -66,7 +69,7 @@ class WatchStream {
 
   /** Refuses the creation of a watch. */
   readonly refuse = (thrown: unknown): void => {
-    const cancelReason = thrown instanceof RangeError ? thrown.message : reasonOf(thrown);
+    const cancelReason = reasonOf(thrown);
     const refusal = { watchId: NO_WATCH, created: true, canceled: true, cancelReason };
     this.#answerInOrder(Promise.resolve(this.#exchange.backend.revision), (revision) => this.#send(revision, refusal));
   };
@@ -113,16 +116,19 @@ class WatchStream {
     void watch.run().catch(ended).finally(unsubscribe);
   }
 
-  /** @throws RangeError with the reason that etcd gives, or the error of the access policy or the store. */
+  /**
+   * Checks a request to create a watch.
+   * @throws The status whose message etcd gives as the reason, or the error of the access policy or the store.
+   */
   #check({ watchId, startRevision }: WatchCreateRequest, range: KeyRange): void {
     const { key, end } = range;
     checkKeyWatch(range);
     this.#exchange.guard.require(permissionsFor('keys:watch', range));
     if (startRevision < 0n) throw etcdError('compacted');
     if (end !== undefined && end.length > 0 && Buffer.compare(key, end) >= 0)
-      throw new RangeError('mvcc: watcher range is empty');
+      throw new EtcdError(status.INVALID_ARGUMENT, 'mvcc: watcher range is empty');
     if (watchId !== 0n && this.#watches.has(watchId))
-      throw new RangeError('mvcc: duplicate watch ID provided on the WatchStream');
+      throw new EtcdError(status.INVALID_ARGUMENT, 'mvcc: duplicate watch ID provided on the WatchStream');
   }
 
   #allocateId(): bigint {
@@ -130,7 +136,10 @@ class WatchStream {
     return this.#nextId++;
   }
 
-  /** A failure of the node ends the whole stream, so that the client resumes its watches elsewhere. */
+  /**
+   * Handles the error that has ended a watch. A failure of the node ends the whole stream, so that the client resumes
+   * its watches elsewhere.
+   */
   #ended(id: bigint, thrown: unknown): void {
     const { code, details } = errorFrom(thrown);
     if (code === codes.revisionCompacted) this.#cancel(id, { compactRevision: BigInt(Number(details['revision'])) }, 0);
@@ -150,15 +159,17 @@ class WatchStream {
     return this.#watches.delete(id);
   }
 
-  /**
-   * Reports the current revision as soon as every watch has been sent all events up to it.
-   */
+  /** Reports the current revision as soon as every watch has been sent all events up to it. */
   #reportProgress(delayMs: number): void {
     this.#progressTimer ??= setTimeout(() => {
       this.#progressTimer = undefined;
       const { node } = this.#exchange.backend;
-      const revision = node.ended === null ? (node.store.status?.revision ?? -1) : -1;
-      if (revision >= this.#sent && this.#watches.values().every(({ watch }) => watch.isSyncedAt(revision)))
+      const revision = node.ended === null ? node.store.status?.revision : undefined;
+      if (
+        revision !== undefined &&
+        revision >= this.#sent &&
+        this.#watches.values().every(({ watch }) => watch.isSyncedAt(revision))
+      )
         this.#send(revision, { watchId: NO_WATCH });
       else this.#reportProgress(PROGRESS_RETRY_MS);
     }, delayMs);
@@ -179,7 +190,10 @@ class WatchStream {
   };
 }
 
-/** @param progressMs The interval of the notifications that a watch requests with `progress_notify`. */
+/**
+ * Returns the handler of the Watch service.
+ * @param progressMs The interval of the notifications that a watch requests with `progress_notify`.
+ */
 export function watchService(progressMs: number): Service {
   return {
     '/etcdserverpb.Watch/Watch': (exchange) => {

@@ -18,6 +18,7 @@ const FRAGMENT_BYTES = 2 * 1024 * 1024;
 /** The field that says that further fragments follow. */
 const IS_FRAGMENT = numberField(WatchResponseSchema.field.fragment.number, 1);
 
+/** What a watch needs from its stream. */
 export interface WatchDeps {
   readonly exchange: Exchange;
   readonly range: KeyRange;
@@ -33,11 +34,11 @@ export interface WatchDeps {
 export class Watch implements Sendable {
   readonly #request: WatchCreateRequest;
   readonly #deps: WatchDeps;
-  /** The first revision to report, or 0 for the next one. */
+  /** The first revision to report. As in etcd's request, 0 means the next revision. */
   readonly #start: number;
   #source: StoreWatch;
   #isStopped = false;
-  /** Whether it has taken changes from its source that have not been sent yet. */
+  /** Whether the watch has taken changes from its source that have not been sent yet. */
   #isSending = false;
   #sentAt = performance.now();
   /** The error that ends the watch right after its creation. */
@@ -110,8 +111,11 @@ export class Watch implements Sendable {
         one === fragments.at(-1) ? join(...head, one) : join(...head, IS_FRAGMENT, one),
       );
       if (bodies.some(({ length }) => length > MAX_MESSAGE_BYTES)) throw etcdError('responseTooLarge');
-      // Nothing can follow an incomplete message or an incomplete series of fragments.
-      for (const body of bodies) await answer.send(body).catch(() => exchange.fail(etcdError('stopped')));
+      for (const body of bodies) {
+        // Nothing can follow an incomplete message or an incomplete series of fragments, so any failure ends the
+        // stream. The status "server stopped" makes the client resume its watches.
+        await answer.send(body).catch(() => exchange.fail(etcdError('stopped')));
+      }
     } finally {
       this.#isSending = false;
     }
@@ -149,7 +153,10 @@ export class Watch implements Sendable {
     );
   }
 
-  /** The store reports no progress while there are changes, even if the filters drop them all. */
+  /**
+   * Whether to send a response without events. The store reports no progress while there are changes, even if the
+   * filters drop them all, so the watch then keeps the interval itself.
+   */
   #isProgressDue(revision: number, hasChanges: boolean): boolean {
     if (revision < this.#start - 1) return false;
     return !hasChanges || (this.#request.progressNotify && performance.now() - this.#sentAt >= this.#deps.progressMs);

@@ -30,7 +30,7 @@ export async function answerCommand<Request extends store.KeyRequest>(
   respond: Respond<Request>,
 ): Promise<void> {
   using answer = new Answer(exchange);
-  // A compaction may follow the command before its result is read.
+  // The history is held from before the command, because a compaction may follow the command before its result is read.
   answer.holdHistory();
   const result = await exchange.execute(command, { room: roomOf(answer) });
   const applied = result as Result<store.KeyRequest>;
@@ -53,7 +53,10 @@ function roomOf(answer: Answer): store.ResponseRoom {
   };
 }
 
-/** The command has been applied, so a failure to read its result must not look like a refusal. */
+/**
+ * Rethrows a failure to read the result of an applied command, with a status that does not look like a refusal of the
+ * command.
+ */
 function asApplied(thrown: unknown): never {
   if (isCondition(thrown, 'responseExceedsMemory')) throw etcdError('resultExceedsMemory');
   throw etcdError(isCondition(thrown, 'responseTooLarge') ? 'resultTooLarge' : 'timeout');
@@ -68,7 +71,7 @@ class WriteResponses {
   /** The revisions before and after the command. They are the same if it changed nothing. */
   readonly #before: number;
   readonly #after: number;
-  /** What the operations so far have changed. */
+  /** The ranges that the operations so far have changed. */
   readonly #written: store.KeyRange[] = [];
   #operations = 0;
 
@@ -134,8 +137,8 @@ class WriteResponses {
   }
 
   /**
-   * Describes a range as the next operation saw it. A command changes each key at most once, so the keys written so far
-   * were as they are after it, and all others as they were before it.
+   * Describes a range as the next operation saw it. A command changes each key at most once, so that operation saw the
+   * keys written so far as they are after the command, and all other keys as they were before it.
    */
   #asSeen(range: store.KeyRange): Entries {
     return { range, revision: this.#before, written: [...this.#written] };

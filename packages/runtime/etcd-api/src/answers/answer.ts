@@ -5,19 +5,20 @@ import type { Exchange } from '../exchange.ts';
 import { Pieces, type Body } from './body.ts';
 import { MIN_PIECE_BYTES } from './memory.ts';
 
-/** gRPC states the length of a message in 32 bits. */
+/** The largest gRPC message, whose length must fit into 32 bits. */
 export const MAX_MESSAGE_BYTES = 2 ** 32 - 1;
 
-/** The memory for a number in an array that grows. */
+/** The memory that one number takes in a growing array, including the array's spare capacity. */
 export const NUMBER_BYTES = 12;
 
-/** What an answer may use without asking, so that a small one never waits. */
+/** The memory that an answer may use without reserving it, so that a small answer never waits. */
 const FREE_BYTES = 16 * 1024;
 const GROWTH_BYTES = 64 * 1024;
 
 /**
- * A response with entries of the store. While it is prepared it collects only their locators. It then reads the values
- * piece by piece, as fast as the client takes them, so a client that does not read holds next to no memory.
+ * A response with entries of the store. While the answer is prepared, it collects only the entries' locators, which say
+ * where they are stored. It then reads the values piece by piece, as fast as the client takes them, so a client that
+ * does not read holds almost no memory.
  */
 export class Answer implements Disposable {
   readonly #exchange: Exchange;
@@ -32,12 +33,14 @@ export class Answer implements Disposable {
     this.#withdraw = exchange.onEnd(() => this.#claim.release());
   }
 
-  /** Opened on first use. From then on, no compaction affects the answer. */
+  /** The reader of the store, which is opened on first use. From then on, no compaction affects the answer. */
   get reader(): StoreReader {
     return (this.#reader ??= this.#exchange.backend.node.store.openReader());
   }
 
-  /** Opens the reader now if the store allows it, or replaces one that has become invalid before it was used. */
+  /**
+   * Opens the reader now if the store is readable. A reader that has become invalid before its first use is replaced.
+   */
   holdHistory(): void {
     if (this.#reader?.isValid === true) return;
     const { store } = this.#exchange.backend.node;
@@ -57,14 +60,14 @@ export class Answer implements Disposable {
     return this.#reader === null ? guarded() : this.#reader.step(guarded);
   }
 
-  /** Counts memory that the answer has taken, or with a negative number freed. */
+  /** Counts memory that the answer has taken. A negative number counts memory that it has freed. */
   use(bytes: number): void {
     this.#used += bytes;
   }
 
   /**
    * Waits until the listener has granted the memory in use, and `bytes` more.
-   * @throws If the answer has more keys than fit even while no other is prepared.
+   * @throws If the answer has too many keys to fit even while no other answer is being prepared.
    */
   async reserve(bytes = 0): Promise<void> {
     if (this.#used > this.#exchange.memory.maxAnswerBytes) throw etcdError('responseExceedsMemory');
@@ -75,8 +78,8 @@ export class Answer implements Disposable {
   }
 
   /**
-   * Sends a message. Unless the call has only this one, that must be done within `Exchange.inTurn`.
-   * @throws If it is too large for gRPC, or cannot be read to its end. Then the call must fail.
+   * Sends a message. If the call can have other messages, call this within `Exchange.inTurn`.
+   * @throws If the message is too large for gRPC, or cannot be read to its end. The caller must then fail the call.
    */
   async send(body: Body): Promise<void> {
     const exchange = this.#exchange;
@@ -89,7 +92,8 @@ export class Answer implements Disposable {
     const pieces = new Pieces(body, exchange.call.splitsFields === true);
     if (body.length <= MIN_PIECE_BYTES) return exchange.sendWhole(await this.step(() => pieces.next(body.length)));
     using _ = exchange.memory.countLongResponse();
-    // A transport that writes pieces as they are is done with one once it has taken it.
+    // A transport that writes pieces unchanged no longer needs a piece once it has taken it, so the buffer can be
+    // reused.
     const reusesPieces = exchange.call.splitsFields === true;
     for (let isFirst = true; pieces.left > 0; isFirst = false) {
       const piece = await this.step(() => pieces.next(exchange.pieceBytes, reusesPieces));
@@ -104,7 +108,10 @@ export class Answer implements Disposable {
     this.#reader?.close();
   }
 
-  /** Returns the memory for sending in pieces. If they must hold whole values, the exchange counts one more copy. */
+  /**
+   * Returns the memory needed to send a body in pieces. If pieces must hold whole values, the exchange counts one more
+   * copy.
+   */
   #sendingBytes({ length }: Body): number {
     const { call, backend, pieceBytes } = this.#exchange;
     if (length <= MIN_PIECE_BYTES) return 0;

@@ -2,14 +2,15 @@
 import { fieldBytes, fieldPrefix } from '@hypersync/network/protobuf';
 import type { Chunk, ValueChunk } from './wire.ts';
 
+/** A protobuf message, or some fields of one. */
 export interface Body {
   readonly length: number;
   chunks(): Iterable<Chunk>;
 }
 
 /**
- * Joins fields of a message, of which some are encoded already. A transaction has several bodies for each operation, so
- * they share their generator functions, each of which would have a prototype of its own.
+ * Concatenates the fields of a message, some of which are already encoded. The generator is a shared function because a
+ * transaction has several bodies for each operation, and each generator closure would get its own prototype object.
  */
 export function join(...parts: readonly (Body | Uint8Array)[]): Body {
   return { length: parts.reduce((sum, { length }) => sum + length, 0), chunks: () => joinedChunks(parts) };
@@ -19,7 +20,7 @@ function* joinedChunks(parts: readonly (Body | Uint8Array)[]): Iterable<Chunk> {
   for (const part of parts) yield* part instanceof Uint8Array ? [part, null] : part.chunks();
 }
 
-/** Makes a message a field of another. */
+/** Wraps a message as a field of an outer message. */
 export function nest(field: number, message: Body): Body {
   return { length: fieldBytes(message.length), chunks: () => nestedChunks(field, message) };
 }
@@ -31,7 +32,9 @@ function* nestedChunks(field: number, message: Body): Iterable<Chunk> {
 
 /** A piece ends after this many chunks, which keeps its step short if the entries are tiny. */
 const PIECE_CHUNKS = 8192;
-/** The most fields that a chunk may write at once. It counts as this many chunks. */
+/**
+ * The most fields that a `WriteFields` chunk may write at once. Such a chunk counts as this many toward `PIECE_CHUNKS`.
+ */
 export const FIELDS_PER_CHUNK = 256;
 
 /** Cuts a body into pieces. It reads from a value only the part that the piece needs. */
@@ -40,7 +43,7 @@ export class Pieces {
   left: number;
   readonly #chunks: Iterator<Chunk, void>;
   readonly #splitsFields: boolean;
-  /** The chunk in which the last piece has ended, and how much of it that has taken. */
+  /** The chunk in which the last piece ended, and the number of its bytes that have been returned. */
   #current: Uint8Array | ValueChunk | null = null;
   #offset = 0;
   #last: Buffer | null = null;
@@ -52,7 +55,8 @@ export class Pieces {
   }
 
   /**
-   * Returns up to `bytes`. If fields must stay whole, it goes on to the end of the one that reaches this size.
+   * Returns the next piece, of up to `bytes`. If fields must stay whole, the piece extends to the end of its last
+   * field.
    * @param mayOverwrite Whether the previous piece is no longer in use.
    */
   next(bytes: number, mayOverwrite = false): Buffer {
@@ -66,7 +70,7 @@ export class Pieces {
     return rest.length === 0 ? piece : Buffer.concat([piece, ...rest]);
   }
 
-  /** Returns the number of bytes written. Unless the piece is full, they end with a field. */
+  /** Fills a piece, and returns the number of bytes written. A piece that is not full ends at the end of a field. */
   #fill(piece: Buffer): number {
     let at = 0;
     for (let chunks = 0; at < piece.length; chunks++) {

@@ -9,6 +9,7 @@ import { encodeEvent, eventBytes, eventChunks, type Chunk, type EntryView } from
 const EVENTS_FIELD = WatchResponseSchema.field.events.number;
 const NO_ENTRY = 0;
 
+/** A cache of {@link eventOf}. An entry goes away with its change. */
 const encodedChanges = new WeakMap<KeyChange, Uint8Array>();
 
 /** Returns the field of a `WatchResponse` that holds a change. It is encoded once for all watches that share it. */
@@ -32,7 +33,7 @@ function viewOf(entry: KeyEntry, isDeleted: boolean): EntryView {
 /** The events of one response of a watch, by locator. */
 class Fragment implements Body {
   length = 0;
-  /** For each event, the locators of its entry and of the previous one. */
+  /** Two numbers for each event: the locator of its entry, and the locator of the previous entry or `NO_ENTRY`. */
   readonly locators: number[] = [];
   readonly #answer: Answer;
 
@@ -55,7 +56,7 @@ class Fragment implements Body {
   }
 }
 
-/** Collects events, and divides them into responses. */
+/** Collects the events of a watch, and divides them into responses. */
 export class Events {
   readonly #answer: Answer;
   readonly #fragmentBytes: number;

@@ -3,7 +3,7 @@ import type { Exchange } from '../exchange.ts';
 
 /** Small messages of one stream that are written together. */
 export class MessageBatch {
-  /** Their size with gRPC's prefixes. */
+  /** The size of the messages, including gRPC's prefixes. */
   bytes = 0;
   readonly #messages: { readonly fields: readonly Uint8Array[]; readonly length: number }[] = [];
 
@@ -15,7 +15,7 @@ export class MessageBatch {
     this.bytes += PREFIX_BYTES + length;
   }
 
-  /** Call it within `Exchange.inTurn`, unless the stream has no other sender. */
+  /** Sends the messages. Call it within `Exchange.inTurn`, unless the stream has no other sender. */
   send(exchange: Exchange): void {
     if (exchange.call.splitsFields !== true)
       for (const { fields } of this.#messages) exchange.sendWhole(Buffer.concat(fields));

@@ -1,13 +1,13 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
-/** A link counts as slow for a while after the transport has needed this long for a piece. */
+/** A link counts as slow for `REMEMBERED_MS` after the transport has needed this long for one piece. */
 const SLOW_PIECE_MS = 250;
 const REMEMBERED_MS = 10_000;
 const SLOW_PIECE_BYTES = 32 * 1024;
 
 /**
  * Leaves gaps between the pieces of a call on a slow link. Node.js reads nothing from an HTTP/2 connection during a
- * write, so without them it would see no lease renewal until the whole response is sent.
+ * write, so without gaps the server would see no lease renewal until the whole response had been sent.
  */
 export class Pace {
   #slowUntil = 0;
@@ -23,7 +23,7 @@ export class Pace {
     const now = performance.now();
     if (now - began >= SLOW_PIECE_MS) this.#slowUntil = now + REMEMBERED_MS;
     if (!this.#isSlow) return;
-    // The event loop polls for input between these two.
+    // The event loop polls for input between these two turns.
     await nextTurn();
     await nextTurn();
   }

@@ -6,7 +6,7 @@ import { sortedIndexes, ValueOrder } from './sort.ts';
 import { entryBytes, entryChunks, viewBytes, writeEntry } from './wire.ts';
 import type { Chunk, Entry, EntrySource, WriteFields } from './wire.ts';
 
-/** An order other than that of the keys. Entries that tie stay in the order in which they were added. */
+/** An order other than ascending by key. Entries that tie stay in the order in which they were added. */
 export interface Order {
   readonly by: 'key' | 'version' | 'createRevision' | 'modRevision' | 'value';
   readonly isDescending: boolean;
@@ -15,11 +15,11 @@ export interface Order {
 export interface SelectionOptions {
   readonly keysOnly?: boolean;
   readonly order?: Order | null;
-  /** How many entries to keep, the first in the order. */
+  /** How many entries to keep, counted from the first in the order. */
   readonly limit?: number;
 }
 
-/** A sorted selection with a limit drops the entries beyond it once it has twice as many, and at least this many. */
+/** A sorted selection with a limit drops its surplus entries once it holds twice the limit plus this many. */
 const MIN_SURPLUS = 4096;
 
 /** The entries for a response, by locator. They must be added in key order. */
@@ -52,7 +52,7 @@ export class Selection {
     return this.#order === null || this.#limit === Number.POSITIVE_INFINITY ? this.#length : 0;
   }
 
-  /** Call it within a step of the answer. */
+  /** Adds an entry. Call it within a step of the answer. */
   add(entry: Entry): void {
     const position = this.added++;
     if (this.#order === null && position >= this.#limit) return;
@@ -63,10 +63,11 @@ export class Selection {
     if (this.#order === null) return;
     const { by } = this.#order;
     this.#sizes.push(size);
-    this.#ranks.push(by === 'key' ? position : by === 'value' ? ValueOrder.rankOf(this.#source, entry) : entry[by]);
+    if (by === 'key') this.#ranks.push(position);
+    else this.#ranks.push(by === 'value' ? ValueOrder.rankOf(this.#source, entry) : entry[by]);
   }
 
-  /** Call it between steps. It waits until there is memory for what has been added. */
+  /** Drops surplus entries, and waits until there is memory for the rest. Call it between steps of the answer. */
   async settle(): Promise<void> {
     if (this.#locators.length >= 2 * this.#limit + MIN_SURPLUS) await this.#sort();
     await this.#answer.reserve();
@@ -83,7 +84,7 @@ export class Selection {
     };
   }
 
-  /** Sorting needs three arrays, a copy of each, and two of indexes. */
+  /** The memory for one entry. Sorting needs three arrays, a copy of each, and two arrays of indexes. */
   get #bytesPerEntry(): number {
     return this.#order === null ? NUMBER_BYTES : 6 * NUMBER_BYTES;
   }
@@ -108,7 +109,7 @@ export class Selection {
   }
 }
 
-/** Copies entries straight into the pieces. One that does not fit into the rest of its piece is sent in parts. */
+/** Copies entries straight into the pieces. An entry that does not fit into the rest of its piece is sent in parts. */
 function* chunksOf(
   field: number,
   source: EntrySource,

@@ -1,6 +1,6 @@
 /**
- * @file The responses to a lease renewal and to a small transaction without the protobuf library, which costs several
- * times as much. A test compares them with those of the generated code.
+ * @file Encodes the responses to a lease renewal and to a small transaction by hand, because the protobuf library costs
+ * several times as much. A test compares the results with those of the generated code.
  */
 import type { KeyResult, TxnResult } from '@hypersync/kv-model';
 import { fieldPrefix, numberField } from '@hypersync/network/protobuf';
@@ -9,7 +9,9 @@ import * as etcd from '../generated/rpc_pb.ts';
 import { encode } from '../methods.ts';
 import { encodeHeaderOnly } from '../put-codec.ts';
 
-/** A longer response is built in steps, so that it does not hold up the node. */
+/**
+ * The most operations that are encoded here. A longer response is built in steps, so that it does not block the node.
+ */
 const MAX_OPERATIONS = 128;
 
 const TXN = etcd.TxnResponseSchema.field;
@@ -23,7 +25,7 @@ const withPrefix = (field: number, content: Uint8Array): Buffer =>
   Buffer.concat([fieldPrefix(field, content.length), content]);
 
 /**
- * Encodes a `TxnResponse` whose branch has only put keys and returns no entries. Returns null for any other.
+ * Encodes a `TxnResponse` whose branch has only puts and returns no entries. Returns null for any other transaction.
  * @param header The encoded field with the response's header.
  */
 export function encodePutsResponse(
@@ -37,7 +39,7 @@ export function encodePutsResponse(
   return Buffer.concat([header, numberField(TXN.succeeded.number, Number(succeeded)), ...results.map(() => put)]);
 }
 
-/** Encodes a `LeaseResponse`. `header` is as above. */
+/** Encodes a `LeaseResponse`. `header` is the encoded field with its header. */
 export function encodeLeaseResponse(header: Uint8Array, id: bigint, ttlSeconds: number): Buffer {
   const isSafe = id >= 0n && id <= Number.MAX_SAFE_INTEGER;
   const lease = isSafe ? numberField(LEASE.id.number, Number(id)) : encode(etcd.LeaseResponseSchema, { id });

@@ -29,14 +29,14 @@ export function* sortedIndexes(count: number, compare: (a: number, b: number) =>
 
 /** The bytes at the start of a value that fit into a number. */
 const RANK_BYTES = 6;
-/** The start of a value, which decides most comparisons, is cached. */
+/** The bytes at the start of a value that are cached, because they decide most comparisons. */
 const START_BYTES = 256;
 const CACHED_VALUES = 16_384;
 /** An upper bound on the memory for a cached start with a key of ordinary length. */
 const CACHED_VALUE_BYTES = 1024;
 const MAX_READ_BYTES = 256 * 1024;
 
-/** Compares values, and reads only as much of them as that takes. */
+/** Compares values, and reads only as much of each value as the comparison needs. */
 export class ValueOrder {
   readonly #source: EntrySource;
   readonly #cache = new Map<number, { readonly entry: Entry; readonly start: Uint8Array }>();
@@ -50,7 +50,7 @@ export class ValueOrder {
     return Math.min(count, CACHED_VALUES) * CACHED_VALUE_BYTES;
   }
 
-  /** Returns a number that orders values, although different ones may get the same. */
+  /** Returns a number that orders values by their first bytes. Values with the same rank need `compare`. */
   static rankOf(source: EntrySource, entry: Entry): number {
     const start = Buffer.alloc(RANK_BYTES);
     start.set(source.readValue(entry, 0, Math.min(entry.size, RANK_BYTES)));

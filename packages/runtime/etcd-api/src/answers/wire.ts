@@ -21,7 +21,7 @@ export type Entry = Pick<
   'locator' | 'key' | 'size' | 'createRevision' | 'modRevision' | 'version' | 'lease' | 'wideLease'
 >;
 
-/** An entry whose key, followed by its value, is within some bytes. */
+/** An entry in place: its key, followed by its value, lies at an offset in a buffer of the store. */
 export type EntryView = Omit<RecordView, 'space'>;
 
 type Numbers = Pick<Entry, 'createRevision' | 'modRevision' | 'version' | 'lease' | 'wideLease'>;
@@ -43,7 +43,10 @@ export interface ValueChunk {
 /** Writes some whole fields straight into a piece, at most as many as fit. Returns the offset after them. */
 export type WriteFields = (piece: Buffer, at: number) => number;
 
-/** Encoded bytes, bytes that are still to be read, or null between two fields of the response. */
+/**
+ * A part of a message: encoded bytes, a value that is still to be read, a function that writes fields, or null, which
+ * marks the boundary between two top-level fields.
+ */
 export type Chunk = Uint8Array | ValueChunk | WriteFields | null;
 
 const [KEY, CREATE_REVISION, MOD_REVISION, VERSION, VALUE, LEASE] = [1, 2, 3, 4, 5, 6];
@@ -73,7 +76,7 @@ export function entryBytes(entry: Entry, keysOnly = false): number {
   return keyValueBytes(entry, entry.key.length, keysOnly ? 0 : entry.size);
 }
 
-/** Like `entryBytes`. */
+/** Returns the size of a `KeyValue` for an entry in place. */
 export function viewBytes(view: EntryView, keysOnly = false): number {
   return keyValueBytes(view, view.keyLength, keysOnly ? 0 : view.size);
 }

@@ -3,6 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { formatAddress, loopbackHost, parseAddress, type Credentials } from '@hypersync/network';
 
+/** The settings from which the advertised address is derived. */
 export interface AddressSources {
   /** The `host:port` that `MemberList` reports for this node. By default it follows from the listener's address. */
   readonly advertisedAddress?: string;
@@ -27,7 +28,10 @@ export function isCertifiedFor(address: string, { certificate }: Credentials): b
   return (isIP(host) === 0 ? parsed.checkHost(host, { subject: 'never' }) : parsed.checkIP(host)) !== undefined;
 }
 
-/** Prefers a host that the certificate names. A node that discovers its peers has no other source for its own name. */
+/**
+ * Returns this node's host name, and prefers a name in its certificate. A node that discovers its peers has no peer
+ * address, so the certificate is its only source.
+ */
 function ownHost({ peerAddress, credentials }: AddressSources): string {
   const peerHost = peerAddress === undefined ? undefined : parseAddress(peerAddress).host;
   if (credentials === undefined || (peerAddress !== undefined && isCertifiedFor(peerAddress, credentials)))

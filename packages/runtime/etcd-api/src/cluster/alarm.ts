@@ -15,7 +15,10 @@ export function describeAlarm({ member, alarm }: MemberAlarm): string {
   return `memberID:${idOf(member)} alarm:${alarm} `;
 }
 
-/** etcd's clients check a member's status and alarms before they use it, so the right to any key is enough. */
+/**
+ * Checks the right to read a member's status and alarms. etcd's clients read them before they use a member, so the
+ * right to use any key is enough.
+ */
 export function requireHealthAccess(guard: AccessGuard): void {
   const usesKeys = guard.anyKeyAccess().every((permission) => guard.allows(permission));
   if (!usesKeys) guard.require(permissionsFor('cluster:read'));
@@ -38,13 +41,14 @@ async function disarm(directory: MemberDirectory, request: etcd.AlarmRequest): P
   return [active];
 }
 
+/** Returns the handler of `Alarm`. */
 export function alarmMethod(directory: MemberDirectory): Handler {
   return unary(etcd.AlarmRequestSchema, etcd.AlarmResponseSchema, async (request, { backend, guard }) => {
     const { action, alarm: type } = request;
     if (action >>> 0 > Action.DEACTIVATE) throw etcdError('malformed');
     if (action === Action.GET) requireHealthAccess(guard);
     else guard.require(permissionsFor('cluster:admin'));
-    // In etcd, raising an alarm stops all writes. Accepting the request would promise that.
+    // In etcd, raising an alarm stops all writes. The request is refused, because no alarm does that here.
     if (action === Action.ACTIVATE && type !== AlarmType.NONE)
       throw refusal('Alarms report the state of the store, and cannot be raised by hand.');
     await directory.refresh();

@@ -1,9 +1,10 @@
-/** @file Small files of JSON that is preceded by its SHA-256 in hex. */
+/** @file Small JSON files that start with the SHA-256 of their content, in hex. */
 import { readFileSync } from 'node:fs';
 import { sha256Hex } from '@hypersync/base';
 
 const DIGEST_LENGTH = 64;
 
+/** Returns the bytes of a file with this content. */
 export function withDigest(content: Uint8Array): Uint8Array {
   return Buffer.concat([Buffer.from(sha256Hex(content)), content]);
 }

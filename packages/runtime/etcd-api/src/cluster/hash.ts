@@ -19,7 +19,7 @@ const PERMISSIONS = [...permissionsFor('cluster:read'), ...permissionsFor('keys:
 
 /** How long a member tries to catch up. After that it hashes what it has, so that it also answers without a quorum. */
 const CATCH_UP_MS = 2000;
-/** How often a hash of the current revision starts again because that was compacted while it was being read. */
+/** How often hashing the current revision starts again, if that revision is compacted while it is being read. */
 const RETRIES = 3;
 /** Small pages keep the node's other work from waiting. */
 const PAGE_KEYS = 1000;
@@ -69,8 +69,9 @@ async function hashWithRetries(exchange: Exchange, revision: number): Promise<Ha
   }
 }
 
+/** Returns the handlers of `HashKV` and `Hash`. */
 export function hashService(): Service {
-  // Each hash reads the whole store, so they take turns.
+  // Each hash reads the whole store, so only one runs at a time.
   let previous: Promise<unknown> = Promise.resolve();
   const serve = async (exchange: Exchange, revision: number): Promise<HashResponse> => {
     const { backend, guard } = exchange;

@@ -1,6 +1,7 @@
 /**
- * @file Exchanges the members' etcd addresses and alarms. Both are facts of one member, so they stay out of the log.
- * They travel in calls between members, which a member of an older release or without the listener just declines.
+ * @file Exchanges the members' etcd addresses and alarms. Both describe a single member, so they are not written to the
+ * replicated log. They travel in calls between members, which a member declines if it has no etcd listener or runs an
+ * older release.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { codes } from '@hypersync/base';
@@ -13,15 +14,18 @@ import { ALARMS, OwnAlarms, type Alarm } from './own-alarms.ts';
 
 const TOPIC = 'etcd members';
 const TICK_MS = 250;
-/** How often a member is asked although nothing has changed here. */
+/** How often each member is asked for its report. */
 const EXCHANGE_MS = 5000;
 /** How long a client's request waits for the members. */
 const REFRESH_MS = 500;
-/** A reachable member that declines for this long has no listener. One that starts or stops declines for less. */
+/**
+ * A reachable member that declines calls for this long has no listener. A member that is only starting or stopping
+ * declines for less time.
+ */
 const DECLINED_MS = 30_000;
 
 interface Report {
-  /** The sender's record, and those of the members that it cannot reach, who cannot speak for themselves. */
+  /** The sender's own record, and the records of the members that the sender cannot reach. */
   readonly records: readonly MemberRecord[];
   readonly alarms: readonly Alarm[];
   /** Asks the receiver to disarm its `NOSPACE` alarm. */
@@ -46,6 +50,7 @@ export interface MemberAlarm {
   readonly alarm: Alarm;
 }
 
+/** What this node knows of every member's etcd address and alarms, for `MemberList`, `Status` and `Alarm`. */
 export class MemberDirectory implements Disposable {
   readonly own: OwnAlarms;
   readonly #node: Node;
@@ -70,7 +75,7 @@ export class MemberDirectory implements Disposable {
     this.#records.set({ id, address, generation });
     const answer = async (request: Uint8Array, from: string): Promise<Uint8Array> => {
       if (this.#receive(from, request)?.disarm === true) this.own.disarm();
-      return this.#report(false);
+      return this.#report();
     };
     this.#opened.defer(peerCalls.serve(TOPIC, answer));
     const timer = setInterval(() => this.#tick(), TICK_MS).unref();
@@ -88,7 +93,8 @@ export class MemberDirectory implements Disposable {
   alarms(): readonly MemberAlarm[] {
     const alarmsOf = (member: string): readonly Alarm[] => {
       if (member === this.#node.id) return this.own.evaluate();
-      // All members have the same store, so the word of one that is down adds nothing about its size.
+      // All members hold the same store, so the `NOSPACE` alarm of an unreachable member says nothing about its current
+      // size.
       const mayBeFull = this.own.mayBeFull && this.#links.has(member);
       return (this.#alarms.get(member) ?? []).filter((alarm) => alarm !== 'NOSPACE' || mayBeFull);
     };
@@ -104,12 +110,12 @@ export class MemberDirectory implements Disposable {
   }
 
   /**
-   * Makes a member forget the writes that the store has refused.
-   * @throws HS-2213 if it cannot be reached.
+   * Disarms a member's `NOSPACE` alarm.
+   * @throws HS-2213 if the member cannot be reached.
    */
   async disarm(member: string): Promise<void> {
     if (member === this.#node.id) this.own.disarm();
-    else this.#receive(member, await this.#node.peerCalls.call(member, TOPIC, this.#report(true)));
+    else this.#receive(member, await this.#node.peerCalls.call(member, TOPIC, this.#report({ disarm: true })));
   }
 
   [Symbol.dispose](): void {
@@ -129,7 +135,7 @@ export class MemberDirectory implements Disposable {
     this.#records.save();
   }
 
-  /** Keeps a link for each reachable member, and forgets those that were removed. */
+  /** Keeps a link for each reachable member, and forgets the members that were removed. */
   #updateLinks(): void {
     const node = this.#node;
     if (!node.isMember || node.ended !== null) return this.#links.clear();
@@ -142,7 +148,7 @@ export class MemberDirectory implements Disposable {
     this.#records.keepOnly([node.id, ...members]);
   }
 
-  /** At most one call to a member is open, however many clients ask. */
+  /** Exchanges reports with a member. At most one call to each member is open, however many clients ask. */
   #exchange(member: string, link: Link): Promise<void> {
     link.pending ??= this.#ask(member, link)
       .catch(this.#onFailure)
@@ -153,7 +159,7 @@ export class MemberDirectory implements Disposable {
   async #ask(member: string, link: Link): Promise<void> {
     link.askedAt = performance.now();
     try {
-      this.#receive(member, await this.#node.peerCalls.call(member, TOPIC, this.#report(false)));
+      this.#receive(member, await this.#node.peerCalls.call(member, TOPIC, this.#report()));
     } catch (thrown) {
       if (!hasCode(thrown, codes.connectionLost)) throw thrown;
       link.declinedSince ??= link.askedAt;
@@ -167,12 +173,15 @@ export class MemberDirectory implements Disposable {
     this.#alarms.delete(member);
   }
 
-  #report(disarm: boolean): Uint8Array {
+  #report({ disarm } = { disarm: false }): Uint8Array {
     const records = this.#members.filter((id) => !this.#links.has(id)).flatMap((id) => this.#records.get(id) ?? []);
     return shape.encode({ records, alarms: this.own.evaluate(), disarm } satisfies Report);
   }
 
-  /** A member's word about itself always counts. Its word about another counts only while that one is unreachable. */
+  /**
+   * Applies a member's report. Its record of itself always counts. Its record of another member counts only while that
+   * member is unreachable.
+   */
   #receive(from: string, bytes: Uint8Array): Report | null {
     const report = shape.decode(bytes, isReport);
     if (report === null) return null;

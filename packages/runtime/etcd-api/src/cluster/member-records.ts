@@ -6,11 +6,12 @@ import { flush } from '@hypersync/base/durable-write';
 import * as shape from '@hypersync/base/shape';
 import { readVerified, withDigest } from './digest-file.ts';
 
+/** The address of one member's etcd listener. */
 export interface MemberRecord {
   readonly id: string;
   /** The advertised `host:port`; null if the member has no listener. */
   readonly address: string | null;
-  /** Grows each time that the member opens its listener, so that of two records the later one is known. */
+  /** Grows each time the member opens its listener, so that the later of two records can be recognized. */
   readonly generation: number;
 }
 
@@ -26,8 +27,8 @@ export const isMemberRecord = shape.record<MemberRecord>({
 });
 
 /**
- * The file holds a JSON array of records, preceded by its SHA-256 in hex. The members can supply its content again, so
- * a file that is damaged or cannot be written only costs the addresses of those that are down.
+ * The records of all members, kept in a file as a JSON array after its SHA-256 in hex. The members can supply the
+ * records again, so a file that is damaged or cannot be written loses only the addresses of members that are down.
  */
 export class MemberRecords {
   readonly #file: string | undefined;
@@ -52,7 +53,7 @@ export class MemberRecords {
     this.#isSaved = false;
   }
 
-  /** Forgets all other members. */
+  /** Forgets every member that is not listed. */
   keepOnly(ids: readonly string[]): void {
     for (const id of this.#records.keys()) if (!ids.includes(id) && this.#records.delete(id)) this.#isSaved = false;
   }
@@ -64,7 +65,7 @@ export class MemberRecords {
     try {
       writeFileSync(`${this.#file}.new`, withDigest(content));
       renameSync(`${this.#file}.new`, this.#file);
-      // Waiting here would stop the node for as long as its disk hangs.
+      // The flush is not awaited, because waiting would stop the node for as long as its disk hangs.
       Promise.all([flush(this.#file), flush(dirname(this.#file))]).catch(this.#onFileError);
       this.#isSaved = true;
     } catch (thrown) {

@@ -4,6 +4,7 @@ import { idOf } from '../backend.ts';
 import * as etcd from '../generated/rpc_pb.ts';
 import { unary, type Handler } from '../methods.ts';
 
+/** The handler of `MoveLeader`. */
 export const moveLeaderMethod: Handler = unary(
   etcd.MoveLeaderRequestSchema,
   etcd.HeaderResponseSchema,

@@ -9,12 +9,13 @@ export type Alarm = (typeof ALARMS)[number];
 /** A store with less free space than this share of its quota is full, even before it refuses a write. */
 const FULL_SHARE = 0.001;
 
-/** No write needs this much space. */
+/** More free space than any write needs. */
 const AMPLE_BYTES = 16 * 1024 * 1024;
 
+/** Derives this node's alarms from the state of its store and its disk. */
 export class OwnAlarms implements Disposable {
   readonly #node: Node;
-  /** The least free space since the store last refused a write of this node; null if it has gained any since. */
+  /** The least free space since the store last refused a write of this node, or null if space has been freed since. */
   #leastFree: number | null = null;
 
   constructor(node: Node) {
@@ -33,7 +34,10 @@ export class OwnAlarms implements Disposable {
     return ALARMS.filter((alarm) => (alarm === 'NOSPACE' ? isFull : isCorrupt));
   }
 
-  /** Whether the store could have refused a write. It checks the word of another member, which may be faulty. */
+  /**
+   * Whether the store could have refused a write. It is used to check another member's alarm, because that member may
+   * be faulty.
+   */
   get mayBeFull(): boolean {
     return (this.#space?.free ?? AMPLE_BYTES) < AMPLE_BYTES;
   }
@@ -47,7 +51,10 @@ export class OwnAlarms implements Disposable {
     this.#node.record.storeFullListeners.delete(this.#onRefusal);
   }
 
-  /** A store that is at least half empty is not full, however large the refused write was. */
+  /**
+   * Notes that the store has refused a write. A store that is at least half empty does not count as full, however large
+   * the write was.
+   */
   readonly #onRefusal = (): void => {
     const space = this.#space;
     if (space !== null && space.free < space.quota / 2) this.#leastFree = space.free;

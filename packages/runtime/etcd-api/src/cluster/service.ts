@@ -14,9 +14,10 @@ import { ETCD_VERSION } from './version.ts';
 
 const CLUSTER_READ = permissionsFor('cluster:read');
 
+/** What the calls about the cluster need from the listener. */
 export interface ClusterDeps {
   readonly directory: MemberDirectory;
-  /** Either all members of a cluster have TLS, or none has. */
+  /** Whether the URLs use HTTPS. Either all members of a cluster have TLS, or none has. */
   readonly hasTls: boolean;
   /** The `host:port` at which members reach this node, if it is configured. */
   readonly peerAddress: string | undefined;
@@ -71,6 +72,7 @@ async function memberStatus(
   };
 }
 
+/** Returns the handlers of the Cluster and Maintenance services, except `Snapshot`, and of `AuthStatus`. */
 export function clusterService(deps: ClusterDeps): Service {
   return {
     '/etcdserverpb.Cluster/MemberList': unary(

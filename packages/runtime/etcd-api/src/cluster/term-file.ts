@@ -5,15 +5,23 @@ import { flush } from '@hypersync/base/durable-write';
 import * as shape from '@hypersync/base/shape';
 import { readVerified, withDigest } from './digest-file.ts';
 
-export interface Seen {
+/** The highest term that a member has reported, with the cluster and the epoch that it belongs to. */
+export interface ReportedTerm {
   readonly clusterId: string | null;
   readonly epoch: number;
   readonly term: number;
 }
 
-const isSeen = shape.record<Seen>({ clusterId: shape.nullable(shape.text), epoch: shape.count, term: shape.count });
+const isReportedTerm = shape.record<ReportedTerm>({
+  clusterId: shape.nullable(shape.text),
+  epoch: shape.count,
+  term: shape.count,
+});
 
-/** Keeps the term that a member has reported. If the file is lost, the member looks stale until it is ready. */
+/**
+ * Keeps the reported term across a restart. If the file is lost, the member reports a lower term and looks stale until
+ * it is ready.
+ */
 export class TermFile {
   readonly #path: string;
   readonly #onError = bestEffortErrorHandler('Storing the term of the etcd API');
@@ -23,18 +31,20 @@ export class TermFile {
     this.#path = path;
   }
 
-  read(): Seen | null {
+  read(): ReportedTerm | null {
     const content = readVerified(this.#path, this.#onError);
-    return content && shape.decode(content, isSeen);
+    return content && shape.decode(content, isReportedTerm);
   }
 
-  /** Writes in the background, because the term also changes when a disk hangs. */
-  save(seen: Seen): void {
-    this.#saved = this.#saved.then(() => this.#write(seen)).catch(this.#onError);
+  /**
+   * Writes the file in the background. A hanging disk is itself a cause of new terms, and must not block the response.
+   */
+  save(reported: ReportedTerm): void {
+    this.#saved = this.#saved.then(() => this.#write(reported)).catch(this.#onError);
   }
 
-  async #write(seen: Seen): Promise<void> {
-    await writeFile(`${this.#path}.new`, withDigest(shape.encode(seen)), { flush: true });
+  async #write(reported: ReportedTerm): Promise<void> {
+    await writeFile(`${this.#path}.new`, withDigest(shape.encode(reported)), { flush: true });
     await rename(`${this.#path}.new`, this.#path);
     await flush(dirname(this.#path));
   }

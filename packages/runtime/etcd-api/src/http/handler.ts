@@ -11,19 +11,20 @@ import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from '../cluster/version.ts';
 import type { HttpHandler } from '../transport/listener.ts';
 import { JsonCall, type GatherBudget } from './json-call.ts';
 import type { Page, Probes } from './probes.ts';
-import { errorAnswer, JSON_TYPE, plainAnswer, respond, type Answer, type HttpResponse } from './responses.ts';
+import { errorAnswer, JSON_TYPE, plainAnswer, respond, type HttpAnswer, type HttpResponse } from './responses.ts';
 import { ROUTES, UNSERVED_ROUTES } from './routes.ts';
 
+/** What the HTTP routes need from the listener. */
 export interface HttpDeps {
   readonly probes: Probes;
   readonly refusals: Refusals;
   /** Whether callers need credentials. If not, every caller is an admin. */
   readonly requiresCredentials: () => boolean;
-  /** Authenticates and serves a call, exactly as one in gRPC. */
+  /** Authenticates and serves a call, exactly as if it had come through gRPC. */
   readonly serveCall: (path: string, call: Call) => void;
 }
 
-const VERSION: Answer = {
+const VERSION: HttpAnswer = {
   statusCode: 200,
   type: JSON_TYPE,
   body: JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: ETCD_CLUSTER_VERSION }),
@@ -32,7 +33,10 @@ const VERSION: Answer = {
 /** The requests that may wait on one HTTP/1.1 connection for the responses to earlier ones. */
 const MAX_PIPELINED = 32;
 
-/** @param gatheredBytes The text that all streams together may gather. */
+/**
+ * Returns the handler of the JSON gateway, `/version` and the probes.
+ * @param gatheredBytes The size of the {@link GatherBudget} that all streams share.
+ */
 export function httpHandler(
   { probes, refusals, requiresCredentials, serveCall }: HttpDeps,
   gatheredBytes: number,
@@ -40,9 +44,9 @@ export function httpHandler(
   const pages = new Map<string, Page>([['/version', async () => VERSION], ...probes.pages]);
   const budget: GatherBudget = { free: gatheredBytes };
   const onFailure = backgroundErrorHandler('Answering a probe of the etcd API');
-  return inTurn((request, response, connection) => {
+  return serializePipelined((request, response, connection) => {
     const { headers, method } = request;
-    const answer = (complete: Answer): void => {
+    const answer = (complete: HttpAnswer): void => {
       request.resume();
       respond(response, complete);
     };
@@ -53,7 +57,7 @@ export function httpHandler(
     } catch (thrown) {
       const { code, message } = errorFrom(thrown);
       refusals.add(code, message, connection.socket.remoteAddress);
-      return answer(errorAnswer(status.PERMISSION_DENIED, `${code}: ${message}`, false));
+      return answer(errorAnswer(status.PERMISSION_DENIED, `${code}: ${message}`));
     }
     const [, path = '', query = ''] = /^([^?]*)\??(.*)$/s.exec(request.url ?? '') ?? [];
     const name = /^\/v3(?:beta)?\/(.*)$/.exec(path)?.[1] ?? '';
@@ -69,7 +73,7 @@ export function httpHandler(
       return serveCall(route.method, new JsonCall(route, { request, response, connection, budget }));
     if (page === undefined) {
       const message = `${codes.unsupportedOperation}: The server does not implement ${path}.`;
-      return answer(errorAnswer(status.UNIMPLEMENTED, message, false));
+      return answer(errorAnswer(status.UNIMPLEMENTED, message));
     }
     void page(new URLSearchParams(query))
       .catch((thrown: unknown) => {
@@ -82,10 +86,10 @@ export function httpHandler(
 }
 
 /**
- * Starts a pipelined request only when its response has the connection. Node.js would run them all at once, so a read
- * could overtake the write before it, and the responses would wait in memory.
+ * Wraps a handler so that a pipelined request starts only when the earlier responses have been sent. Node.js would run
+ * the requests all at once, so a read could overtake the write before it, and the responses would wait in memory.
  */
-function inTurn(serve: HttpHandler): HttpHandler {
+function serializePipelined(serve: HttpHandler): HttpHandler {
   const waiting = new WeakMap<Socket, number>();
   return (request, response, connection) => {
     if (!(response instanceof ServerResponse) || response.socket !== null) return serve(request, response, connection);
@@ -94,7 +98,7 @@ function inTurn(serve: HttpHandler): HttpHandler {
     if (count(1) > MAX_PIPELINED) return void socket.destroy();
     response.once('socket', () => {
       count(-1);
-      // Node.js is still assigning the connection.
+      // Node.js is still assigning the connection to the response when it emits this event.
       process.nextTick(() => socket.destroyed || serve(request, response, connection));
     });
   };

@@ -12,14 +12,16 @@ import { RequestBody } from './request-body.ts';
 import { errorAnswer, JSON_TYPE, respond, type HttpResponse } from './responses.ts';
 import type { Route } from './routes.ts';
 
+/** What requests in HTTP/1.1 and HTTP/2 have in common. */
 export type HttpRequest = Readable & { readonly headers: IncomingHttpHeaders };
 
 /**
- * Clients such as etcd3gw parse each HTTP chunk of a stream as one message, so the pieces of a message are gathered.
- * The streams of a listener share this memory budget for that. A message that does not fit is sent in several chunks.
+ * The memory that a listener's streams share for gathering the pieces of a message. Clients such as etcd3gw parse each
+ * HTTP chunk of a stream as one message, so a message should leave in one chunk. A message that does not fit is sent in
+ * several chunks.
  */
 export interface GatherBudget {
-  /** In characters. */
+  /** The remaining budget, in characters. */
   free: number;
 }
 
@@ -38,10 +40,10 @@ export class JsonCall implements Call {
   readonly #body: RequestBody;
   readonly #response: HttpResponse;
   readonly #budget: GatherBudget;
-  /** The part of the budget that this call has taken. It keeps it until the client has read the text. */
+  /** The part of the budget that this call holds until the client has read the text. */
   #gathered = 0;
   readonly #deadline: NodeJS.Timeout | undefined;
-  /** Null once they have been called. */
+  /** The listeners of `onClose`, or null once they have been called. */
   #closeListeners: (() => void)[] | null = [];
   #intake: Intake | null = null;
   #hasReceived = false;
@@ -63,7 +65,10 @@ export class JsonCall implements Call {
     if (timeoutMs <= MAX_TIMER_MS) this.#deadline = setTimeout(() => this.#expire(), timeoutMs);
   }
 
-  /** As in etcd, metadata other than `authorization` travels in headers with a prefix. */
+  /**
+   * Returns a header. As in etcd, metadata other than `authorization` travels in headers with the prefix
+   * `grpc-metadata-`.
+   */
   header(name: string): string {
     const plain = name === 'authorization' ? this.#headers.authorization : undefined;
     return String(this.#headers[`grpc-metadata-${name}`] ?? plain ?? '');
@@ -91,7 +96,7 @@ export class JsonCall implements Call {
     }
   }
 
-  /** The headers wait for the first response, so that an error before it still sets the HTTP status. */
+  /** Does nothing. The headers wait for the first response, so that an earlier error can still set the HTTP status. */
   sendHeaders(): void {}
 
   send(message: Uint8Array, taken: () => void): void {
@@ -133,17 +138,18 @@ export class JsonCall implements Call {
   }
 
   fail(code: status, message: string): void {
-    // Within a message there is no place for an error. A broken response at least cannot be taken for a whole one.
+    // An error cannot be inserted into a message that has begun. The response is broken off, so that the client cannot
+    // take it for a whole one.
     if (this.#hasWritten && (this.#message !== null || !this.#isStream)) return this.close();
     if (!this.#finish()) return;
-    const answer = errorAnswer(code, message, this.#isStream);
+    const answer = errorAnswer(code, message, { isStream: this.#isStream });
     if (this.#hasWritten) this.#response.end(answer.body);
     else respond(this.#response, answer);
   }
 
   close(): void {
     this.#finish();
-    // With an error, HTTP/2 resets the stream with a code that says so.
+    // Passing an error makes HTTP/2 reset the stream with an error code.
     this.#response.destroy(new Error('The call was closed.'));
   }
 
@@ -156,7 +162,10 @@ export class JsonCall implements Call {
     return this.#route.streams !== 'none';
   }
 
-  /** Reserves memory for text that is held back. Returns false if too little is free. A call leaves half to others. */
+  /**
+   * Reserves memory for text that is held back, or returns false if too little is free. A call takes at most half of
+   * the available budget.
+   */
   #gather(length: number): boolean {
     if (this.#gathered + 2 * length > this.#budget.free) return false;
     this.#budget.free -= length;
@@ -170,7 +179,7 @@ export class JsonCall implements Call {
     this.#budget.free += released;
   }
 
-  /** Returns false if the call was over already. */
+  /** Marks the call as over. Returns false if it was over already. */
   #finish(): boolean {
     if (this.#isOver) return false;
     this.#isOver = true;

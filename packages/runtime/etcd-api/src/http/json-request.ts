@@ -7,6 +7,7 @@ import { etcdNameOf } from './field-names.ts';
 
 const MAX_PROBLEM_LENGTH = 200;
 
+/** Returns the status for a body that is not a valid request. */
 export function invalidJson(problem: string): EtcdError {
   const message = `${codes.protocolViolation}: The body is not a valid request in JSON: ${problem}.`;
   return new EtcdError(status.INVALID_ARGUMENT, message);
@@ -19,7 +20,7 @@ function keepDigits(_: string, value: unknown, context?: { readonly source?: str
 
 /**
  * Drops nulls and unknown fields, as etcd does. The parser's own option for that would also drop an unknown name of an
- * enum's value, and so turn a misspelt comparison into another one.
+ * enum's value, and so turn a misspelled comparison into the default comparison.
  */
 function knownFields(schema: DescMessage, json: JsonValue): JsonValue {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) return json;
@@ -35,7 +36,10 @@ function knownFields(schema: DescMessage, json: JsonValue): JsonValue {
   return known;
 }
 
-/** @throws An `InvalidArgument` status if the text is not a message of this type. */
+/**
+ * Converts a request from JSON to protobuf.
+ * @throws An `InvalidArgument` status if the text is not a message of this type.
+ */
 export function encodeJson(schema: DescMessage, text: string): Buffer {
   try {
     const json = JSON.parse(text, keepDigits) as JsonValue;
@@ -64,10 +68,11 @@ export class ObjectScanner {
   }
 
   /**
-   * Reads on, and returns the offset after the end of the current object, or -1 if that is not in this chunk.
+   * Scans the next chunk, and returns the offset after the end of the current object, or null if the object does not
+   * end in this chunk.
    * @throws An `InvalidArgument` status for anything but whitespace between objects.
    */
-  scan(chunk: Uint8Array): number {
+  scan(chunk: Uint8Array): number | null {
     for (let at = 0; at < chunk.length; at++) {
       const byte = chunk[at]!;
       if (this.#isEscaped) this.#isEscaped = false;
@@ -80,6 +85,6 @@ export class ObjectScanner {
       } else if (byte === QUOTE) this.#isInString = true;
       else if (byte === CLOSE && --this.#depth === 0) return at + 1;
     }
-    return -1;
+    return null;
   }
 }

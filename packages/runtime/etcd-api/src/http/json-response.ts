@@ -1,4 +1,6 @@
-/** @file Turns a protobuf message into etcd's JSON while its bytes arrive, so that a large one is never held whole. */
+/**
+ * @file Turns a protobuf message into etcd's JSON while its bytes arrive, so that a large message is never held whole.
+ */
 import { ScalarType, type DescField, type DescMessage } from '@bufbuild/protobuf';
 import { WIRE_TYPES } from '@hypersync/network/protobuf';
 import { etcdNameOf } from './field-names.ts';
@@ -23,7 +25,7 @@ export class JsonTranscoder {
   #offset = 0;
   #at = 0;
   #text = '{';
-  /** The pieces after `#bytes`, which are joined only once the field has the bytes that it was missing. */
+  /** The pieces after `#bytes`. They are joined only once the incomplete field has all of its bytes. */
   readonly #pieces: Buffer[] = [];
   #missingBytes = 0;
 
@@ -65,7 +67,10 @@ export class JsonTranscoder {
     return text;
   }
 
-  /** Returns false, and writes nothing, if more bytes are needed. Of a message field, it reads only the start. */
+  /**
+   * Transcodes the next field, or only its start if it is a message. Returns false, and writes nothing, if more bytes
+   * are needed.
+   */
   #readField(level: Level): boolean {
     const tag = this.#readVarint();
     const number = tag === null ? null : this.#readVarint();
@@ -101,7 +106,9 @@ export class JsonTranscoder {
     this.#text += `"${etcdNameOf(field)}":${field.fieldKind === 'list' ? '[' : ''}${value}`;
   }
 
-  /** Returns null if the bytes end first. Only a number of more than 49 bits is returned as a bigint. */
+  /**
+   * Reads a varint, or returns null if the bytes end first. Only a number of more than 49 bits is returned as a bigint.
+   */
   #readVarint(): number | bigint | null {
     const start = this.#at;
     let value = 0;

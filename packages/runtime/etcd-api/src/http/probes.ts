@@ -4,7 +4,7 @@ import type { Backend } from '../backend.ts';
 import type { MemberDirectory } from '../cluster/member-directory.ts';
 import type { Alarm } from '../cluster/own-alarms.ts';
 import { etcdError, statusOf } from '../errors.ts';
-import { JSON_TYPE, plainAnswer, type Answer } from './responses.ts';
+import { JSON_TYPE, plainAnswer, type HttpAnswer } from './responses.ts';
 
 const READ_TIMEOUT_MS = 5000;
 
@@ -12,13 +12,15 @@ const READ_TIMEOUT_MS = 5000;
 type Check = () => Promise<string | null> | string | null;
 
 /** Answers a GET request with this query. */
-export type Page = (query: URLSearchParams) => Promise<Answer>;
+export type Page = (query: URLSearchParams) => Promise<HttpAnswer>;
 
+/** Returns the fixed text of etcd's status for an error, or else only the error's code. */
 function describe(thrown: unknown): string {
-  const { message } = statusOf(thrown);
-  return message.startsWith('etcdserver: ') ? message : errorFrom(thrown).code;
+  const { condition, message } = statusOf(thrown);
+  return condition === null ? errorFrom(thrown).code : message;
 }
 
+/** Serves the health probes of one node, with the checks and the texts of etcd. */
 export class Probes {
   readonly #backend: Backend;
   readonly #directory: MemberDirectory;
@@ -41,13 +43,13 @@ export class Probes {
     return [['/health', (query) => this.#health(query)], ...pagesOf('/livez', live), ...pagesOf('/readyz', ready)];
   }
 
-  async #health(query: URLSearchParams): Promise<Answer> {
-    const reason = await this.#unhealthiness(query.getAll('exclude'), query.get('serializable') === 'true');
+  async #health(query: URLSearchParams): Promise<HttpAnswer> {
+    const reason = await this.#findProblem(query.getAll('exclude'), query.get('serializable') === 'true');
     const body = JSON.stringify({ health: String(reason === null), reason: reason ?? '' });
     return { statusCode: reason === null ? 200 : 503, type: JSON_TYPE, body };
   }
 
-  async #unhealthiness(excluded: readonly string[], isSerializable: boolean): Promise<string | null> {
+  async #findProblem(excluded: readonly string[], isSerializable: boolean): Promise<string | null> {
     const alarm = (await this.#alarms()).find((one) => !excluded.includes(one));
     if (alarm !== undefined) return `ALARM ${alarm}`;
     if (!isSerializable && !this.#backend.node.isReady) return 'RAFT NO LEADER';
@@ -55,7 +57,7 @@ export class Probes {
     return problem === null ? null : `RANGE ERROR:${problem}`;
   }
 
-  /** Unlike in etcd, the damage of another member does not keep this one from serving. */
+  /** Returns the alarms that make this member unhealthy. Unlike in etcd, another member's `CORRUPT` alarm does not. */
   async #alarms(): Promise<readonly Alarm[]> {
     const directory = this.#directory;
     if (directory.own.mayBeFull) await directory.refresh();
@@ -65,14 +67,20 @@ export class Probes {
     return concerns.map(({ alarm }) => alarm);
   }
 
-  /** A node that loads its store or waits to be added passes, because a liveness probe would otherwise kill it. */
+  /**
+   * The liveness check. A node that is loading its store or waiting to be added passes, because a liveness probe would
+   * otherwise kill it.
+   */
   #checkRunning(): string | null {
     const { node } = this.#backend;
     const failure = node.ended ?? (node.isMember ? node.fault : null);
     return failure === null ? null : describe(failure);
   }
 
-  /** Probes that overlap share one read, so that anonymous callers cannot load the cluster. */
+  /**
+   * Checks that a linearizable read succeeds. Overlapping probes share one read, so that anonymous callers cannot load
+   * the cluster.
+   */
   #checkQuorum(): Promise<string | null> {
     const read = async (): Promise<null> => {
       this.#backend.requireStore();
@@ -87,7 +95,7 @@ export class Probes {
   }
 }
 
-/** Returns the page that runs all checks, and one below it for each. */
+/** Returns the page that runs all checks, and a page below it for each single check. */
 function pagesOf(root: string, checks: Readonly<Record<string, Check>>): (readonly [string, Page])[] {
   const all = Object.entries(checks);
   const runAll: Page = (query) =>
@@ -98,7 +106,7 @@ function pagesOf(root: string, checks: Readonly<Record<string, Check>>): (readon
   return [[root, runAll], ...all.map((one): [string, Page] => [`${root}/${one[0]}`, (query) => run([one], query)])];
 }
 
-async function run(checks: readonly (readonly [string, Check])[], query: URLSearchParams): Promise<Answer> {
+async function run(checks: readonly (readonly [string, Check])[], query: URLSearchParams): Promise<HttpAnswer> {
   let report = '';
   let hasFailed = false;
   for (const [name, check] of checks) {

@@ -6,7 +6,10 @@ import { invalidJson, ObjectScanner } from './json-request.ts';
 /** Room for the names and whitespace in a request with many operations. */
 const SYNTAX_BYTES = 64 * 1024;
 
-/** The JSON objects in the body of a request. It reads only while one is asked for, so a client cannot fill memory. */
+/**
+ * Reads the JSON objects in the body of a request. It reads only while an object is being asked for, so a client cannot
+ * fill the memory.
+ */
 export class RequestBody {
   readonly #request: Readable;
   readonly #contentLength: number;
@@ -29,7 +32,8 @@ export class RequestBody {
   }
 
   /**
-   * Resolves with the text of the next object once it is admitted, or with null after the last one or a `discard`.
+   * Resolves with the text of the next object once its memory is granted, or with null after the last object or a
+   * `discard`.
    *
    * @param maxBytes The limit for the message in protobuf. Its text may be twice as long.
    * @throws A status if the body is too long, or is not a sequence of objects.
@@ -44,11 +48,11 @@ export class RequestBody {
     });
     for (let chunk = await this.#read(); chunk !== null; chunk = await this.#read()) {
       const end = this.#scanner.scan(chunk);
-      const length = counted.length + (end === -1 ? chunk.length : end);
+      const length = counted.length + (end ?? chunk.length);
       // Base64 has three bytes in four characters.
       if (length > maxLength) throw new MessageTooLarge(Math.ceil(0.75 * length), maxBytes);
       parts.push(chunk);
-      if (end === -1) {
+      if (end === null) {
         await counted.add(chunk.length);
         continue;
       }

@@ -16,13 +16,14 @@ export const JSON_TYPE = 'application/json';
 export const TEXT_TYPE = 'text/plain; charset=utf-8';
 
 /** A complete response. */
-export interface Answer {
+export interface HttpAnswer {
   readonly statusCode: number;
   readonly type: string;
   readonly body: string;
 }
 
-export function respond(response: HttpResponse, { statusCode, type, body }: Answer): void {
+/** Sends a complete response. */
+export function respond(response: HttpResponse, { statusCode, type, body }: HttpAnswer): void {
   response.statusCode = statusCode;
   response.setHeader('content-type', type);
   response.setHeader('content-length', Buffer.byteLength(body));
@@ -31,7 +32,7 @@ export function respond(response: HttpResponse, { statusCode, type, body }: Answ
 }
 
 /** Returns a response in plain text, by default with the name of its status. */
-export function plainAnswer(statusCode: number, text = STATUS_CODES[statusCode]): Answer {
+export function plainAnswer(statusCode: number, text = STATUS_CODES[statusCode]): HttpAnswer {
   return { statusCode, type: TEXT_TYPE, body: `${text}\n` };
 }
 
@@ -52,7 +53,7 @@ const HTTP_STATUSES: Partial<Record<status, number>> = {
 };
 
 /** Returns the response for a call that has failed. In a stream of responses, the error has another form. */
-export function errorAnswer(code: status, message: string, isStream: boolean): Answer {
+export function errorAnswer(code: status, message: string, { isStream } = { isStream: false }): HttpAnswer {
   const statusCode = HTTP_STATUSES[code] ?? 500;
   const inStream = { grpc_code: code, http_code: statusCode, message, http_status: STATUS_CODES[statusCode] };
   const body = isStream

@@ -2,6 +2,7 @@
 import type { DescMessage } from '@bufbuild/protobuf';
 import * as etcd from '../generated/rpc_pb.ts';
 
+/** The gRPC method behind a path of the gateway. */
 export interface Route {
   /** The path of the gRPC method. */
   readonly method: string;

@@ -5,7 +5,10 @@ const BLOCK_BYTES = 1024 * 1024;
 const READS_BEFORE_LOADING = 12;
 const MAX_BLOCKS = 16;
 
-/** Reads ahead where the pages of a walk lie close together. The system does that only for ascending positions. */
+/**
+ * Wraps a source so that it reads whole blocks where many pages lie close together. The system's own read-ahead does
+ * not help, because the database is read backwards.
+ */
 export function withBlockCache(source: BoltSource): BoltSource {
   /** The bytes of each recent block, or the number of reads in it. The least recently used comes first. */
   const blocks = new Map<number, Buffer | number>();

@@ -25,12 +25,14 @@ const MAGIC = 0xed0cdaed;
 const VERSION = 2;
 const CHECKSUM_AT = META_BYTES - 8;
 
+/** A key and its value in a bucket. The value may itself be a bucket. */
 export interface BoltEntry {
   readonly key: Buffer;
   readonly value: Buffer;
   readonly isBucket?: boolean;
 }
 
+/** The fields of a meta page. */
 export interface BoltMeta {
   readonly pageSize: number;
   /** The root page of the tree of buckets. */
@@ -40,13 +42,14 @@ export interface BoltMeta {
   readonly transaction: number;
 }
 
-/** A number above 2^53 loses precision, and is still larger than any valid one. */
+/** Reads a 64-bit number. A number above 2^53 loses precision, but stays larger than any valid number. */
 export const readUint64 = (bytes: Buffer, at: number): number => Number(bytes.readBigUInt64LE(at));
 
 export function writeUint64(bytes: Buffer, value: number, at: number): void {
   bytes.writeBigUInt64LE(BigInt(value), at);
 }
 
+/** Encodes the meta page with this page ID. */
 export function encodeMeta(id: number, { pageSize, root, freeList, pages, transaction }: BoltMeta): Buffer {
   const page = Buffer.alloc(pageSize);
   writeUint64(page, id, 0);

@@ -37,7 +37,9 @@ export class FormatError extends Error {}
  * constructor and all methods throw {@link FormatError}.
  */
 export class BoltReader {
-  /** Whether one of the two meta pages is damaged. The other may be that of the transaction before the last. */
+  /**
+   * Whether one of the two meta pages is damaged. The intact page may then describe the transaction before the last.
+   */
   readonly lacksMetaPage: boolean;
   readonly #source: BoltSource;
   readonly #meta: BoltMeta;
@@ -108,7 +110,10 @@ export class BoltReader {
   }
 }
 
-/** Returns the intact meta pages. The place of the second depends on the page size, which a damaged first hides. */
+/**
+ * Returns the intact meta pages. The second page's position depends on the page size, so all sizes are tried if the
+ * first page is damaged.
+ */
 function readMetas(source: BoltSource): BoltMeta[] {
   const readAt = (position: number): BoltMeta | null => {
     const meta = position + META_BYTES > source.size ? null : decodeMeta(source.read(position, META_BYTES));
@@ -139,7 +144,10 @@ function endOfElements(page: Buffer): number {
   return end;
 }
 
-/** Pages have no checksum, but their data has no gaps, which reveals a wrong count, position or size. */
+/**
+ * Parses a leaf page. Pages have no checksum, but their data has no gaps, so a gap reveals a wrong count, position or
+ * size.
+ */
 function leafEntries(page: Buffer, position: number): StoredEntry[] {
   const entries: StoredEntry[] = [];
   const elementsEnd = endOfElements(page);

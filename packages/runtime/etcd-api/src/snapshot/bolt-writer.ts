@@ -13,23 +13,28 @@ import {
 const FREE_LIST_PAGE = 2;
 /** A leaf ends at this size. Leaves of one page would be half empty with values of a little over 2 KiB. */
 const LEAF_BYTES = 32 * 1024;
-/** So many of etcd's revisions fit into a branch page of 4 KiB. */
+/** The children of a branch page. This many of etcd's revision keys fit into 4 KiB. */
 const BRANCH_CHILDREN = 120;
-/** bbolt panics when it rebalances a page that has no sibling. */
+/** The fewest children of a branch page, because bbolt panics when it rebalances a page that has no sibling. */
 const MIN_CHILDREN = 2;
 
+/** A top-level bucket to write. */
 export interface BoltBucket {
   readonly name: string;
   /** Returns the entries in the order of their keys. It is called twice, and must return the same each time. */
   entries(): Iterable<BoltEntry> | AsyncIterable<BoltEntry>;
 }
 
+/** The size of a database, and its pages in order. */
 export interface BoltDatabase {
   readonly size: number;
   readonly pages: AsyncIterable<Buffer>;
 }
 
-/** Lays out a database. The meta pages come first and describe the rest, so that is encoded once just to measure it. */
+/**
+ * Lays out a database. The meta pages come first but describe the other pages, so those are encoded twice: to measure
+ * them, and to yield them.
+ */
 export async function layOutDatabase(buckets: readonly BoltBucket[], pageSize = 4096): Promise<BoltDatabase> {
   const measured = new PageWriter(pageSize);
   let size = 2 * pageSize;
@@ -128,7 +133,9 @@ class PageWriter {
     yield* this.#addOrphan(level, children[0]?.key, id);
   }
 
-  /** Leaves enough pages for the last branch of the level. */
+  /**
+   * Queues a page for its parent. A branch is written only while enough pages remain for the last branch of the level.
+   */
   *#addOrphan(level: number, key: Buffer | undefined, page: number): Generator<Buffer> {
     const orphans = (this.#orphans[level] ??= []);
     orphans.push({ key: Buffer.from(key ?? []), page });

@@ -43,7 +43,10 @@ export interface EtcdOverview {
   readonly lacksMetaPage: boolean;
 }
 
-/** @throws FormatError */
+/**
+ * Reads everything in a database except its keys.
+ * @throws FormatError
+ */
 export function readOverview(source: BoltSource): EtcdOverview {
   const { reader, known, unknownBuckets } = openDatabase(source);
   const entriesOf = (name: BucketName): IteratorObject<StoredEntry> => {
@@ -74,7 +77,10 @@ export function readOverview(source: BoltSource): EtcdOverview {
   };
 }
 
-/** One pass over the bucket `key`. It runs from the last revision to the first, so a key's first record decides. */
+/**
+ * One pass over the bucket `key`. It runs from the last revision to the first, so the first record that it finds of a
+ * key is the current one.
+ */
 export class KeyScan {
   /** The number of overwritten values and of deletions so far. */
   history = 0;

@@ -3,7 +3,7 @@ import type { BoltSource } from './bolt-reader.ts';
 
 /** Where the current record of each key is in a database. It holds the keys, and none of the values. */
 export class KeyLocations {
-  /** In Latin-1, so that they compare like their bytes. */
+  /** The keys in Latin-1, so that they compare like their bytes. */
   readonly #keys: string[] = [];
   readonly #positions: number[] = [];
   readonly #lengths: number[] = [];
@@ -16,7 +16,7 @@ export class KeyLocations {
     this.#checksums.push(crc32(record));
   }
 
-  /** Reads the records in the order of their keys. Yields null for one that differs from what was added. */
+  /** Reads the records in the order of their keys. Yields null for a record that has changed since it was added. */
   *read(source: BoltSource): Generator<Buffer | null> {
     const keys = this.#keys;
     const order = Array.from(keys.keys()).sort((a, b) => (keys[a]! < keys[b]! ? -1 : 1));

@@ -1,10 +1,12 @@
 import { hash } from 'node:crypto';
 
-/** 128 bits of a key's SHA-256 stand for it. */
+/** The 32-bit words of a key's SHA-256 that represent the key. */
 const WORDS = 4;
 const FIRST_SLOTS = 1024;
 
-/** A set of byte strings that takes 21 to 43 bytes for each, outside the heap and whatever their length. */
+/**
+ * A set of byte strings that takes 21 to 43 bytes for each string, whatever its length, outside the JavaScript heap.
+ */
 export class KeySet {
   /** A hash table with linear probing. The first word of a used slot is odd. */
   #table = new Uint32Array(FIRST_SLOTS * WORDS);

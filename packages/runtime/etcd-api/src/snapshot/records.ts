@@ -12,6 +12,7 @@ import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import type { BoltEntry } from './bolt-format.ts';
 import { FormatError } from './bolt-reader.ts';
 
+/** The size of the SHA-256 at the end of a snapshot. */
 export const CHECKSUM_BYTES = 32;
 
 /** The keys of the bucket `meta` that name a compaction, in their order. */
@@ -32,6 +33,7 @@ export interface EtcdKey {
   readonly lease: bigint;
 }
 
+/** A lease as etcd has stored it. */
 export interface EtcdLease {
   readonly id: bigint;
   readonly ttlSeconds: number;
@@ -39,6 +41,7 @@ export interface EtcdLease {
   readonly remainingSeconds: number;
 }
 
+/** Encodes a key of the bucket `key`. */
 export function encodeRevision(revision: number, position = 0): Buffer {
   const bytes = Buffer.alloc(REVISION_BYTES);
   bytes.writeUIntBE(revision, 2, 6);
@@ -47,16 +50,18 @@ export function encodeRevision(revision: number, position = 0): Buffer {
   return bytes;
 }
 
+/** Whether a key of the bucket `key` marks a deletion. */
 export const isTombstone = (bytes: Buffer): boolean =>
   bytes.length === REVISION_BYTES + 1 && bytes[REVISION_BYTES] === TOMBSTONE;
 
+/** Returns the revision in a key of the bucket `key`. */
 export function decodeRevision(bytes: Buffer): number {
   if ((bytes.length !== REVISION_BYTES && !isTombstone(bytes)) || bytes[8] !== SEPARATOR)
     throw new FormatError('has a damaged revision');
   return bytes.readUInt32BE(0) * 2 ** 32 + bytes.readUInt32BE(4);
 }
 
-/** The key and the value are views of `bytes`. */
+/** Decodes a value of the bucket `key`. The key and the value in the result are views of `bytes`. */
 export function decodeKey(bytes: Uint8Array): EtcdKey {
   let key: Uint8Array = NO_BYTES;
   let value: Uint8Array = NO_BYTES;

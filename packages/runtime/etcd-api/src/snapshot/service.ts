@@ -12,7 +12,7 @@ import { Spool, type SpoolRecord } from './spool.ts';
 
 const BACKUP_READ = permissionsFor('backup:read');
 
-/** Further calls wait, which bounds the memory and the disk space of all together. */
+/** The most snapshots that are sent at a time. Further calls wait, which bounds their memory and disk space. */
 const MAX_RUNNING = 2;
 
 export interface SnapshotOptions {
@@ -20,15 +20,16 @@ export interface SnapshotOptions {
   readonly spoolDirectory?: string | null;
 }
 
+/** Returns the handler of `Snapshot`. `runBytes` is how much of a snapshot is sorted in memory at a time. */
 export function snapshotService(options: SnapshotOptions, runBytes: number): Service {
-  const turns = new Turns();
+  const semaphore = new Semaphore();
   return {
     '/etcdserverpb.Maintenance/Snapshot': serverStream(etcd.SnapshotRequestSchema, async (_, exchange) => {
       exchange.guard.require(BACKUP_READ);
       exchange.backend.requireStore();
       const ended = new AbortController();
       exchange.onEnd(() => ended.abort());
-      await turns.run(ended.signal, () => sendSnapshot(exchange, options, runBytes, ended.signal));
+      await semaphore.run(ended.signal, () => sendSnapshot(exchange, options, runBytes, ended.signal));
     }),
   };
 }
@@ -56,7 +57,10 @@ async function sendSnapshot(
   }
 }
 
-/** The history is held only for this step, so a slow client does not delay compaction. */
+/**
+ * Copies one revision into the spool. The revision is held only during the copy, so a slow client does not delay
+ * compaction.
+ */
 async function fillSpool(
   { backend, clientName }: Exchange,
   { audit }: SnapshotOptions,
@@ -82,7 +86,7 @@ function recordOf(entry: KeyEntry): SpoolRecord {
 }
 
 /** Runs a limited number of tasks at a time, in the order of their arrival. */
-class Turns {
+class Semaphore {
   #running = 0;
   readonly #waiting = new Set<() => void>();
 

@@ -4,13 +4,14 @@ import { readSync, type Stats } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { isSystemCallError } from '@hypersync/base/system-error';
 import { withBlockCache } from './block-cache.ts';
 import { FormatError, type BoltSource } from './bolt-reader.ts';
 import { KeyScan, readOverview, type EtcdOverview } from './database.ts';
 import { KeyLocations } from './key-locations.ts';
 import { CHECKSUM_BYTES, decodeKey, type EtcdKey } from './records.ts';
 
-/** Every page size is a multiple of this, which is how etcd recognizes the checksum. */
+/** Every page size is a multiple of this size. Like etcd, the reader takes a remainder for the checksum. */
 const SECTOR_BYTES = 512;
 const HASH_READ_BYTES = 1024 * 1024;
 /** Pages are read synchronously, for this long at a time. */
@@ -18,6 +19,7 @@ const TURN_MS = 4;
 
 const HINT = 'Take another one with etcdctl snapshot save. Stop etcd before you copy its file member/snap/db.';
 
+/** What is known of a snapshot without reading its keys. */
 export interface EtcdFileFacts extends EtcdOverview {
   /** The SHA-256 of the database, in hex. */
   readonly sha256: string;
@@ -25,7 +27,10 @@ export interface EtcdFileFacts extends EtcdOverview {
   readonly modifiedAt: Date;
 }
 
-/** Its methods throw HS-2029 if the file is damaged or changes while it is read, and HS-1004 if it cannot be read. */
+/**
+ * An open snapshot of etcd. Its methods throw HS-2029 if the file is damaged or changes while it is read, and HS-1004
+ * if it cannot be read.
+ */
 export class EtcdSnapshotFile implements AsyncDisposable {
   readonly facts: EtcdFileFacts;
   /** The number of overwritten values and of deletions. It is known once `keys` has ended. */
@@ -52,7 +57,10 @@ export class EtcdSnapshotFile implements AsyncDisposable {
     }
   }
 
-  /** Yields the keys that exist at the last revision, newest first. They are valid only if it ends without an error. */
+  /**
+   * Yields the keys that exist at the last revision, newest first. They can be trusted only if the iteration ends
+   * without an error.
+   */
   async *keys(): AsyncGenerator<EtcdKey> {
     const locations = new KeyLocations();
     const scan = new KeyScan(locations);
@@ -61,7 +69,9 @@ export class EtcdSnapshotFile implements AsyncDisposable {
     this.#locations = locations;
   }
 
-  /** Yields the same keys again, in key order, in which a store indexes them fastest. `keys` must have ended. */
+  /**
+   * Yields the same keys again in key order, which is the fastest order for the store to index. `keys` must have ended.
+   */
   sortedKeys(): AsyncGenerator<EtcdKey> {
     if (this.#locations === null) throw new TypeError('the keys have not been read');
     const decode = (record: Buffer | null): EtcdKey => {
@@ -141,7 +151,7 @@ function explain(path: string, cause: unknown): unknown {
       hint: HINT,
       details: { source: path },
     });
-  if (cause instanceof Error && 'syscall' in cause)
+  if (cause instanceof Error && isSystemCallError(cause))
     return new HyperSyncError(codes.fileUnreadable, `${path} cannot be read: ${cause.message}.`, { cause });
   return cause;
 }

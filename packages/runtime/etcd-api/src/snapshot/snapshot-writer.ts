@@ -6,13 +6,14 @@ import { BUCKETS } from './database.ts';
 import { COMPACTION_KEYS, encodeLease, encodeRevision, type EtcdLease } from './records.ts';
 import type { SpoolRecord } from './spool.ts';
 
-/** Far below the 4 MiB that gRPC clients accept by default. */
+/** The size of each response, which is far below the 4 MiB that gRPC clients accept by default. */
 const BLOB_BYTES = 256 * 1024;
 
+/** The state of the store at one revision. */
 export interface SnapshotContent {
   readonly revision: number;
   readonly leases: readonly Pick<EtcdLease, 'id' | 'ttlSeconds'>[];
-  /** Returns each key as an encoded `KeyValue`, by its last revision. It is called twice. */
+  /** Returns each key as an encoded `KeyValue`, ordered by the revision of its last change. It is called twice. */
   keys(): Iterable<SpoolRecord> | AsyncIterable<SpoolRecord>;
 }
 
@@ -23,9 +24,9 @@ export interface SnapshotBlob {
 }
 
 /**
- * Returns the buckets of a database that is compacted at its last revision. That makes etcd continue from there, and
- * tells a watcher of an earlier revision to list again. There is no storage version, so etcd 3.4 to 3.6 all take the
- * database for their own.
+ * Returns the buckets of a database that is compacted at its last revision. etcd then continues from that revision, and
+ * tells a watcher of an earlier revision to list again. The database has no storage version, so etcd 3.4 to 3.6 all
+ * accept it.
  */
 export function bucketsOf(content: SnapshotContent): BoltBucket[] {
   const compacted = encodeRevision(Math.max(1, content.revision));

@@ -1,4 +1,6 @@
-/** @file An external merge sort by revision. The store lists keys by name, and etcd's database has them by revision. */
+/**
+ * @file An external merge sort by revision. The store lists keys by name, but etcd's database orders them by revision.
+ */
 import { randomUUID } from 'node:crypto';
 import { open, readdir, rm, statfs, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -13,7 +15,7 @@ const PREFIX = 'etcd-snapshot-spool-';
 const HEADER_BYTES = 14;
 /** What a record in memory takes beyond its bytes. It also keeps a run of small records quick to sort. */
 const RECORD_OVERHEAD = 128;
-/** The read buffers of all runs together, and the bounds of each. */
+/** The bounds on the read buffer of each run. */
 const READ_BYTES = { least: 4 * KIB, most: 256 * KIB };
 /** The spool leaves this much of the disk to the node's log. */
 const RESERVE_BYTES = 128 * MIB;
@@ -31,7 +33,10 @@ interface Run {
   readonly end: number;
 }
 
-/** The file has no name while it holds data, so the system frees it even if the process is killed. */
+/**
+ * Sorts records through a temporary file. The file is unlinked before it holds data, so the system frees it even if the
+ * process is killed.
+ */
 export class Spool implements AsyncDisposable {
   readonly #directory: string;
   readonly #handle: FileHandle;
@@ -47,6 +52,7 @@ export class Spool implements AsyncDisposable {
   }
 
   /**
+   * Creates an empty spool.
    * @param expectedBytes The approximate size of all records.
    * @param runBytes How much is sorted in memory.
    * @throws If the directory cannot be written or lacks the space. So do `add` and `flush`.
@@ -61,7 +67,7 @@ export class Spool implements AsyncDisposable {
       await handle.close();
       throw thrown;
     }
-    await removeLeftovers(directory).catch(onSweepFailed);
+    await removeAbandonedSpools(directory).catch(onSweepFailed);
     return new Spool(directory, handle, runBytes);
   }
 
@@ -85,11 +91,11 @@ export class Spool implements AsyncDisposable {
     this.#runs.push({ start, end: start + run.length });
   }
 
-  /** Yields the flushed records by revision. Those of one revision are in the order in which they were added. */
+  /** Yields the flushed records by revision. The records of one revision stay in the order in which they were added. */
   async *sorted(signal: AbortSignal): AsyncGenerator<SpoolRecord> {
     const { least, most } = READ_BYTES;
     const bufferBytes = Math.min(most, Math.max(least, Math.floor(this.#runBytes / this.#runs.length)));
-    /** The runs that have records left. The next record is in the last. */
+    /** The readers that have records left, sorted so that the last reader has the next record. */
     const queue: RunReader[] = [];
     for (const run of this.#runs) {
       const reader = new RunReader(this.#handle, run, bufferBytes);
@@ -180,8 +186,8 @@ function encodeRun(records: readonly SpoolRecord[]): Buffer {
   return run;
 }
 
-/** A process that was killed just after it had created its spool has left an empty file. */
-async function removeLeftovers(directory: string): Promise<void> {
+/** Removes the empty files of processes that were killed between creating and unlinking their spool. */
+async function removeAbandonedSpools(directory: string): Promise<void> {
   for (const name of await readdir(directory))
     if (name.startsWith(PREFIX)) await rm(join(directory, name), { force: true });
 }

@@ -3,12 +3,16 @@ import type { Socket } from 'node:net';
 import { closeAfterResponse, onCertificateRefused, WINDOW } from '@hypersync/network/server';
 import type { Connection } from '../call.ts';
 
-/** A smaller piece of input does not hold up a client's ping. */
+/** The smallest input that counts as an upload. Less than this does not delay a client's own ping. */
 const LARGE_INPUT_BYTES = 1024;
 const RECEIPT_INTERVAL_MS = 1000;
-/** Output at this rate soon fills the buffers toward a client that is gone, so it cannot hide that for long. */
+/**
+ * The output between two checks that counts as a sign of life. So much output would soon fill the buffers toward a
+ * client that is gone.
+ */
 const LARGE_OUTPUT_BYTES = 256 * 1024;
 
+/** When a silent connection is pinged and closed. */
 export interface Keepalive {
   /** How long a connection may be silent before it is pinged. */
   readonly intervalMs: number;
@@ -16,6 +20,7 @@ export interface Keepalive {
   readonly timeoutMs: number;
 }
 
+/** The settings of a connection, and what it needs from the listener. */
 export interface ConnectionDeps {
   /** How long an unauthenticated connection may be idle. */
   readonly handshakeMs: number;
@@ -75,7 +80,10 @@ export class ClientConnection implements Connection {
     };
   }
 
-  /** Pings a client while it uploads. Its own ping waits behind the request, and Go's client gives up on silence. */
+  /**
+   * Pings a client while it uploads. The client's own ping waits behind its request, and Go's client closes a
+   * connection that stays silent.
+   */
   noteInput(bytes: number): void {
     if (bytes < LARGE_INPUT_BYTES || this.#session === null || this.#session.destroyed) return;
     const now = performance.now();
@@ -102,15 +110,22 @@ export class ClientConnection implements Connection {
     }, this.#deps.handshakeMs).unref();
   }
 
-  /** HTTP/2's default of 64 KiB per round trip limits the throughput on links with a high latency. */
+  /**
+   * Enlarges the flow-control windows. HTTP/2's default of 64 KiB per round trip limits the throughput on links with a
+   * high latency.
+   */
   #enlargeWindow(): void {
     if (this.#session === null || this.#session.destroyed) return;
     this.#session.settings({ initialWindowSize: this.#deps.window });
-    // Only the windows of the streams bound memory, because Node.js renews that of the connection at once.
+    // The connection's window can be large, because Node.js replenishes it at once. Only the windows of the streams
+    // bound memory.
     this.#session.setLocalWindowSize(WINDOW);
   }
 
-  /** The ping may be queued behind a long response, so the progress of that counts as an answer, as does any input. */
+  /**
+   * Pings a silent client, and closes the connection if it stays silent. Any input counts as an answer. So does the
+   * progress of a long response, because the ping may be queued behind it.
+   */
   #watchSilence(session: ServerHttp2Session): void {
     const { socket } = this;
     const { intervalMs, timeoutMs } = this.#deps.keepalive;
@@ -122,7 +137,8 @@ export class ClientConnection implements Connection {
         if (socket.bytesRead === bytesRead && !isDownloading) act();
         else this.#watchSilence(session);
       };
-      // Timers run before input is read, so after a busy spell the answer may be waiting.
+      // Timers run before input is read, so after a busy period the answer may already be waiting. The check runs after
+      // the next read.
       this.#keepaliveTimer = setTimeout(() => setImmediate(check), ms).unref();
     };
     afterSilence(intervalMs, () => {

@@ -19,9 +19,9 @@ const RESPONSE_HEADERS = {
   'content-type': 'application/grpc+proto',
   'grpc-accept-encoding': 'identity,deflate,gzip',
 };
-/** Node.js takes names and values in a flat list with less work than in an object. */
+/** The same headers as a flat list of names and values, which Node.js processes faster than an object. */
 const RAW_RESPONSE_HEADERS = Object.entries(RESPONSE_HEADERS).flatMap(([name, value]) => [name, String(value)]);
-/** Like etcd, a response has no date. */
+/** The options of a response with trailers. As in etcd, it has no date header. */
 const WITH_TRAILERS = { waitForTrailers: true, sendDate: false };
 const OK: OutgoingHttpHeaders = { 'grpc-status': status.OK };
 
@@ -60,13 +60,13 @@ export class GrpcCall implements Call {
   readonly #stream: ServerHttp2Stream;
   readonly #headers: IncomingHttpHeaders;
   #reader: MessageReader | null = null;
-  /** Null once they have been called. */
+  /** The listeners of `onClose`, or null once they have been called. */
   #closeListeners: (() => void)[] | null = [];
   #trailers: OutgoingHttpHeaders | null = null;
-  /** Runs until the deadline, and after the status until the stream is reset. */
+  /** Times the call's deadline. After the status has been sent, it times the reset of the stream instead. */
   #timer: NodeJS.Timeout | undefined;
 
-  /** Shared by all streams, which call them with themselves as `this`. */
+  /** The event listeners, which all streams share. Each is called with its stream as `this`. */
   static readonly #listeners: Record<'data' | 'end' | 'wantTrailers' | 'close', StreamListener> = {
     data(this: CallStream, chunk: Buffer): void {
       const call = this[CALL];
@@ -100,7 +100,8 @@ export class GrpcCall implements Call {
     stream.on('end', listeners.end);
     stream.on('error', ignore); // 'close' follows.
     stream.on('close', listeners.close);
-    // A reset by the client also ends the requests, which must not look like its last request.
+    // A reset by the client also emits 'end'. The call is closed first, so that the reset does not look like the end of
+    // the requests.
     stream.on('aborted', listeners.close);
     const timeoutMs = parseTimeout(this.header('grpc-timeout'));
     if (timeoutMs <= MAX_TIMER_MS) this.#timer = setTimeout(() => this.#expire(), timeoutMs);
@@ -170,7 +171,7 @@ export class GrpcCall implements Call {
   }
 
   close(): void {
-    // Of the codes after which Go's client resumes a watch, this one does not make it repeat a write.
+    // This code makes Go's client resume a watch, but not repeat a write.
     this.#stream.close(constants.NGHTTP2_INTERNAL_ERROR);
     this.#stream.destroy();
   }
@@ -198,7 +199,7 @@ export class GrpcCall implements Call {
     this.#linger();
   }
 
-  /** Frees the stream of a client that does not end its side. A reset right away could overtake the status. */
+  /** Resets the stream later if the client does not end its side. An immediate reset could overtake the status. */
   #linger(): void {
     clearTimeout(this.#timer);
     if (!this.#stream.readableEnded) this.#timer = setTimeout(() => this.#stream.close(), LINGER_MS).unref();

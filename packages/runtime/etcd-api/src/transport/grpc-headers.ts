@@ -24,7 +24,7 @@ export function findViolation(headers: IncomingHttpHeaders): Violation | null {
   return null;
 }
 
-/** Converts `grpc-timeout` to ms. Without a valid one, the call has no deadline. */
+/** Converts `grpc-timeout` to ms. Without a valid value, the call has no deadline. */
 export function parseTimeout(header: string): number {
   if (header === '') return Number.POSITIVE_INFINITY;
   const [, amount, unit = ''] = TIMEOUT.exec(header) ?? [];

@@ -1,6 +1,6 @@
 /**
- * @file The etcd address: gRPC over HTTP/2, and other HTTP requests beside it. gRPC is served from `node:http2`,
- * because grpc-js can neither send a message in pieces nor allow a client to cancel many calls.
+ * @file Listens on the etcd address for gRPC over HTTP/2 and for other HTTP requests. gRPC is served directly from
+ * `node:http2`, because grpc-js can neither send a message in pieces nor allow a client to cancel many calls.
  */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { Http2ServerRequest, Http2ServerResponse, performServerHandshake } from 'node:http2';
@@ -40,29 +40,39 @@ export interface Listener {
   readonly address: string;
   /** Replaces the certificates for new connections. */
   reload(tls: SecureContextOptions): void;
-  /** Tells clients to leave, and closes their connections after at most `graceMs`. Another call can shorten that. */
+  /**
+   * Tells clients to leave, and closes their connections after at most `graceMs`. A second call can shorten the wait.
+   */
   close(graceMs: number): Promise<void>;
 }
 
-/** How HTTP/2's connection preface starts. No method of HTTP/1.1 does. */
+/** The start of HTTP/2's connection preface, with which no HTTP/1.1 request starts. */
 const PREFACE = Buffer.from('PRI ');
 
 /**
- * The resets that a client may send at once, and per second. Go's `KeepAliveOnce` cancels a stream for each renewal.
- * The client's quota bounds the work that cancelled calls leave behind.
+ * The stream resets that a client may send at once, and per second. The limit is high because Go's `KeepAliveOnce`
+ * cancels a stream for each lease renewal. The client's quota bounds the work that cancelled calls leave behind.
  */
 const STREAM_RESETS = 1_000_000;
 
-/** A client is pinged every second during an upload, and its answers wait behind that. */
+/**
+ * The most unanswered pings. A client is pinged every second during an upload, and its answers wait behind the upload.
+ */
 const OUTSTANDING_PINGS = 300;
 
-/** TCP's probes find a host that is gone. Its kernel answers them even while the client stands still. */
+/**
+ * The interval of TCP's keepalive probes. They find a host that is gone, and the host's kernel answers them even while
+ * the client is busy.
+ */
 const TCP_KEEPALIVE_MS = 30_000;
 
 /** HTTP/1.1 can announce a close only in a response, so an idle connection gets this long to make a last request. */
 const LAST_REQUEST_MS = 250;
 
-/** @throws HS-2201 if it cannot listen, HS-2203 for plaintext on a non-loopback address. */
+/**
+ * Starts to listen.
+ * @throws HS-2201 if it cannot listen, HS-2203 for plaintext on a non-loopback address.
+ */
 export async function listen(options: ListenerOptions): Promise<Listener> {
   const { handshakeMs = LIMITS.handshakeMs } = options;
   const connections = new Map<Socket, ClientConnection>();
@@ -87,7 +97,7 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
     });
     options.serveHttp(request, response, connection);
   });
-  // Like etcd, keep an idle connection. One that has not authenticated has its own timeout.
+  // As in etcd, an idle connection stays open. A connection that has not authenticated has its own timeout.
   http1.keepAliveTimeout = 0;
   const deps: ConnectionDeps = {
     ...options,
@@ -152,7 +162,8 @@ function serveHttp2(connection: ClientConnection, { streams, memory, serveCall, 
     maxOutstandingPings: OUTSTANDING_PINGS,
     streamResetBurst: STREAM_RESETS,
     streamResetRate: STREAM_RESETS,
-    // Node.js refuses new calls while the unread responses exceed this. They are bounded per client instead.
+    // Node.js would refuse new calls while the unread responses exceed this. The listener bounds them per client
+    // instead.
     maxSessionMemory: Number.MAX_SAFE_INTEGER,
   };
   const { writeSliceBytes } = ClientMemory.planOf(memory);

@@ -6,22 +6,23 @@ import type { Exchange } from '../exchange.ts';
 import { LeaseIdSchema } from '../generated/rpc_pb.ts';
 import { eachRequest } from '../methods.ts';
 
-/** The renewals of one stream that may be in the log at the same time. */
+/** The most lease renewals of one stream that may be in progress at the same time. */
 const RENEWALS_IN_FLIGHT = 256;
 
-interface Renewal {
+interface LeaseRenewal {
   readonly id: bigint;
-  /** Null until it is decided. The TTL is 0 if the lease does not exist. */
+  /** Null until the renewal is decided. The TTL is 0 if the lease does not exist, as in etcd's response. */
   result: { readonly revision: number; readonly ttlSeconds: number } | null;
 }
 
 /**
- * Answers the renewals of a stream in order, and those that were decided together with one write. A client sends those
- * of all its leases on one stream, so the leases would expire if each renewal waited for the previous one.
+ * Serves one `LeaseKeepAlive` stream. A client renews all its leases on one stream, and they would expire if each
+ * renewal waited for the previous one, so renewals run concurrently. They are answered in order, and the answers to
+ * renewals that were decided together leave in one write.
  */
-export class RenewalStream {
+export class KeepAliveStream {
   readonly #exchange: Exchange;
-  readonly #unanswered: Renewal[] = [];
+  readonly #unanswered: LeaseRenewal[] = [];
   #isSendDue = false;
   #wake = (): void => {};
 
@@ -44,7 +45,7 @@ export class RenewalStream {
       await new Promise<void>((resolve) => (this.#wake = resolve));
   }
 
-  async #renew(renewal: Renewal, release: () => void): Promise<void> {
+  async #renew(renewal: LeaseRenewal, release: () => void): Promise<void> {
     const { backend } = this.#exchange;
     this.#unanswered.push(renewal);
     try {
