@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, LIMITS } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
@@ -208,6 +208,16 @@ describe('a member whose key file is lost or damaged', () => {
     await start('a', () => rmSync(join(file('a'), '../tally')));
     await maintain();
     await expect(at('a').get(ALICE)).rejects.toMatchObject({ code: codes.dataKeysMissing });
+  });
+
+  it('refuses to start if the tally is unreadable, because a loss would go unnoticed', async () => {
+    const { file, start } = await cluster(['a']);
+    const tally = join(file('a'), '../tally');
+    const makeUnreadable = (): void => {
+      rmSync(tally);
+      mkdirSync(tally);
+    };
+    await expect(start('a', makeUnreadable)).rejects.toMatchObject({ code: codes.keyFileUnusable });
   });
 
   it.each([

@@ -11,18 +11,21 @@ const CACHED_REQUESTERS = 4096;
 /** Time windows open and close on whole seconds. */
 const TICK_MS = 1000;
 
-/** The decision point of a node with a policy file. */
+/** Decides the requests of a node that has a policy file. It caches the verdicts and audits the denials. */
 export class AccessController implements DecisionPoint {
   readonly #clock: Clock;
   readonly #denials: DenialLog | null;
   readonly #listeners = new Set<() => void>();
   readonly #cache = new Map<string, Verdicts>();
   readonly #allowedKeys = new WeakMap<Verdicts, Partial<Record<Action, readonly KeyRange[]>>>();
-  /** Requests arrive in batches from one connection, which then need no lookup. */
+  /**
+   * The last requester's verdicts. Requests arrive in batches from one connection, so most requests skip the cache
+   * lookup.
+   */
   #last: { readonly requester: Requester; readonly verdicts: Verdicts } | null = null;
   #policy: Policy;
   #closed: ReadonlySet<Rule> = new Set();
-  /** The tick for which `#closed` holds; null if the policy has no time windows. */
+  /** The second for which `#closed` was computed, or null if the policy has no time windows. */
   #tick: number | null = null;
   #timer: NodeJS.Timeout | undefined;
 
@@ -33,7 +36,7 @@ export class AccessController implements DecisionPoint {
     this.replace(policy);
   }
 
-  /** Puts another policy in force, also for open watches. */
+  /** Puts another policy in force. It also applies to watches that are already open. */
   replace(policy: Policy): void {
     const now = this.#clock.now();
     const hasWindows = policy.ruleSet.rules.some(({ window }) => window !== undefined);
@@ -107,7 +110,10 @@ export class AccessController implements DecisionPoint {
     return verdicts;
   }
 
-  /** An idle watch makes no requests, so a timer must notice that its window has closed. */
+  /**
+   * Checks the time windows every second. An idle watch makes no requests, so only a timer can notice that its window
+   * has closed.
+   */
   #schedule(): void {
     clearTimeout(this.#timer);
     if (this.#tick === null) return;

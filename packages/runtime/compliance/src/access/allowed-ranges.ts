@@ -5,8 +5,8 @@ import { TENANT, type RuleSet } from './rules.ts';
 const bytesOf = (point: string): Uint8Array => Buffer.from(point, 'latin1');
 
 /**
- * Returns the keys that a client of a tenant is allowed, as ranges that are sorted and do not touch. The prefixes of
- * the rules cut the key space into segments with one verdict each, so `allows` is asked about one key of each.
+ * Returns the keys that a client may access, as sorted ranges that do not touch. The prefixes of the rules cut the key
+ * space into segments in which all keys get the same verdict, so `allows` is asked about only one key of each segment.
  */
 export function allowedRanges(
   { rules }: RuleSet,

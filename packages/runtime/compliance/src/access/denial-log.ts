@@ -13,10 +13,15 @@ export interface DenialSink {
 }
 
 const PERIOD_MS = 10_000;
-/** The limit is per client, so that one client's flood does not hide the details of another's denials. */
+/**
+ * The denials that are audited in full in each period. The limit is per client, so that one client's flood does not
+ * hide the denials of other clients.
+ */
 const ENTRIES_PER_CLIENT = 10;
 
-/** Audits denials. Beyond a client's limit for the period they are counted, and the count is audited when it ends. */
+/**
+ * Audits denials. Denials beyond a client's limit are only counted, and the count is audited at the end of the period.
+ */
 export class DenialLog {
   readonly #audit: DenialSink;
   readonly #counts = new Map<string, number>();

@@ -1,6 +1,6 @@
 /**
- * @file Keys as strings with one character per byte, which compare like the bytes and need no conversion for ASCII
- * text.
+ * @file Represents keys as "points": strings with one character per byte. Points compare like the bytes, and an ASCII
+ * key is its own point, so it needs no conversion.
  */
 import { prefixRange, type KeyRange } from '@hypersync/kv-model';
 
@@ -14,18 +14,21 @@ export interface Span {
 const UNBOUNDED = '\u0100';
 const NOT_ASCII = /[\u0080-\uffff]/;
 
+/** The span of the whole key space. */
 export const EVERY_KEY: Span = { start: '', end: UNBOUNDED };
 
+/** Converts a key to a point. */
 export function pointOf(key: Uint8Array | string): string {
   if (typeof key === 'string') return NOT_ASCII.test(key) ? Buffer.from(key).toString('latin1') : key;
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
 }
 
-/** Converts the end of a range, which has no bound if it is empty. */
+/** Converts the end of a range to a point. An empty end means that the range has no upper bound. */
 export function endOf(end: Uint8Array): string {
   return end.length === 0 ? UNBOUNDED : pointOf(end);
 }
 
+/** Returns the span of the keys that start with a prefix. */
 export function spanOfPrefix(prefix: string): Span {
   return { start: pointOf(prefix), end: endOf(prefixRange(Buffer.from(prefix)).end!) };
 }

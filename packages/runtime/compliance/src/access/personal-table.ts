@@ -3,13 +3,13 @@ import { SHARED_DATA } from '@hypersync/kv-model';
 import type { Rule } from './rules.ts';
 import type { Verdict } from './verdict.ts';
 
-/** Stands for every tenant or purpose that no rule names. */
+/** Stands for every tenant or purpose that no rule names. No real tenant or purpose has an empty name. */
 const OTHER = '';
 const OTHER_TENANT: Verdict = { allowed: false, reason: 'other-tenant', rule: null };
 
 /**
- * The verdicts for one requester and one action on personal data. All tenants and purposes that its rules do not name
- * get the same verdict, so there are only so many to evaluate.
+ * The verdicts for one requester and one action on personal data. All tenants and purposes that the rules do not name
+ * get the same verdict, so the number of verdicts to evaluate and cache is bounded.
  */
 export class PersonalTable {
   readonly #rules: readonly Rule[];
@@ -21,7 +21,7 @@ export class PersonalTable {
 
   /**
    * @param rules The rules whose other conditions hold.
-   * @param tenant The tenant of the requester, which never reaches the data of another.
+   * @param tenant The requester's tenant. A client of a tenant can never reach another tenant's data.
    */
   constructor(rules: readonly Rule[], tenant: string | undefined, evaluate: (applying: readonly Rule[]) => Verdict) {
     this.#rules = rules;
@@ -32,7 +32,10 @@ export class PersonalTable {
     this.#purposes = [...new Set([...rules.flatMap(({ purposes = [] }) => purposes), OTHER])];
   }
 
-  /** A scope is allowed only if all of it is. Without a scope, any part suffices. */
+  /**
+   * Returns the verdict for a scope, which is allowed only if all of it is. Without a scope, access to any part
+   * suffices.
+   */
   of(scope: PersonalScope | undefined): Verdict {
     const purposes = candidates(this.#purposes, scope?.purpose);
     const verdicts = candidates(this.#owners, scope?.tenant).flatMap((owner) =>

@@ -8,7 +8,10 @@ import type { Verdict } from './verdict.ts';
 
 export type { Verdict };
 
-/** Role inheritance and "deny wins" are casbin's. `applies` tests the other conditions of a rule. */
+/**
+ * The casbin model. Casbin resolves role inheritance and lets a deny rule win. `applies` tests a rule's other
+ * conditions.
+ */
 const MODEL = `
 [request_definition]
 r = principal, role, applies
@@ -25,6 +28,9 @@ e = some(where (p.eft == allow)) && !some(where (p.eft == deny))
 [matchers]
 m = (p.subject == "*" || g(r.principal, p.subject) || g(r.role, p.subject)) && applies(r.applies, p.rule)
 `;
+
+/** How many links casbin follows from a client to a role. `parseRules` refuses roles that are nested more deeply. */
+const MAX_ROLE_LINKS = 10;
 
 const NO_RULE: Verdict = { allowed: false, reason: 'no-rule', rule: null };
 const UNLISTED: Verdict = { allowed: false, reason: 'unlisted', rule: null };
@@ -43,14 +49,18 @@ export class Policy {
     this.#rules = new Map(ruleSet.rules.map((rule) => [rule.name, rule]));
   }
 
-  /** @throws HS-1007 with the file, line and column of the first mistake; HS-1104 or HS-1008 for unusable YAML. */
+  /**
+   * Parses and compiles a policy file.
+   * @throws HS-1007 with the file, line and column of the first mistake; HS-1104 or HS-1008 for unusable YAML.
+   */
   static async parse(text: string, source: string): Promise<Policy> {
     const ruleSet = parseRules(text, source);
     const enforcer = await newEnforcer(newModelFromString(MODEL));
-    const roles = new DefaultRoleManager(10);
+    const roles = new DefaultRoleManager(MAX_ROLE_LINKS);
     enforcer.setRoleManager(roles);
     await enforcer.addFunction('applies', (test: (rule: string) => boolean, rule: string) => test(rule));
-    // Casbin names the first deny rule that applies, but the last allow rule.
+    // Casbin reports the first deny rule that applies, but the last allow rule. The allow rules are reversed, so that a
+    // verdict names the first matching rule of the file in both cases.
     const withEffect = (wanted: Rule['effect']) => ruleSet.rules.filter(({ effect }) => effect === wanted);
     const ordered = [...withEffect('deny'), ...withEffect('allow').toReversed()];
     await enforcer.addPolicies(ordered.flatMap((rule) => rule.subjects.map((one) => [one, rule.name, rule.effect])));
@@ -84,7 +94,7 @@ export class Policy {
     for (const rule of rules) {
       if (!rule.actions.has(action) || closed.has(rule) || !rule.subjects.some(isSubject)) continue;
       const coverage = coverageOf(rule, listed?.tenant, address);
-      if (coverage.kind === 'unknown') return new Table([], () => failure(rule, coverage.reason));
+      if (coverage.kind === 'unknown') return new Table([], () => errorVerdict(rule, coverage.reason));
       spans.set(rule.name, coverage.spans);
     }
     if (isPersonalAction(action)) {
@@ -105,7 +115,7 @@ export class Policy {
   }
 }
 
-function failure(rule: Rule | null, error: string): Verdict {
+function errorVerdict(rule: Rule | null, error: string): Verdict {
   return { allowed: false, reason: 'error', rule, error };
 }
 
@@ -148,7 +158,10 @@ class Table {
     this.#evaluate = evaluate;
   }
 
-  /** A range is allowed only if every segment that it overlaps is. An empty range counts as its first key. */
+  /**
+   * Returns the verdict for a range, which is allowed only if every segment that it overlaps is. An empty range counts
+   * as its first key.
+   */
   ofRange(start: string, end = start): Verdict {
     const first = segmentOf(this.#starts, start);
     let verdict = this.#at(first);
@@ -179,7 +192,7 @@ export class Verdicts {
     this.#compile = compile;
   }
 
-  /** Never throws: whatever goes wrong denies. */
+  /** Returns the verdict for a permission. It never throws: an error during the evaluation denies the request. */
   of({ action, keys, personal }: Permission): Verdict {
     try {
       let table = this.#tables.get(action);
@@ -189,7 +202,7 @@ export class Verdicts {
       if (typeof keys === 'string') return table.ofRange(pointOf(keys));
       return table.ofRange(pointOf(keys.key), keys.end && endOf(keys.end));
     } catch (thrown) {
-      return failure(null, String(thrown));
+      return errorVerdict(null, String(thrown));
     }
   }
 }

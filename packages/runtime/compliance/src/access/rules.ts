@@ -1,10 +1,14 @@
-/** @file Checks what the schema of a policy file cannot, and compiles the conditions of its rules. */
+/**
+ * @file Parses a policy file, makes the checks that its schema cannot express, and compiles the conditions of its
+ * rules.
+ */
 import { BlockList, isIP } from 'node:net';
 import { parseAccessPolicyFile, type AccessPolicyFile, type RuleEntry } from '@hypersync/settings/access-policy-file';
 import { ACTIONS, isKeyAction, isPersonalAction, ROLES } from '@hypersync/access';
 import { SHARED_DATA } from '@hypersync/kv-model';
 import { compileWindow, type TimeWindow } from './time-window.ts';
 
+/** A compiled rule. A condition that is absent always holds. */
 export interface Rule {
   readonly name: string;
   /** The file, line and column; null for the rule of a built-in role. */
@@ -15,7 +19,9 @@ export interface Rule {
   readonly actions: ReadonlySet<string>;
   readonly tenants?: readonly string[] | undefined;
   readonly prefixes?: readonly string[] | undefined;
-  /** The tenants whose personal data the rule covers: `*` for every tenant, and `_shared` for data of none. */
+  /**
+   * The tenants whose personal data the rule covers: `*` for every tenant, and `_shared` for data that has no tenant.
+   */
   readonly owners?: readonly string[] | undefined;
   readonly purposes?: readonly string[] | undefined;
   readonly networks?: BlockList | undefined;
@@ -23,12 +29,14 @@ export interface Rule {
   readonly window?: TimeWindow | undefined;
 }
 
+/** A client that the policy lists by name. */
 export interface Principal {
   readonly tenant?: string;
   /** If present, these replace the role of the token or certificate. */
   readonly roles?: readonly string[];
 }
 
+/** The content of a policy file, with the built-in roles and their rules. */
 export interface RuleSet {
   readonly rules: readonly Rule[];
   /** The roles that each role inherits. */
@@ -39,9 +47,12 @@ export interface RuleSet {
   readonly statesUnlisted?: boolean;
 }
 
+/** The variable in a prefix that stands for the client's tenant. */
 export const TENANT = '${tenant}';
 
-/** Casbin follows at most ten links, and would silently skip a deny rule of a role beyond them. */
+/**
+ * The deepest permitted inheritance. Casbin follows at most ten links, and would silently skip a deny rule beyond them.
+ */
 const MAX_ROLE_DEPTH = 8;
 
 type Path = readonly (string | number)[];
@@ -54,7 +65,10 @@ const BUILT_IN_RULES = ROLES.map((role): Rule => ({
   actions: new Set(Object.entries(ACTIONS).flatMap(([action, needed]) => (needed === role ? [action] : []))),
 }));
 
-/** @throws HS-1007 with the file, line and column of the first mistake; HS-1104 or HS-1008 for unusable YAML. */
+/**
+ * Parses a policy file.
+ * @throws HS-1007 with the file, line and column of the first mistake; HS-1104 or HS-1008 for unusable YAML.
+ */
 export function parseRules(text: string, source: string): RuleSet {
   const file = parseAccessPolicyFile(text, source);
   const roles = rolesOf(file);

@@ -4,12 +4,14 @@ import type { TimeWindowEntry } from '@hypersync/settings/access-policy-file';
 /** Whether a time, in ms since the Unix epoch, is inside a window. */
 export type TimeWindow = (now: number) => boolean;
 
-/** Rejects a key of the entry. */
+/** Throws the error for a key of the entry. */
 type Reject = (key: keyof TimeWindowEntry, message: string, fix: string) => never;
 
 const DAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'];
 
-/** Compiles a window. One that ends before it starts runs past midnight, and belongs to the day on which it starts. */
+/**
+ * Compiles a window. A window that ends before it starts runs past midnight, and belongs to the day on which it starts.
+ */
 export function compileWindow(entry: TimeWindowEntry, reject: Reject): TimeWindow {
   const { days = DAYS, from = '00:00', to = '24:00' } = entry;
   const first = instantOf(entry, 'not_before', reject) ?? Number.NEGATIVE_INFINITY;
@@ -22,7 +24,9 @@ export function compileWindow(entry: TimeWindowEntry, reject: Reject): TimeWindo
     const { weekday, hour, minute } = Object.fromEntries(format.formatToParts(now).map((one) => [one.type, one.value]));
     const [today, time] = [weekday!.toLowerCase(), `${hour}:${minute}`];
     if (from < to) return days.includes(today) && time >= from && time < to;
-    return time >= from ? days.includes(today) : time < to && days.includes(DAYS.at(DAYS.indexOf(today) - 1)!);
+    if (time >= from) return days.includes(today);
+    const yesterday = DAYS.at(DAYS.indexOf(today) - 1)!;
+    return time < to && days.includes(yesterday);
   };
 }
 
@@ -36,7 +40,8 @@ function formatIn(timeZone: string, reject: Reject): Intl.DateTimeFormat {
   try {
     const fields = { weekday: 'short', hour: '2-digit', minute: '2-digit', hourCycle: 'h23' } as const;
     return new Intl.DateTimeFormat('en-US', { timeZone, ...fields });
-  } catch {
+  } catch (thrown) {
+    if (!(thrown instanceof RangeError)) throw thrown;
     return reject('zone', 'is not a known time zone.', 'Use a name of the IANA database, such as Europe/Berlin.');
   }
 }

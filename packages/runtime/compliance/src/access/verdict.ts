@@ -4,7 +4,7 @@ import type { Rule } from './rules.ts';
 export interface Verdict {
   readonly allowed: boolean;
   readonly reason: 'allow-rule' | 'deny-rule' | 'no-rule' | 'unlisted' | 'other-tenant' | 'error';
-  /** The deciding rule, or the one that could not be evaluated. */
+  /** The rule that decided, or the rule that could not be evaluated. */
   readonly rule: Pick<Rule, 'name' | 'origin'> | null;
   /** Why the evaluation failed. */
   readonly error?: string;

@@ -13,14 +13,14 @@ export interface KnownClients {
   readonly acceptsCertificates: boolean;
 }
 
-/** Prefixes are UTF-8, so only a rule for all keys covers this key. */
+/** A key that only a rule for all keys covers, because prefixes are UTF-8 and this byte is not. */
 const OUTSIDE_ALL_PREFIXES = { key: Uint8Array.of(0xff) };
 const VERBS: readonly (readonly [Action, string])[] = [
   ['keys:read', 'read'],
   ['keys:write', 'write'],
   ['keys:delete', 'delete'],
 ];
-/** No principal has an empty name. */
+/** A name that no policy lists, because a principal's name cannot be empty. */
 const UNLISTED_NAME = '';
 
 /** Returns one sentence, followed by its remedy, for each risk. */
@@ -28,13 +28,15 @@ export function policyWarnings(policy: Policy, { clients, acceptsCertificates }:
   const { principals } = policy.ruleSet;
   const unmatched = [...principals.keys()].filter((name) => !clients.some((client) => client.name === name));
   const warnings = [
-    ...clients.filter(({ name }) => !principals.has(name)).map((client) => aboutUnlisted(policy, client, unmatched)),
+    ...clients
+      .filter(({ name }) => !principals.has(name))
+      .map((client) => unlistedClientWarning(policy, client, unmatched)),
     ...[...principals].map(([name, principal]) => {
       const role = clients.find((client) => client.name === name)?.role ?? 'write';
-      return aboutPrincipal(policy, { name, role }, principal);
+      return principalWarning(policy, { name, role }, principal);
     }),
-    acceptsCertificates ? aboutCertificates(policy) : null,
-    ...policy.ruleSet.rules.flatMap(({ name, prefixes = [] }) => prefixes.map((prefix) => aboutPrefix(name, prefix))),
+    acceptsCertificates ? certificateWarning(policy) : null,
+    ...policy.ruleSet.rules.flatMap(({ name, prefixes = [] }) => prefixes.map((prefix) => prefixWarning(name, prefix))),
   ];
   return warnings.filter((warning) => warning !== null);
 }
@@ -49,7 +51,7 @@ export function requireExplicit(policy: Policy, source: string): void {
   const { principals, statesUnlisted } = policy.ruleSet;
   const omissions = [...principals]
     .filter(([, { roles }]) => roles === undefined)
-    .flatMap(([name, principal]) => aboutPrincipal(policy, { name, role: 'write' }, principal) ?? []);
+    .flatMap(([name, principal]) => principalWarning(policy, { name, role: 'write' }, principal) ?? []);
   if (statesUnlisted !== true)
     omissions.unshift(
       'Set unlisted: deny, or unlisted: credential-role to let unlisted clients keep their role on all keys.',
@@ -59,8 +61,8 @@ export function requireExplicit(policy: Policy, source: string): void {
   throw new HyperSyncError(codes.policyUnconfined, [problem, ...omissions].join(' '));
 }
 
-/** A prefix that was meant as a pattern matches no key, which silently disables a deny rule. */
-function aboutPrefix(rule: string, prefix: string): string | null {
+/** Warns of a prefix that looks like a pattern. Such a prefix matches no key, which silently disables a deny rule. */
+function prefixWarning(rule: string, prefix: string): string | null {
   if (!/\*|\$tenant|\{\s*tenant\s*\}/i.test(prefix.replaceAll(TENANT, ''))) return null;
   return (
     `The prefix ${JSON.stringify(prefix)} of the rule "${rule}" is taken literally, so it probably matches no key. ` +
@@ -68,8 +70,8 @@ function aboutPrefix(rule: string, prefix: string): string | null {
   );
 }
 
-function aboutUnlisted(policy: Policy, client: ClientIdentity, unmatched: readonly string[]): string | null {
-  const reach = reachOf(policy, client);
+function unlistedClientWarning(policy: Policy, client: ClientIdentity, unmatched: readonly string[]): string | null {
+  const reach = describeUnconfinedAccess(policy, client);
   const similar = nearestOf(client.name, unmatched);
   const unlisted = `The policy does not list the client "${client.name}"`;
   const typo = `The principal "${similar}" matches no token. If it is meant for this client, correct its name.`;
@@ -78,9 +80,9 @@ function aboutUnlisted(policy: Policy, client: ClientIdentity, unmatched: readon
   return `${unlisted}, so it may ${reach} with its role ${client.role}. ${remedy}`;
 }
 
-function aboutPrincipal(policy: Policy, client: ClientIdentity, { tenant, roles }: Principal): string | null {
+function principalWarning(policy: Policy, client: ClientIdentity, { tenant, roles }: Principal): string | null {
   const { name } = client;
-  const reach = reachOf(policy, client);
+  const reach = describeUnconfinedAccess(policy, client);
   if (reach === null) return null;
   const subject = `The principal "${name}"${tenant === undefined ? '' : ` of tenant "${tenant}"`}`;
   if (roles === undefined && (tenant !== undefined || isGivenPrefixes(policy, name))) {
@@ -91,8 +93,8 @@ function aboutPrincipal(policy: Policy, client: ClientIdentity, { tenant, roles 
   return `${subject} may ${reach}. Give it only roles whose rules have prefixes; read, write and admin cover all keys.`;
 }
 
-function aboutCertificates(policy: Policy): string | null {
-  const reach = reachOf(policy, { name: UNLISTED_NAME, role: 'write' });
+function certificateWarning(policy: Policy): string | null {
+  const reach = describeUnconfinedAccess(policy, { name: UNLISTED_NAME, role: 'write' });
   if (reach === null || policy.ruleSet.principals.size === 0) return null;
   return (
     `A client certificate with the role write may ${reach} if its name is missing or misspelled in principals. ` +
@@ -112,7 +114,7 @@ function isGivenPrefixes({ ruleSet }: Policy, name: string): boolean {
  * Describes what a client may do beyond the prefixes of the rules, or returns null if that is nothing. It assumes a
  * time when every allow rule is in force and no deny rule with a time window is, and tries an address in each network.
  */
-function reachOf(policy: Policy, client: ClientIdentity): string | null {
+function describeUnconfinedAccess(policy: Policy, client: ClientIdentity): string | null {
   const closed = policy.ruleSet.rules.filter(({ effect, window }) => effect === 'deny' && window !== undefined);
   const verdicts = addressesOf(policy).map((address) => policy.verdictsFor({ ...client, address }, new Set(closed)));
   const allowed = VERBS.filter(([action]) =>
@@ -129,6 +131,6 @@ function addressesOf({ ruleSet }: Policy): readonly string[] {
   const subnets = ruleSet.rules
     .filter(({ prefixes }) => prefixes === undefined)
     .flatMap(({ networks, exceptNetworks }) => [...(networks?.rules ?? []), ...(exceptNetworks?.rules ?? [])]);
-  // A BlockList describes a subnet as "Subnet: IPv4 10.0.0.0/8".
+  // A BlockList gives its subnets only as text, such as "Subnet: IPv4 10.0.0.0/8".
   return [...new Set(['127.0.0.1', ...subnets.flatMap((subnet) => /(\S+)\/\d+$/.exec(subnet)?.[1] ?? [])])];
 }

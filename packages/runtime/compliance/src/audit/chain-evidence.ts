@@ -10,6 +10,7 @@ interface Entry {
   readonly hash: string;
 }
 
+/** How much of an audit log its checkpoints vouch for. */
 export interface CheckpointSummary {
   /** The number of checkpoints that were compared with an entry. */
   readonly matched: number;
@@ -19,7 +20,10 @@ export interface CheckpointSummary {
   readonly through: number;
 }
 
-/** Accounts for both ends of a log whose hash chain is intact. Give it every entry, in order. */
+/**
+ * Compares an audit log with its signed checkpoints. An intact hash chain does not show that entries are missing at
+ * either end, or that the whole log was rewritten. Pass every entry to `add`, in order, and then call `conclude`.
+ */
 export class ChainEvidence {
   readonly #checkpoints: readonly Checkpoint[];
   readonly #byNumber: ReadonlyMap<number, readonly Checkpoint[]>;
@@ -37,7 +41,10 @@ export class ChainEvidence {
     return this.#prunedBy;
   }
 
-  /** @throws HS-2081 if a checkpoint has another hash for the entry. */
+  /**
+   * Compares the next entry with the checkpoints.
+   * @throws HS-2081 if a checkpoint has another hash for the entry.
+   */
   add(entry: Entry): void {
     const { number, event, facts, hash } = entry;
     const first = (this.#first ??= entry);
@@ -52,6 +59,7 @@ export class ChainEvidence {
   }
 
   /**
+   * Checks both ends of the log.
    * @param isArchived Accepts a missing start that retention does not account for.
    * @throws HS-2081 if the log was truncated at either end.
    */
@@ -63,7 +71,7 @@ export class ChainEvidence {
         `The log ends at entry ${this.#last}, but a checkpoint covers entry ${through}: it was truncated.`,
       );
     if (through < first) throw modified(`The log starts at entry ${first}, after every checkpoint, so none covers it.`);
-    // The record of a removal counts only under a signature, because an intruder could append one.
+    // The record of a removal counts only if a checkpoint covers it, because an intruder could append such a record.
     if (first > 1 && !isArchived && (this.#prunedBy === null || this.#prunedBy > through))
       throw modified(
         `Entries 1 to ${first - 1} are missing, and no checkpoint covers a record of their removal.`,

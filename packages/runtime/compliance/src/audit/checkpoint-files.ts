@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { cannotWrite, codes, HyperSyncError, readUserFile } from '@hypersync/base';
+import { isSystemCallError } from '@hypersync/base/system-error';
 import { CHECKPOINT_BYTES, readCheckpoint, type Checkpoint } from './checkpoint.ts';
 
 /**
@@ -34,8 +35,9 @@ export function readCheckpoints(path: string, keys: readonly KeyObject[]): reado
 function filesAt(path: string): readonly string[] {
   try {
     return readdirSync(path).flatMap((name) => (name.endsWith('.json') ? [join(path, name)] : []));
-  } catch {
-    // If it is not a file either, reading it reports why.
+  } catch (thrown) {
+    if (!isSystemCallError(thrown)) throw thrown;
+    // The path is not a readable directory. If it is not a readable file either, reading it reports why.
     return [path];
   }
 }

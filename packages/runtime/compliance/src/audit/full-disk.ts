@@ -4,10 +4,13 @@ import { ACTIONS, wrapDecisions, type Action, type DecisionPoint } from '@hypers
 /** What a node refuses while its audit log cannot be written, besides the actions that must be logged first. */
 export type FullDiskPolicy = 'continue' | 'refuse-writes' | 'refuse-all';
 
-/** Operators need these to find out what is wrong. */
+/** The actions that are always allowed, because operators need them to find out what is wrong. */
 const DIAGNOSTIC: readonly Action[] = ['cluster:read', 'metrics:read'];
 
-/** Returns a decision point that also throws HS-2624 for what `whenFull` refuses while the audit log is failing. */
+/**
+ * Wraps a decision point so that, while the audit log cannot be written, it throws HS-2624 for the actions that
+ * `whenFull` refuses.
+ */
 export function refusingWhenFull(
   policy: DecisionPoint,
   audit: { readonly problem: unknown },

@@ -1,4 +1,4 @@
-/** @file Records reads and writes under chosen prefixes with their client. */
+/** @file Records in the audit log which client has read or written keys under the configured prefixes. */
 import { isUtf8 } from 'node:buffer';
 import type { AccessOutcome, AccessRecorder, KeyAccess, Requester } from '@hypersync/access';
 import { LIMITS, type JsonValue } from '@hypersync/base';
@@ -6,15 +6,19 @@ import { endOf, pointOf, spanOfPrefix, type Span } from '../access/key-space.ts'
 
 type Facts = Readonly<Record<string, JsonValue>>;
 
+/** The part of the audit log that records accesses. */
 export interface KeyAccessSink {
   note(act: { readonly by: string; readonly event: string; readonly facts: Facts }): void;
 }
 
 /** How long accesses are collected for one entry. Hashing and syncing an entry for each would halve the write rate. */
 const BATCH_MS = 100;
-/** The size from which an entry is closed. With one more range of the longest keys, it still fits into a line. */
+/**
+ * The size at which a batch is written. A batch of this size plus one range of the longest keys still fits into a line
+ * of the log.
+ */
 const BATCH_BYTES = 8 * 1024;
-/** What a key takes in an entry besides its own bytes. */
+/** The bytes that a key takes in an entry in addition to its own length. */
 const ITEM_BYTES = 16;
 const PRINTABLE_ASCII = /^[ -~]*$/;
 const CONTROL = /[\u0000-\u001f]/;
@@ -31,7 +35,10 @@ interface Batch {
   bytes: number;
 }
 
-/** Collects the accesses that overlap the prefixes, and logs them in batches. Close it to log the last ones. */
+/**
+ * Collects the accesses that overlap the prefixes, and logs them in batches. `close` logs the batches that are still
+ * open.
+ */
 export class KeyAccessLog implements AccessRecorder {
   readonly #sink: KeyAccessSink;
   readonly #reads: readonly Span[];
@@ -52,7 +59,8 @@ export class KeyAccessLog implements AccessRecorder {
     for (const access of accesses) {
       if (access.operation !== 'revoke') this.#recordKeys(requester, access, outcome);
       else if (this.#writes.length > 0) {
-        // The puts that attached the lease's keys come first in the log.
+        // The puts that attached keys to a lease must precede its revocation in the log, so their batches are written
+        // now.
         for (const open of this.#batches.values())
           if (open.keys.length > 0 && open.leases.length > 0) this.#write(open);
         const batch = this.#batchFor(requester, 'revoke', outcome, '');
@@ -129,7 +137,7 @@ function overlaps({ start, end }: Span, first: string, last: string | undefined)
   return first < end && (last === undefined ? first >= start : last > start);
 }
 
-/** Only a request that is refused has a longer key. */
+/** Cuts a key to the store's limit. A longer key can occur only in a request that is refused. */
 const shortened = (point: string): string => point.slice(0, LIMITS.storeKeyBytes);
 const bytesOf = (point: string): Buffer => Buffer.from(point, 'latin1');
 const isPlainText = (point: string): boolean =>
@@ -138,8 +146,9 @@ const toText = (point: string): string => (PRINTABLE_ASCII.test(point) ? point :
 const toBase64 = (point: string): string => bytesOf(point).toString('base64');
 
 /**
- * Returns a filter for the entries of {@link KeyAccessLog}. It must see all of them in order, and selects those with a
- * key or range that overlaps the prefix, and the revocations of the leases to which such keys were attached.
+ * Returns a filter for the entries of {@link KeyAccessLog}. The filter selects the entries with a key or range that
+ * overlaps the prefix, and the revocations of the leases to which such keys were attached. It remembers those leases,
+ * so it must see every entry, in order.
  */
 export function prefixFilter(prefix: string): (facts: Facts) => boolean {
   const span = spanOfPrefix(prefix);

@@ -14,6 +14,8 @@
 import { createCipheriv, createDecipheriv, randomBytes, scrypt } from 'node:crypto';
 import { open, stat, type FileHandle } from 'node:fs/promises';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { fallbackIf, isSystemCallError } from '@hypersync/base/system-error';
+import { anyText, decode, record } from '@hypersync/base/shape';
 import { ENTRY_BYTES } from './key-entry.ts';
 import { BUCKETS } from './key-table.ts';
 
@@ -22,7 +24,7 @@ const VERSION = '1';
 const MAX_HEAD_BYTES = 1024;
 const LENGTH_BYTES = 4;
 const TAG_BYTES = 16;
-/** Key IDs are random, so no bucket comes near eight times its share. */
+/** The largest frame that is read. Key IDs are random, so no bucket comes near eight times its share of the keys. */
 const MAX_FRAME_BYTES = (8 * ENTRY_BYTES * LIMITS.dataKeys) / BUCKETS;
 const SCRYPT = { N: 2 ** 17, r: 8, p: 1, maxmem: 256 * 1024 * 1024 };
 
@@ -32,6 +34,13 @@ export interface BackupHead {
   readonly takenAt: string;
   readonly expiresAt: string;
 }
+
+const HEAD = record<BackupHead & { readonly salt: string }>({
+  id: anyText,
+  takenAt: anyText,
+  expiresAt: anyText,
+  salt: anyText,
+});
 
 /** Yields the bytes of a backup file, given the entries of all buckets in order. */
 export async function* encryptBackup(
@@ -55,15 +64,15 @@ export async function* encryptBackup(
 /** Returns whether a path is a readable file that begins like a key backup, of any version. */
 export async function isKeyBackup(path: string): Promise<boolean> {
   // Opening a named pipe would block.
-  if ((await stat(path).catch(() => null))?.isFile() !== true) return false;
-  await using handle = await open(path, 'r').catch(() => null);
+  if ((await stat(path).catch(fallbackIf(isSystemCallError, null)))?.isFile() !== true) return false;
+  await using handle = await open(path, 'r').catch(fallbackIf(isSystemCallError, null));
   const start = await handle?.read(Buffer.alloc(MAGIC.length), 0, MAGIC.length, 0);
   return start?.buffer.toString('latin1') === MAGIC;
 }
 
 /** Reads a backup file, one bucket at a time. */
 export class BackupReader {
-  /** It is authentic once `buckets` has yielded anything. */
+  /** The header, which is known to be authentic only once `buckets` has yielded a bucket. */
   readonly head: BackupHead;
   readonly #handle: FileHandle;
   readonly #path: string;
@@ -78,17 +87,20 @@ export class BackupReader {
     this.#key = key;
   }
 
-  /** @throws HS-2668 if the file is no key backup of a known version. */
+  /**
+   * Reads the header and derives the key.
+   * @throws HS-2668 if the file is not a key backup of a known version.
+   */
   static async open(handle: FileHandle, path: string, passphrase: string): Promise<BackupReader> {
     const { buffer, bytesRead } = await handle.read(Buffer.alloc(MAX_HEAD_BYTES), 0, MAX_HEAD_BYTES, 0);
     const [first = '', second = ''] = buffer.toString('latin1', 0, bytesRead).split('\n', 2);
     if (!first.startsWith(MAGIC)) throw unusable(path, 'is not a backup of data keys');
     if (first !== MAGIC + VERSION) throw unusable(path, 'has a format that this release does not know');
-    const parsed = parseHead(second);
+    const parsed = decode(Buffer.from(second, 'latin1'), HEAD, MAX_HEAD_BYTES);
     if (parsed === null) throw unusable(path, 'has a damaged header');
-    const { salt, ...head } = parsed;
+    const { id, takenAt, expiresAt, salt } = parsed;
     const lines = buffer.subarray(0, first.length + second.length + 2);
-    return new BackupReader(handle, path, head, lines, await deriveKey(passphrase, salt));
+    return new BackupReader(handle, path, { id, takenAt, expiresAt }, lines, await deriveKey(passphrase, salt));
   }
 
   /**
@@ -120,16 +132,6 @@ export class BackupReader {
     } catch {
       throw unusable(this.#path, bucket === 0 ? 'has another passphrase, or is damaged' : 'is damaged');
     }
-  }
-}
-
-function parseHead(line: string): (BackupHead & { readonly salt: string }) | null {
-  try {
-    const { id, takenAt, expiresAt, salt } = Object(JSON.parse(line));
-    const isValid = [id, takenAt, expiresAt, salt].every((field) => typeof field === 'string');
-    return isValid ? { id, takenAt, expiresAt, salt } : null;
-  } catch {
-    return null;
   }
 }
 

@@ -19,7 +19,9 @@ const OPERATIONS = {
   erase: ['personal-data:erase', 'personal-data.erasure-asked'],
 } as const satisfies Record<PersonalOperation, readonly [Action, string]>;
 
-/** These fail if they cannot be recorded. For the others, the audit setting `when_full` decides. */
+/**
+ * The operations that fail if they cannot be audited. For the other operations, the audit setting `when_full` decides.
+ */
 const ALWAYS_RECORDED: readonly PersonalOperation[] = ['export', 'retention', 'erase'];
 
 const NOTHING: PersonalDataResult = {
@@ -35,7 +37,7 @@ const NOTHING: PersonalDataResult = {
 
 type Facts = Readonly<Record<string, JsonValue>>;
 
-interface Act {
+interface AuditEntry {
   readonly by: string;
   readonly event: (typeof OPERATIONS)[PersonalOperation][1] | 'personal-data.erased';
   readonly facts: Facts;
@@ -45,10 +47,13 @@ interface Act {
 export interface PersonalDataCaller {
   readonly name: string;
   readonly guard: Pick<AccessGuard, 'tenant' | 'knownTenants' | 'require' | 'allows'>;
-  readonly audit: { record(act: Act): Promise<void>; note(act: Act): void } | null;
+  readonly audit: { record(act: AuditEntry): Promise<void>; note(act: AuditEntry): void } | null;
 }
 
-/** One request of one client. No audit entry names a subject, a name or a value, because the log cannot be erased. */
+/**
+ * One request of one client. Its audit entries contain no subject, name or value, because the audit log cannot be
+ * erased.
+ */
 export class ClientRequest {
   readonly #request: PersonalDataRequest;
   readonly #caller: PersonalDataCaller;
@@ -56,7 +61,10 @@ export class ClientRequest {
   /** The keys that the request uses, as facts of an audit entry. */
   #used: Facts | null = null;
 
-  /** @throws HS-2661 for invalid input, and the listener's error if the caller lacks the right. */
+  /**
+   * Validates and authorizes the request.
+   * @throws HS-2661 for invalid input, and the listener's error if the caller lacks the right.
+   */
   constructor(request: PersonalDataRequest, caller: PersonalDataCaller) {
     checkPersonalInput(request);
     this.#request = request;
@@ -70,8 +78,8 @@ export class ClientRequest {
   }
 
   /**
-   * A misspelled tenant would find nothing, or only shared data, and so look like a success. The data of a tenant that
-   * has left the policy stays within reach.
+   * Refuses an unknown tenant, because a misspelled name would find nothing, or only shared data, and so look like a
+   * success. A tenant that has left the policy is accepted while the subject still has data under its name.
    */
   async #checkTenant(data: PersonalData): Promise<void> {
     const { subject, tenant } = this.#request;
@@ -110,19 +118,23 @@ export class ClientRequest {
       case 'erase': {
         const erasure = await data.erase(this.#selector, this.#recording());
         this.#caller.audit?.note(this.#act('personal-data.erased', { unconfirmed: erasure.unconfirmed }));
-        // The key backups hold the keys of all tenants, and are the operator's concern.
+        // A tenant's client is not told of key backups, because they hold the keys of all tenants and concern only the
+        // operator.
         if (this.#caller.guard.tenant !== undefined) return erasure;
         return { ...erasure, outdatedBackups: (await backups.outdated()).map(({ id }) => id) };
       }
     }
   }
 
-  /** The entry has the number of values, so it is written after they are read and before they are returned. */
+  /**
+   * Exports one page. The audit entry has the number of values, so it is written after they are read and before they
+   * are returned.
+   */
   async #export(data: PersonalData): Promise<Partial<PersonalDataResult>> {
     let values = 0;
     try {
       const selector = { ...this.#selector, after: this.#request.after };
-      const page = await data.list(selector, async (...keys) => this.#use(...keys));
+      const page = await data.list(selector, async (...keys) => this.#noteKeys(...keys));
       values = page.values.length;
       return { ...page, values: page.values.map(entryOf) };
     } finally {
@@ -138,12 +150,12 @@ export class ClientRequest {
 
   #recording(facts: Facts = {}): BeforeUse {
     return (...keys) => {
-      this.#use(...keys);
+      this.#noteKeys(...keys);
       return this.#record(facts);
     };
   }
 
-  #use(...[keyIds, purposes, ownerTags]: Parameters<BeforeUse>): void {
+  #noteKeys(...[keyIds, purposes, ownerTags]: Parameters<BeforeUse>): void {
     const { purpose } = this.#request;
     const tenant = this.#selector.tenant ?? nameOwner(ownerTags, this.#caller.guard.knownTenants ?? []);
     this.#used = { tenant, purposes: purpose === undefined ? purposes : [purpose], keyIds };
@@ -160,7 +172,7 @@ export class ClientRequest {
     }
   }
 
-  #act(event: Act['event'], facts: Facts): Act {
+  #act(event: AuditEntry['event'], facts: Facts): AuditEntry {
     const { operation } = this.#request;
     return { by: this.#caller.name, event, facts: { operation, ...this.#used, ...facts } };
   }
@@ -170,7 +182,8 @@ export class ClientRequest {
 function authorize(request: PersonalDataRequest, { guard }: PersonalDataCaller): OwnerSelector {
   const [action] = OPERATIONS[request.operation];
   const permissionFor = (tenant: string | undefined) => ({ action, personal: { tenant, purpose: request.purpose } });
-  const tenant = request.tenant ?? guard.tenant ?? (guard.allows(permissionFor(undefined)) ? undefined : SHARED_DATA);
+  let tenant = request.tenant ?? guard.tenant;
+  if (tenant === undefined && !guard.allows(permissionFor(undefined))) tenant = SHARED_DATA;
   guard.require([permissionFor(tenant)]);
   return { tenant, withoutShared: !guard.allows(permissionFor(SHARED_DATA)) };
 }

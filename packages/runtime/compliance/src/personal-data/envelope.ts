@@ -1,13 +1,14 @@
 /**
  * @file How a personal value appears in the replicated store. Its key is `hypersync/personal/<key ID>/<name tag>`,
- * where the tag is an HMAC of its name. Its value is a version byte, a nonce, and the AES-256-GCM ciphertext of the
- * time of writing, the name and the value. The store's key is authenticated too, so a value cannot be moved to another
- * one.
+ * where the tag is an HMAC of the value's name. What is stored is a version byte, a nonce, and the AES-256-GCM
+ * ciphertext of the time of writing, the name and the value. The store's key is authenticated too, so a value cannot be
+ * moved to another key.
  */
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } from 'node:crypto';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { DataKey } from './key-entry.ts';
 
+/** The prefix of all personal values in the store. */
 export const STORE_PREFIX = 'hypersync/personal/';
 
 const VERSION = 1;
@@ -16,6 +17,7 @@ const TAG_BYTES = 16;
 /** The plaintext starts with six bytes for the time and two for the length of the name. */
 const NAME_AT = 8;
 
+/** A decrypted personal value. */
 export interface Plaintext {
   readonly name: string;
   readonly value: Uint8Array;
@@ -23,6 +25,7 @@ export interface Plaintext {
   readonly writtenAt: number;
 }
 
+/** Returns the prefix of the values that one data key encrypts. */
 export const prefixOf = (keyId: string): string => `${STORE_PREFIX}${keyId}/`;
 
 /** Returns the key ID in a key of the store below {@link STORE_PREFIX}, or undefined if it has none. */
@@ -30,10 +33,12 @@ export function keyIdIn(storeKey: string): string | undefined {
   return /^([0-9a-f]{32})\//.exec(storeKey.slice(STORE_PREFIX.length))?.[1];
 }
 
+/** Returns the key in the store of the value with this name. It does not reveal the name. */
 export function storeKeyOf(key: DataKey, name: string): string {
   return prefixOf(key.id) + createHmac('sha256', derive(key, 'name')).update(name).digest('hex').slice(0, 32);
 }
 
+/** Returns the bytes to store under `storeKeyOf(key, name)`. */
 export function encrypt(key: DataKey, { name, value, writtenAt }: Plaintext): Uint8Array {
   const nonce = randomBytes(NONCE_END - 1);
   const cipher = createCipheriv('aes-256-gcm', derive(key, 'value'), nonce).setAAD(Buffer.from(storeKeyOf(key, name)));
@@ -44,7 +49,10 @@ export function encrypt(key: DataKey, { name, value, writtenAt }: Plaintext): Ui
   return Buffer.concat([Uint8Array.of(VERSION), nonce, ...ciphertext, cipher.getAuthTag()]);
 }
 
-/** @throws HS-2664 if the stored value was not written with this key, under this key of the store. */
+/**
+ * Decrypts a stored value.
+ * @throws HS-2664 unless the value was encrypted with this data key, for this key of the store.
+ */
 export function decrypt(key: DataKey, storeKey: string, stored: Uint8Array): Plaintext {
   try {
     if (stored[0] !== VERSION) throw new RangeError('The version is unknown.');

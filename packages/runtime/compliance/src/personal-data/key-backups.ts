@@ -1,4 +1,7 @@
-/** @file The cluster's part in backups of the data keys: it hands keys out, takes them in, and lists the backups. */
+/**
+ * @file The cluster's part in backups of the data keys: it exports the keys, restores them, and keeps a list of the
+ * backup files.
+ */
 import { hash } from 'node:crypto';
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
 import { isPurpose, KEY_BACKUP_PREFIX } from '@hypersync/kv-model';
@@ -14,35 +17,37 @@ const DISCARDS_PER_STEP = 1024;
 
 /** What the cluster knows about a backup file. Times are in RFC 3339. */
 export interface BackupRecord {
-  /** It stays the same when the file is renewed. */
+  /** The backup's ID, which stays the same when the file is rewritten with the current keys. */
   readonly id: string;
   /** The host and the path at which the file was last written or restored. */
   readonly location: string;
   readonly takenAt: string;
   readonly expiresAt: string;
-  /** The number of destroyed keys that the file knows of. */
+  /** The number of tombstones in the file. */
   readonly destroyedKeys: number;
 }
 
+/** A backup on record, and whether it still holds keys that have been erased. */
 export interface BackupStatus extends BackupRecord {
   /**
-   * The number of keys that were destroyed since the file was written. It may still hold them. Null if that is unknown,
-   * because the cluster has lost keys or erasures since.
+   * The number of keys that were destroyed since the file was written, and that the file may still hold. It is null if
+   * the number is unknown, because the cluster has since lost keys or tombstones.
    */
   readonly pendingErasures: number | null;
 }
 
 /**
- * A record as JSON in the store, so that all members and the backups of the store know it. Its further fields show
- * whether the cluster still has the keys that it had then.
+ * A backup's record as JSON in the store, where all members see it and the store's own backups include it. The
+ * additional fields show whether the cluster still has the keys that it had when the file was written.
  */
 interface StoredBackup extends BackupRecord {
   /** The ID of any one key that the cluster had; null if it had none. */
   readonly sampleKeyId: string | null;
-  /** The digest of the cluster's tombstones; null if the file did not know them all. */
+  /** The digest of the cluster's tombstones, or null if the file lacked some of them. */
   readonly erasureDigest: string | null;
 }
 
+/** One page of an export of the data keys. */
 export interface KeyPage {
   /** The entries of consecutive buckets. */
   readonly buckets: readonly Buffer[];
@@ -55,11 +60,11 @@ export interface KeyPage {
 /** What a restore did with the live keys that it was given. */
 export interface RestoreCounts {
   readonly restored: number;
-  /** The cluster had them already. */
+  /** The keys that the cluster already had. */
   readonly present: number;
-  /** The cluster knows them to be destroyed. */
+  /** The keys that the cluster knows to be destroyed. */
   readonly erased: number;
-  /** Their retention has ended, so they were recorded as destroyed. */
+  /** The keys whose retention has ended, which were recorded as destroyed. */
   readonly expired: number;
 }
 
@@ -73,7 +78,10 @@ interface Deps {
   readonly missing: MissingKeys;
 }
 
-/** Each method that reads or changes keys throws HS-2662 without a majority of the members. */
+/**
+ * Exports and restores the data keys. Each method that reads or changes keys throws HS-2662 without a majority of the
+ * members.
+ */
 export class KeyBackups {
   readonly #deps: Deps;
 
@@ -98,10 +106,11 @@ export class KeyBackups {
   }
 
   /**
-   * Adds the keys and tombstones of a backup. A key that is destroyed here, or whose retention has ended, does not come
-   * back. It is safe to repeat.
+   * Adds the keys and tombstones of a backup. A key that the cluster has destroyed, or whose retention has ended, does
+   * not come back. The call is safe to repeat.
    *
-   * @param before Gets the IDs of the live keys that the backup knows to be destroyed, and what will happen to its own.
+   * @param before Runs before anything changes. It receives the IDs of the live keys that the backup's tombstones will
+   * destroy, and what will happen to the backup's keys.
    * @throws HS-2661 if an entry is damaged, and HS-1008 if the cluster would have too many keys.
    */
   async restore(
@@ -125,7 +134,7 @@ export class KeyBackups {
       destroyed.map(({ id }) => id),
       counts,
     );
-    await replica.spread(entries);
+    await replica.replicate(entries);
     return counts;
   }
 
@@ -138,7 +147,7 @@ export class KeyBackups {
     for (let at = 0; at < ids.length; at += DISCARDS_PER_STEP) {
       const step = ids.slice(at, at + DISCARDS_PER_STEP);
       await before(step);
-      await replica.spread(step.map((id) => ({ state: 'destroyed', id })));
+      await replica.replicate(step.map((id) => ({ state: 'destroyed', id })));
     }
     return values;
   }
@@ -200,10 +209,15 @@ export class KeyBackups {
   }
 }
 
-/** The host is left out, because a scheduled job in a container has another host name at each run. */
+/**
+ * Returns a backup's path without its host, because a scheduled job in a container has another host name at each run.
+ */
 const pathOf = ({ location }: BackupRecord): string => location.slice(location.indexOf(':') + 1);
 
-/** Returns the ID in the file's header, unless another path has taken that. */
+/**
+ * Returns the ID in the file's header. If a file at another path already has that ID, this file is a copy and gets a
+ * derived ID.
+ */
 function chooseId(record: BackupRecord, known: readonly BackupRecord[]): string {
   const copyId = hash('sha256', `${record.id} ${pathOf(record)}`).slice(0, record.id.length);
   const isCopy = known.some(
@@ -227,7 +241,7 @@ function parseEntries(bytes: Buffer): readonly KeyEntry[] {
   throw new HyperSyncError(codes.invalidPersonalDataRequest, 'The request holds a damaged data key.');
 }
 
-/** Returns null for a value that was written directly. */
+/** Parses a backup's record. Returns null for any other value, which a client may have written under the prefix. */
 function parseRecord(value: Uint8Array): StoredBackup | null {
   try {
     const fields = Object(JSON.parse(Buffer.from(value).toString()));
@@ -236,7 +250,8 @@ function parseRecord(value: Uint8Array): StoredBackup | null {
     if (!isValid || !Number.isInteger(destroyedKeys)) return null;
     const evidence = { sampleKeyId: typeof sampleKeyId === 'string' ? sampleKeyId : null, erasureDigest };
     return { id, location, takenAt, expiresAt, destroyedKeys, ...evidence };
-  } catch {
+  } catch (thrown) {
+    if (!(thrown instanceof SyntaxError)) throw thrown;
     return null;
   }
 }

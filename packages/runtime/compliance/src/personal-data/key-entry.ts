@@ -38,8 +38,10 @@ export interface Tombstone {
   readonly id: string;
 }
 
+/** What a member stores for one key ID. */
 export type KeyEntry = DataKey | Tombstone;
 
+/** Returns the hash by which entries name a data subject, so that no key file holds a subject's ID. */
 export const hashSubject = (subject: string): string => hash('sha256', subject).slice(0, 32);
 
 export function encodeEntry(entry: KeyEntry): Buffer {
@@ -57,6 +59,7 @@ export function encodeEntry(entry: KeyEntry): Buffer {
   return bytes;
 }
 
+/** Whether an entry has a known state and a correct checksum. */
 export function isIntact(bytes: Buffer): boolean {
   return (bytes[0] === LIVE || bytes[0] === DESTROYED) && computeChecksum(bytes).equals(bytes.subarray(CHECKSUM_AT));
 }
@@ -78,7 +81,10 @@ export function decodeEntry(bytes: Buffer): KeyEntry {
 
 export const encodeEntries = (entries: readonly KeyEntry[]): Buffer => Buffer.concat(entries.map(encodeEntry));
 
-/** @throws RangeError unless `bytes` is a sequence of intact entries. */
+/**
+ * Decodes a sequence of entries.
+ * @throws RangeError if an entry is damaged.
+ */
 export function decodeEntries(bytes: Buffer): KeyEntry[] {
   return Array.from({ length: Math.ceil(bytes.length / ENTRY_BYTES) }, (_, i) => {
     const entry = bytes.subarray(i * ENTRY_BYTES, (i + 1) * ENTRY_BYTES);
@@ -87,6 +93,7 @@ export function decodeEntries(bytes: Buffer): KeyEntry[] {
   });
 }
 
+/** Returns the checksum of an encoded entry as a number. */
 export const checksumOf = (bytes: Buffer): bigint => bytes.readBigUInt64BE(CHECKSUM_AT);
 
 /** Whether `next` replaces `known`. Destruction is final; otherwise the later change of retention wins. */

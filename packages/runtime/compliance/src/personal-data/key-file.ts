@@ -2,6 +2,7 @@ import { constants } from 'node:fs';
 import { mkdir, open, stat, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { isSystemCallError } from '@hypersync/base/system-error';
 import { ENTRY_BYTES } from './key-entry.ts';
 import { flush } from '@hypersync/base/durable-write';
 import { reportSync } from '@hypersync/base/sync-observers';
@@ -26,8 +27,8 @@ export class KeyFile {
   /**
    * Opens or creates the file, and returns it with the content of its slots.
    *
-   * @param isKnown Whether the directory is known to have held a key file, whose header may then be rewritten.
-   * @throws HS-2663 if it cannot be read or is some other file.
+   * @param isKnown Whether the directory is known to have held a key file. A damaged header is then rewritten.
+   * @throws HS-2663 if the file cannot be read, or is not a key file.
    */
   static async open(
     directory: string,
@@ -46,11 +47,11 @@ export class KeyFile {
       return { file: new KeyFile(path, handle), slots, isComplete: hasHeader && content[COMPLETE_AT] === 1 };
     } catch (cause) {
       await handle?.close();
-      throw failure('open', path, cause);
+      throw keyFileError('open', path, cause);
     }
   }
 
-  /** Writes the slots, and resolves once they are durable. Consecutive ones, as of a restore, take one system call. */
+  /** Writes the slots, and resolves once they are durable. Consecutive slots, as in a restore, take one system call. */
   write(slots: ReadonlyMap<number, Uint8Array>): Promise<void> {
     const runs: { readonly first: number; readonly entries: Uint8Array[] }[] = [];
     for (const [slot, bytes] of slots) {
@@ -65,7 +66,7 @@ export class KeyFile {
     return this.#writeAt([[COMPLETE_AT, Uint8Array.of(Number(isComplete))]]);
   }
 
-  /** Whether the file at the path is the one in use, and holds this header and these slots from `first` on. */
+  /** Whether the path still names the open file, and that file holds this header and these slots from `first` on. */
   async matches(isComplete: boolean, first: number, slots: Buffer): Promise<boolean> {
     const holds = async (position: number, expected: Buffer): Promise<boolean> => {
       const found = Buffer.alloc(expected.length);
@@ -77,7 +78,9 @@ export class KeyFile {
     try {
       if ((await stat(this.path)).ino !== (await this.#handle.stat()).ino) return false;
       return (await holds(0, headerOf(isComplete))) && (await holds((first + 1) * ENTRY_BYTES, slots));
-    } catch {
+    } catch (thrown) {
+      if (!isSystemCallError(thrown)) throw thrown;
+      // A file that is missing or unreadable is rewritten from memory, like a file that differs.
       return false;
     }
   }
@@ -93,7 +96,7 @@ export class KeyFile {
       await initialize(this.#handle, directory);
       await this.#handle.truncate(ENTRY_BYTES + slots.length);
     } catch (cause) {
-      throw failure('write', this.path, cause);
+      throw keyFileError('write', this.path, cause);
     }
     await this.#writeAt([[ENTRY_BYTES, slots]]);
     await this.setComplete(isComplete);
@@ -112,7 +115,7 @@ export class KeyFile {
       const size = writes.reduce((sum, [, bytes]) => sum + bytes.length, 0);
       await reportSync(this.path, size, this.#handle.datasync());
     } catch (cause) {
-      throw failure('write', this.path, cause);
+      throw keyFileError('write', this.path, cause);
     }
   }
 }
@@ -127,7 +130,8 @@ async function initialize(handle: FileHandle, directory: string): Promise<void> 
   for (const path of [directory, dirname(directory)]) await flush(path);
 }
 
-function failure(action: string, path: string, cause: unknown): HyperSyncError {
+/** Returns the error for a failed operation on the key file or its tally. */
+export function keyFileError(action: string, path: string, cause: unknown): HyperSyncError {
   const { code, message } = cause as NodeJS.ErrnoException;
   return new HyperSyncError(codes.keyFileUnusable, `Cannot ${action} ${path}: ${code ?? message}.`, { cause });
 }

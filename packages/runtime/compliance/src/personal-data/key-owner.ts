@@ -1,7 +1,8 @@
 /**
  * @file Which tenant a data key belongs to. The ID of a tenant's key is the first 10 bytes of an HMAC under the key
- * itself, followed by the first 6 bytes of the SHA-256 of the tenant's name. The ID of a shared key is random, as that
- * of every key of release 0.2.0 is. Entries thus keep their format, and a key backup keeps their owners.
+ * itself, followed by the first 6 bytes of the SHA-256 of the tenant's name. The ID of a shared key is random, like the
+ * ID of every key that release 0.2.0 created. Encoding the owner in the ID needs no new field in a key entry or a key
+ * backup.
  */
 import { createHmac, hash, randomBytes } from 'node:crypto';
 import { codes, HyperSyncError } from '@hypersync/base';
@@ -14,8 +15,8 @@ const TAG_DIGITS = 12;
 /** Selects among the keys of one subject ID. */
 export interface OwnerSelector {
   /**
-   * A tenant, whose own and shared keys are meant, or `_shared` for only the shared ones. By default all keys are
-   * meant, unless several tenants have a subject with this ID.
+   * A tenant's name selects its own keys and the shared keys, and `_shared` selects only the shared keys. By default
+   * all keys are selected, unless several tenants have a subject with this ID.
    */
   readonly tenant?: string | undefined;
   /** Leaves out the shared keys for a tenant. */
@@ -30,6 +31,7 @@ export function ownerTagFor(tenant = SHARED_DATA): string | null {
   return tenant === SHARED_DATA ? null : hash('sha256', tenant).slice(0, TAG_DIGITS);
 }
 
+/** Returns the tag of a key's tenant, or null for a shared key. */
 export function ownerTagOf({ id, secret }: DataKey): string | null {
   return id.startsWith(markOf(secret)) ? id.slice(MARK_DIGITS) : null;
 }
@@ -45,13 +47,17 @@ export function nameOwner(ownerTags: readonly (string | null)[], tenants: readon
   return tenants.find((tenant) => ownerTagFor(tenant) === tag) ?? `sha256:${tag}`;
 }
 
+/** Creates a random key, and an ID that names its tenant. */
 export function createKeyMaterial(tenant: string | undefined): Pick<DataKey, 'id' | 'secret'> {
   const secret = randomBytes(32);
   const tag = ownerTagFor(tenant);
   return { id: tag === null ? randomBytes(16).toString('hex') : markOf(secret) + tag, secret };
 }
 
-/** @throws HS-2661 if no tenant is named, and the keys belong to several. */
+/**
+ * Returns the keys that a selector means.
+ * @throws HS-2661 if no tenant is named, and the keys belong to several.
+ */
 export function selectByOwner(keys: readonly DataKey[], { tenant, withoutShared }: OwnerSelector): readonly DataKey[] {
   const tags = keys.map(ownerTagOf);
   if (tenant !== undefined) {
@@ -66,7 +72,8 @@ export function selectByOwner(keys: readonly DataKey[], { tenant, withoutShared 
 
 /**
  * Returns the key under which a value is written, among the selected keys of one purpose. A tenant never writes under a
- * shared key, which other tenants could read. Two members can create a key at once, so writers agree on the first one.
+ * shared key, which other tenants could read. Two members can each create a key at the same time, so all writers use
+ * the first key in the order of IDs.
  */
 export function keyForWriting(keys: readonly DataKey[], { tenant }: OwnerSelector): DataKey | undefined {
   if (tenant === undefined) return keys.find((key) => ownerTagOf(key) !== null) ?? keys[0];

@@ -14,7 +14,7 @@ import { BUCKETS, type KeyTable } from './key-table.ts';
 const [EXCHANGE, DIGESTS, BUCKET] = [1, 2, 3];
 const SUBJECT_END = 17;
 const TIME_BYTES = 6;
-/** The hash of no subject, for an exchange that only carries entries or tests whether a member counts. */
+/** A hash that matches no subject, for an exchange that only carries entries or tests whether a member is ready. */
 const NO_SUBJECT = '0'.repeat(32);
 
 /** The cluster's members and authenticated calls to them. */
@@ -22,7 +22,7 @@ export interface Members {
   readonly self: string;
   /** Returns the IDs of all current members, including this one. */
   ids(): readonly string[];
-  /** Has the member's `KeyReplica.answer` handle a request. It rejects if that fails or does not happen in time. */
+  /** Sends a request to the member's `KeyReplica.answer`. It rejects if the member fails or does not answer in time. */
   call(member: string, request: Uint8Array): Promise<Uint8Array>;
 }
 
@@ -42,14 +42,17 @@ interface Reply {
 }
 
 /**
- * One member's part in the replication of keys. Every use of a key goes through a majority, so it sees each erasure
- * that has completed. Members that missed a change catch up by comparing digests.
+ * One member's part in the replication of keys. Every use of a key asks a majority, and so sees each erasure that has
+ * completed. Members that missed a change catch up by comparing digests.
  */
 export class KeyReplica {
   readonly #table: KeyTable;
   readonly #members: Members;
   readonly #clock: Clock;
-  /** The synchronization that requests wait for while the table is incomplete. They share it, to copy only once. */
+  /**
+   * The synchronization that requests wait for while the table is incomplete. They share it, so that the keys are
+   * copied only once.
+   */
   #completing: Promise<unknown> | undefined;
 
   constructor(table: KeyTable, members: Members, clock: Clock) {
@@ -64,7 +67,11 @@ export class KeyReplica {
    * @param waitFor With `all`, it waits for every member that answers in time, though a majority suffices.
    * @throws HS-2662 without a majority. The changes may still spread later.
    */
-  async settle(subjectHash: string, changes: readonly KeyEntry[], waitFor: 'majority' | 'all'): Promise<SubjectKeys> {
+  async syncSubject(
+    subjectHash: string,
+    changes: readonly KeyEntry[],
+    waitFor: 'majority' | 'all',
+  ): Promise<SubjectKeys> {
     await this.#table.merge(changes);
     const ids = new Set(changes.map(({ id }) => id));
     for (;;) {
@@ -84,12 +91,12 @@ export class KeyReplica {
   }
 
   /**
-   * Stores entries of any subjects on every member that answers, and returns the others.
+   * Stores entries of any subjects on every member that answers, and returns the members that did not.
    *
    * @throws HS-2662 without a majority.
    */
-  async spread(entries: readonly KeyEntry[]): Promise<readonly string[]> {
-    return (await this.settle(NO_SUBJECT, entries, 'all')).unconfirmed;
+  async replicate(entries: readonly KeyEntry[]): Promise<readonly string[]> {
+    return (await this.syncSubject(NO_SUBJECT, entries, 'all')).unconfirmed;
   }
 
   /**
@@ -117,7 +124,7 @@ export class KeyReplica {
     return (await this.#members.call(member, Uint8Array.of(DIGESTS))).some((byte) => byte !== 0);
   }
 
-  /** Copies what this member lacks from another one. */
+  /** Copies the entries that this member lacks from another member. */
   async copyFrom(member: string): Promise<void> {
     for await (const { entries } of this.#differingBuckets(member)) await this.#table.merge(entries);
   }
@@ -142,7 +149,8 @@ export class KeyReplica {
     if (request[0] !== EXCHANGE || request.length < SUBJECT_END) throw new RangeError('The request is malformed.');
     const received = decodeEntries(request.subarray(SUBJECT_END));
     await this.#table.merge(received);
-    // This member may have confirmed keys and erasures before it lost its file, so it must not count as ignorant.
+    // A member that has lost its file may have confirmed keys and erasures before. It must not count toward a majority
+    // until it has copied them again.
     if (!this.#table.isComplete) await this.#complete();
     const destroyed = received.map(({ id }) => this.#table.get(id)!).filter(({ state }) => state === 'destroyed');
     const now = Buffer.alloc(TIME_BYTES);
@@ -152,8 +160,8 @@ export class KeyReplica {
   }
 
   /**
-   * Copies what this member lacks from all others, and returns those that could not be reached. A new table is complete
-   * once it has been compared with enough other members to include one of every majority.
+   * Copies what this member lacks from all other members, and returns the members from which it could not copy. A new
+   * table is complete once it has been compared with enough members to include at least one member of every majority.
    *
    * @throws HS-2663 if this is the only member and it has lost keys.
    */
@@ -162,7 +170,10 @@ export class KeyReplica {
     const others = this.#members.ids().filter((member) => member !== self);
     this.#requireRecoverable();
     const failed: string[] = [];
-    for (const member of others) await this.copyFrom(member).catch(() => failed.push(member));
+    for (const member of others) {
+      // Whatever has failed, the member is reported as unsynchronized, and the next round of maintenance tries again.
+      await this.copyFrom(member).catch(() => failed.push(member));
+    }
     const needed = Math.min(others.length, Math.ceil((others.length + 1) / 2));
     if (!this.#table.isComplete && others.length - failed.length >= needed) await this.#table.markComplete();
     return failed;
@@ -180,7 +191,9 @@ export class KeyReplica {
       throw new HyperSyncError(codes.dataKeysUnavailable, 'It is still copying the keys from the other members.');
   }
 
-  /** Without its keys, a single member would answer that the data of their subjects does not exist. */
+  /**
+   * Throws if the only member has lost keys. It would otherwise answer that the data of their subjects does not exist.
+   */
   #requireRecoverable(): void {
     const { hasLostEntries, path, tallyPath } = this.#table;
     if (!hasLostEntries || this.#members.ids().length > 1) return;

@@ -42,8 +42,8 @@ export class KeyTable {
       else this.#freeSlots.push(slot);
     }
     this.#hasLostEntries = tally !== null && isBehind(this.#tally, tally);
-    const hasGarbage = this.#freeSlots.some((slot) => this.#bytesAt(slot).some((byte) => byte !== 0));
-    this.#isComplete = isComplete && !hasGarbage && !this.#hasLostEntries;
+    const hasDamagedSlots = this.#freeSlots.some((slot) => this.#bytesAt(slot).some((byte) => byte !== 0));
+    this.#isComplete = isComplete && !hasDamagedSlots && !this.#hasLostEntries;
   }
 
   /**
@@ -133,12 +133,12 @@ export class KeyTable {
 
   /** Durably stores the entries that are new or supersede known ones, and returns whether there were any. */
   merge(entries: readonly KeyEntry[]): Promise<boolean> {
-    if (!entries.some((entry) => this.#isNews(entry))) return Promise.resolve(false);
+    if (!entries.some((entry) => this.#isNewer(entry))) return Promise.resolve(false);
     return this.#enqueueWrite(async () => {
-      const news = new Map<string, KeyEntry>();
-      for (const entry of entries) if (this.#isNews(entry, news.get(entry.id))) news.set(entry.id, entry);
+      const newer = new Map<string, KeyEntry>();
+      for (const entry of entries) if (this.#isNewer(entry, newer.get(entry.id))) newer.set(entry.id, entry);
       const writes = new Map<number, Buffer>();
-      for (const [id, entry] of news) writes.set(this.#slotById.get(id) ?? this.#allocate(), encodeEntry(entry));
+      for (const [id, entry] of newer) writes.set(this.#slotById.get(id) ?? this.#allocate(), encodeEntry(entry));
       await this.#file.write(writes).catch((error: unknown) => {
         // A failed write may have left a key in its slot, so the next entry must overwrite it.
         this.#freeSlots.push(...[...writes.keys()].filter((slot) => this.#bytesAt(slot)[0] === 0));
@@ -159,7 +159,7 @@ export class KeyTable {
     });
   }
 
-  /** Makes the table count only once it has been filled from the other members again. */
+  /** Keeps this member from counting toward a majority until its table has been filled from the other members again. */
   async markIncomplete(): Promise<void> {
     await this.#enqueueWrite(async () => {
       this.#isComplete = false;
@@ -193,7 +193,10 @@ export class KeyTable {
     return { entries: this.#slotById.size, destroyed: this.counts.destroyed, updatedAt: this.#updatedAt };
   }
 
-  /** The tally that has shown a loss stays until the loss is made good. */
+  /**
+   * Writes the tally. After a loss of entries, the old tally is kept until the table is complete, so that a restart
+   * still detects the loss.
+   */
   async #saveTally(): Promise<void> {
     if (this.#hasLostEntries) return;
     await writeTally(this.tallyPath, this.#tally).catch((cause: unknown) => {
@@ -201,12 +204,13 @@ export class KeyTable {
     });
   }
 
-  #isNews(entry: KeyEntry, known = this.get(entry.id)): boolean {
+  #isNewer(entry: KeyEntry, known = this.get(entry.id)): boolean {
     return known === undefined || supersedes(entry, known);
   }
 
   #enqueueWrite<T>(write: () => Promise<T>): Promise<T> {
     const done = this.#lastWrite.then(() => (this.#isClosed ? Promise.reject(closedError(this.path)) : write()));
+    // The caller gets the error through `done`. The queue only needs to know that the write has ended.
     this.#lastWrite = done.catch(() => {});
     return done;
   }
@@ -242,7 +246,7 @@ export class KeyTable {
     if (entry.expiresAt !== null) this.#expiries.set(slot, entry.expiresAt);
   }
 
-  /** Only a live key is ever replaced. */
+  /** Removes a slot from the indexes. The slot holds a live key, because a tombstone is never replaced. */
   #unindex(slot: number): void {
     const { subjectHash, updatedAt } = this.#entryAt(slot) as DataKey;
     this.#toggleDigest(slot);
@@ -264,7 +268,7 @@ export class KeyTable {
   }
 
   #entryAt(slot: number): KeyEntry {
-    // A request that is still in flight must not take the wiped memory for a key.
+    // `close` wipes the slots, and a request that is still in flight must not take the zeros for a key.
     if (this.#isClosed) throw closedError(this.path);
     return decodeEntry(this.#bytesAt(slot));
   }

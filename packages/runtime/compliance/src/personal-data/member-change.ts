@@ -1,25 +1,29 @@
 /**
  * @file Decides whether the data keys survive a change of members. Every completed change of a key is on a majority of
- * the current members. That must be enough for the next members too, because keys are created and erased until the
- * epoch ends. Changes from earlier epochs may be on fewer members, so they are copied to those that stay.
+ * the current members. Keys are created and erased until the epoch ends, so any such majority must also be enough for
+ * the next members. Changes from earlier epochs may be on fewer members, so they are copied to the members that stay.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { majorityOf, type KeyReplica, type Members } from './key-replica.ts';
 import type { KeyTable } from './key-table.ts';
 
-/** How long a check waits for members that are copying the keys. With its last round, it must answer within 10 s. */
+/**
+ * How long a check waits for members that are copying the keys. The whole check, including its last round, must answer
+ * within 10 s.
+ */
 const WAIT_MS = 4000;
-/** How long one member may take for one step, so that a frozen one does not use up the whole wait. */
+/** How long one member may take for one step, so that a frozen member does not use up the whole wait. */
 const STEP_MS = 2000;
 const RETRY_MS = 100;
 
+/** A planned change of members, as one current member sees it. */
 export interface MemberChange {
   /** The IDs of the members of the next epoch. */
   readonly next: readonly string[];
-  /** The current members that this one cannot reach. */
+  /** The current members that this member cannot reach. */
   readonly unreachable: readonly string[];
-  /** How long to wait for members that do not count yet, in ms. */
+  /** How long to wait for members that are still copying the keys, in ms. */
   readonly waitMs?: number;
 }
 
@@ -29,7 +33,7 @@ interface Deps {
   readonly members: Members;
 }
 
-/** The current members, split by what a change does with them, and the number of new ones. */
+/** The current members, split by whether they stay, and the number of members that join. */
 interface Split {
   readonly current: readonly string[];
   readonly staying: readonly string[];
@@ -51,13 +55,14 @@ export async function prepareMemberChange(deps: Deps, change: MemberChange): Pro
   if (leaving.length === 0 && split.joining === 0) return;
   if (!haveOverlappingMajorities(split))
     throw refusal('So many members cannot change at once. Add or remove one member at a time.');
-  // Removing a dead member takes no copy away. The coordinator asks for consent if it may have held the only one.
+  // Removing a dead member loses no reachable copy. The coordinator asks for consent if that member may have held the
+  // only copy.
   const removesOnlyDead = split.joining === 0 && leaving.every((id) => unreachable.includes(id));
   const deadline = performance.now() + waitMs;
   for (;;) {
     const problems = await reconcile(deps, split);
-    if (removesOnlyDead || areEnough(split, problems)) return;
-    if (!(await existAnywhere(deps))) return;
+    if (removesOnlyDead || haveEnoughHolders(split, problems)) return;
+    if (!(await anyMemberHasKeys(deps))) return;
     if (performance.now() >= deadline) throw tooFewHolders(problems);
     await sleep(RETRY_MS);
   }
@@ -67,13 +72,14 @@ export async function prepareMemberChange(deps: Deps, change: MemberChange): Pro
 function haveOverlappingMajorities({ current, staying, leaving, joining }: Split): boolean {
   const size = staying.length + joining;
   const holders = majorityOf(current.length) - leaving.length;
-  // A new member counts once it has copied from half of the cluster, which must include a holder.
+  // A new member is complete once it has copied from half of the cluster. That half must include a member with the
+  // change.
   const informsNewMembers = joining === 0 || holders >= Math.floor(size / 2);
   return holders >= 1 && staying.length - holders < majorityOf(size) && informsNewMembers;
 }
 
 /** Whether the members without a problem know every key, and give the next members a majority. */
-function areEnough({ current, staying, joining }: Split, problems: ReadonlyMap<string, string>): boolean {
+function haveEnoughHolders({ current, staying, joining }: Split, problems: ReadonlyMap<string, string>): boolean {
   const size = staying.length + joining;
   const holders = staying.filter((id) => !problems.has(id)).length;
   const knowEverything = current.length - problems.size >= Math.ceil(current.length / 2);
@@ -81,7 +87,10 @@ function areEnough({ current, staying, joining }: Split, problems: ReadonlyMap<s
   return knowEverything && holders + joining >= majorityOf(size) && (joining === 0 || fillNewMembers);
 }
 
-/** Copies the keys from all members, and then to those that stay. Returns why each of the others does not count. */
+/**
+ * Copies the keys from all members, and then to the members that stay. Returns the problem of each member for which
+ * that failed.
+ */
 async function reconcile({ replica, members }: Deps, { current, staying }: Split): Promise<Map<string, string>> {
   const { self } = members;
   const problems = new Map<string, string>();
@@ -89,7 +98,7 @@ async function reconcile({ replica, members }: Deps, { current, staying }: Split
     const attempt = async (member: string): Promise<void> => {
       const done = step(member).then(() => null, errorFrom);
       const problem = await Promise.race([done, sleep(STEP_MS, TOO_SLOW, UNREF)]);
-      // Errors of other members arrive as failed calls, so this code means that the own disk has failed.
+      // The errors of other members arrive as failed calls, so this code means that this member's disk has failed.
       if (problem !== null) problems.set(problem.code === codes.keyFileUnusable ? self : member, problem.message);
     };
     await Promise.all(ids.map(attempt));
@@ -104,9 +113,11 @@ async function reconcile({ replica, members }: Deps, { current, staying }: Split
 }
 
 /** Whether this member, or another one that answers, has any key or tombstone. */
-async function existAnywhere({ table, replica, members }: Deps): Promise<boolean> {
+async function anyMemberHasKeys({ table, replica, members }: Deps): Promise<boolean> {
   if (table.size > 0) return true;
   const others = members.ids().filter((id) => id !== members.self);
+  // A member that fails to answer is treated like a member that is too slow: only the members that answer are
+  // considered.
   const ask = (id: string) => Promise.race([replica.hasEntries(id).catch(() => false), sleep(STEP_MS, false, UNREF)]);
   return (await Promise.all(others.map(ask))).includes(true);
 }

@@ -4,8 +4,9 @@ import type { KeyTable } from './key-table.ts';
 import { recordsIn, type ChangeFeed, type RecordStore } from './record-store.ts';
 
 /**
- * Tracks the ciphertext in the store whose key a majority knows neither as live nor as destroyed, as after a restore
- * into a new cluster. Only the key says whose data a value is, so such a value could belong to any subject.
+ * Counts the personal values whose data key is missing: a majority knows the key neither as live nor as destroyed, as
+ * after a restore into a new cluster. Only the key says whose data a value is, so such a value could belong to any
+ * subject.
  */
 export class MissingKeys {
   readonly #table: KeyTable;
@@ -16,8 +17,8 @@ export class MissingKeys {
   #counts = new Map<string, number>();
   #values = 0;
   #needsScan = true;
-  /** The size of the table when `#counts` was last compared with it. */
-  #comparedSize = -1;
+  /** The size of the table when `#counts` was last compared with it, or null before the first comparison. */
+  #comparedSize: number | null = null;
   #updating: Promise<unknown> = Promise.resolve();
 
   constructor(table: KeyTable, replica: KeyReplica, store: RecordStore) {
@@ -50,6 +51,7 @@ export class MissingKeys {
   /** Like `count`, but it asks the cluster only if this member's copy of the store shows an unknown key. */
   update(): Promise<number> {
     const updated = this.#updating.then(() => this.#update());
+    // The caller gets the error through `updated`. The next update only needs to know that this one has ended.
     this.#updating = updated.catch(() => {});
     return updated;
   }
@@ -63,7 +65,8 @@ export class MissingKeys {
     const hasUnknownKey = (): boolean => changed?.some((key) => this.#unknownIdIn(key) !== undefined) ?? true;
     if (this.#needsScan || changed === null) await this.#scan();
     else if (hasUnknownKey()) {
-      // Usually this member has only missed the creation of a key. If the majority fails, the scan stays due.
+      // Usually this member has only missed the creation of a key, and catching up avoids a scan. If catching up fails,
+      // the next update scans.
       this.#needsScan = true;
       await this.#replica.catchUp();
       if (hasUnknownKey()) await this.#scan();

@@ -43,17 +43,20 @@ export interface PossiblyIncomplete {
   readonly missingValues?: number;
 }
 
+/** One page of a subject's values. */
 export interface ValuePage extends PossiblyIncomplete {
   readonly values: readonly PersonalValue[];
   /** Pass it as `after` to get the next page. Null on the last page. */
   readonly next: string | null;
 }
 
+/** When the data of one purpose is erased, in Unix ms, or null if it is kept. */
 export interface Retention {
   readonly purpose: string;
   readonly expiresAt: number | null;
 }
 
+/** The result of an erasure. */
 export interface Erasure extends PossiblyIncomplete {
   /** The IDs of the keys that this request destroyed. The audit log has the same IDs. */
   readonly keyIds: readonly string[];
@@ -108,7 +111,7 @@ export class PersonalData {
     if (key === undefined)
       throw new HyperSyncError(codes.dataKeysUnavailable, 'The subject was erased while the value was being written.');
     const others = keys.filter((other) => other !== key);
-    await announce([key, ...others], before);
+    await runBeforeUse([key, ...others], before);
     const replaced = others.map((other) => storeKeyOf(other, name));
     await store.put(storeKeyOf(key, name), encrypt(key, { name, value, writtenAt: clock.now() }), replaced);
     return { purpose, expiresAt: key.expiresAt };
@@ -117,8 +120,8 @@ export class PersonalData {
   /** Returns a value, or undefined if there is none. */
   async get(address: ValueAddress, before?: BeforeUse): Promise<PersonalValue | undefined> {
     checkPersonalInput(address);
-    const found = await this.#latest(await announce(await this.#keysOf(address), before), address.name);
-    if (found === undefined) await this.#checkMissing(false);
+    const found = await this.#latest(await runBeforeUse(await this.#keysOf(address), before), address.name);
+    if (found === undefined) await this.#checkMissing({ hasFound: false });
     return found;
   }
 
@@ -126,9 +129,9 @@ export class PersonalData {
   async delete(address: ValueAddress, before?: BeforeUse): Promise<boolean> {
     checkPersonalInput(address);
     let deleted = 0;
-    for (const key of await announce(await this.#keysOf(address), before))
+    for (const key of await runBeforeUse(await this.#keysOf(address), before))
       deleted += await this.#deps.store.deletePrefix(storeKeyOf(key, address.name));
-    if (deleted === 0) await this.#checkMissing(false);
+    if (deleted === 0) await this.#checkMissing({ hasFound: false });
     return deleted > 0;
   }
 
@@ -139,21 +142,24 @@ export class PersonalData {
   ): Promise<ValuePage> {
     checkSelector(request);
     const { after = '' } = request;
-    const page = await this.#pageOf(await announce(await this.#keysOf(request), before), after);
+    const page = await this.#pageOf(await runBeforeUse(await this.#keysOf(request), before), after);
     const hasFound = page.values.length > 0 || page.next !== null || after !== '';
-    return { ...page, ...(await this.#checkMissing(hasFound)) };
+    return { ...page, ...(await this.#checkMissing({ hasFound })) };
   }
 
-  /** Sets when the selected data is erased, from now. Null keeps it. It returns the purposes that it changed. */
+  /**
+   * Sets the time from now after which the selected data is erased. With null, the data is kept. Returns the purposes
+   * that were changed.
+   */
   async setRetention(
     request: SubjectSelector & { readonly retainSeconds: number | null },
     before?: BeforeUse,
   ): Promise<Retention[]> {
     checkSelector(request);
-    const changes = (await this.#keysOf(request)).map((key) => this.#retained(key, request.retainSeconds));
-    await announce(changes, before);
+    const changes = (await this.#keysOf(request)).map((key) => this.#withRetention(key, request.retainSeconds));
+    await runBeforeUse(changes, before);
     const keys = await this.#keysOf(request, changes);
-    if (keys.length === 0) await this.#checkMissing(false);
+    if (keys.length === 0) await this.#checkMissing({ hasFound: false });
     const retentions = new Map(keys.map(({ purpose, expiresAt }) => [purpose, { purpose, expiresAt }]));
     return [...retentions.values()].sort((a, b) => (a.purpose < b.purpose ? -1 : 1));
   }
@@ -162,10 +168,11 @@ export class PersonalData {
   async erase(selector: SubjectSelector, before?: BeforeUse): Promise<Erasure> {
     checkSelector(selector);
     const subjectHash = hashSubject(selector.subject);
-    const found = await this.#deps.replica.settle(subjectHash, [], 'all');
-    const keyIds = (await announce(select(found.keys, selector), before)).map(({ id }) => id);
+    const found = await this.#deps.replica.syncSubject(subjectHash, [], 'all');
+    const keyIds = (await runBeforeUse(select(found.keys, selector), before)).map(({ id }) => id);
     const { unconfirmed } = keyIds.length === 0 ? found : await this.#destroy(subjectHash, keyIds, 'all');
-    // An erasure needs no store, so it also works without a quorum or a total order. It then has only the last count.
+    // An erasure does not need the store, so it must also succeed without a quorum or a total order. If the values
+    // cannot be counted, the last count is reported.
     const { missing } = this.#deps;
     const missingValues = await missing.count().catch((thrown: unknown) => {
       if (keyIds.length === 0 && errorFrom(thrown).code !== codes.unsupportedOperation) throw thrown;
@@ -174,9 +181,9 @@ export class PersonalData {
     return { keyIds, unconfirmed, ...reportMissing(missingValues, keyIds.length > 0) };
   }
 
-  /** @private Settles a subject's keys, destroys those whose retention has ended, and returns the others. */
+  /** @private Synchronizes a subject's keys, destroys the keys whose retention has ended, and returns the live keys. */
   async syncAndExpireKeys(subjectHash: string, changes: readonly KeyEntry[] = []): Promise<readonly DataKey[]> {
-    const { keys, now } = await this.#deps.replica.settle(subjectHash, changes, 'majority');
+    const { keys, now } = await this.#deps.replica.syncSubject(subjectHash, changes, 'majority');
     const expired = keys.filter(({ expiresAt }) => expiresAt !== null && expiresAt <= now).map(({ id }) => id);
     if (expired.length === 0) return keys;
     this.#deps.expiring(expired);
@@ -192,7 +199,7 @@ export class PersonalData {
     return select(await this.syncAndExpireKeys(hashSubject(selector.subject), changes), selector);
   }
 
-  async #checkMissing(hasFound: boolean): Promise<PossiblyIncomplete> {
+  async #checkMissing({ hasFound }: { readonly hasFound: boolean }): Promise<PossiblyIncomplete> {
     return reportMissing(await this.#deps.missing.count(), hasFound);
   }
 
@@ -214,7 +221,7 @@ export class PersonalData {
     return { values, next: null };
   }
 
-  /** Returns the last write of a name under any of the keys. A purpose has several after a race or a restore. */
+  /** Returns the last write of a name under any of the keys. A purpose has several keys after a race or a restore. */
   async #latest(keys: readonly DataKey[], name: string, afterRevision = 0): Promise<PersonalValue | undefined> {
     let latest: readonly [DataKey, StoredRecord] | undefined;
     for (const key of keys) {
@@ -226,13 +233,16 @@ export class PersonalData {
 
   async #destroy(subjectHash: string, ids: readonly string[], waitFor: 'majority' | 'all'): Promise<SubjectKeys> {
     const tombstones = ids.map((id) => ({ state: 'destroyed', id }) as const);
-    const settled = await this.#deps.replica.settle(subjectHash, tombstones, waitFor);
+    const settled = await this.#deps.replica.syncSubject(subjectHash, tombstones, waitFor);
     // The ciphertext is already unreadable. If it cannot be deleted now, the periodic sweep deletes it.
     await Promise.allSettled(ids.map((id) => this.#deps.store.deletePrefix(prefixOf(id))));
     return settled;
   }
 
-  /** @param shared A shared key of the subject and purpose, whose retention period the new key takes over. */
+  /**
+   * Creates a key.
+   * @param shared A shared key of the subject and purpose, whose retention period the new key takes over.
+   */
   #newKey(request: ValueAddress & { retainSeconds?: number | undefined }, shared: DataKey | undefined): DataKey {
     const { tenant, subject, purpose, retainSeconds } = request;
     const { table } = this.#deps;
@@ -252,27 +262,30 @@ export class PersonalData {
       );
     const material = createKeyMaterial(tenant);
     const key = { state: 'live', ...material, subjectHash, purpose, expiresAt: null, updatedAt: 0 } as const;
-    const retained = this.#retained(key, retainSeconds ?? null);
+    const retained = this.#withRetention(key, retainSeconds ?? null);
     return shared === undefined ? retained : { ...retained, expiresAt: shared.expiresAt };
   }
 
-  /** Returns the keys that `seconds` would keep for longer, with that change. */
+  /** Returns the keys whose retention `seconds` would extend, with the extended retention. */
   #extended(keys: readonly DataKey[], seconds: number | undefined): readonly DataKey[] {
     if (seconds === undefined) return [];
     const end = this.#deps.clock.now() + 1000 * seconds;
     return keys
       .filter(({ expiresAt }) => expiresAt !== null && expiresAt < end)
-      .map((key) => this.#retained(key, seconds));
+      .map((key) => this.#withRetention(key, seconds));
   }
 
-  #retained(key: DataKey, seconds: number | null): DataKey {
+  #withRetention(key: DataKey, seconds: number | null): DataKey {
     const now = this.#deps.clock.now();
     const expiresAt = seconds === null ? null : now + 1000 * seconds;
     return { ...key, expiresAt, updatedAt: Math.max(now, key.updatedAt + 1) };
   }
 }
 
-/** @throws HS-2666 if a request has found nothing, although its subject may have values whose key is missing. */
+/**
+ * Returns the field that warns of an incomplete result.
+ * @throws HS-2666 if a request has found nothing, although its subject may have values whose key is missing.
+ */
 function reportMissing(missingValues: number, hasFound: boolean): PossiblyIncomplete {
   if (missingValues === 0) return {};
   if (hasFound) return { missingValues };
@@ -284,7 +297,10 @@ function reportMissing(missingValues: number, hasFound: boolean): PossiblyIncomp
   );
 }
 
-/** The fields of a write are allowed, because programs of release 0.2.0 may pass one as a selector. */
+/**
+ * Validates a selector. The fields of a write are allowed too, because programs written for release 0.2.0 may pass a
+ * write as a selector.
+ */
 function checkSelector(selector: SubjectSelector): void {
   const fields = ['subject', 'purpose', 'tenant', 'withoutShared', 'name', 'value', 'retainSeconds', 'after'];
   checkPersonalFields(selector, fields, 'The selector');
@@ -296,7 +312,7 @@ function select(keys: readonly DataKey[], selector: SubjectSelector): readonly D
   return selectByOwner(keys, selector).filter((key) => purpose === undefined || key.purpose === purpose);
 }
 
-async function announce(keys: readonly DataKey[], before: BeforeUse | undefined): Promise<readonly DataKey[]> {
+async function runBeforeUse(keys: readonly DataKey[], before: BeforeUse | undefined): Promise<readonly DataKey[]> {
   const purposes = new Set(keys.map(({ purpose }) => purpose));
   await before?.(
     keys.map(({ id }) => id),

@@ -1,3 +1,4 @@
+/** A key and its value in the replicated store. */
 export interface StoredRecord {
   readonly key: string;
   readonly value: Uint8Array;
@@ -21,7 +22,10 @@ export interface ListOptions {
 export interface ChangeFeed {
   /** Resolves once `take` covers everything that was decided before this call. */
   catchUp(): Promise<void>;
-  /** Returns the keys since the last call. Null means that they are unknown, as at first and after a restore. */
+  /**
+   * Returns the keys that have changed since the last call, or null if they are unknown, as at first and after a
+   * restore.
+   */
   take(): readonly string[] | null;
   close(): void;
 }
@@ -37,7 +41,10 @@ export interface RecordStore {
   put(key: string, value: Uint8Array, replaced: readonly string[]): Promise<void>;
   /** Deletes all records with this prefix, and returns their number. */
   deletePrefix(prefix: string): Promise<number>;
-  /** Without it, finding the values whose key is missing lists all records each time. */
+  /**
+   * Follows the changes below a prefix. Without this method, each count of the values whose key is missing lists all
+   * records.
+   */
   follow?(prefix: string): ChangeFeed;
 }
 

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorFrom, systemClock, type Clock, type HyperSyncError } from '@hypersync/base';
 import type { PersonalDataRequest, PersonalDataResult } from '@hypersync/kv-model';
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { ClientRequest, type PersonalDataCaller } from './client-request.ts';
 import { prefixOf, STORE_PREFIX } from './envelope.ts';
 import { KeyBackups, type BackupStatus } from './key-backups.ts';
@@ -19,6 +20,7 @@ const EXPIRIES_PER_ROUND = 500;
 /** How long a report waits for the cluster. */
 const REPORT_MS = 3000;
 
+/** What the personal data service needs from its node. */
 export interface PersonalDataOptions {
   /** The directory of this member's key file. */
   readonly directory: string;
@@ -26,7 +28,7 @@ export interface PersonalDataOptions {
   readonly store: RecordStore;
   /** Called before keys are destroyed because their retention has ended. */
   readonly onExpiry: (keyIds: readonly string[]) => void;
-  /** Called when background work fails for another reason than it last did. It is tried again. */
+  /** Called when background work fails with another error code than last time. The work is retried. */
   readonly onError: (error: HyperSyncError) => void;
   /** Called with the path of the key file after it was found damaged and has been rewritten from memory. */
   readonly onRepair?: (path: string) => void;
@@ -43,7 +45,10 @@ export interface KeyStatus {
   readonly unsynchronized: readonly string[] | null;
 }
 
-/** The state of the data keys, with what only the cluster can tell. Those fields are null if it did not in time. */
+/**
+ * The state of the data keys, with the figures that need the cluster. Those figures are null if the cluster did not
+ * answer in time.
+ */
 export interface KeyReport extends KeyStatus {
   /** The number of values in the store whose key is missing. */
   readonly missingValues: number | null;
@@ -61,6 +66,7 @@ export class PersonalDataService {
   readonly #missing: MissingKeys;
   readonly #cleanUp = new DisposableStack();
   readonly #closed = new AbortController();
+  readonly #onCountFailed = bestEffortErrorHandler('Counting the personal values whose key is missing');
   #running: Promise<void> | undefined;
   #isCounting = false;
   #unsynchronized: readonly string[] | null = null;
@@ -107,13 +113,14 @@ export class PersonalDataService {
   /** Returns the status, and asks the cluster for the rest. It also answers without a quorum. */
   async report(): Promise<KeyReport> {
     const timeout = sleep(REPORT_MS, null, { ref: false });
+    // A report must also work while the cluster is failing, so a figure that cannot be obtained is null.
     const orNull = <T>(asked: Promise<T>): Promise<T | null> => Promise.race([asked.catch(() => null), timeout]);
     const [missingValues, backups] = await Promise.all([orNull(this.#missing.count()), orNull(this.backups.list())]);
     return { ...this.status, missingValues, backups };
   }
 
   /**
-   * Call it on each member that stays, before the members change.
+   * Brings the members that stay up to date. Call it on each of them before the members change.
    *
    * @throws HS-2667 if the change would leave the data keys without a majority.
    */
@@ -121,7 +128,10 @@ export class PersonalDataService {
     return prepareMemberChange({ table: this.#table, replica: this.#replica, members: this.#options.members }, change);
   }
 
-  /** Call it on a node that is about to be added. Its key file may be left from an earlier membership. */
+  /**
+   * Marks the key file as incomplete, because it may be left from an earlier membership. Call it on a node that is
+   * about to be added.
+   */
   prepareToJoin(): Promise<void> {
     return this.#table.markIncomplete();
   }
@@ -168,6 +178,7 @@ export class PersonalDataService {
       if (error && error.code !== lastCode && !signal.aborted) this.#options.onError(error);
       lastCode = error?.code;
       const delay = this.#table.isComplete ? INTERVAL_MS : INCOMPLETE_INTERVAL_MS;
+      // The timer rejects only when the service closes, which ends the loop.
       await sleep(delay, undefined, { signal, ref: false }).catch(() => {});
     }
   }
@@ -181,13 +192,13 @@ export class PersonalDataService {
   async #countMissing(): Promise<void> {
     this.#isCounting = true;
     // After a failure the gauge is absent, and the next round counts again.
-    await this.#missing.update().catch(() => {});
+    await this.#missing.update().catch(this.#onCountFailed);
     this.#isCounting = false;
   }
 
   /**
-   * Deletes records whose key is destroyed, such as those of a restored backup. The first reachable member does it.
-   * Records whose key is only missing stay, because a backup may bring it back.
+   * Deletes one page of the records whose key is destroyed, such as those of a restored backup. Only the first
+   * reachable member sweeps. Records whose key is only missing stay, because a key backup may bring the key back.
    */
   async #sweep(): Promise<void> {
     const { store, members } = this.#options;
