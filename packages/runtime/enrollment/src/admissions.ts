@@ -4,7 +4,7 @@ import type { ClusterDescription } from '@hypersync/base/enrollment';
 import { caChangeOf } from './ca-change.ts';
 import type { FullView, RequiredKeys } from './cluster-access.ts';
 import type { Caller, IssuerDeps } from './deps.ts';
-import { checkUnique, invitedPlace, predecessorOf, requireOpenPorts } from './eligibility.ts';
+import { checkUnique, memberToReplace, predecessorOf, requireOpenPorts } from './eligibility.ts';
 import type { Use } from './folder.ts';
 import { readHostSettings, shareableSettings } from './host-settings.ts';
 import { checkOpen, checkTicket, findInvitation } from './invitations.ts';
@@ -16,13 +16,16 @@ import type {
   Member,
   Place,
   PlaceAnswer,
-  Standing,
+  MembershipStatus,
   Ticket,
 } from './protocol.ts';
 import { requireOwnKey } from './renewals.ts';
 import { readPublicKey } from './signer.ts';
 
-/** Hosts join one at a time, because a new node accepts only the members that its configuration lists. */
+/**
+ * The state of the host that is joining. Hosts join one at a time, because a new node accepts only the members that its
+ * configuration lists.
+ */
 type Turn = { readonly publicKey: string } & (
   | { readonly kind: 'starting'; readonly since: number }
   | { readonly kind: 'adding'; message: string }
@@ -31,10 +34,12 @@ type Turn = { readonly publicKey: string } & (
 
 type Terms = Omit<Place, 'mechanism' | 'certificate' | 'authorities'>;
 
-/** How long a host may take to start its node before another one gets the turn. */
+/** How long a host may take to start its node before the next host gets the turn. */
 const TURN_MS = 90_000;
+/** A certificate's lifetime until its host is a member, so that an abandoned attempt leaves no lasting credential. */
 const PROVISIONAL_LIFETIME_MS = 86_400_000;
 
+/** Handles the requests with which a host founds or joins a cluster: describe, enroll, place, admit and withdraw. */
 export class Admissions {
   readonly #deps: IssuerDeps;
   #turn: Turn | null = null;
@@ -47,17 +52,19 @@ export class Admissions {
     return this.#turnHolder() === null;
   }
 
+  /** Tells the holder of an invitation which release to install, and where the members are. */
   async describe(ticket: Ticket): Promise<ClusterDescription> {
     const { folder, registry, cluster, clock } = this.#deps;
-    // A host whose attempt was cut off asks again, and its own use must not count against it.
+    // Only completed uses count, because a host whose attempt was interrupted asks again with the same invitation.
     const completed = (): readonly Use[] => registry.state.uses.filter(({ isPending }) => !isPending);
     checkTicket(folder, ticket, completed(), clock.now());
     const view = registry.isFounded ? await registry.refresh() : null;
     checkTicket(folder, ticket, completed(), clock.now());
-    const replaces = invitedPlace(this.#deps, ticket.id, view)?.id;
+    const replaces = memberToReplace(this.#deps, ticket.id, view)?.id;
     const peers = view?.members.filter(({ id }) => view.up.includes(id) && id !== replaces) ?? registry.state.founders;
     const contacts = view === null ? [] : registry.contactsIn(view).filter(({ id }) => id !== replaces);
-    // While a member is down, only the enrollment shows whether the cluster would grow.
+    // The size is checked early only if all members are up. Otherwise the host may replace a member, which only its
+    // enrollment shows.
     if (view?.members.length === peers.length) await cluster.checkSize(contacts, peers.length + 1);
     if (view !== null) await this.#checkRequiredKeys(view);
     return {
@@ -67,6 +74,7 @@ export class Admissions {
     };
   }
 
+  /** Binds one use of an invitation to the caller's signing key. The invitation is checked again after each wait. */
   async enroll({ invitation, name, address }: EnrollRequest, { publicKey, isLocal }: Caller): Promise<void> {
     const { folder, registry, cluster, clock, log } = this.#deps;
     if (this.#isFounderOrMember(publicKey)) return;
@@ -102,6 +110,7 @@ export class Admissions {
     log('issuer.enrolled', `Node "${name}" at ${address} has used invitation ${invitation.id}.`);
   }
 
+  /** Returns the members and a certificate with which the caller can start its node, or what it must wait for. */
   async place(tlsKey: string, caller: Caller): Promise<PlaceAnswer> {
     const { registry } = this.#deps;
     const { publicKey } = caller;
@@ -165,15 +174,18 @@ export class Admissions {
     return { place, isFounding: false, message: '' };
   }
 
-  /** Only an invitation that names a member gives access to that member's secrets. */
+  /**
+   * Returns the settings of the member that a host replaces. Its secrets are included only if the invitation names that
+   * member.
+   */
   #settingsFor({ invitation, member }: Use): HostSettings | null {
     const { folder } = this.#deps;
     const own = findInvitation(folder, invitation)?.replaces && readHostSettings(folder, member.id);
     return own ?? shareableSettings(folder, [member.id]);
   }
 
-  /** Starts adding the caller, or reports how that is going. After a reported failure, it tries anew. */
-  admit({ multisigKey }: AdmitRequest, publicKey: string): Standing {
+  /** Starts adding the caller, or reports the progress. A failure is reported once, and the next call tries again. */
+  admit({ multisigKey }: AdmitRequest, publicKey: string): MembershipStatus {
     const turn = this.#turn?.publicKey === publicKey ? this.#turn : null;
     if (turn?.kind === 'adding') return { isMember: false, message: turn.message };
     if (this.#deps.registry.memberWithKey(publicKey) !== undefined) {
@@ -192,8 +204,11 @@ export class Admissions {
     return { isMember: false, message: '' };
   }
 
-  /** @throws HS-2903 and others if the issuer cannot tell whether the caller is a member. */
-  async withdraw(publicKey: string): Promise<Standing> {
+  /**
+   * Ends a host's attempt to join, frees its use of the invitation and revokes its keys.
+   * @throws HS-2903 and others if the issuer cannot tell whether the caller is a member.
+   */
+  async withdraw(publicKey: string): Promise<MembershipStatus> {
     const { folder, registry, log } = this.#deps;
     const isPending = registry.state.uses.some((use) => use.isPending && use.member.publicKey === publicKey);
     const view = await (isPending ? registry.refresh() : registry.refreshIfPossible());
@@ -233,7 +248,10 @@ export class Admissions {
     }
   }
 
-  /** Without the old CA's key, a new host can connect only to the members that trust the new CA. */
+  /**
+   * Adds a likely cause to a failed admission: without the old CA's key, a new host can connect only to the members
+   * that trust the new CA.
+   */
   #explain(error: HyperSyncError, { id }: Member): HyperSyncError {
     const { folder, signer } = this.#deps;
     const untrusting = caChangeOf(folder).untrusting.filter((other) => other !== id);
@@ -276,7 +294,10 @@ export class Admissions {
     return (registry.isFounded ? members : founders).some((member) => member.publicKey === publicKey);
   }
 
-  /** Returns all uses but a pending one of this key. A member that was removed needs a new invitation. */
+  /**
+   * Returns the uses of invitations, except a pending use by this key. A completed use counts, so a removed member
+   * needs a new invitation.
+   */
   #usesOfOthers(publicKey: string): readonly Use[] {
     return this.#deps.registry.state.uses.filter((use) => !use.isPending || use.member.publicKey !== publicKey);
   }

@@ -13,6 +13,7 @@ interface SavedFile {
   readonly content: string;
 }
 
+/** The verified content of a backup. */
 export interface IssuerBackup {
   readonly files: readonly SavedFile[];
   /** The issuer's CA, followed by those that it replaces. */
@@ -21,7 +22,10 @@ export interface IssuerBackup {
 
 const FORMAT = 'hypersync-issuer-1';
 
-/** Invitations stay out, because they may have been used or revoked by the time of the restore. */
+/**
+ * Whether a file belongs in a backup. Invitations do not, because they may have been used or revoked by the time of the
+ * restore.
+ */
 const isSaved = (name: unknown): name is string =>
   typeof name === 'string' &&
   /^((previous-)?ca\.(crt|key)|(issuer|state|(issued|other|host)-[\w.-]+)\.json)$/.test(name);
@@ -35,6 +39,7 @@ const DOCUMENT = record<{ format: typeof FORMAT; files: readonly SavedFile[]; sh
 const checksumOf = (files: readonly SavedFile[]): string =>
   hash('sha256', JSON.stringify(files.map(({ name, content }) => [name, content])));
 
+/** Returns the text of a backup of the issuer's directory. */
 export function backupOf(folder: IssuerFolder): string {
   const names = readdirSync(folder.path).filter(isSaved);
   const files = names.map((name) => ({
@@ -44,7 +49,10 @@ export function backupOf(folder: IssuerFolder): string {
   return `${JSON.stringify({ format: FORMAT, files, sha256: checksumOf(files) }, null, 2)}\n`;
 }
 
-/** @throws HS-1004 unless the file is a whole backup. */
+/**
+ * Reads and verifies a backup.
+ * @throws HS-1004 unless the file is a whole backup.
+ */
 export function readBackup(path: string): IssuerBackup {
   const { issuerBackupBytes } = LIMITS;
   const { files = [], sha256 } =
@@ -60,7 +68,9 @@ export function readBackup(path: string): IssuerBackup {
   });
 }
 
-/** Replaces the content of the directory. Key records that are there stay, because they may be newer. */
+/**
+ * Replaces the content of the directory. The directory's own key records are merged back in, because they may be newer.
+ */
 export function restoreBackup(folder: IssuerFolder, { files }: IssuerBackup): void {
   const kept = readableRecords(folder);
   folder.clear();
@@ -70,7 +80,7 @@ export function restoreBackup(folder: IssuerFolder, { files }: IssuerBackup): vo
   for (const key of kept) recordKey(folder, key);
 }
 
-/** A damaged record may be the reason for the restore. */
+/** Returns the directory's key records, or none if one is damaged, since that may be the reason for the restore. */
 function readableRecords(folder: IssuerFolder): ReturnType<typeof listIssued> {
   try {
     return [...listIssued(folder), ...listOtherRecords(folder)];

@@ -1,21 +1,21 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { FullView } from './cluster-access.ts';
-import { isShutOut } from './issued.ts';
+import { isHostRevoked } from './issued.ts';
 import type { Member } from './protocol.ts';
 
 interface Report {
-  /** Whom the issuer has asked. */
+  /** The member that the issuer has asked. */
   readonly member: Member;
   readonly answer: Omit<FullView, 'up'>;
 }
 
 /**
- * Takes the newest of the members' views or, under Byzantine faults, the one that most of them report. A host that most
- * others report as revoked does not count, because it may be compromised.
+ * Chooses among the members' views of the cluster: the newest view or, if members may be Byzantine, the view that most
+ * of them report. A host that most others report as revoked does not count, because it may be compromised.
  *
- * @param trustsOne Whether a mechanism assumes that its members tell the truth.
+ * @param assumesHonesty Whether a mechanism assumes that its members tell the truth.
  */
-export function chooseView(all: readonly Report[], trustsOne: (mechanism: string) => boolean): FullView {
+export function chooseView(all: readonly Report[], assumesHonesty: (mechanism: string) => boolean): FullView {
   const reports = all.filter((report) => {
     const others = all.filter((other) => other !== report);
     return 2 * others.filter(({ answer }) => isRevokedIn(answer, report.member)).length <= others.length;
@@ -32,14 +32,17 @@ export function chooseView(all: readonly Report[], trustsOne: (mechanism: string
     JSON.stringify([epoch, mechanism, members.map(({ id, publicKey }) => [id, publicKey]), keys, revoked]),
   );
   const commonest = [...byContent.values()].sort((a, b) => b.length - a.length)[0]![0]!;
-  const view = trustsOne(commonest.mechanism) ? views[0]! : commonest;
-  // A member that lags cannot coordinate a change.
-  const leads = ({ answer }: Report): number => Number(answer.epoch === view.epoch && answer.hasQuorum);
-  return { ...view, up: reports.sort((a, b) => leads(b) - leads(a)).map(({ member }) => member.id) };
+  const view = assumesHonesty(commonest.mechanism) ? views[0]! : commonest;
+  // Members that are up to date and have a quorum come first, because a member that lags cannot coordinate a change.
+  const canCoordinate = ({ answer }: Report): number => Number(answer.epoch === view.epoch && answer.hasQuorum);
+  return { ...view, up: reports.sort((a, b) => canCoordinate(b) - canCoordinate(a)).map(({ member }) => member.id) };
 }
 
-/** The answer from a replaced member's address may be that of its successor. */
+/**
+ * Whether a view reports a member as revoked. A replaced member does not count as revoked here, because the host that
+ * answers at its address may be its successor.
+ */
 function isRevokedIn({ keys, members }: Report['answer'], { address, publicKey }: Member): boolean {
   const hasSuccessor = members.some((member) => member.address === address && member.publicKey !== publicKey);
-  return isShutOut(keys ?? [], publicKey) && !hasSuccessor;
+  return isHostRevoked(keys ?? [], publicKey) && !hasSuccessor;
 }

@@ -1,6 +1,6 @@
 /**
- * @file Renews the certificates of clients. A renewal keeps the key, so a revocation also covers what an issuer signs
- * that has not heard of it.
+ * @file Renews the certificates of clients. A renewed certificate has the same key, and revocations name keys. A
+ * revocation therefore also covers a certificate from an issuer that has not heard of the revocation yet.
  */
 import { codes, HyperSyncError } from '@hypersync/base';
 import { isClientKey, type KeyRecord } from '@hypersync/base/key-records';
@@ -13,6 +13,7 @@ import { malformed, type ClientRenewAnswer, type ClientRenewRequest } from './pr
 import { isSignedBy, readLeniently } from './renewals.ts';
 
 /**
+ * Returns the CAs that a client should trust, and a new certificate if one is due.
  * @param sha256 The digest of the key that has signed the request.
  * @throws HS-2905 unless that is the key of a client that may renew.
  */
@@ -34,27 +35,28 @@ export async function renewClient(
   if (!isLive({ ...key, expires: Math.max(key.expires, expires) }, now, ca))
     throw refusal(`The certificate of the client "${key.name}" has expired, and can no longer be renewed.`, key);
 
-  const isOwn = ca === signer.certificate;
+  const isFromNewestCa = ca === signer.certificate;
   // An old copy of the issuer must not bring a retired CA back to a client that has dropped it.
-  const hasDropped = isOwn && readLeniently(request.authorities).length === 1;
+  const hasDropped = isFromNewestCa && readLeniently(request.authorities).length === 1;
   const answer = {
     name: key.name,
     authorities: hasDropped ? folder.readAuthority().certificate : folder.readTrusted(),
     issuers: issuerAddresses(folder.readSettings().address, registry.state.members),
     isTemporary: key.isTemporary === true,
   };
-  const authority = isOwn
-    ? signer.authority
-    : (signer.trustedFor('client') ?? (now < expires ? null : signer.authority));
+  // If no CA that all members trust can sign, the client keeps its certificate until that expires.
+  const lastResort = now < expires ? null : signer.authority;
+  const authority = isFromNewestCa ? signer.authority : (signer.trustedFor('client') ?? lastResort);
   const isDue = !key.isTemporary && (request.isForced || 3 * (now - from) >= expires - from);
   if (authority === null || (isSignedBy(present, authority.certificate) && !isDue)) {
-    const issued = isOwn && authorityId(ca) !== key.authority ? Math.max(from, key.issued + 1) : from;
+    const issued = isFromNewestCa && authorityId(ca) !== key.authority ? Math.max(from, key.issued + 1) : from;
     recordKey(folder, { ...key, authority: authorityId(ca), issued, expires });
     await registry.syncIfPossible(view);
-    return { ...answer, certificate: null, usesOldCa: !isOwn };
+    return { ...answer, certificate: null, usesOldCa: !isFromNewestCa };
   }
 
-  // A certificate that ends with its CA does not show the lifetime that the operator chose.
+  // A certificate that was cut short by its CA's expiry does not show the lifetime that the operator chose, so the
+  // default applies.
   const usualMs = expires === ca.validToDate.getTime() ? CLIENT_LIFETIME_MS : expires - from;
   const certificate = signer.renewClient(key, present.publicKey, key.isTemporary ? expires - now : usualMs, authority);
   log('issuer.renewed', `Client "${key.name}" has received a new certificate.`);

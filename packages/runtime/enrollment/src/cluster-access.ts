@@ -8,11 +8,11 @@ export interface ClusterView {
   readonly epoch: number;
   readonly mechanism: string;
   readonly members: readonly Member[];
-  /** The members that have answered, beginning with the best one to coordinate a change. */
+  /** The members that have answered. The first is the best choice to coordinate a change. */
   readonly up: readonly string[];
   /** Whether a member with this view reaches a quorum. Otherwise the cluster may have changed without it. */
   readonly hasQuorum?: boolean;
-  /** Null below feature version 5, where the cluster records only revocations. */
+  /** The cluster's key records, or null below feature version 5, where the cluster records only revocations. */
   readonly keys?: readonly KeyRecord[] | null;
   /** The revocations in the security settings. */
   readonly revoked?: readonly Pick<KeyRecord, 'sha256' | 'expires'>[];
@@ -29,14 +29,17 @@ export interface RequiredKeys {
 
 /** What the issuer needs from the cluster and from its own host. `known` says where to look for the members. */
 export interface ClusterAccess {
-  /** @throws If no member answers. */
+  /**
+   * Asks the members for their view.
+   * @throws If no member answers.
+   */
   view(known: readonly Member[]): Promise<ClusterView>;
   release(known: readonly Member[]): Promise<ClusterRelease>;
   /** @throws HS-2013 and others if the tier or the license does not allow a cluster of this size. */
   checkSize(known: readonly Member[], size: number): Promise<void>;
   requiredKeys(known: readonly Member[]): Promise<RequiredKeys>;
   /**
-   * Adds a member, in the place of any member of its name.
+   * Adds a member, which replaces any member of the same name.
    * @param keys The records that the same epoch adds.
    */
   add(
@@ -45,8 +48,8 @@ export interface ClusterAccess {
     onProgress: (message: string) => void,
     keys?: readonly KeyRecord[],
   ): Promise<void>;
-  /** Merges records into the cluster's. Below feature version 5, it revokes their keys. */
+  /** Merges key records into the cluster's. Below feature version 5, the cluster can only revoke their keys. */
   record?(known: readonly Member[], view: FullView, keys: readonly KeyRecord[]): Promise<void>;
-  /** Whether a member's node runs, and keeps failing a connection with these credentials. */
+  /** Whether a member's node is running but keeps refusing a connection with these credentials. */
   refuses?(member: Member, credentials: Credentials): Promise<boolean>;
 }

@@ -17,6 +17,6 @@ export interface IssuerDeps {
 /** A host that has signed a request. */
 export interface Caller {
   readonly publicKey: string;
-  /** Whether it is on the issuer's host. */
+  /** Whether the request comes from the issuer's own host. */
   readonly isLocal: boolean;
 }

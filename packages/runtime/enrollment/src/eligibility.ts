@@ -5,7 +5,7 @@ import type { FullView } from './cluster-access.ts';
 import type { IssuerDeps } from './deps.ts';
 import type { Use } from './folder.ts';
 import { findInvitation } from './invitations.ts';
-import { isLive, isShutOut, listIssued } from './issued.ts';
+import { isLive, isHostRevoked, listIssued } from './issued.ts';
 import { apiAddressOf, probe } from './ports.ts';
 import { ISSUER_NAME, type Member } from './protocol.ts';
 
@@ -16,10 +16,10 @@ const refusal = (message: string, hint: string): HyperSyncError =>
  * Returns the member that an invitation was made to replace, if any.
  * @throws HS-2905 if that member runs, or has been replaced or removed since.
  */
-export function invitedPlace({ folder }: IssuerDeps, invitation: string, view: FullView | null): Member | undefined {
-  const place = findInvitation(folder, invitation)?.replaces;
-  if (place === undefined) return undefined;
-  const { id, publicKey } = place;
+export function memberToReplace({ folder }: IssuerDeps, invitation: string, view: FullView | null): Member | undefined {
+  const replaced = findInvitation(folder, invitation)?.replaces;
+  if (replaced === undefined) return undefined;
+  const { id, publicKey } = replaced;
   if (!view?.members.some((member) => member.id === id && member.publicKey === publicKey))
     throw refusal(
       `The invitation replaces the member "${id}", which has been replaced or removed since.`,
@@ -30,12 +30,12 @@ export function invitedPlace({ folder }: IssuerDeps, invitation: string, view: F
       `The invitation replaces the member "${id}", whose node still runs.`,
       `Run sudo systemctl disable --now hypersync@${id} on the old host, and repeat this command.`,
     );
-  return place;
+  return replaced;
 }
 
 /**
- * Returns the member whose place a host takes, if any. Any invitation will do for a reinstalled host, which has the
- * name and the address of a member that is down.
+ * Returns the member that a host replaces, if any. A reinstalled host, which has the name and the address of a member
+ * that is down, may use any invitation.
  */
 export function predecessorOf(
   deps: IssuerDeps,
@@ -43,14 +43,17 @@ export function predecessorOf(
   invitation: string,
   view: FullView | null,
 ): Member | undefined {
-  const invited = invitedPlace(deps, invitation, view);
+  const invited = memberToReplace(deps, invitation, view);
   if (invited !== undefined && invited.id !== host.id)
     throw refusal(`The invitation replaces "${invited.id}", not "${host.id}".`, `Pass --name ${invited.id}.`);
   const isReinstalled = ({ id, address }: Member): boolean => id === host.id && address === host.address;
   return invited ?? view?.members.find((member) => isReinstalled(member) && !view.up.includes(member.id));
 }
 
-/** @throws HS-2905 if the host's name or address is taken, or its keys are revoked. */
+/**
+ * Checks that a host may have its name and address.
+ * @throws HS-2905 if either is taken, or the host's keys are revoked.
+ */
 export function checkUnique({ folder, registry, clock }: IssuerDeps, { member, predecessor }: Use): void {
   const { id, address, publicKey } = member;
   const { founders, members } = registry.state;
@@ -69,13 +72,15 @@ export function checkUnique({ folder, registry, clock }: IssuerDeps, { member, p
     throw refusal(problem, `Pass another ${flag}. ${replacement}`);
   }
   const keys = listIssued(folder);
-  if (isShutOut(keys, publicKey))
+  if (isHostRevoked(keys, publicKey))
     throw refusal("This host's keys are revoked.", 'Run sudo hypersync leave --force here, and repeat this command.');
-  // A member's certificate also acts as a client of its name, with that client's sessions and rules.
+  // A member's certificate also acts as a client of the same name, so the member would get that client's sessions and
+  // rules.
   if (id === ISSUER_NAME || keys.some((key) => key.name === id && isClientKey(key) && isLive(key, clock.now())))
     throw refusal(`The name "${id}" belongs to a client.`, 'Pass another --name.');
 }
 
+/** Throws unless the issuer can connect to a host's peer port and API port. */
 export async function requireOpenPorts(peerAddress: string): Promise<void> {
   const addresses = [peerAddress, apiAddressOf(peerAddress)];
   const results = await Promise.all(addresses.map(probe));

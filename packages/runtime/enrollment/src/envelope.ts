@@ -15,10 +15,14 @@ interface Envelope {
 
 const ENVELOPE = record<Envelope>({ content: anyText, publicKey: text, signature: text });
 
-/** The keys also sign votes and handshakes, so the text starts with a context that neither uses. */
+/**
+ * Returns the bytes to sign. The same keys sign votes and handshakes, so the text starts with a context that neither
+ * uses.
+ */
 const signedBytes = (path: string, content: string): Buffer => Buffer.from(`hypersync enrollment\n${path}\n${content}`);
 
-export function seal(path: string, request: object, privateKey: string): Envelope {
+/** Signs a request for one path with a private key in PEM. */
+export function signEnvelope(path: string, request: object, privateKey: string): Envelope {
   const content = JSON.stringify(request);
   const key = createPublicKey(privateKey);
   const publicKey =
@@ -29,18 +33,19 @@ export function seal(path: string, request: object, privateKey: string): Envelop
 }
 
 /**
- * Returns a signed request and who has signed it: a signing key as hex, or the digest of a TLS key.
- * @throws HS-2905 if it is malformed or the signature is wrong.
+ * Verifies a signed request, and returns it with its signer: a signing key as hex, or the digest of a TLS key.
+ * @throws HS-2905 if the request is malformed or the signature is wrong.
  */
-export function unseal<T>(
+export function verifyEnvelope<T>(
   path: string,
   body: unknown,
   shape: Shape<T>,
   kind: 'signing' | 'tls' = 'signing',
 ): { request: T; publicKey: string } {
-  const key = ENVELOPE(body) ? verifiedKey(path, body, kind) : null;
+  if (!ENVELOPE(body)) throw malformed();
+  const key = verifiedKey(path, body, kind);
   if (key === null) throw malformed();
-  const { content, publicKey } = body as Envelope;
+  const { content, publicKey } = body;
   const request = decode(Buffer.from(content), shape, LIMITS.enrollmentMessageBytes);
   if (request === null) throw malformed();
   return { request, publicKey: kind === 'signing' ? publicKey : digestOf(key) };

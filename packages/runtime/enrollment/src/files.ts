@@ -31,6 +31,7 @@ export function writeOwned(path: string, content: string, mode: number): void {
   }
 }
 
+/** Writes a JSON file with {@link writeOwned}. */
 export function writeRecord(path: string, value: object, mode = 0o600): void {
   writeOwned(path, `${JSON.stringify(value, null, 2)}\n`, mode);
 }

@@ -11,6 +11,7 @@ import { authorityId, digestOf, listOtherRecords, recordKey, revokeKeys } from '
 import { AUTHORITY_NAME } from './lifetime.ts';
 import { MEMBER, type Member } from './protocol.ts';
 
+/** What the operator has configured for an issuer. */
 export interface IssuerSettings {
   /** The `host:port` at which other hosts reach the issuer. */
   readonly address: string;
@@ -21,7 +22,7 @@ export interface IssuerSettings {
 export interface Use {
   readonly invitation: string;
   readonly member: Member;
-  /** Whether the host has yet to become a member. Only then does the use entitle it to anything. */
+  /** Whether the host has yet to become a member. Only a pending use lets a host join. */
   readonly isPending: boolean;
   /** The signing key of the member whose place the host takes. */
   readonly predecessor?: string | undefined;
@@ -35,9 +36,15 @@ export interface IssuerState {
   /** The number of founders. It is 0 for an issuer that took over a running cluster. */
   readonly expect: number;
   readonly founders: readonly Member[];
-  /** The members at the last contact. They can renew while the cluster is down for lack of certificates. */
+  /**
+   * The members at the last contact. They can renew their certificates even while expired certificates keep the cluster
+   * down.
+   */
   readonly members: readonly Member[];
-  /** The member on the issuer's host, which a NAT may keep it from reaching at its public address. */
+  /**
+   * The member on the issuer's host. The issuer calls it over loopback, because a NAT may make its public address
+   * unreachable from there.
+   */
   readonly localMember: string | null;
   readonly uses: readonly Use[];
   /** The members that trust this CA, and those that also have a certificate from it. */
@@ -64,9 +71,10 @@ interface NewIssuer extends Pick<IssuerState, 'mechanism' | 'expect' | 'members'
   readonly previousAuthorities?: string;
 }
 
-/** This file exists once the operator has agreed to end the old CA. */
+/** The name of the file that exists once the operator has agreed to retire the old CA. */
 const FINISHING = 'finishing';
 
+/** Reads and writes the files of an issuer: its CAs, settings and state. */
 export class IssuerFolder {
   readonly path: string;
 
@@ -74,7 +82,7 @@ export class IssuerFolder {
     this.path = path;
   }
 
-  /** The settings are written last, so an interrupted `create` leaves no issuer. */
+  /** Whether the directory holds an issuer. The settings are written last, so an interrupted `create` leaves none. */
   get exists(): boolean {
     return existsSync(this.file('issuer.json'));
   }
@@ -84,8 +92,8 @@ export class IssuerFolder {
   }
 
   /**
-   * Creates a CA in the directory, which must exist. If that holds the CA which the new one replaces, its key, records
-   * and invitations stay.
+   * Creates a CA in the directory, which must exist. If the directory holds the CA that is being replaced, that CA's
+   * key, the key records and the invitations stay. Otherwise the directory is emptied.
    */
   create({ settings, previousAuthorities, ...state }: NewIssuer, clock: Clock, random: Random): void {
     const [replaced] = previousAuthorities === undefined ? [] : certificatesIn(previousAuthorities);
@@ -145,21 +153,21 @@ export class IssuerFolder {
     return { certificate: this.#readPem('ca.crt'), key: this.#readPem('ca.key') };
   }
 
-  /** Returns the CAs that this one replaces, newest first, unless they have been retired. */
+  /** Returns the CAs that the current CA replaces, newest first, unless they have been retired. */
   readPrevious(): readonly X509Certificate[] {
     if (!existsSync(this.file('previous-ca.crt'))) return [];
     const retired = listOtherRecords(this).map(({ sha256 }) => sha256);
     return certificatesIn(this.#readPem('previous-ca.crt')).filter((ca) => !retired.includes(digestOf(ca.publicKey)));
   }
 
-  /** Returns null unless the issuer has the key of the CA that it replaces. */
+  /** Returns the CA that is being replaced with its key, or null if the issuer does not have that key. */
   readPreviousAuthority(): KeyPair | null {
     const [previous] = this.readPrevious();
     const key = previous && this.#keyOf(previous);
     return key === undefined ? null : { certificate: previous!.toString(), key };
   }
 
-  /** Whether the members still trust the CA that this one replaces. */
+  /** Whether the members still trust a CA that the current CA replaces. */
   get isReplacing(): boolean {
     return this.readPrevious().length > 0;
   }
@@ -173,7 +181,7 @@ export class IssuerFolder {
     return this.#readPem('ca.crt') + this.readPrevious().join('');
   }
 
-  /** Lets the members move to the new CA, which cuts off the clients that do not know it. */
+  /** Lets the members move to the new CA. Clients that do not trust the new CA then lose access. */
   finishChange(): void {
     writeOwned(this.file(FINISHING), '', 0o600);
   }
@@ -209,6 +217,7 @@ export class IssuerFolder {
       try {
         return ca.checkPrivateKey(createPrivateKey(key));
       } catch {
+        // The key cannot be parsed. OpenSSL has many error codes for that.
         return false;
       }
     });

@@ -16,10 +16,11 @@ interface Stored {
   /** In ms since the Unix epoch. */
   readonly expires: number;
   readonly isRevoked: boolean;
-  /** The member whose place the invited host takes. */
+  /** The member that the invited host replaces. */
   readonly replaces?: Member | undefined;
 }
 
+/** An invitation as `listInvitations` reports it. */
 export interface InvitationStatus extends Pick<Stored, 'id' | 'uses' | 'expires'> {
   readonly state: 'open' | 'used' | 'expired' | 'revoked';
   readonly usedBy: readonly string[];
@@ -39,6 +40,7 @@ const KEPT_MS = 30 * 86_400_000;
 
 const fileOf = (folder: IssuerFolder, id: string): string => folder.file(`invitation-${id}.json`);
 
+/** Creates an invitation, and deletes the invitations that expired long ago. Only the result holds the secret. */
 export function createInvitation(
   folder: IssuerFolder,
   {
@@ -60,6 +62,7 @@ export function createInvitation(
   return { issuer, authority: authorityHash(folder.readAuthority().certificate), id, secret };
 }
 
+/** Lists the invitations, the first to expire first. */
 export function listInvitations(folder: IssuerFolder, now: number): readonly InvitationStatus[] {
   const { uses } = folder.readState();
   return folder
@@ -68,7 +71,7 @@ export function listInvitations(folder: IssuerFolder, now: number): readonly Inv
     .toSorted((a, b) => a.expires - b.expires);
 }
 
-/** Returns false if there is no such invitation. */
+/** Revokes an invitation, and returns false if it does not exist. */
 export function revokeInvitation(folder: IssuerFolder, id: string): boolean {
   const stored = findInvitation(folder, id);
   if (stored === null) return false;
@@ -88,14 +91,15 @@ export function deleteInvitation(folder: IssuerFolder, id: string): void {
   rmSync(fileOf(folder, id), { force: true });
 }
 
+/** Returns an invitation, or null if the ID is unknown or malformed. */
 export function findInvitation(folder: IssuerFolder, id: string): Stored | null {
   return /^[0-9a-f]{8}$/.test(id) ? readRecord(fileOf(folder, id), STORED) : null;
 }
 
 /**
  * Checks that the holder of a ticket may use it.
- * @param uses The uses that count against it.
- * @throws HS-2902 otherwise.
+ * @param uses The uses that count against the invitation.
+ * @throws HS-2902 if the secret is wrong, or the invitation is revoked, used up or expired.
  */
 export function checkTicket(folder: IssuerFolder, { id, secret }: Ticket, uses: readonly Use[], now: number): void {
   const sha256 = Buffer.from(findInvitation(folder, id)?.sha256 ?? '', 'hex');

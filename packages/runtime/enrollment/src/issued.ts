@@ -1,11 +1,14 @@
-/** @file The issuer's copy of the cluster's key records. It also holds those that have yet to reach the cluster. */
+/**
+ * @file The issuer's copy of the cluster's key records. The copy also holds the records that have yet to reach the
+ * cluster.
+ */
 import { hash, type KeyObject, type X509Certificate } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { EXPIRY_GRACE_MS, isClientKey, KEY_RECORD, mergeKeyRecord, type KeyRecord } from '@hypersync/base/key-records';
 import { isObject } from '@hypersync/base/shape';
 import { readRecord, writeRecord, type RecordFolder } from './files.ts';
 
-/** Release 0.4.0 does not store these fields. */
+/** The defaults of the fields that release 0.4.0 does not store. */
 const UNKNOWN = { authority: '', issued: 0 };
 
 type Stored = Omit<KeyRecord, keyof typeof UNKNOWN>;
@@ -13,6 +16,7 @@ type Stored = Omit<KeyRecord, keyof typeof UNKNOWN>;
 const isStored = (value: unknown): value is Stored => isObject(value) && KEY_RECORD({ ...UNKNOWN, ...value });
 const complete = (stored: Stored): KeyRecord => ({ ...UNKNOWN, ...stored });
 
+/** Returns the SHA-256 of a public key, by which key records identify it. */
 export const digestOf = (key: KeyObject): string => hash('sha256', key.export({ type: 'spki', format: 'der' }));
 
 /** Returns the ID by which key records name a CA. */
@@ -29,7 +33,10 @@ export function listOtherRecords(folder: RecordFolder): readonly KeyRecord[] {
   return folder.readAll('other', KEY_RECORD);
 }
 
-/** Merges a record into the copy. Release 0.4.0 reads the files `issued-*`, and refuses other roles in them. */
+/**
+ * Merges a record into the copy. Records of other roles go into `other-*`, because release 0.4.0 refuses them in
+ * `issued-*`.
+ */
 export function recordKey(folder: RecordFolder, key: KeyRecord): void {
   const path = folder.file(`${isClientKey(key) || key.role === 'member' ? 'issued' : 'other'}-${key.sha256}.json`);
   const stored = readRecord(path, isStored);
@@ -38,19 +45,21 @@ export function recordKey(folder: RecordFolder, key: KeyRecord): void {
   if (!isDeepStrictEqual(merged, known)) writeRecord(path, merged);
 }
 
+/** Revokes the selected keys of clients and members in the issuer's copy. */
 export function revokeKeys(folder: RecordFolder, isAffected: (key: KeyRecord) => boolean): void {
   for (const key of listIssued(folder).filter(isAffected)) recordKey(folder, { ...key, isRevoked: true });
 }
 
-/** Whether all TLS keys of a host are revoked. */
-export function isShutOut(keys: readonly KeyRecord[], signingKey: string): boolean {
+/** Whether a host has TLS keys on record, and all of them are revoked. */
+export function isHostRevoked(keys: readonly KeyRecord[], signingKey: string): boolean {
   const own = keys.filter((key) => key.signingKey === signingKey);
   return own.length > 0 && own.every(({ isRevoked }) => isRevoked);
 }
 
 /**
- * Whether a client's key works or can be renewed. A renewal may be late by the lifetime, and at most by a month.
- * @param ca The certificate's CA. If its end has cut the lifetime short, the whole month applies.
+ * Whether a client's certificate is valid or can still be renewed. An expired certificate can be renewed for as long
+ * again as it was valid, but for at most a month.
+ * @param ca The certificate's CA. If the CA's expiry has cut the certificate's lifetime short, the whole month applies.
  */
 export function isLive(
   { issued, expires, isRevoked, isTemporary }: KeyRecord,

@@ -1,13 +1,13 @@
 import type { IssuerClient } from '@hypersync/base/enrollment';
 import type { Shape } from '@hypersync/base/shape';
-import { seal } from './envelope.ts';
+import { signEnvelope } from './envelope.ts';
 import {
   ANYTHING,
   CLIENT_RENEW_ANSWER,
   DEPOSIT_ANSWER,
   PLACE_ANSWER,
   RENEW_ANSWER,
-  STANDING,
+  MEMBERSHIP_STATUS,
   SYNC_ANSWER,
   type AdmitRequest,
   type ClientRenewAnswer,
@@ -19,7 +19,7 @@ import {
   type PlaceRequest,
   type RenewAnswer,
   type RenewRequest,
-  type Standing,
+  type MembershipStatus,
   type SyncAnswer,
 } from './protocol.ts';
 
@@ -41,13 +41,13 @@ export class MemberClient {
     return this.#post('/v1/place', request, PLACE_ANSWER);
   }
 
-  admit(request: AdmitRequest = {}): Promise<Standing> {
-    return this.#post('/v1/admit', request, STANDING);
+  admit(request: AdmitRequest = {}): Promise<MembershipStatus> {
+    return this.#post('/v1/admit', request, MEMBERSHIP_STATUS);
   }
 
-  /** It changes nothing if the host has become a member meanwhile. */
-  withdraw(): Promise<Standing> {
-    return this.#post('/v1/withdraw', {}, STANDING);
+  /** Ends the host's attempt to join. It changes nothing if the host has become a member meanwhile. */
+  withdraw(): Promise<MembershipStatus> {
+    return this.#post('/v1/withdraw', {}, MEMBERSHIP_STATUS);
   }
 
   renew(request: RenewRequest): Promise<RenewAnswer> {
@@ -59,20 +59,23 @@ export class MemberClient {
   }
 
   #post<T>(path: string, request: object, shape: Shape<T>): Promise<T> {
-    return this.#issuer.post(path, seal(path, request, this.#signingKey), shape);
+    return this.#issuer.post(path, signEnvelope(path, request, this.#signingKey), shape);
   }
 }
 
-/** Asks for a client's renewal, signed with the client's private key. */
+/** Asks for the renewal of a client's certificate. The request is signed with the client's private key. */
 export function requestClientRenewal(
   issuer: IssuerClient,
   request: ClientRenewRequest,
   key: string,
 ): Promise<ClientRenewAnswer> {
-  return issuer.post('/v1/renew-client', seal('/v1/renew-client', request, key), CLIENT_RENEW_ANSWER);
+  return issuer.post('/v1/renew-client', signEnvelope('/v1/renew-client', request, key), CLIENT_RENEW_ANSWER);
 }
 
-/** Has the issuer merge its records with the cluster's now. Its host's root user signs that with the CA's key. */
+/**
+ * Has the issuer merge its records with the cluster's now. The request is signed with the CA's key, which root on the
+ * issuer's host can read.
+ */
 export function requestSync(issuer: IssuerClient, caKey: string): Promise<SyncAnswer> {
-  return issuer.post('/v1/sync', seal('/v1/sync', {}, caKey), SYNC_ANSWER);
+  return issuer.post('/v1/sync', signEnvelope('/v1/sync', {}, caKey), SYNC_ANSWER);
 }

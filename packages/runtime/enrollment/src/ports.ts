@@ -1,16 +1,21 @@
 import { connect } from 'node:net';
 import { formatAddress, parseAddress } from '@hypersync/network';
 
-/** The cluster knows only its members' peer addresses, so their APIs are at a fixed distance from those. */
+/**
+ * The distance from a member's peer port to its API port. It is fixed, because the cluster knows only the peer
+ * addresses.
+ */
 export const API_PORT_OFFSET = 1000;
 
 const PROBE_MS = 4000;
 
+/** Returns the address of a member's API. */
 export function apiAddressOf(peerAddress: string): string {
   const { host, port } = parseAddress(peerAddress);
   return formatAddress({ host, port: port + API_PORT_OFFSET });
 }
 
+/** The result of {@link probe}. */
 export type Reachability = { readonly kind: 'open' } | { readonly kind: 'refused' | 'blocked'; readonly why: string };
 
 /** Opens a TCP connection and closes it. A refusal shows that the host is reachable, but nothing listens. */
@@ -30,6 +35,7 @@ export function probe(address: string): Promise<Reachability> {
   });
 }
 
+/** The distance from a member's peer port to the default port of an issuer on the same host. */
 export const ISSUER_PORT_OFFSET = 443;
 
 /** Returns the address that an issuer has by default on the host of a member. */

@@ -22,7 +22,10 @@ const matching =
   (value): value is string =>
     typeof value === 'string' && pattern.test(value);
 
-/** A name must also do as a directory and as the instance of a unit. */
+/**
+ * Whether a value is a valid name for a member. The name is also used for a directory and for the instance of a systemd
+ * unit.
+ */
 export const isName = matching(/^[a-z0-9][a-z0-9._-]{0,63}$/);
 const isPublicKey = matching(/^[0-9a-f]{64}$/);
 const isPem = textUpTo(LIMITS.keyFileBytes);
@@ -32,6 +35,7 @@ function isPeerAddress(value: unknown): value is string {
   return port > 0 && port + API_PORT_OFFSET <= 65_535;
 }
 
+/** A member of the cluster, or a host that is about to become one. */
 export interface Member {
   readonly id: string;
   readonly address: string;
@@ -45,6 +49,7 @@ export const MEMBER = record<Member>({
   publicKey: matching(/^([0-9a-f]{64})?$/),
 });
 
+/** The part of an invitation with which a host proves that it is invited. */
 export interface Ticket {
   readonly id: string;
   readonly secret: string;
@@ -52,6 +57,7 @@ export interface Ticket {
 
 export const TICKET = record<Ticket>({ id: text, secret: text });
 
+/** The content of `POST /v1/enroll`. */
 export interface EnrollRequest {
   readonly invitation: Ticket;
   readonly name: string;
@@ -60,6 +66,7 @@ export interface EnrollRequest {
 
 export const ENROLL_REQUEST = record<EnrollRequest>({ invitation: TICKET, name: isName, address: isPeerAddress });
 
+/** The content of `POST /v1/place`. */
 export interface PlaceRequest {
   /** The public key to certify, as PEM. */
   readonly tlsKey: string;
@@ -67,7 +74,7 @@ export interface PlaceRequest {
 
 export const PLACE_REQUEST = record<PlaceRequest>({ tlsKey: isPem });
 
-/** A host's settings, which mean nothing to the issuer. */
+/** A host's settings, which the issuer stores without interpreting them. */
 export interface Deposit {
   readonly settings: string;
   /** Null if the receiver may not have them. */
@@ -76,9 +83,10 @@ export interface Deposit {
 
 export const DEPOSIT = record<Deposit>({ settings: anyText, secrets: nullable(anyText) });
 
+/** A deposit as the issuer stores it. */
 export interface HostSettings extends Deposit {
   readonly member: string;
-  /** When the issuer has first received them, in ms since the Unix epoch. */
+  /** When the issuer first received these settings, in ms since the Unix epoch. */
   readonly changed: number;
 }
 
@@ -89,6 +97,7 @@ export const HOST_SETTINGS = record<HostSettings>({
   secrets: nullable(anyText),
 });
 
+/** The answer to `POST /v1/deposit`. */
 export interface DepositAnswer {
   /** The settings of the member on the issuer's host. */
   readonly issuerHost: HostSettings | null;
@@ -99,28 +108,31 @@ export const DEPOSIT_ANSWER = record<DepositAnswer>({ issuerHost: nullable(HOST_
 /** What a host needs to start its node. */
 export interface Place {
   readonly mechanism: string;
-  /** They include the host. */
+  /** The members, including the host itself. */
   readonly members: readonly Member[];
-  /** False for a founder. */
+  /** Whether the host joins a running cluster. It is false for a founder. */
   readonly joins: boolean;
   /** Whether the cluster adds the host only with a key for audit checkpoints. */
   readonly needsAuditKey: boolean;
-  /** Whether the cluster already counts on the host. Release 0.4.0 sends neither this nor the next three. */
+  /** Whether the host is already a founder or a member. Release 0.4.0 sends neither this field nor the next three. */
   readonly isMember?: boolean | undefined;
-  /** Whether it takes the place of a member. */
+  /** Whether the host replaces a member. */
   readonly isReplacement?: boolean | undefined;
-  /** The settings of that member, if the issuer has them. */
+  /** The settings of the replaced member, if the issuer has them. */
   readonly settings?: HostSettings | null | undefined;
-  /** The settings of a member that runs, for what all members must have alike. */
+  /** The settings of a running member, from which the host copies what must be the same on all members. */
   readonly peerSettings?: HostSettings | null | undefined;
   readonly certificate: string;
   readonly authorities: string;
 }
 
+/** The answer to `POST /v1/place`. */
 export interface PlaceAnswer {
   /** Null while the host must wait. */
   readonly place: Place | null;
-  /** Whether it waits for further founders, which can take days, and not for another host's turn. */
+  /**
+   * Whether the host waits for further founders, which can take days, rather than for another host to finish joining.
+   */
   readonly isFounding: boolean;
   readonly message: string;
 }
@@ -144,6 +156,7 @@ export const PLACE_ANSWER = record<PlaceAnswer>({
   message: text,
 });
 
+/** The content of `POST /v1/admit`. */
 export interface AdmitRequest {
   /** The digest of the host's key for multi-signatures, as hex. */
   readonly multisigKey?: string | undefined;
@@ -151,13 +164,17 @@ export interface AdmitRequest {
 
 export const ADMIT_REQUEST = record<AdmitRequest>({ multisigKey: optional(isPublicKey) });
 
-export interface Standing {
+/**
+ * The answer to `POST /v1/admit` and `POST /v1/withdraw`. The message, if not empty, reports progress to the operator.
+ */
+export interface MembershipStatus {
   readonly isMember: boolean;
   readonly message: string;
 }
 
-export const STANDING = record<Standing>({ isMember: flag, message: text });
+export const MEMBERSHIP_STATUS = record<MembershipStatus>({ isMember: flag, message: text });
 
+/** The content of `POST /v1/renew-client`. */
 export interface ClientRenewRequest {
   /** The caller's present certificate and CA file. Each is empty if it is missing. */
   readonly certificate: string;
@@ -172,6 +189,7 @@ export const CLIENT_RENEW_REQUEST = record<ClientRenewRequest>({
   isForced: flag,
 });
 
+/** The answer to `POST /v1/renew-client`. */
 export interface ClientRenewAnswer extends Pick<RenewAnswer, 'authorities' | 'certificate'> {
   readonly name: string;
   /** Where to look for the issuer next time. */
@@ -190,6 +208,7 @@ export const CLIENT_RENEW_ANSWER = record<ClientRenewAnswer>({
   usesOldCa: flag,
 });
 
+/** The content of `POST /v1/renew`. */
 export type RenewRequest = ClientRenewRequest & PlaceRequest;
 
 export const RENEW_REQUEST = record<RenewRequest>({
@@ -199,15 +218,16 @@ export const RENEW_REQUEST = record<RenewRequest>({
   isForced: flag,
 });
 
+/** The answer to `POST /v1/renew`. */
 export interface RenewAnswer {
   readonly authorities: string;
-  /** Null if the present one stays. */
+  /** A new certificate, or null if the caller keeps its present certificate. */
   readonly certificate: string | null;
   /** The members that must trust a new CA before anyone gets a certificate from it. */
   readonly waitsFor: readonly string[];
-  /** The member's peer address, as the cluster knows it now; empty if it does not. */
+  /** The member's peer address as the cluster knows it now. It is empty if the cluster knows none. */
   readonly address: string;
-  /** The phase of the change of the CA. Release 0.4.0 omits it, and keeps no settings. */
+  /** The phase of the change of the CA. An issuer of release 0.4.0 omits it, and also takes no deposits. */
   readonly phase?: string | undefined;
 }
 
@@ -219,6 +239,7 @@ export const RENEW_ANSWER = record<RenewAnswer>({
   phase: optional(text),
 });
 
+/** The answer to `POST /v1/sync`. */
 export interface SyncAnswer {
   /** The digests of the keys that the cluster has recorded; null if it has no such record. */
   readonly recorded: readonly string[] | null;
@@ -228,8 +249,10 @@ export interface SyncAnswer {
 
 export const SYNC_ANSWER = record<SyncAnswer>({ recorded: nullable(list(text)), up: list(text) });
 
+/** The shape of a message without fields. */
 export const ANYTHING = record<object>({});
 
+/** Returns the error for a request that has the wrong shape or signature. */
 export function malformed(): HyperSyncError {
   return new HyperSyncError(codes.enrollmentRefused, 'The request is malformed or not signed correctly.', {
     hint: 'Use the hypersync or hyper-install command.',

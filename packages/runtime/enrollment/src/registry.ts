@@ -8,7 +8,7 @@ import type { ClusterAccess, FullView } from './cluster-access.ts';
 import type { IssuerFolder, IssuerState, Use } from './folder.ts';
 import { keepSettingsOf } from './host-settings.ts';
 import { findInvitation, revokeListed } from './invitations.ts';
-import { authorityId, isShutOut, listOtherRecords, listIssued, recordKey, revokeKeys } from './issued.ts';
+import { authorityId, isHostRevoked, listOtherRecords, listIssued, recordKey, revokeKeys } from './issued.ts';
 import type { Member } from './protocol.ts';
 import { isSuperseded, takeOver } from './succession.ts';
 import { canWait, unrecordedKeys } from './unrecorded.ts';
@@ -27,17 +27,23 @@ export interface Admission {
   readonly onProgress: (message: string) => void;
 }
 
-/** How long a request waits for its keys to be recorded. Its caller gives up after 45 s, and the sync goes on. */
+/**
+ * How long a request waits for its keys to be recorded. It must answer before its caller gives up after 45 s. The sync
+ * continues afterwards.
+ */
 const SYNC_WAIT_MS = 20_000;
 
-/** The issuer's copy of the members and their keys. The cluster decides them, and the copy only moves forward. */
+/**
+ * The issuer's copy of the members and their keys. The cluster is the authority, and the copy never goes back to an
+ * older epoch.
+ */
 export class Registry {
   readonly #deps: RegistryDeps;
   #state: IssuerState;
-  /** The question to the cluster that is being answered, and the one that starts after it. */
+  /** The query to the cluster that is in progress, and the query that starts after it. */
   #asking: Promise<unknown> = Promise.resolve();
   #next: Promise<FullView> | null = null;
-  /** The last change of the cluster that was queued. A cluster makes one at a time. */
+  /** The last change of the cluster that was queued. Changes are queued because a cluster makes one at a time. */
   #changing: Promise<unknown> = Promise.resolve();
 
   constructor(deps: RegistryDeps) {
@@ -58,6 +64,7 @@ export class Registry {
     return this.contactsOf(up.flatMap((name) => members.filter(({ id }) => id === name)));
   }
 
+  /** Returns members at the addresses at which the issuer reaches them. The local member is reached over loopback. */
   contactsOf(members: readonly Member[]): readonly Member[] {
     return members.map((member) => {
       const port = member.id === this.#state.localMember ? splitAddress(member.address)?.port : undefined;
@@ -92,7 +99,8 @@ export class Registry {
   }
 
   /**
-   * Asks the cluster for its members and keys. Concurrent callers share a question, but none gets an older answer.
+   * Asks the cluster for its members and keys. Concurrent callers share a query, but only one that starts after their
+   * calls.
    * @throws If no member answers, or only members that know less than the issuer.
    */
   refresh(): Promise<FullView> {
@@ -113,7 +121,9 @@ export class Registry {
     }
   }
 
-  /** Like {@link refresh}, for a decision that must not rest on a member which the cluster has left behind. */
+  /**
+   * Like {@link refresh}, but requires a quorum, for a decision that must not rest on the view of a member that lags.
+   */
   async refreshFromQuorum(): Promise<FullView> {
     const view = await this.refresh();
     if (view.hasQuorum) return view;
@@ -125,19 +135,19 @@ export class Registry {
   /**
    * Merges the copy and the cluster's record in both directions, and retires a CA that no member needs any more.
    * @param further Records for the cluster that the copy does not have.
-   * @returns The view afterwards; null if the members have stopped answering.
+   * @returns The view afterwards, or null if the members have stopped answering.
    */
   sync(further: readonly KeyRecord[] = []): Promise<FullView | null> {
     return this.#change(async (view) => {
-      const keys = this.#due(view, further);
+      const keys = this.#recordsDue(view, further);
       if (keys.length > 0) await this.#deps.cluster.record?.(this.contactsIn(view), view, keys);
       return keys.length > 0;
     });
   }
 
   /**
-   * Syncs if a recent view shows a need. A failure is only logged, because the issuer tries again by itself. A slow
-   * cluster does not hold up the caller, whose request would time out.
+   * Syncs if a recent view shows that records are missing. A failure is only logged, because the issuer tries again by
+   * itself. The wait is bounded, so that a slow cluster does not make the caller's request time out.
    */
   syncIfPossible(view: FullView | null): Promise<void> {
     return withDeadline(this.#syncOrLog(view), SYNC_WAIT_MS, () => undefined);
@@ -145,7 +155,7 @@ export class Registry {
 
   async #syncOrLog(view: FullView | null): Promise<void> {
     try {
-      if (view?.hasQuorum === true && this.#due(view).length > 0) await this.sync();
+      if (view?.hasQuorum === true && this.#recordsDue(view).length > 0) await this.sync();
     } catch (thrown) {
       // An unexpected error is logged too, because the caller may have stopped waiting.
       const { message } = errorFrom(thrown);
@@ -165,12 +175,15 @@ export class Registry {
       const members = [...view.members.filter(({ id }) => id !== member.id), member];
       const all = [...keys, ...this.#unrecorded({ ...view, members })];
       await this.#deps.cluster.add({ ...view, members: this.contactsOf(view.members) }, member, onProgress, all);
-      this.#follow({ ...view, members, epoch: view.epoch + 1 });
+      this.#applyView({ ...view, members, epoch: view.epoch + 1 });
       return true;
     });
   }
 
-  /** @param make Resolves to whether it has changed the cluster. */
+  /**
+   * Makes one change of the cluster after the earlier changes.
+   * @param make Resolves to whether it has changed the cluster.
+   */
   #change(make: (view: FullView) => Promise<boolean>): Promise<FullView | null> {
     const made = this.#changing.then(async () => {
       const view = await this.refreshFromQuorum();
@@ -180,8 +193,8 @@ export class Registry {
     return made;
   }
 
-  /** Brings the copy up to date with a view, and returns the records that the cluster should get now. */
-  #due(view: FullView, further: readonly KeyRecord[] = []): readonly KeyRecord[] {
+  /** Retires the old CA if no member needs it, and returns the records that the cluster should get now. */
+  #recordsDue(view: FullView, further: readonly KeyRecord[] = []): readonly KeyRecord[] {
     const { phase, unrenewed } = caChangeOf(this.#deps.folder);
     if (phase === 'members' && unrenewed.length === 0) this.#deps.folder.retirePrevious();
     const keys = this.#unrecorded(view, further);
@@ -195,16 +208,16 @@ export class Registry {
       return isPending && stored !== null && !stored.isRevoked && clock.now() <= stored.expires;
     };
     const joining = this.#state.uses.filter(mayJoin).map(({ member }) => member.publicKey);
-    // A record of release 0.4.0 names no CA.
-    const sole = folder.isReplacing ? '' : authorityId(new X509Certificate(folder.readAuthority().certificate));
-    const issued = listIssued(folder).map((key) => ({ ...key, authority: key.authority || sole }));
+    // A record of release 0.4.0 names no CA. While there is only one CA, the record must belong to that CA.
+    const onlyCa = folder.isReplacing ? '' : authorityId(new X509Certificate(folder.readAuthority().certificate));
+    const issued = listIssued(folder).map((key) => ({ ...key, authority: key.authority || onlyCa }));
     return unrecordedKeys([...issued, ...listOtherRecords(folder), ...further], view, joining, clock.now());
   }
 
   async #ask(): Promise<FullView> {
     this.#next = null;
     const keys = listIssued(this.#deps.folder);
-    const trusted = this.#state.members.filter(({ publicKey }) => !isShutOut(keys, publicKey));
+    const trusted = this.#state.members.filter(({ publicKey }) => !isHostRevoked(keys, publicKey));
     const view = {
       hasQuorum: true,
       keys: null,
@@ -223,11 +236,11 @@ export class Registry {
     const addressOf = ({ id, address }: Member): string =>
       address || (known.find((one) => one.id === id)?.address ?? '');
     const completed = { ...view, members: view.members.map((member) => ({ ...member, address: addressOf(member) })) };
-    this.#follow(completed);
+    this.#applyView(completed);
     return completed;
   }
 
-  #follow({ epoch, mechanism, members, keys, revoked }: FullView): void {
+  #applyView({ epoch, mechanism, members, keys, revoked }: FullView): void {
     const { folder } = this.#deps;
     for (const key of keys ?? []) recordKey(folder, key);
     const digests = new Set([...revoked, ...listOtherRecords(folder)].map(({ sha256 }) => sha256));
@@ -268,7 +281,7 @@ export class Registry {
     return [...uses.values()].map((use) => (hasJoined(use) ? { ...use, isPending: false } : use));
   }
 
-  /** An issuer that shares the address of its host's member moves with that member. */
+  /** Updates the issuer's address if it shares its host name with the local member, and that member has moved. */
   #followAddress(members: readonly Member[]): void {
     const { folder } = this.#deps;
     const before = this.#state.members.find(({ id }) => id === this.#state.localMember);

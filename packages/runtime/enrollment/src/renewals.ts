@@ -6,12 +6,15 @@ import { certificatesIn } from '@hypersync/network/issuing';
 import { caChangeOf } from './ca-change.ts';
 import type { Caller, IssuerDeps } from './deps.ts';
 import { shareableSettings, writeHostSettings } from './host-settings.ts';
-import { authorityId, digestOf, isShutOut, listIssued, recordKey } from './issued.ts';
+import { authorityId, digestOf, isHostRevoked, listIssued, recordKey } from './issued.ts';
 import { isDue, isNearlyExpired } from './lifetime.ts';
 import type { Deposit, DepositAnswer, Member, RenewAnswer, RenewRequest } from './protocol.ts';
 import { hostsOf, readPublicKey } from './signer.ts';
 
-/** @throws HS-2905 unless the caller is a member. */
+/**
+ * Returns the CAs that a member should trust, and a new certificate if one is due.
+ * @throws HS-2905 unless the caller is a member.
+ */
 export async function renew(deps: IssuerDeps, request: RenewRequest, caller: Caller): Promise<RenewAnswer> {
   const { folder, registry, signer, clock, log } = deps;
   const view = await registry.refreshIfPossible();
@@ -25,9 +28,10 @@ export async function renew(deps: IssuerDeps, request: RenewRequest, caller: Cal
   const now = clock.now();
   const { phase, untrusting: waitsFor } = caChangeOf(folder);
   const answer = { authorities: folder.readTrusted(), address: member.address, certificate: null, waitsFor, phase };
-  // No member returns to the old CA, whatever phase an old copy of the issuer believes in.
+  // A member that has a certificate from the new CA keeps that CA, even if an issuer restored from an old copy is in an
+  // earlier phase.
   const authority = isSignedBy(present, signer.certificate) ? signer.authority : signer.trustedFor('member');
-  if (present !== undefined && isAccepted(deps, present) && fits(present, member, request.tlsKey)) {
+  if (present !== undefined && isAccepted(deps, present) && matchesMember(present, member, request.tlsKey)) {
     // Without the old CA's key, the present certificate is the only one that all clients accept.
     if (authority === null && !isNearlyExpired(present, now)) return answer;
     if (isSignedBy(present, authority?.certificate) && !isDue(present, now) && !request.isForced) return answer;
@@ -40,10 +44,12 @@ export async function renew(deps: IssuerDeps, request: RenewRequest, caller: Cal
 }
 
 /**
- * Checks that a certificate for this key would end with the member's place in the cluster. The issuer may not know
- * that the member was removed. So it certifies a further key only once the cluster has recorded that key.
+ * Checks and records that a TLS key belongs to a member. Removing a member revokes only the keys that the cluster has
+ * recorded, and the issuer may not know of a removal yet. A member's further key is therefore certified only once the
+ * cluster has recorded it.
  *
- * @throws HS-2905 if the key is revoked or belongs to someone else, and the cluster's error if it does not answer.
+ * @throws HS-2905 if the key is revoked or belongs to someone else, and the cluster's error if the cluster does not
+ * answer.
  */
 export async function requireOwnKey(
   { folder, registry, signer, clock }: IssuerDeps,
@@ -57,7 +63,7 @@ export async function requireOwnKey(
   const held = all.filter(
     (key) => key.role === 'member' && key.name === name && (key.signingKey ?? signingKey) === signingKey,
   );
-  if (isShutOut(all, signingKey) || (known !== undefined && (known.isRevoked || !held.includes(known))))
+  if (isHostRevoked(all, signingKey) || (known !== undefined && (known.isRevoked || !held.includes(known))))
     throw new HyperSyncError(codes.enrollmentRefused, `The key of node "${name}" is revoked, or is not its own.`, {
       hint: 'Run sudo hypersync leave --force here. The host can then join again with a new invitation.',
     });
@@ -74,7 +80,9 @@ export async function requireOwnKey(
   recordKey(folder, key);
 }
 
-/** Records how far a member is in a change of the CA. Its files count only once its node has loaded them. */
+/**
+ * Records how far a member is in a change of the CA. The member's new files count only once its node has loaded them.
+ */
 async function noteProgress(
   deps: IssuerDeps,
   member: Member,
@@ -85,7 +93,8 @@ async function noteProgress(
   if (!folder.isReplacing) return;
   const hasCa = authorities.some(({ raw }) => raw.equals(signer.certificate.raw));
   const hasCertificate = hasCa && isSignedBy(present, signer.certificate);
-  // A member drops the old CA only after its retirement, so this issuer runs from a copy that predates that.
+  // A member drops the old CA only after the CA's retirement, so this issuer runs from a copy that predates the
+  // retirement.
   if (hasCertificate && authorities.length === 1) return folder.retirePrevious();
 
   const isLoaded = async (counted: readonly string[], ca: string): Promise<boolean> => {
@@ -103,7 +112,8 @@ async function noteProgress(
 }
 
 /**
- * Keeps a member's settings. In return, the member keeps those of the issuer's host, which would be lost with it.
+ * Stores a member's settings. In return, the member stores the settings of the issuer's host, which would otherwise be
+ * lost with that host.
  * @throws HS-2905 unless the caller is a member.
  */
 export function deposit(
@@ -119,6 +129,7 @@ export function deposit(
   return { issuerHost: shareableSettings(folder, [registry.state.localMember]) };
 }
 
+/** Whether both certificates exist, and the CA has signed the first. */
 export function isSignedBy(certificate: X509Certificate | undefined, ca: X509Certificate | null | undefined): boolean {
   return ca != null && certificate?.verify(ca.publicKey) === true;
 }
@@ -132,17 +143,21 @@ function isAccepted({ folder, signer, clock }: IssuerDeps, certificate: X509Cert
 }
 
 /** Whether the certificate is for the member's key and its present address. */
-function fits(certificate: X509Certificate, member: Member, tlsKey: string): boolean {
+function matchesMember(certificate: X509Certificate, member: Member, tlsKey: string): boolean {
   const isNamed = (host: string): boolean =>
     (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
   return certificate.publicKey.equals(readPublicKey(tlsKey)) && hostsOf(member).every(isNamed);
 }
 
-/** A member's file may be damaged, which is a reason to renew. */
+/**
+ * Parses the certificates in a caller's file. A damaged file counts as empty, so that the caller gets a new
+ * certificate.
+ */
 export function readLeniently(pem: string): readonly X509Certificate[] {
   try {
     return certificatesIn(pem);
   } catch {
+    // The PEM cannot be parsed. OpenSSL has many error codes for that.
     return [];
   }
 }

@@ -10,7 +10,7 @@ import { Admissions } from './admissions.ts';
 import { renewClient } from './client-renewals.ts';
 import type { ClusterAccess } from './cluster-access.ts';
 import type { Caller, IssuerDeps } from './deps.ts';
-import { unseal } from './envelope.ts';
+import { verifyEnvelope } from './envelope.ts';
 import type { IssuerFolder } from './folder.ts';
 import { digestOf } from './issued.ts';
 import {
@@ -29,11 +29,14 @@ import { deposit, renew } from './renewals.ts';
 import { Signer } from './signer.ts';
 import { requireInCharge } from './succession.ts';
 
+/** The options of {@link openIssuer}. */
 export interface IssuerOptions extends Pick<IssuerDeps, 'log'> {
   readonly folder: IssuerFolder;
   /** The `host:port` to listen on. */
   readonly listen: string;
-  /** @param credentials Returns the credentials with which to call the members. */
+  /**
+   * Creates the issuer's access to the cluster. `credentials` returns the credentials with which to call the members.
+   */
   readonly cluster: (credentials: () => Credentials) => ClusterAccess;
   readonly clock: Clock;
   readonly random: Random;
@@ -41,11 +44,12 @@ export interface IssuerOptions extends Pick<IssuerDeps, 'log'> {
   readonly isLocal?: (address: string) => boolean;
 }
 
+/** A running issuer. */
 export interface Issuer extends AsyncDisposable {
   readonly port: number;
   /** Whether no host is in the middle of joining. */
   readonly isIdle: boolean;
-  /** Merges its records with those of the cluster, if the cluster is up. */
+  /** Merges the issuer's records with the cluster's, if the cluster is up. */
   refresh(): Promise<void>;
 }
 
@@ -53,7 +57,10 @@ type HttpServer = ReturnType<typeof createHttpServer>;
 
 const REQUEST_TIMEOUT_MS = 30_000;
 
-/** @throws HS-2904 if it cannot listen. */
+/**
+ * Starts an issuer's server.
+ * @throws HS-2904 if it cannot listen.
+ */
 export async function openIssuer(options: IssuerOptions): Promise<Issuer> {
   const { folder, listen, clock, random, log, isLocal = isLoopback } = options;
   const signer = new Signer(folder, clock, random);
@@ -101,7 +108,7 @@ function addRoutes(
 ): void {
   const signed = <T>(path: string, shape: Shape<T>, handle: (request: T, caller: Caller) => Promise<object>): void =>
     void app.post(path, ({ body, ip }) => {
-      const { request, publicKey } = unseal(path, body, shape);
+      const { request, publicKey } = verifyEnvelope(path, body, shape);
       return handle(request, { publicKey, isLocal: isLocal(ip.replace(/^::ffff:/, '')) });
     });
   app.addHook('preHandler', async ({ method }) => {
@@ -122,11 +129,11 @@ function addRoutes(
   signed('/v1/renew', RENEW_REQUEST, (request, caller) => renew(deps, request, caller));
   signed('/v1/deposit', DEPOSIT, async (request, caller) => deposit(deps, request, caller));
   app.post('/v1/renew-client', ({ body }) => {
-    const { request, publicKey } = unseal('/v1/renew-client', body, CLIENT_RENEW_REQUEST, 'tls');
+    const { request, publicKey } = verifyEnvelope('/v1/renew-client', body, CLIENT_RENEW_REQUEST, 'tls');
     return renewClient(deps, request, publicKey);
   });
   app.post('/v1/sync', async ({ body }) => {
-    if (unseal('/v1/sync', body, ANYTHING, 'tls').publicKey !== digestOf(deps.signer.certificate.publicKey))
+    if (verifyEnvelope('/v1/sync', body, ANYTHING, 'tls').publicKey !== digestOf(deps.signer.certificate.publicKey))
       throw malformed();
     const view = deps.registry.isFounded ? await deps.registry.sync() : null;
     return { recorded: view?.keys?.map(({ sha256 }) => sha256) ?? null, up: view?.up ?? [] };

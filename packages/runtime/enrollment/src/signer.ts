@@ -29,6 +29,10 @@ export function hostsOf({ address }: Member): readonly string[] {
   return [...new Set([...(host === undefined ? [] : [host]), 'localhost', '127.0.0.1', '::1'])];
 }
 
+/**
+ * Signs the certificates of members, clients and the issuer itself, with the CA that the phase of a CA change calls
+ * for.
+ */
 export class Signer {
   /** The newest CA. */
   readonly authority: Authority;
@@ -79,7 +83,10 @@ export class Signer {
     return credentials;
   }
 
-  /** The record keeps naming the client's former certificate until the client confirms that it has stored this one. */
+  /**
+   * Renews a client's certificate. The key record keeps the former CA and issue time until the client shows that it has
+   * stored the new certificate.
+   */
   renewClient(key: KeyRecord & ClientIdentity, publicKey: KeyObject, lifetimeMs: number, authority: Authority): string {
     const certificate = this.#sign(authority, clientSubject(key), publicKey, lifetimeMs);
     recordKey(this.#folder, { ...key, expires: new X509Certificate(certificate).validToDate.getTime() });
@@ -131,6 +138,10 @@ export class Signer {
   }
 }
 
+/**
+ * Parses a public key from a request.
+ * @throws HS-2905 if the PEM is not a key.
+ */
 export function readPublicKey(pem: string): KeyObject {
   try {
     return createPublicKey(pem);

@@ -6,7 +6,7 @@ import { hash, X509Certificate } from 'node:crypto';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { KeyRecord } from '@hypersync/base/key-records';
 import type { IssuerFolder } from './folder.ts';
-import { authorityId, isShutOut, listIssued, listOtherRecords, recordKey } from './issued.ts';
+import { authorityId, isHostRevoked, listIssued, listOtherRecords, recordKey } from './issued.ts';
 import { issuerAddresses } from './ports.ts';
 import { ISSUER_NAME } from './protocol.ts';
 
@@ -30,8 +30,8 @@ export function takeOver(folder: IssuerFolder, now: number): void {
 }
 
 /**
- * Checks that a former issuer may take over again, which would stop the present one.
- * @param signingKey That of the node on its host, if there is one.
+ * Checks that a former issuer may take over again, which would stop the present issuer.
+ * @param signingKey The signing key of the node on the former issuer's host, if there is a node.
  * @throws HS-2901 if the cluster has a newer CA, and HS-2905 if it has revoked that node.
  */
 export function requireMayTakeOver(folder: IssuerFolder, signingKey: string | null): void {
@@ -40,7 +40,7 @@ export function requireMayTakeOver(folder: IssuerFolder, signingKey: string | nu
     throw new HyperSyncError(codes.wrongCluster, 'Another issuer has replaced this CA. Nothing has changed.', {
       hint: 'If that issuer is lost, run sudo hypersync issuer start --new-ca on a member.',
     });
-  if (signingKey !== null && isShutOut(listIssued(folder), signingKey))
+  if (signingKey !== null && isHostRevoked(listIssued(folder), signingKey))
     throw new HyperSyncError(
       codes.enrollmentRefused,
       "The keys of this host's node are revoked. Nothing has changed.",
@@ -50,12 +50,16 @@ export function requireMayTakeOver(folder: IssuerFolder, signingKey: string | nu
     );
 }
 
+/** Whether an issuer at another address has taken over. */
 export function isSuperseded(folder: IssuerFolder): boolean {
   const latest = latestIssuer(folder);
   return latest !== undefined && latest.sha256 !== hash('sha256', folder.readSettings().address);
 }
 
-/** @throws HS-2903 if another issuer has taken over. Clients then look for that one. */
+/**
+ * Refuses to serve once another issuer has taken over. Clients then look for that issuer.
+ * @throws HS-2903
+ */
 export function requireInCharge(folder: IssuerFolder): void {
   if (!isSuperseded(folder)) return;
   const { address } = folder.readSettings();

@@ -1,4 +1,7 @@
-/** @file Decides which of the issuer's key records are worth an epoch of the cluster. */
+/**
+ * @file Decides which of the issuer's key records to send to the cluster. Recording keys starts a new epoch, so minor
+ * changes wait.
+ */
 import { EXPIRY_GRACE_MS, isClientKey, type KeyRecord } from '@hypersync/base/key-records';
 import type { FullView } from './cluster-access.ts';
 
@@ -14,7 +17,8 @@ export function unrecordedKeys(
 ): readonly KeyRecord[] {
   const isMember = ({ name, signingKey }: KeyRecord): boolean =>
     view.members.some(({ id, publicKey }) => id === name && publicKey === signingKey);
-  // Release 0.4.0 records only a member's name. Which key is the present member's shows at its next renewal.
+  // Release 0.4.0 records only a member's name with a key. Which key belongs to the present member shows at its next
+  // certificate renewal.
   const isUndecided = ({ name, signingKey }: KeyRecord): boolean =>
     signingKey === undefined
       ? view.members.some(({ id }) => id === name) && !own.some((key) => key.name === name && isMember(key))
@@ -27,15 +31,19 @@ export function unrecordedKeys(
       .filter((key) => key.isRevoked || (key.role === 'member' && !isMember(key)))
       .filter((key) => !view.revoked.some(({ sha256, expires }) => sha256 === key.sha256 && expires >= key.expires));
   const recorded = new Map(view.keys.map((key) => [key.sha256, key]));
-  const news = relevant.filter((key) => isNews(key, recorded.get(key.sha256)));
-  // A member's renewal starts no epoch, but the record must name its CA before it retires the former one.
+  const changed = relevant.filter((key) => needsRecording(key, recorded.get(key.sha256)));
+  // A member's certificate renewal starts no epoch by itself. It is recorded along with other changes, because the
+  // record must name the member's CA before the former CA is retired.
   const isRenewed = (key: KeyRecord): boolean =>
-    key.role === 'member' && !news.includes(key) && key.issued > recorded.get(key.sha256)!.issued;
-  return news.length === 0 ? [] : [...news, ...relevant.filter(isRenewed)];
+    key.role === 'member' && !changed.includes(key) && key.issued > recorded.get(key.sha256)!.issued;
+  return changed.length === 0 ? [] : [...changed, ...relevant.filter(isRenewed)];
 }
 
-/** An early renewal is no news, so that a client cannot start one epoch after another. */
-function isNews(key: KeyRecord, recorded: KeyRecord | undefined): boolean {
+/**
+ * Whether a record is worth a new epoch. An early certificate renewal is not, so that a client cannot start one epoch
+ * after another.
+ */
+function needsRecording(key: KeyRecord, recorded: KeyRecord | undefined): boolean {
   if (recorded === undefined || key.isRevoked !== recorded.isRevoked) return true;
   if (key.role === 'issuer') return key.issued > recorded.issued;
   if (!isClientKey(key) || key.issued <= recorded.issued) return false;
@@ -43,7 +51,10 @@ function isNews(key: KeyRecord, recorded: KeyRecord | undefined): boolean {
   return wasDue || key.authority !== recorded.authority;
 }
 
-/** The first keys of the founders can wait until all are known, and a sole member cannot be removed. */
+/**
+ * Whether the founders' first keys can stay unrecorded for now. They wait until all are known, so that one epoch
+ * records them. A single member's key can wait too, because that member cannot be removed.
+ */
 export function canWait(unrecorded: readonly KeyRecord[], { keys, members }: FullView): boolean {
   const holders = new Set(unrecorded.map(({ signingKey }) => signingKey));
   const present = members.filter(({ publicKey }) => holders.has(publicKey)).length;

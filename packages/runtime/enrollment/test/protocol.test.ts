@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { authorityHash, IssuerClient } from '@hypersync/base/enrollment';
 import { issueCertificates } from '@hypersync/network';
 import { expect, it, onTestFinished } from 'vitest';
-import { seal } from '../src/envelope.ts';
+import { signEnvelope } from '../src/envelope.ts';
 import { RENEW_ANSWER } from '../src/protocol.ts';
 import { Fixture, NEVER } from './fixture.ts';
 
@@ -36,17 +36,17 @@ it("a host sends no secret to a server that shows the right CA, but has a member
 
 it("the issuer refuses a request that the member's key has not signed for this route", async () => {
   const [fixture, a] = await Fixture.founded();
-  const stranger = await fixture.host('x');
-  const request = { tlsKey: stranger.tlsKey, certificate: '', authorities: '', isForced: true };
+  const nonMember = await fixture.host('x');
+  const request = { tlsKey: nonMember.tlsKey, certificate: '', authorities: '', isForced: true };
   const post = (body: object) => fixture.client().post('/v1/renew', body, RENEW_ANSWER);
   const forgeries = [
-    { ...seal('/v1/renew', request, stranger.signingKey), publicKey: a.member.publicKey },
-    { ...seal('/v1/renew', { ...request, tlsKey: a.tlsKey }, a.signingKey), content: JSON.stringify(request) },
-    seal('/v1/place', request, a.signingKey),
-    seal('/v1/renew', { ...request, tlsKey: 'not a key' }, a.signingKey),
+    { ...signEnvelope('/v1/renew', request, nonMember.signingKey), publicKey: a.member.publicKey },
+    { ...signEnvelope('/v1/renew', { ...request, tlsKey: a.tlsKey }, a.signingKey), content: JSON.stringify(request) },
+    signEnvelope('/v1/place', request, a.signingKey),
+    signEnvelope('/v1/renew', { ...request, tlsKey: 'not a key' }, a.signingKey),
     { content: 'x'.repeat(100_000) },
     [],
   ];
   for (const body of forgeries) await expect(post(body)).rejects.toMatchObject({ code: 'HS-2905' });
-  expect((await post(seal('/v1/renew', request, a.signingKey))).certificate).not.toBeNull();
+  expect((await post(signEnvelope('/v1/renew', request, a.signingKey))).certificate).not.toBeNull();
 });

@@ -41,11 +41,11 @@ describe('a member gets a new certificate', () => {
   });
 });
 
-it('a removed member and a stranger get no certificate', async () => {
+it('a removed member and a non-member get no certificate', async () => {
   const [fixture, a] = await Fixture.founded();
-  const [removed, stranger] = [await fixture.joined('b'), await fixture.host('a')];
+  const [removed, nonMember] = [await fixture.joined('b'), await fixture.host('a')];
   fixture.members = [a.member];
-  for (const host of [removed, stranger]) await expect(host.renew(true)).rejects.toMatchObject({ code: 'HS-2905' });
+  for (const host of [removed, nonMember]) await expect(host.renew(true)).rejects.toMatchObject({ code: 'HS-2905' });
 });
 
 describe('a client', () => {
