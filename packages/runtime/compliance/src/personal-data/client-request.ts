@@ -37,7 +37,8 @@ const NOTHING: PersonalDataResult = {
 
 type Facts = Readonly<Record<string, JsonValue>>;
 
-interface AuditEntry {
+/** An entry for the audit log. */
+interface Act {
   readonly by: string;
   readonly event: (typeof OPERATIONS)[PersonalOperation][1] | 'personal-data.erased';
   readonly facts: Facts;
@@ -47,7 +48,7 @@ interface AuditEntry {
 export interface PersonalDataCaller {
   readonly name: string;
   readonly guard: Pick<AccessGuard, 'tenant' | 'knownTenants' | 'require' | 'allows'>;
-  readonly audit: { record(act: AuditEntry): Promise<void>; note(act: AuditEntry): void } | null;
+  readonly audit: { record(act: Act): Promise<void>; note(act: Act): void } | null;
 }
 
 /**
@@ -172,7 +173,7 @@ export class ClientRequest {
     }
   }
 
-  #act(event: AuditEntry['event'], facts: Facts): AuditEntry {
+  #act(event: Act['event'], facts: Facts): Act {
     const { operation } = this.#request;
     return { by: this.#caller.name, event, facts: { operation, ...this.#used, ...facts } };
   }

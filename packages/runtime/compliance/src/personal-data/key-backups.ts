@@ -134,7 +134,7 @@ export class KeyBackups {
       destroyed.map(({ id }) => id),
       counts,
     );
-    await replica.replicate(entries);
+    await replica.spread(entries);
     return counts;
   }
 
@@ -147,7 +147,7 @@ export class KeyBackups {
     for (let at = 0; at < ids.length; at += DISCARDS_PER_STEP) {
       const step = ids.slice(at, at + DISCARDS_PER_STEP);
       await before(step);
-      await replica.replicate(step.map((id) => ({ state: 'destroyed', id })));
+      await replica.spread(step.map((id) => ({ state: 'destroyed', id })));
     }
     return values;
   }

@@ -67,11 +67,7 @@ export class KeyReplica {
    * @param waitFor With `all`, it waits for every member that answers in time, though a majority suffices.
    * @throws HS-2662 without a majority. The changes may still spread later.
    */
-  async syncSubject(
-    subjectHash: string,
-    changes: readonly KeyEntry[],
-    waitFor: 'majority' | 'all',
-  ): Promise<SubjectKeys> {
+  async settle(subjectHash: string, changes: readonly KeyEntry[], waitFor: 'majority' | 'all'): Promise<SubjectKeys> {
     await this.#table.merge(changes);
     const ids = new Set(changes.map(({ id }) => id));
     for (;;) {
@@ -95,8 +91,8 @@ export class KeyReplica {
    *
    * @throws HS-2662 without a majority.
    */
-  async replicate(entries: readonly KeyEntry[]): Promise<readonly string[]> {
-    return (await this.syncSubject(NO_SUBJECT, entries, 'all')).unconfirmed;
+  async spread(entries: readonly KeyEntry[]): Promise<readonly string[]> {
+    return (await this.settle(NO_SUBJECT, entries, 'all')).unconfirmed;
   }
 
   /**

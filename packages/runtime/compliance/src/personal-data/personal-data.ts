@@ -168,7 +168,7 @@ export class PersonalData {
   async erase(selector: SubjectSelector, before?: BeforeUse): Promise<Erasure> {
     checkSelector(selector);
     const subjectHash = hashSubject(selector.subject);
-    const found = await this.#deps.replica.syncSubject(subjectHash, [], 'all');
+    const found = await this.#deps.replica.settle(subjectHash, [], 'all');
     const keyIds = (await runBeforeUse(select(found.keys, selector), before)).map(({ id }) => id);
     const { unconfirmed } = keyIds.length === 0 ? found : await this.#destroy(subjectHash, keyIds, 'all');
     // An erasure does not need the store, so it must also succeed without a quorum or a total order. If the values
@@ -183,7 +183,7 @@ export class PersonalData {
 
   /** @private Synchronizes a subject's keys, destroys the keys whose retention has ended, and returns the live keys. */
   async syncAndExpireKeys(subjectHash: string, changes: readonly KeyEntry[] = []): Promise<readonly DataKey[]> {
-    const { keys, now } = await this.#deps.replica.syncSubject(subjectHash, changes, 'majority');
+    const { keys, now } = await this.#deps.replica.settle(subjectHash, changes, 'majority');
     const expired = keys.filter(({ expiresAt }) => expiresAt !== null && expiresAt <= now).map(({ id }) => id);
     if (expired.length === 0) return keys;
     this.#deps.expiring(expired);
@@ -233,7 +233,7 @@ export class PersonalData {
 
   async #destroy(subjectHash: string, ids: readonly string[], waitFor: 'majority' | 'all'): Promise<SubjectKeys> {
     const tombstones = ids.map((id) => ({ state: 'destroyed', id }) as const);
-    const settled = await this.#deps.replica.syncSubject(subjectHash, tombstones, waitFor);
+    const settled = await this.#deps.replica.settle(subjectHash, tombstones, waitFor);
     // The ciphertext is already unreadable. If it cannot be deleted now, the periodic sweep deletes it.
     await Promise.allSettled(ids.map((id) => this.#deps.store.deletePrefix(prefixOf(id))));
     return settled;

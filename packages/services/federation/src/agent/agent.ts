@@ -44,7 +44,7 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
   const defaults = { engine: null, deployments: deploymentStoreOf(participation, options, forge), seals };
   const handover = await openAgentHandover({ ...defaults, ...options.handover, environment, nodeId, role, log });
   opened.defer(() => handover.close());
-  addDeployRoute(app, { role, handover, environment, nodeId, log, deployTokens, secrets: seals ?? null });
+  addDeployRoute(app, { role, handover, environment, nodeId, log, deployTokens, seals: seals ?? null });
   const { url, address } = await listen(app, options);
   options.prepare?.(role);
   const workload = (): Workload => handover.workload();

@@ -10,7 +10,8 @@ export interface DeployAuthOptions {
   readonly nodeId: string;
   /** Returns the accepted bearer tokens. It is called for each request, so they can be rotated. */
   readonly deployTokens: () => readonly string[];
-  readonly secrets: Seals | null;
+  /** The federation secrets with which a request may be signed, or null if there are none. */
+  readonly seals: Seals | null;
   /** Returns the time in Unix milliseconds. @default Date.now */
   readonly now?: (() => number) | undefined;
 }
@@ -56,11 +57,11 @@ export class DeployAuthenticator {
    */
   authenticate(request: ReceivedRequest): Nonce | null {
     const { headers } = request;
-    const { deployTokens, secrets } = this.#options;
+    const { deployTokens, seals } = this.#options;
     const tokens = deployTokens();
-    if (tokens.length === 0 && secrets === null)
+    if (tokens.length === 0 && seals === null)
       throw new HyperSyncError(codes.deployNotConfigured, 'This agent has neither a deploy token nor a seal.');
-    if (secrets !== null && headers[HEADERS.signature] !== undefined) return this.#checkSignature(secrets, request);
+    if (seals !== null && headers[HEADERS.signature] !== undefined) return this.#checkSignature(seals, request);
     const given = /^Bearer +(.+)$/i.exec(headers.authorization ?? '')?.[1];
     if (given === undefined) throw refusal('The request has no credential that this agent accepts.');
     // Digests have equal lengths, so the time reveals neither the content nor the length of a token.
@@ -70,14 +71,14 @@ export class DeployAuthenticator {
     return null;
   }
 
-  #checkSignature(secrets: Seals, { method, target, headers, body, name }: ReceivedRequest): Nonce {
+  #checkSignature(seals: Seals, { method, target, headers, body, name }: ReceivedRequest): Nonce {
     const header = (name: string): string => String(headers[name] ?? '');
     const timestamp = header(HEADERS.timestamp);
     const nonce = header(HEADERS.nonce);
     if (!/^\d{1,12}$/.test(timestamp) || !/^[\w-]{16,64}$/.test(nonce))
       throw refusal('The timestamp or the nonce of the signed request is missing or malformed.');
     const content = requestContent({ method, target, timestamp, nonce, body });
-    if (secrets.verify(content, header(HEADERS.signature)) === null) throw refusal('The signature is wrong.');
+    if (seals.verify(content, header(HEADERS.signature)) === null) throw refusal('The signature is wrong.');
     const expected = signedDeployTarget(this.#options.environment, this.#options.nodeId, name);
     if (target !== expected)
       throw refusal(

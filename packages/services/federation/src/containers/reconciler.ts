@@ -219,8 +219,8 @@ async function resume(leadership: Leadership, name: string, record: DeploymentRe
   await recover(leadership, name, 'all');
   const local = await ownContainer(leadership, name);
   if (local === null || planAction(record, local).kind !== 'start') return;
-  const start = await leadership.engine.start(local.id);
-  if (start.kind === 'refused') throw startFailure(name, start.reason);
+  const refusal = await leadership.engine.start(local.id);
+  if (refusal !== null) throw startFailure(name, refusal);
   leadership.log('info', 'Started a container that the environment should run.', {
     container: name,
     image: local.image,

@@ -2,7 +2,7 @@ import type { Clock } from '@hypersync/base';
 import type { HistoryEntry, OfflineLeadership } from '../protocol/messages.ts';
 import type { Leadership, Reason } from './leadership.ts';
 import { idOf, isResponsive, MISSED_CONTACTS, type Member, type Roster } from './roster.ts';
-import type { EnvironmentRecord } from './database.ts';
+import type { EnvironmentRecord } from './store.ts';
 
 /** How long a successor waits for an old leader that stays in contact but does not stop. */
 const STEP_DOWN_TIMEOUT_MS = 300_000;

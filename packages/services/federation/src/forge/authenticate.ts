@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { codes, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
 import { HEADERS, requestContent, SIGNATURE_WINDOW_MS, type Seals, type Signer } from '../protocol/signing.ts';
-import type { ForgeDatabase } from './database.ts';
+import type { ForgeStore } from './store.ts';
 
 /** The forms of the timestamp and nonce headers. */
 export const TIMESTAMP_PATTERN = /^\d{1,15}$/;
@@ -24,13 +24,13 @@ interface Request {
 /** Checks the signatures and the freshness of requests. */
 export class Authenticator {
   readonly #secrets: Seals;
-  readonly #database: ForgeDatabase;
+  readonly #store: ForgeStore;
   readonly #clock: Clock;
   #forgottenBefore = 0;
 
-  constructor(secrets: Seals, database: ForgeDatabase, clock: Clock) {
+  constructor(secrets: Seals, store: ForgeStore, clock: Clock) {
     this.#secrets = secrets;
-    this.#database = database;
+    this.#store = store;
     this.#clock = clock;
   }
 
@@ -65,12 +65,12 @@ export class Authenticator {
     }
     if (this.#forgottenBefore !== now - window) {
       this.#forgottenBefore = now - window;
-      this.#database.forgetNoncesBefore(this.#forgottenBefore);
+      this.#store.forgetNoncesBefore(this.#forgottenBefore);
     }
-    if (this.#database.nonces >= LIMITS.forgeNonces) {
+    if (this.#store.nonces >= LIMITS.forgeNonces) {
       throw new HyperSyncError(codes.forgeFull, `The forge already remembers ${LIMITS.forgeNonces} nonces.`);
     }
-    if (!this.#database.rememberNonce(timestamp, nonce)) {
+    if (!this.#store.rememberNonce(timestamp, nonce)) {
       throw new HyperSyncError(
         codes.requestReplayed,
         `The forge has already received the request with nonce ${nonce}.`,

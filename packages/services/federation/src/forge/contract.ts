@@ -12,7 +12,7 @@ import {
 import type { Problem } from '../protocol/problem.ts';
 import { DEPLOY_OUTCOMES, ENGINE_STATES, type ContainerSummary, type DeploySummary } from '../protocol/workload.ts';
 import { list, nullable, object, type Schema } from './schema.ts';
-import { DEFAULT_HISTORY_LIMIT } from './database.ts';
+import { DEFAULT_HISTORY_LIMIT } from './store.ts';
 
 /** The largest number that a message may hold. It leaves room to count upwards without losing precision. */
 const LARGEST = 2 ** 52;

@@ -1,169 +1,147 @@
-import { LIMITS, type HyperSyncError } from '@hypersync/base';
-import type { ElectionMethod, Heartbeat, HistoryEntry, HistoryQuery, SplitBrain } from '../protocol/messages.ts';
-import { SqliteFile } from './sqlite-file.ts';
-import { DEPLOYMENT_SCHEMA, DeploymentTables } from './deployment-tables.ts';
+import { closeSync, mkdirSync, openSync } from 'node:fs';
+import { join } from 'node:path';
+import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite';
+import { cannotWrite, codes, HyperSyncError } from '@hypersync/base';
+import { hasSystemCode } from '@hypersync/base/system-error';
+
+const FORMAT = 1;
+const SQLITE_BUSY = 5;
+/** SQLITE_CORRUPT and SQLITE_NOTADB. */
+const DAMAGE_CODES = [11, 26];
+
+// The exclusive lock is a kernel file lock, so it ends with its process and keeps a second forge out until then.
+const PRAGMAS = `
+  PRAGMA locking_mode = EXCLUSIVE;
+  PRAGMA journal_mode = WAL;
+  PRAGMA synchronous = FULL;
+  PRAGMA journal_size_limit = 8388608;`;
 
 /**
- * The part of an environment's state that survives a restart of the forge. Nodes that it omits return with their next
- * heartbeat.
+ * The forge's SQLite file. All writes of one turn of the event loop share a transaction and an fsync. After the first
+ * failure every call throws HS-2516, because the forge's memory may then be ahead of its disk.
  */
-export interface EnvironmentRecord {
-  readonly environment: string;
-  readonly method: ElectionMethod;
-  readonly leader: string | null;
-  readonly term: number;
-  readonly highestTerm: number;
-  readonly since: string | null;
-  readonly splitBrain: SplitBrain | null;
-  /** The node that a switchover chose. */
-  readonly chosen?: string;
-  /** The old leader for which a planned change of leader is waiting. */
-  readonly stepDown?: { readonly nodeId: string; readonly reason: HistoryEntry['reason'] };
-  /** The last heartbeats of the nodes named above, of a waiting successor and of the nodes in a split brain. */
-  readonly nodes: readonly Heartbeat[];
-}
-
-/** A history entry that has no sequence number yet. */
-export type HistoryEvent = Omit<HistoryEntry, 'sequence'>;
-
-export interface ForgeDatabaseOptions {
-  readonly directory: string;
-  /** Whether new history entries also go into the outbox, which is the queue for the external ledger. */
-  readonly forwards: boolean;
-  readonly onFailure: (error: HyperSyncError) => void;
-  readonly limits?: Readonly<Record<'forgeHistoryEntries' | 'forgeOutboxEntries', number>>;
-}
-
-export const DEFAULT_HISTORY_LIMIT = 100;
-const PAGE_ENTRIES = 20;
-
-const SCHEMA = `
-  CREATE TABLE IF NOT EXISTS settings (name TEXT PRIMARY KEY, value TEXT NOT NULL);
-  CREATE TABLE IF NOT EXISTS environments (name TEXT PRIMARY KEY, json TEXT NOT NULL);
-  CREATE TABLE IF NOT EXISTS history (sequence INTEGER PRIMARY KEY, environment TEXT NOT NULL, json TEXT NOT NULL);
-  CREATE INDEX IF NOT EXISTS history_by_environment ON history (environment, sequence);
-  CREATE TABLE IF NOT EXISTS outbox (sequence INTEGER PRIMARY KEY, json TEXT NOT NULL);
-  CREATE TABLE IF NOT EXISTS nonces (timestamp INTEGER, nonce TEXT, PRIMARY KEY (timestamp, nonce)) WITHOUT ROWID;`;
-
-/** The forge's durable state. Nothing that depends on a write may be sent before `durable()` has resolved. */
-export class ForgeDatabase {
-  readonly deployments: DeploymentTables;
-  readonly #file: SqliteFile;
-  readonly #options: ForgeDatabaseOptions;
-  #sequence: number;
-  #nonces: number;
-  #pending: number;
-
-  constructor(options: ForgeDatabaseOptions) {
-    this.#file = new SqliteFile(options.directory, SCHEMA + DEPLOYMENT_SCHEMA, options.onFailure);
-    this.deployments = new DeploymentTables(this.#file);
-    this.#options = options;
-    this.#sequence = this.#number('SELECT coalesce(max(sequence), 0) AS n FROM history');
-    this.#nonces = this.#number('SELECT count(*) AS n FROM nonces');
-    this.#pending = this.#number('SELECT count(*) AS n FROM outbox');
-  }
-
-  get nonces(): number {
-    return this.#nonces;
-  }
-
-  /** The number of entries in the outbox. */
-  get pending(): number {
-    return this.#pending;
-  }
-
-  /** Returns a stored value, which `create` supplies the first time. */
-  setting(name: string, create: () => string): string {
-    const [row] = this.#file.read<{ value: string }>('SELECT value FROM settings WHERE name = ?', name);
-    if (row !== undefined) return row.value;
-    const value = create();
-    this.#file.write('INSERT INTO settings VALUES (?, ?)', name, value);
-    return value;
-  }
-
-  environments(): EnvironmentRecord[] {
-    return this.#documents('SELECT json FROM environments');
-  }
-
-  save(record: EnvironmentRecord): void {
-    const json = JSON.stringify(record);
-    this.#file.write('INSERT OR REPLACE INTO environments VALUES (?, ?)', record.environment, json);
-  }
+export class Database {
+  readonly #path: string;
+  readonly #sqlite: DatabaseSync;
+  readonly #statements = new Map<string, StatementSync>();
+  readonly #onFailure: (error: HyperSyncError) => void;
+  #committed: Promise<void> | null = null;
+  #failure: HyperSyncError | null = null;
 
   /**
-   * Stores an event, its outbox entry and the state after it, in one transaction.
-   * @returns The number of entries that a full outbox dropped.
+   * Opens or creates the file.
+   * @throws HS-2511 if another forge has the directory, HS-2512 if the file is damaged.
    */
-  append(event: HistoryEvent, record: EnvironmentRecord): number {
-    const { forwards, limits = LIMITS } = this.#options;
-    const file = this.#file;
-    const sequence = ++this.#sequence;
-    const json = JSON.stringify({ sequence, ...event });
-    this.save(record);
-    file.write('INSERT INTO history VALUES (?, ?, ?)', sequence, event.environment, json);
-    file.write('DELETE FROM history WHERE sequence <= ?', sequence - limits.forgeHistoryEntries);
-    if (!forwards) return 0;
-    this.#pending += file.write('INSERT INTO outbox VALUES (?, ?)', sequence, json);
-    return this.removeFromOutbox(sequence - limits.forgeOutboxEntries);
+  constructor(directory: string, schema: string, onFailure: (error: HyperSyncError) => void) {
+    this.#path = join(directory, 'forge.db');
+    this.#onFailure = onFailure;
+    let sqlite: DatabaseSync | undefined;
+    try {
+      mkdirSync(directory, { recursive: true, mode: 0o700 });
+      createPrivately(this.#path);
+      sqlite = new (process.getBuiltinModule('node:sqlite').DatabaseSync)(this.#path, { timeout: 0 });
+      sqlite.exec(PRAGMAS);
+      this.#check(sqlite);
+      sqlite.exec(`BEGIN; ${schema} PRAGMA user_version = ${FORMAT}; COMMIT`);
+    } catch (thrown) {
+      sqlite?.close();
+      throw this.#cannotOpen(thrown);
+    }
+    this.#sqlite = sqlite;
   }
 
-  /** Returns entries, newest first. */
-  history({ environment, limit = DEFAULT_HISTORY_LIMIT, before = Infinity }: HistoryQuery): HistoryEntry[] {
-    const rest = 'sequence < ? ORDER BY sequence DESC LIMIT ?';
-    return environment === undefined
-      ? this.#documents(`SELECT json FROM history WHERE ${rest}`, before, limit)
-      : this.#documents(`SELECT json FROM history WHERE environment = ? AND ${rest}`, environment, before, limit);
+  read<Row>(sql: string, ...values: SQLInputValue[]): Row[] {
+    return this.#guarded(() => this.#prepared(sql).all(...values) as Row[]);
   }
 
-  /** Yields the entries of an environment, newest first. It reads them a page at a time. */
-  *walkHistory(environment: string): Generator<HistoryEntry, undefined> {
-    for (let before = Infinity; ;) {
-      const page = this.history({ environment, limit: PAGE_ENTRIES, before });
-      yield* page;
-      if (page.length < PAGE_ENTRIES) return;
-      before = page.at(-1)!.sequence;
+  /** Returns the number of changed rows. The change is durable once `durable()` resolves. */
+  write(sql: string, ...values: SQLInputValue[]): number {
+    return this.#guarded(() => {
+      this.#committed ??= this.#begin();
+      return Number(this.#prepared(sql).run(...values).changes);
+    });
+  }
+
+  /** Resolves when all earlier writes are on disk. */
+  async durable(): Promise<void> {
+    await this.#committed;
+    if (this.#failure !== null) throw this.#failure;
+  }
+
+  async close(): Promise<void> {
+    await this.#committed;
+    this.#sqlite.close();
+  }
+
+  #begin(): Promise<void> {
+    this.#sqlite.exec('BEGIN');
+    return new Promise((resolve) => {
+      setImmediate(() => {
+        this.#committed = null;
+        try {
+          if (this.#failure === null) this.#sqlite.exec('COMMIT');
+        } catch (thrown) {
+          this.#fail(thrown);
+        }
+        resolve();
+      });
+    });
+  }
+
+  #prepared(sql: string): StatementSync {
+    const statement = this.#statements.get(sql) ?? this.#sqlite.prepare(sql);
+    this.#statements.set(sql, statement);
+    return statement;
+  }
+
+  #guarded<T>(action: () => T): T {
+    if (this.#failure !== null) throw this.#failure;
+    try {
+      return action();
+    } catch (thrown) {
+      throw this.#fail(thrown);
     }
   }
 
-  /** Returns the oldest entries of the outbox. */
-  outbox(limit: number): HistoryEntry[] {
-    return this.#documents('SELECT json FROM outbox ORDER BY sequence LIMIT ?', limit);
+  #fail(cause: unknown): HyperSyncError {
+    const message = `The forge cannot use its database: ${(cause as Error).message}.`;
+    this.#failure = new HyperSyncError(codes.forgeStorageFailed, message, { cause });
+    this.#onFailure(this.#failure);
+    return this.#failure;
   }
 
-  /** Removes the entries up to a sequence number, and returns how many there were. */
-  removeFromOutbox(through: number): number {
-    const removed = this.#file.write('DELETE FROM outbox WHERE sequence <= ?', through);
-    this.#pending -= removed;
-    return removed;
+  #check(sqlite: DatabaseSync): void {
+    const first = (pragma: string): unknown => Object.values(sqlite.prepare(`PRAGMA ${pragma}`).get()!)[0];
+    if (Number(first('user_version')) > FORMAT) {
+      const hint = 'Run the newer version of HyperSync on this directory.';
+      throw new HyperSyncError(codes.forgeDataDamaged, `${this.#path} was written by a newer forge.`, { hint });
+    }
+    if (first('quick_check(1)') !== 'ok') throw this.#damaged();
   }
 
-  /**
-   * Records a nonce, and returns false if it is already known. The timestamp can be part of the key because it is
-   * signed too.
-   */
-  rememberNonce(timestamp: number, nonce: string): boolean {
-    const added = this.#file.write('INSERT OR IGNORE INTO nonces VALUES (?, ?)', timestamp, nonce);
-    this.#nonces += added;
-    return added === 1;
+  #damaged(cause?: unknown): HyperSyncError {
+    return new HyperSyncError(codes.forgeDataDamaged, `${this.#path} is damaged.`, { cause });
   }
 
-  forgetNoncesBefore(timestamp: number): void {
-    this.#nonces -= this.#file.write('DELETE FROM nonces WHERE timestamp < ?', timestamp);
+  #cannotOpen(cause: unknown): HyperSyncError {
+    if (cause instanceof HyperSyncError) return cause;
+    const code = ((cause as { errcode?: number }).errcode ?? 0) & 0xff;
+    if (code === SQLITE_BUSY) {
+      return new HyperSyncError(codes.forgeDirectoryInUse, `Another forge is using ${this.#path}.`, { cause });
+    }
+    if (DAMAGE_CODES.includes(code)) return this.#damaged(cause);
+    return cannotWrite(this.#path, cause, 'Pass a --data-dir that this user can write to and that has free space.');
   }
+}
 
-  durable(): Promise<void> {
-    return this.#file.durable();
-  }
-
-  close(): Promise<void> {
-    return this.#file.close();
-  }
-
-  #number(sql: string): number {
-    return this.#file.read<{ n: number }>(sql)[0]!.n;
-  }
-
-  #documents<T>(sql: string, ...values: (string | number)[]): T[] {
-    return this.#file.read<{ json: string }>(sql, ...values).map(({ json }) => JSON.parse(json) as T);
+/**
+ * Creates the file for its owner alone, because it holds the lease key. An existing file is not opened, since closing
+ * it would release this process's locks on it.
+ */
+function createPrivately(path: string): void {
+  try {
+    closeSync(openSync(path, 'wx', 0o600));
+  } catch (thrown) {
+    if (!hasSystemCode(thrown, 'EEXIST')) throw thrown;
   }
 }

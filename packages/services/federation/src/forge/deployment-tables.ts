@@ -1,7 +1,7 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { DeploymentPage, DeploymentQuery } from '../protocol/messages.ts';
 import type { DeploySummary } from '../protocol/workload.ts';
-import type { SqliteFile } from './sqlite-file.ts';
+import type { Database } from './database.ts';
 
 /** A page of the largest records stays below `LIMITS.answerBytes`, even if JSON escapes every character. */
 const PAGE_RECORDS = 8;
@@ -13,17 +13,17 @@ export const DEPLOYMENT_SCHEMA = `
 
 /** Stores what each environment should run, and its latest deploys. */
 export class DeploymentTables {
-  readonly #file: SqliteFile;
+  readonly #database: Database;
   readonly #maxBytes: number;
 
-  constructor(file: SqliteFile, maxBytes: number = LIMITS.forgeDeploymentBytes) {
-    this.#file = file;
+  constructor(database: Database, maxBytes: number = LIMITS.forgeDeploymentBytes) {
+    this.#database = database;
     this.#maxBytes = maxBytes;
   }
 
   list({ environment, after = '' }: DeploymentQuery): DeploymentPage {
     const sql = 'SELECT name, json FROM deployments WHERE environment = ? AND name > ? ORDER BY name LIMIT ?';
-    const rows = this.#file.read<{ name: string; json: string }>(sql, environment, after, PAGE_RECORDS);
+    const rows = this.#database.read<{ name: string; json: string }>(sql, environment, after, PAGE_RECORDS);
     const records = rows.map(({ name, json }) => ({ name, record: JSON.parse(json) as string }));
     return { records, next: rows[PAGE_RECORDS - 1]?.name ?? null };
   }
@@ -36,17 +36,17 @@ export class DeploymentTables {
     }
     const json = JSON.stringify(record);
     this.#checkRoom(environment, name, Buffer.byteLength(json));
-    this.#file.write('INSERT OR REPLACE INTO deployments VALUES (?, ?, ?)', environment, name, json);
+    this.#database.write('INSERT OR REPLACE INTO deployments VALUES (?, ?, ?)', environment, name, json);
   }
 
   delete(environment: string, name: string): void {
-    this.#file.write('DELETE FROM deployments WHERE environment = ? AND name = ?', environment, name);
+    this.#database.write('DELETE FROM deployments WHERE environment = ? AND name = ?', environment, name);
   }
 
   /** Returns the latest deploys, newest first. */
   recentDeploys(environment: string): DeploySummary[] {
     const sql = 'SELECT json FROM recent_deploys WHERE environment = ?';
-    const [row] = this.#file.read<{ json: string }>(sql, environment);
+    const [row] = this.#database.read<{ json: string }>(sql, environment);
     return row === undefined ? [] : (JSON.parse(row.json) as DeploySummary[]);
   }
 
@@ -57,13 +57,13 @@ export class DeploymentTables {
     if (byId.size === known.length) return;
     const newestFirst = [...byId.values()].sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
     const json = JSON.stringify(newestFirst.slice(0, LIMITS.federationDeploys));
-    this.#file.write('INSERT OR REPLACE INTO recent_deploys VALUES (?, ?)', environment, json);
+    this.#database.write('INSERT OR REPLACE INTO recent_deploys VALUES (?, ?)', environment, json);
   }
 
   #checkRoom(environment: string, name: string, bytes: number): void {
     const sql = `SELECT total(environment = ?) AS records, total(octet_length(json)) AS bytes
       FROM deployments WHERE environment != ? OR name != ?`;
-    const others = this.#file.read<{ records: number; bytes: number }>(sql, environment, environment, name)[0]!;
+    const others = this.#database.read<{ records: number; bytes: number }>(sql, environment, environment, name)[0]!;
     const hint = 'Remove the containers that are no longer needed.';
     if (others.records >= LIMITS.federationContainers) {
       const message = `Environment "${environment}" already records ${LIMITS.federationContainers} containers.`;

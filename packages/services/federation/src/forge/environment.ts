@@ -6,7 +6,7 @@ import { Arbiter } from './arbiter.ts';
 import { Leadership, type Reason } from './leadership.ts';
 import { LeaseFollower } from './lease-follower.ts';
 import { idOf, isResponsive, MISSED_CONTACTS, Roster, staleAt, type Member } from './roster.ts';
-import type { EnvironmentRecord, HistoryEvent } from './database.ts';
+import type { EnvironmentRecord, HistoryEvent } from './store.ts';
 
 /** The clocks, the log and the storage that an environment uses. */
 export interface EnvironmentDeps {

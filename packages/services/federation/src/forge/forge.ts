@@ -10,7 +10,7 @@ import { LedgerForwarder, ledgerUrl, type LedgerOptions } from './ledger.ts';
 import { ForgeMetrics } from './metrics.ts';
 import { Resolver } from './resolver.ts';
 import type { ServerDeps } from './server.ts';
-import { ForgeDatabase, type HistoryEvent } from './database.ts';
+import { ForgeStore, type HistoryEvent } from './store.ts';
 
 export type { LedgerOptions };
 
@@ -59,43 +59,43 @@ const EVENT_LOG: Readonly<Record<HistoryEntry['kind'], readonly [LogLevel, strin
 export async function startForge(options: ForgeOptions): Promise<Forge> {
   const { log = noLog } = options;
   if (options.ledger !== undefined) ledgerUrl(options.ledger.url);
-  const database = new ForgeDatabase({
+  const store = new ForgeStore({
     directory: options.dataDir,
     forwards: options.ledger !== undefined,
     onFailure: ({ message }) => log('error', 'The forge cannot write its data.', { reason: message }),
   });
   try {
-    const deps = await assemble(database, options);
-    await database.durable();
+    const deps = await assemble(store, options);
+    await store.durable();
     return startBackgroundWork(await listen(deps, options), deps, options);
   } catch (thrown) {
-    await database.close();
+    await store.close();
     throw thrown;
   }
 }
 
-async function assemble(database: ForgeDatabase, options: ForgeOptions): Promise<ServerDeps> {
+async function assemble(store: ForgeStore, options: ForgeOptions): Promise<ServerDeps> {
   const { seals, tls, log = noLog, clock = systemClock } = options;
-  const issuer = await LeaseIssuer.open(database);
+  const issuer = await LeaseIssuer.open(store);
   const metrics = new ForgeMetrics();
-  const ledgerDeps = { database, secrets: seals, forgeId: issuer.keyId, clock, log };
+  const ledgerDeps = { store, seals, forgeId: issuer.keyId, clock, log };
   const ledger = options.ledger === undefined ? null : new LedgerForwarder(options.ledger, ledgerDeps);
-  const resolver = new Resolver(database, issuer, {
+  const resolver = new Resolver(store, issuer, {
     clock,
     monotonic: options.clock ?? performance,
     log,
-    history: (environment) => database.walkHistory(environment),
-    save: (record) => database.save(record),
+    history: (environment) => store.walkHistory(environment),
+    save: (record) => store.save(record),
     append: (event, record) => {
-      const dropped = database.append(event, record);
+      const dropped = store.append(event, record);
       if (dropped > 0) log('error', 'The ledger outbox is full; its oldest entry was dropped.');
       metrics.recorded(event, dropped);
       logEvent(log, event);
       ledger?.wake();
     },
   });
-  const authenticator = new Authenticator(seals, database, clock);
-  return { tls, authenticator, resolver, database, issuer, ledger, metrics, clock, log };
+  const authenticator = new Authenticator(seals, store, clock);
+  return { tls, authenticator, resolver, store, issuer, ledger, metrics, clock, log };
 }
 
 function logEvent(log: Log, { kind, environment, reason, leader, previous, term, nodes }: HistoryEvent): void {
@@ -118,7 +118,7 @@ async function listen(deps: ServerDeps, { host, port }: ForgeOptions): Promise<F
 
 function startBackgroundWork(
   app: FastifyInstance,
-  { resolver, ledger, database, tls }: ServerDeps,
+  { resolver, ledger, store, tls }: ServerDeps,
   { host }: ForgeOptions,
 ): Forge {
   const timer = setInterval(() => {
@@ -134,7 +134,7 @@ function startBackgroundWork(
     clearInterval(timer);
     await app.close();
     await ledger?.close();
-    await database.close();
+    await store.close();
   };
   let closed: Promise<void> | undefined;
   const { port } = app.server.address() as AddressInfo;

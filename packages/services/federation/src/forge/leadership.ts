@@ -1,7 +1,7 @@
 import type { Clock } from '@hypersync/base';
 import type { HistoryEntry, SplitBrain } from '../protocol/messages.ts';
 import { idOf, type Member, type Roster } from './roster.ts';
-import type { EnvironmentRecord, HistoryEvent } from './database.ts';
+import type { EnvironmentRecord, HistoryEvent } from './store.ts';
 
 /** Why the leader changed, as the history names it. */
 export type Reason = HistoryEntry['reason'];

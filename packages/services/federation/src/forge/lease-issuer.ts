@@ -2,7 +2,7 @@ import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject 
 import { calculateJwkThumbprint, SignJWT } from 'jose';
 import { LEASE_ALGORITHM, LEASE_ISSUER, LEASE_TYPE } from '../protocol/lease-token.ts';
 import type { AgentIdentity, LeaseKeys } from '../protocol/messages.ts';
-import type { ForgeDatabase } from './database.ts';
+import type { ForgeStore } from './store.ts';
 
 /** Signs lease tokens with the forge's Ed25519 key. */
 export class LeaseIssuer {
@@ -18,8 +18,8 @@ export class LeaseIssuer {
   }
 
   /** Loads the key, or creates it on the first start. */
-  static async open(database: ForgeDatabase): Promise<LeaseIssuer> {
-    const key = createPrivateKey(database.setting('lease-key', newKey));
+  static async open(store: ForgeStore): Promise<LeaseIssuer> {
+    const key = createPrivateKey(store.setting('lease-key', newKey));
     const jwk = createPublicKey(key).export({ format: 'jwk' });
     return new LeaseIssuer(key, jwk.x!, await calculateJwkThumbprint(jwk));
   }

@@ -2,7 +2,7 @@ import { codes, HyperSyncError, type Clock } from '@hypersync/base';
 import { describeFailure, HttpClient, type HttpOptions } from '../protocol/http.ts';
 import type { Log } from '../protocol/log.ts';
 import { signRequest, type Seals } from '../protocol/signing.ts';
-import type { ForgeDatabase } from './database.ts';
+import type { ForgeStore } from './store.ts';
 import { pause } from '../protocol/waiting.ts';
 
 /** The external ledger: an HTTP service of the operator's that receives a copy of the forge's history. */
@@ -14,8 +14,8 @@ export interface LedgerOptions extends HttpOptions {
 }
 
 interface LedgerDeps {
-  readonly database: ForgeDatabase;
-  readonly secrets: Seals;
+  readonly store: ForgeStore;
+  readonly seals: Seals;
   /** Lets the external ledger distinguish the sequence numbers of several forges. */
   readonly forgeId: string;
   readonly clock: Clock;
@@ -61,7 +61,7 @@ export class LedgerForwarder {
 
   /** Starts to deliver, unless a delivery is under way. */
   wake(): void {
-    if (this.#deps.database.pending > 0 && !this.#closing.signal.aborted) this.#draining ??= this.#drain();
+    if (this.#deps.store.pending > 0 && !this.#closing.signal.aborted) this.#draining ??= this.#drain();
   }
 
   async close(): Promise<void> {
@@ -71,7 +71,7 @@ export class LedgerForwarder {
   }
 
   async #drain(): Promise<void> {
-    const { database, log } = this.#deps;
+    const { store, log } = this.#deps;
     const { signal } = this.#closing;
     let retryMs = FIRST_RETRY_MS;
     do {
@@ -88,24 +88,24 @@ export class LedgerForwarder {
         await pause(retryMs, signal);
         retryMs = Math.min(2 * retryMs, MAX_RETRY_MS);
       }
-    } while (database.pending > 0 && !signal.aborted);
+    } while (store.pending > 0 && !signal.aborted);
     this.#draining = null;
   }
 
   async #deliverBatch(): Promise<void> {
-    const { database, secrets, forgeId, clock } = this.#deps;
-    const entries = database.outbox(BATCH_ENTRIES);
-    await database.durable();
+    const { store, seals, forgeId, clock } = this.#deps;
+    const entries = store.outbox(BATCH_ENTRIES);
+    await store.durable();
     this.#closing.signal.throwIfAborted();
     const body = Buffer.from(JSON.stringify({ forge: forgeId, entries }));
     const { href, pathname, search } = this.#url;
     const headers = {
       'content-type': 'application/json',
-      ...signRequest(secrets, { method: 'POST', target: pathname + search, body }, clock.now()),
+      ...signRequest(seals, { method: 'POST', target: pathname + search, body }, clock.now()),
       ...(this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` }),
     };
     const { status } = await this.#http.send({ method: 'POST', url: href, headers, body });
     if (status < 200 || status > 299) throw new HyperSyncError(codes.ledgerRefused, `HTTP status ${status}`);
-    database.removeFromOutbox(entries.at(-1)!.sequence);
+    store.removeFromOutbox(entries.at(-1)!.sequence);
   }
 }

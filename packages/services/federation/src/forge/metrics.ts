@@ -1,7 +1,7 @@
 import { Counter, Gauge, Registry } from '@prometheus-io/client';
 import type { Environment } from './environment.ts';
 import { countPeers } from './status.ts';
-import type { HistoryEvent } from './database.ts';
+import type { HistoryEvent } from './store.ts';
 
 const PREFIX = 'hypersync_federation_';
 

@@ -20,7 +20,7 @@ import { Environment, type EnvironmentDeps } from './environment.ts';
 import type { LeaseIssuer } from './lease-issuer.ts';
 import { staleAt, type Member } from './roster.ts';
 import { countPeers, describeNodes, describePeer, summarize } from './status.ts';
-import type { ForgeDatabase } from './database.ts';
+import type { ForgeStore } from './store.ts';
 
 const RECENT_ENTRIES = 20;
 const UNKNOWN = { method: null, leader: null, instanceId: null, address: null, term: 0, since: null, lease: null };
@@ -34,11 +34,11 @@ export class Resolver {
   /** The token for each heartbeat of a leader, so that its polls in between cost no signature. */
   readonly #tokens = new WeakMap<Heartbeat, { readonly term: number; readonly token: Promise<string> }>();
 
-  constructor(database: ForgeDatabase, issuer: LeaseIssuer, deps: EnvironmentDeps) {
+  constructor(store: ForgeStore, issuer: LeaseIssuer, deps: EnvironmentDeps) {
     this.#deps = deps;
     this.#issuer = issuer;
-    this.#deployments = database.deployments;
-    for (const record of database.environments())
+    this.#deployments = store.deployments;
+    for (const record of store.environments())
       this.#environments.set(record.environment, new Environment(record, deps));
   }
 

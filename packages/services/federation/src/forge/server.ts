@@ -25,14 +25,14 @@ import type { ForgeMetrics } from './metrics.ts';
 import { openApiDocument } from './open-api.ts';
 import type { Resolver } from './resolver.ts';
 import { conform, type Schema } from './schema.ts';
-import type { ForgeDatabase } from './database.ts';
+import type { ForgeStore } from './store.ts';
 
 /** The parts of the forge that its HTTP server uses. */
 export interface ServerDeps {
   readonly tls: { readonly cert: string; readonly key: string } | undefined;
   readonly authenticator: Authenticator;
   readonly resolver: Resolver;
-  readonly database: ForgeDatabase;
+  readonly store: ForgeStore;
   readonly issuer: LeaseIssuer;
   readonly ledger: LedgerForwarder | null;
   readonly metrics: ForgeMetrics;
@@ -50,7 +50,7 @@ const BODY_LIMITS = { maxDepth: 8, source: 'Request body' };
 
 /** Creates the forge's HTTP server. */
 export function createServer(deps: ServerDeps): FastifyInstance {
-  const { tls, authenticator, resolver, database, metrics } = deps;
+  const { tls, authenticator, resolver, store, metrics } = deps;
   const senders = new WeakMap<FastifyRequest, Sender>();
   const noteRefusal = refusalLog(deps);
   const refuse = (thrown: unknown, request: FastifyRequest, reply: FastifyReply): void => {
@@ -86,39 +86,39 @@ export function createServer(deps: ServerDeps): FastifyInstance {
         authenticator.admit(sender);
       }
       const answer = await handle(inputOf(operation, request, body) as never, isSigned);
-      await database.durable();
+      await store.durable();
       return send(reply, 200, answer, senders.get(request));
     });
   }
   app.get('/openapi.json', (_request, reply) => send(reply, 200, openApiDocument()));
   app.get('/metrics', async (_request, reply) => {
-    const text = await metrics.render(resolver.current(), database.pending);
-    await database.durable();
+    const text = await metrics.render(resolver.current(), store.pending);
+    await store.durable();
     return reply.type(metrics.contentType).send(text);
   });
   addPages(app, PAGE_FILES);
   return app;
 }
 
-function handlers({ resolver, database, issuer, ledger, clock }: ServerDeps): Record<keyof typeof OPERATIONS, Handler> {
+function handlers({ resolver, store, issuer, ledger, clock }: ServerDeps): Record<keyof typeof OPERATIONS, Handler> {
   return {
     heartbeat: (heartbeat: Heartbeat) => resolver.heartbeat(heartbeat),
     report: (report: ConsensusReport) => resolver.report(report),
     leave: (identity: AgentIdentity) => resolver.leave(identity),
     switchover: (request: SwitchoverRequest) => resolver.switchover(request),
     workload: (report: WorkloadReport) => resolver.recordWorkload(report),
-    listDeployments: (query: DeploymentQuery) => database.deployments.list(query),
+    listDeployments: (query: DeploymentQuery) => store.deployments.list(query),
     writeDeployment: (write: DeploymentWrite) => resolver.writeDeployment(write),
     leader: ({ nodeId, instanceId, ...rest }: AgentIdentity, isSigned) =>
       resolver.leader(isSigned ? { ...rest, nodeId, instanceId } : rest),
     status: ({ environment }: { environment?: string }): FederationStatus => ({
       now: new Date(clock.now()).toISOString(),
       environments: resolver.status(environment),
-      ledger: ledger && { pending: database.pending, lastError: ledger.lastError },
+      ledger: ledger && { pending: store.pending, lastError: ledger.lastError },
     }),
     history: (query: HistoryQuery) => {
       resolver.current();
-      return { entries: database.history(query) };
+      return { entries: store.history(query) };
     },
     keys: () => issuer.keys,
     health: () => ({ status: 'ok' }),

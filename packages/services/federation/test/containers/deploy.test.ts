@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { signedDeployTarget } from '../../src/containers/deploy-auth.ts';
 import { addDeployRoute, type DeployRouteOptions } from '../../src/containers/deploy-route.ts';
 import { parseImageReference } from '../../src/containers/engine/image-reference.ts';
-import { Seals, signRequest } from '../../src/protocol/signing.ts';
+import { Seals, signRequest } from '../../src/protocol/seal.ts';
 import { eventually, IMAGE, standInRig } from './handover-rig.ts';
 
 const BEARER = { authorization: 'Bearer second-token' };
@@ -21,7 +21,7 @@ async function serve(options: Partial<DeployRouteOptions> = {}, engine?: Awaited
   standIn.calls.length = 0;
   const { environment } = rig;
   const app = fastify({ forceCloseConnections: true });
-  const credentials = { deployTokens: () => ['first-token', 'second-token'], secrets: new Seals(['new', 'old']) };
+  const credentials = { deployTokens: () => ['first-token', 'second-token'], seals: new Seals(['new', 'old']) };
   addDeployRoute(app, { environment, nodeId: 'a', role, handover, log: () => {}, ...credentials, ...options });
   const origin = await app.listen({ host: '127.0.0.1', port: 0 });
   onTestFinished(() => app.close());
@@ -161,7 +161,7 @@ describe('authentication', () => {
   });
 
   it('says what to set if neither a token nor a seal is configured', async () => {
-    const { post } = await serve({ deployTokens: () => [], secrets: null });
+    const { post } = await serve({ deployTokens: () => [], seals: null });
     const hint = expect.stringContaining('BRH_DEPLOY_TOKEN or DOMINION_SEAL');
     expect(await post(BODY)).toMatchObject({ status: 403, body: { code: 'HS-2550', hint } });
   });

@@ -14,14 +14,14 @@ export const CONTRACT: Readonly<Record<string, (rig: Rig, registry: string) => P
   async 'repeated calls succeed, and a taken name is refused'(rig) {
     const { engine, environment } = rig;
     const { id, name } = await rig.run(`${environment}-one`, {});
-    expect(await engine.start(id)).toEqual({ kind: 'started' });
+    expect(await engine.start(id)).toBeNull();
     await expect(engine.create(name, { Image: rig.image })).rejects.toMatchObject(failure('HS-2542', /already in use/));
     for (let round = 0; round < 2; round++) await engine.stop(id, 0);
     expect(await engine.inspect(name)).toMatchObject({ id, state: 'exited' });
     for (let round = 0; round < 2; round++) await engine.remove(id);
     await engine.removeVolume(`${environment}-absent`);
     expect(await engine.inspect(id)).toBeNull();
-    expect(await engine.start(id)).toEqual({ kind: 'refused', reason: expect.stringMatching(/No such container/) });
+    expect(await engine.start(id)).toMatch(/No such container/);
   },
 
   async 'a request with only an image creates a labelled container, and the next one replaces it'(rig) {

@@ -9,7 +9,7 @@ import { inheritSpec } from '../../src/containers/spec/inherit.ts';
 import { inheritPodmanSpec } from '../../src/containers/spec/podman.ts';
 import { localSettings } from '../../src/containers/spec/portable.ts';
 import { createContainer, EMPTY_SPEC } from '../../src/containers/spec/spec.ts';
-import { Seals } from '../../src/protocol/signing.ts';
+import { Seals } from '../../src/protocol/seal.ts';
 import { failure, IMAGE, standInRig } from './handover-rig.ts';
 import { MemoryStore } from './memory-store.ts';
 
@@ -64,11 +64,7 @@ describe('recorded mounts', () => {
     };
     const envelope = JSON.parse(deployments.records.get(one.appName)!) as Record<string, unknown>;
     const decodeWith = (mounts: unknown) =>
-      decodeRecord(JSON.stringify({ ...envelope, mounts }), {
-        environment: one.environment,
-        name: one.appName,
-        secrets: seals,
-      });
+      decodeRecord(JSON.stringify({ ...envelope, mounts }), { environment: one.environment, name: one.appName, seals });
     return { two, leadOn, envelope, decodeWith };
   }
 

@@ -119,7 +119,7 @@ export class Rig {
       Labels: labels,
       HostConfig: { NetworkMode: 'none', ...host },
     });
-    expect(await this.engine.start(id)).toEqual({ kind: 'started' });
+    expect(await this.engine.start(id)).toBeNull();
     return (await this.engine.inspect(id))!;
   }
 

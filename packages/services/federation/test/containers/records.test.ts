@@ -4,7 +4,7 @@ import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
 import type { DeployPatch } from '../../src/containers/deploy-request.ts';
 import { decodeRecord } from '../../src/containers/records/record.ts';
-import { Seals } from '../../src/protocol/signing.ts';
+import { Seals } from '../../src/protocol/seal.ts';
 import { failure, IMAGE, standInRig } from './handover-rig.ts';
 import { MemoryStore } from './memory-store.ts';
 import { leave } from './two-host-cases.ts';
@@ -42,7 +42,7 @@ describe('a record', () => {
   it('is accepted under a seal only for its own name, environment and version', async () => {
     const seals = new Seals(['seal']);
     const { one, text } = await afterDeploy({}, seals);
-    const context = { environment: one.environment, name: one.appName, secrets: seals };
+    const context = { environment: one.environment, name: one.appName, seals };
     expect(decodeRecord(text, context).isUsable).toBe(true);
     const forgeries = [
       decodeRecord(text, { ...context, name: 'other' }),

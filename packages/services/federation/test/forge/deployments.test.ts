@@ -1,6 +1,6 @@
 import { codes, LIMITS } from '@hypersync/base';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { SqliteFile } from '../../src/forge/sqlite-file.ts';
+import { Database } from '../../src/forge/database.ts';
 import { DEPLOYMENT_SCHEMA, DeploymentTables } from '../../src/forge/deployment-tables.ts';
 import { forgeDeploymentStore } from '../../src/protocol/forge-deployment-store.ts';
 import { NEWER_ROUTES } from '../../src/protocol/messages.ts';
@@ -43,7 +43,7 @@ describe('deployment records', () => {
   });
 
   it('are limited in number for each environment, and in size for the forge', () => {
-    const database = new SqliteFile(temporaryDirectory(), DEPLOYMENT_SCHEMA, () => {});
+    const database = new Database(temporaryDirectory(), DEPLOYMENT_SCHEMA, () => {});
     onTestFinished(() => database.close());
     const tables = new DeploymentTables(database, 2000);
     for (const i of range(LIMITS.federationContainers)) tables.put('prod', `web-${i}`, 'x');

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { codes } from '@hypersync/base';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { SqliteFile } from '../../src/forge/sqlite-file.ts';
-import { ForgeDatabase } from '../../src/forge/database.ts';
+import { Database } from '../../src/forge/database.ts';
+import { ForgeStore } from '../../src/forge/store.ts';
 import type { HistoryEntry } from '../../src/protocol/messages.ts';
 import { HEADERS, requestContent, Seals } from '../../src/protocol/signing.ts';
 import { beat, SEAL, temporaryDirectory, testForge, vote } from './fixture.ts';
@@ -70,7 +70,7 @@ describe('the data directory', () => {
 
   it('confirms nothing after a write has failed', async () => {
     const failures: unknown[] = [];
-    const database = new SqliteFile(temporaryDirectory(), 'CREATE TABLE t (v);', (error) => failures.push(error));
+    const database = new Database(temporaryDirectory(), 'CREATE TABLE t (v);', (error) => failures.push(error));
     database.read('PRAGMA max_page_count = 3');
     database.write('INSERT INTO t VALUES (1)');
     expect(() => database.write('INSERT INTO t VALUES (zeroblob(100000))')).toThrow('full');
@@ -82,7 +82,7 @@ describe('the data directory', () => {
 
   it('bounds the history, the outbox and the nonces', async () => {
     const limits = { forgeHistoryEntries: 2, forgeOutboxEntries: 3 };
-    const store = new ForgeDatabase({ directory: temporaryDirectory(), forwards: true, onFailure: () => {}, limits });
+    const store = new ForgeStore({ directory: temporaryDirectory(), forwards: true, onFailure: () => {}, limits });
     const state = { environment: 'prod', leader: null, term: 1, nodes: [] };
     const dropped = [1, 2, 3, 4].map(() =>
       store.append(

@@ -42,9 +42,6 @@ const NEWEST_API = 51;
 export const PROBE_TIMEOUT_MS = 5000;
 const PULL_TIMEOUT_MS = 15 * 60_000;
 
-/** Whether a container has started, or why the engine could not start it. */
-export type StartOutcome = { readonly kind: 'started' } | { readonly kind: 'refused'; readonly reason: string };
-
 type Call = Omit<EngineRequest, 'timeoutMs'> & { readonly timeoutMs?: number };
 
 interface Connection {
@@ -183,11 +180,10 @@ export class Engine {
     return (parse(answer) as { Id: string }).Id;
   }
 
-  /** Starts a container, unless it is running. */
-  async start(id: string): Promise<StartOutcome> {
+  /** Starts a container, unless it is running. Returns the engine's refusal, or null if there is none. */
+  async start(id: string): Promise<string | null> {
     const answer = await this.#send({ method: 'POST', path: `/containers/${id}/start` }, 'all');
-    if (answer.status === 204 || answer.status === 304) return { kind: 'started' };
-    return { kind: 'refused', reason: messageOf(answer) };
+    return answer.status === 204 || answer.status === 304 ? null : messageOf(answer);
   }
 
   /**

@@ -170,8 +170,8 @@ async function startAndWatch(
   const { engine } = leadership;
   const failed = (how: string): HyperSyncError =>
     new HyperSyncError(codes.containerStartFailed, `The new container for ${name} ${how}`);
-  const start = await engine.start(id);
-  if (start.kind === 'refused') throw failed(`could not be started: ${start.reason}.`);
+  const refusal = await engine.start(id);
+  if (refusal !== null) throw failed(`could not be started: ${refusal}.`);
   const stableAt = performance.now() + startupMs;
   const isHealthy = await pollUntil(leadership, startupMs + HEALTH_TIMEOUT_MS, async () => {
     const isStable = performance.now() >= stableAt;

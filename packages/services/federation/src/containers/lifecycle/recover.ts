@@ -82,10 +82,9 @@ function isUnstartedCopy({ name, state, labels }: Container): boolean {
 }
 
 async function startAgain({ engine, log }: Claim, { id, name }: ContainerDetails): Promise<void> {
-  const start = await engine.start(id);
-  if (start.kind === 'started')
-    return log('info', 'Started a container that an agent had stopped.', { container: name });
-  if ((await engine.inspect(id)) !== null) throw startFailure(name, start.reason);
+  const refusal = await engine.start(id);
+  if (refusal === null) return log('info', 'Started a container that an agent had stopped.', { container: name });
+  if ((await engine.inspect(id)) !== null) throw startFailure(name, refusal);
 }
 
 /** Returns the error for a container that the engine refused to start. */
@@ -118,8 +117,8 @@ async function complete({ engine, log }: Claim, replacement: Container): Promise
   const name = finalNameOf(replacement);
   const container = await engine.inspect(replacement.id);
   if (container === null) return;
-  const start = isActive(container) ? null : await engine.start(container.id);
+  const refusal = isActive(container) ? null : await engine.start(container.id);
   await engine.rename(container.id, name);
   log('warn', 'Completed an interrupted deploy.', { container: name });
-  if (start?.kind === 'refused') throw startFailure(name, start.reason);
+  if (refusal !== null) throw startFailure(name, refusal);
 }

@@ -19,7 +19,7 @@ export interface RecordCacheOptions {
  * Whether the deployment store answers. `absent` means that none is configured, or that the forge is too old to have
  * one.
  */
-export type DeploymentStoreState = 'available' | 'unreachable' | 'absent';
+export type StoreState = 'available' | 'unreachable' | 'absent';
 
 const STORE_TIMEOUT_MS = 5000;
 
@@ -27,7 +27,7 @@ const STORE_TIMEOUT_MS = 5000;
 export class RecordCache {
   readonly #options: RecordCacheOptions;
   #records = new Map<string, StoredRecord>();
-  #state: DeploymentStoreState = 'available';
+  #state: StoreState = 'available';
 
   constructor(options: RecordCacheOptions) {
     this.#options = options;
@@ -47,7 +47,7 @@ export class RecordCache {
   }
 
   /** Reads the deployment store. If that fails, the records stay as they were. */
-  async refresh(leadership: Leadership): Promise<DeploymentStoreState> {
+  async refresh(leadership: Leadership): Promise<StoreState> {
     const { deployments, log } = this.#options;
     if (deployments === undefined) return 'absent';
     try {
@@ -102,7 +102,7 @@ export class RecordCache {
   }
 
   #contextOf(name: string): RecordContext {
-    return { environment: this.#options.environment, name, secrets: this.#options.seals };
+    return { environment: this.#options.environment, name, seals: this.#options.seals };
   }
 }
 

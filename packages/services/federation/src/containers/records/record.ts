@@ -61,7 +61,7 @@ export type StoredRecord =
 export interface RecordContext {
   readonly environment: string;
   readonly name: string;
-  readonly secrets: Seals | undefined;
+  readonly seals: Seals | undefined;
 }
 
 interface Envelope {
@@ -101,7 +101,7 @@ export function encodeRecord({ version, container: full }: DeploymentRecord, con
   const reduced = full && reduceMounts(full);
   const container = full && { ...full, ...reduced };
   const mounts = reduced === null ? undefined : full?.spec.mounts;
-  const key = context.secrets?.deriveKeys(KEY_PURPOSE)[0];
+  const key = context.seals?.deriveKeys(KEY_PURPOSE)[0];
   if (key === undefined) return JSON.stringify({ format: FORMAT, version, container, mounts });
   const encrypted = encrypt(container, key, associatedData(context, version));
   // The encrypted container is the associated data of the mounts, so they cannot be moved to another record.
@@ -144,7 +144,7 @@ function decryptEnvelope(
   { version, container, sealed: encrypted, mounts }: Envelope,
   context: RecordContext,
 ): { container: unknown; mounts: unknown; needsRewrite: boolean } {
-  const keys = context.secrets?.deriveKeys(KEY_PURPOSE) ?? [];
+  const keys = context.seals?.deriveKeys(KEY_PURPOSE) ?? [];
   if (typeof encrypted !== 'string') {
     if (keys.length > 0) throw unusable('It is not encrypted, but this agent has a seal.');
     return { container, mounts, needsRewrite: false };
