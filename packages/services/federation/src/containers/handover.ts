@@ -18,7 +18,13 @@ import type { Leadership } from './lifecycle/leadership.ts';
 import { Rescuer } from './lifecycle/rescuer.ts';
 import { Reconciler, type ReconcilerContext } from './reconciler.ts';
 import { RecordCache } from './records/record-cache.ts';
-import { handleDeploy, handleRemoval, type DeployResult, type RemovalResult, type RequestContext } from './requests.ts';
+import {
+  deployRequested,
+  removeRequested,
+  type DeployResult,
+  type RemovalResult,
+  type RequestContext,
+} from './requests.ts';
 import { Admission } from './spec/admission.ts';
 import type { DeployBounds } from './spec/bounds.ts';
 import { checkName } from './spec/checks.ts';
@@ -229,7 +235,7 @@ class EngineHandover implements AgentHandover {
     try {
       const result = await this.#runRequest(request.name, async (leadership) => {
         await this.#history.announce(leadership.engine, attempt);
-        return handleDeploy(leadership, attempt.id, request, this.#context);
+        return deployRequested(leadership, attempt.id, request, this.#context);
       });
       if (this.#phase.kind === 'leading') this.#phase.reconciler.noteDeploy(result.container);
       log('info', 'Deployed a container.', { ...fields, fencingToken });
@@ -246,7 +252,7 @@ class EngineHandover implements AgentHandover {
   async remove(name: string): Promise<RemovalResult> {
     checkName(name, 'name');
     const fencingToken = this.#admitRequest();
-    const result = await this.#runRequest(name, (leadership) => handleRemoval(leadership, name, this.#context));
+    const result = await this.#runRequest(name, (leadership) => removeRequested(leadership, name, this.#context));
     this.#options.log('info', 'Removed a container.', {
       container: result.container,
       volumes: result.volumes.join(', '),

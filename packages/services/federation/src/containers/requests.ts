@@ -48,7 +48,7 @@ export interface RemovalResult extends Result {
  * Deploys a container with the request's changes to its latest settings, and records the result under the deploy's
  * `id`.
  */
-export async function handleDeploy(
+export async function deployRequested(
   leadership: Leadership,
   id: string,
   request: Deployment,
@@ -131,7 +131,7 @@ async function recordDeploy(leadership: Leadership, name: string, records: Recor
  * Removes a container. The removal is recorded first, because the next leader would otherwise start the container
  * again.
  */
-export async function handleRemoval(
+export async function removeRequested(
   leadership: Leadership,
   requested: string,
   { records }: RequestContext,

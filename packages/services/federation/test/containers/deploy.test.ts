@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { signedDeployTarget } from '../../src/containers/deploy-auth.ts';
 import { addDeployRoute, type DeployRouteOptions } from '../../src/containers/deploy-route.ts';
 import { parseImageReference } from '../../src/containers/engine/image-reference.ts';
-import { Seals, signRequest } from '../../src/protocol/seal.ts';
+import { Seals, signRequest } from '../../src/protocol/signing.ts';
 import { eventually, IMAGE, standInRig } from './handover-rig.ts';
 
 const BEARER = { authorization: 'Bearer second-token' };

@@ -9,7 +9,7 @@ import { inheritSpec } from '../../src/containers/spec/inherit.ts';
 import { inheritPodmanSpec } from '../../src/containers/spec/podman.ts';
 import { localSettings } from '../../src/containers/spec/portable.ts';
 import { createContainer, EMPTY_SPEC } from '../../src/containers/spec/spec.ts';
-import { Seals } from '../../src/protocol/seal.ts';
+import { Seals } from '../../src/protocol/signing.ts';
 import { failure, IMAGE, standInRig } from './handover-rig.ts';
 import { MemoryStore } from './memory-store.ts';
 

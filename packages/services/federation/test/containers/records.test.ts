@@ -4,7 +4,7 @@ import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
 import type { DeployPatch } from '../../src/containers/deploy-request.ts';
 import { decodeRecord } from '../../src/containers/records/record.ts';
-import { Seals } from '../../src/protocol/seal.ts';
+import { Seals } from '../../src/protocol/signing.ts';
 import { failure, IMAGE, standInRig } from './handover-rig.ts';
 import { MemoryStore } from './memory-store.ts';
 import { leave } from './two-host-cases.ts';
