@@ -30,8 +30,8 @@ export interface Resolved<C> {
 }
 
 /**
- * Finds the command that the arguments name, and adds the command's former flags as hidden flags. Flags may precede the name
- * of a subcommand. A wrong guess for which there is a suggestion is reported as an error of the parser.
+ * Finds the command that the arguments name, and adds the command's former flags as hidden flags. Flags may precede
+ * the name of a subcommand. A wrong guess for which there is a suggestion is reported as an error of the parser.
  */
 export function resolveCommand<C extends CommandNode>(
   program: C,
