@@ -100,7 +100,7 @@
   replacement: if (state.delivered === null && readies > 0) {
   story: >-
     A value is delivered on the first "ready", which a Byzantine member can send to only some members.
-  run: { nodes: 4, config: { dimension: 1, maxRounds: 16 }, attackers: [mutating] }
+  run: { nodes: 4, attackers: [mutating] }
 
 - id: ready-on-too-few-echoes
   file: ../../sdk/consensus-kit/src/broadcast/reliable-broadcast.ts
