@@ -64,7 +64,8 @@ export const CEREMONY_ROWS: readonly AttackRow[] = [
         edit: (file) => ({ ...file, roots: file.roots.slice(0, 1) }),
       }),
       attack('forged targets', 'HS-1741', /targets was signed by 0/, {
-        edit: (file) => ({ ...file, targets: file.targets!.replace('2030', '2031') }),
+        // The bare year can also occur in a random key ID or signature, which precede the expiry date.
+        edit: (file) => ({ ...file, targets: file.targets!.replace('"2030-', '"2031-') }),
       }),
       attack('another policy', 'HS-1741', /policy.json does not match/, {
         edit: (file) => ({ ...file, contents: file.contents.map((text) => text.replace('signer-policy', 'other')) }),
