@@ -1,4 +1,5 @@
-import { codes, fromUtf8, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
+import { count, decode, record } from '@hypersync/base/shape';
 import type { RevocationList } from '@hypersync/manifest';
 import { fileMetadataStore, keepRefresh, newestCatalog } from '@hypersync/store';
 import type { TrustedCatalog } from '@hypersync/trust';
@@ -35,18 +36,10 @@ export async function refuseOldCatalog(
   catalog: Pick<TrustedCatalog, 'files'>,
 ): Promise<void> {
   const name = 'timestamp.json';
-  const versionOf = (bytes: Uint8Array): number =>
-    (JSON.parse(fromUtf8(bytes)) as { readonly signed: { readonly version: number } }).signed.version;
-  let known: number;
-  try {
-    const kept = await fileMetadataStore(`${store.root}/trust`, environment.fs).read(name);
-    if (kept === null) return;
-    known = versionOf(kept);
-  } catch {
-    // A timestamp that cannot be read or parsed gives no version to compare with, and must not block a repair.
-    return;
-  }
-  if (versionOf(catalog.files().get(name)!) >= known) return;
+  const kept = await fileMetadataStore(`${store.root}/trust`, environment.fs).read(name);
+  // A damaged timestamp gives no version to compare with, and must not block the command that repairs it.
+  const known = kept === null ? null : versionOf(kept);
+  if (known === null || (versionOf(catalog.files().get(name)!) ?? 0) >= known) return;
   throw new HyperSyncError(
     codes.installationLocked,
     'Another command fetched a newer catalog while this one was running.',
@@ -54,4 +47,11 @@ export async function refuseOldCatalog(
       hint: 'Run the command again.',
     },
   );
+}
+
+const TIMESTAMP = record<{ signed: { version: number } }>({ signed: record({ version: count }) });
+
+/** Returns the version of a TUF timestamp, or null if the bytes are not a timestamp. */
+function versionOf(bytes: Uint8Array): number | null {
+  return decode(bytes, TIMESTAMP)?.signed.version ?? null;
 }
