@@ -51,8 +51,8 @@ function roleOf(service, services, views) {
 		isStopping: (one) => !ready.includes(one)
 	}), { allowDowntime: false });
 	const peers = judgements.filter(({ node }) => node !== id);
-	const isWrittenOff = peers.length > 0 ? !peers.some(({ up }) => up.includes(id)) : isSpare;
-	if (!ready.includes(id) && isWrittenOff) return "down";
+	const isDownForPeers = peers.length > 0 ? !peers.some(({ up }) => up.includes(id)) : isSpare;
+	if (!ready.includes(id) && isDownForPeers) return "down";
 	return isSpare ? "spare" : "needed";
 }
 // src/https.ts

@@ -7,10 +7,11 @@ import { createHash } from "node:crypto";
 const RECORD_KEY = "cluster.json";
 function ordinalOf(name, id) {
 	const [, prefix, digits] = /^(.+)-(\d+)$/.exec(id) ?? [];
-	return prefix === name ? Number(digits) : -1;
+	return prefix === name ? Number(digits) : null;
 }
 const sha256 = (content) => createHash("sha256").update(content).digest("hex");
 // src/programs/configure.ts
+const EX_CONFIG = 78;
 const HOME = "/run/hypersync";
 const { POD_NAME: pod = "", POD_UID: uid, CONSENSUS_DATA_DIR: dataDir } = process.env;
 const values = JSON.parse(readFileSync("/settings/node.json", "utf8"));
@@ -52,7 +53,7 @@ function recommend(size) {
 		if (best !== void 0) return best.mechanism;
 	}
 	console.error(`error: The tier ${values.tier} has no mechanism for ${size} members. Change replicas or tier.`);
-	return process.exit(78);
+	return process.exit(EX_CONFIG);
 }
 function peersOf({ founders, founded, candidates }, founds) {
 	if (founds || founded === null) return candidates.filter(({ id }) => id in founders);

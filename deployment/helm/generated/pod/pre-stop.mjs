@@ -81,7 +81,11 @@ function recordIn(data = {}) {
 }
 function ordinalOf(name, id) {
 	const [, prefix, digits] = /^(.+)-(\d+)$/.exec(id) ?? [];
-	return prefix === name ? Number(digits) : -1;
+	return prefix === name ? Number(digits) : null;
+}
+function isBeyondReplicas(name, id, replicas) {
+	const ordinal = ordinalOf(name, id);
+	return ordinal !== null && ordinal >= replicas;
 }
 // src/programs/pre-stop.ts
 const name = process.argv[2];
@@ -91,12 +95,12 @@ async function isNeeded() {
 	if (set === null || set.metadata.deletionTimestamp !== void 0 || set.spec.replicas === 0) return false;
 	const { data = {} } = await find("configmaps", `${name}-cluster`) ?? {};
 	const record = recordIn(data);
-	return record?.owner === set.metadata.uid && record.founded?.members.some(({ id }) => id === pod) === true && ordinalOf(name, pod) >= set.spec.replicas || data["held"]?.includes(uid) === true;
+	return record?.owner === set.metadata.uid && record.founded?.members.some(({ id }) => id === pod) === true && isBeyondReplicas(name, pod, set.spec.replicas) || data["held"]?.includes(uid) === true;
 }
-const isPassing = (thrown) => !(thrown instanceof HttpError && [401, 403].includes(thrown.status));
+const mayBeTemporary = (thrown) => !(thrown instanceof HttpError && [401, 403].includes(thrown.status));
 let waits = await isNeeded().catch(() => false);
 while (waits) {
 	await setTimeout(500);
-	waits = await isNeeded().catch(isPassing);
+	waits = await isNeeded().catch(mayBeTemporary);
 }
 export {};

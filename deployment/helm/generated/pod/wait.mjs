@@ -84,7 +84,7 @@ function versionOf(set) {
 // src/programs/wait.ts
 const BLOCKED_MS = 6e4;
 const name = process.argv[2];
-async function look() {
+async function readStatus() {
 	const set = await find("statefulsets", name);
 	const status = (await find("configmaps", `${name}-cluster`))?.data;
 	if (set === null || status?.observed !== versionOf(set)) return { message: `Waiting for deployment/${name}-rollout.` };
@@ -100,7 +100,7 @@ async function look() {
 }
 process.once("SIGTERM", () => process.exit(143));
 for (let last = "";; await setTimeout(1e3)) {
-	const { message, exitCode } = await look().catch((thrown) => ({
+	const { message, exitCode } = await readStatus().catch((thrown) => ({
 		message: `Retrying: ${messageOf(thrown)}`,
 		exitCode: thrown instanceof HttpError && thrown.status === 401 ? 1 : void 0
 	}));
