@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -30,6 +31,15 @@ it('every link in a Markdown page leads to an existing file and heading', () => 
     .flatMap(linksOf)
     .filter(({ target, anchor }) => !existsSync(join(ROOT, target)) || (anchor && !anchorsOf(target).includes(anchor)));
   expect(broken.map(({ page, target, anchor }) => `${page} -> ${target}#${anchor ?? ''}`)).toEqual([]);
+});
+
+it('no link leads to a file that only the set-up writes, so that the manual can be read in the repository', () => {
+  const flags = ['--others', '--ignored', '--exclude-standard', '--directory'];
+  const ignored = execFileSync('git', ['ls-files', ...flags], { cwd: ROOT, encoding: 'utf8' }).split('\n');
+  const isIgnored = (target: string) =>
+    ignored.some((path) => path === target || (path.endsWith('/') && target.startsWith(path)));
+  expect(isIgnored('packages/docs/errors/HS-1001.md')).toBe(true);
+  expect(pages.flatMap(linksOf).filter(({ target }) => isIgnored(target))).toEqual([]);
 });
 
 it('the index of the manual links to every written page', () => {
