@@ -140,9 +140,14 @@ function addRoutes(
   });
 
   app.setErrorHandler((thrown: { statusCode?: number }, _request, reply) => {
-    const isBadRequest = (thrown.statusCode ?? 500) < 500;
-    const { code, message, hint } = isBadRequest ? malformed() : errorFrom(thrown);
-    if (!isBadRequest && !(thrown instanceof HyperSyncError)) deps.log('issuer.failed', `${code}: ${message}`);
-    return reply.code(400).send({ code, message: clip(message), hint: clip(hint) });
+    const error = (thrown.statusCode ?? 500) < 500 ? malformed() : errorFrom(thrown);
+    const { code, message, hint } = error;
+    // Released clients read the code from the body, so every refusal has the same status.
+    if (code !== codes.unexpected) return reply.code(400).send({ code, message: clip(message), hint: clip(hint) });
+
+    // The caller may be unauthenticated, and the text of an unexpected error can name the issuer's files.
+    deps.log('issuer.failed', `${code}: ${message}`);
+    const advice = "Read the cause with journalctl -u hypersync-issuer on the issuer's host.";
+    return reply.code(500).send({ code, message: 'The issuer has failed to handle the request.', hint: advice });
   });
 }

@@ -269,3 +269,11 @@ describe('founding', () => {
     await expect(b!.place()).rejects.toMatchObject({ code: 'HS-2905' });
   });
 });
+
+it('the issuer does not tell a caller the text of an unexpected error', async () => {
+  const [fixture] = await Fixture.founded();
+  fixture.beforeAdding = () => Promise.reject(new TypeError('/private/path'));
+  const failure = await fixture.joined('b').catch((error: unknown) => error);
+  expect(failure).toMatchObject({ code: 'HS-1001', hint: expect.stringContaining('journalctl') });
+  expect(JSON.stringify(failure)).not.toContain('/private/path');
+});
