@@ -55,6 +55,11 @@ export interface Pod {
   readonly isReady: boolean;
   /** How long the pod's readiness has stayed the same. */
   readonly steadySeconds: number;
+  /**
+   * Whether the pod may have been ready at some time. Kubernetes does not record that, but readiness that has changed
+   * since the pod was initialized implies it. An initialized pod without a `Ready` condition also counts, because the
+   * rollout must not take a pod that has served for an unused one.
+   */
   readonly wasReady: boolean;
   /** Whether its data volume was empty when it started. */
   readonly wasBlank: boolean;
@@ -83,8 +88,9 @@ const CRASHES = 2;
 export function describePod(pod: PodObject, answer: Answer, wanted: Wanted, now: number): Pod {
   const { name, uid, labels, deletionTimestamp } = pod.metadata;
   const condition = (type: string): Condition | undefined => pod.status.conditions?.find((one) => one.type === type);
+  // A condition that Kubernetes has not reported yet counts as having changed just now.
   const changedAt = (type: string): number => Date.parse(condition(type)?.lastTransitionTime ?? '') || now;
-  const [volume, digest] = resultOf(pod, 'identity').split(' ');
+  const [volume, digest] = resultOf(pod, 'identity')?.split(' ') ?? [];
   const hasOldFiles = digest !== undefined && wanted.startDigest !== undefined && digest !== wanted.startDigest;
   return {
     name,
@@ -131,17 +137,17 @@ export function releaseOf(pod: PodObject): { readonly key: string; readonly rele
   const variables = pod.spec.initContainers.flatMap(({ env = [] }) => env);
   const key = variables.find(({ name }) => name === 'HYPERSYNC_REVISION_RELEASE')?.valueFrom?.configMapKeyRef?.key;
   const release = resultOf(pod, 'install');
-  return key !== undefined && /^\d+$/.test(release) ? { key, release } : null;
+  return key !== undefined && release !== null && /^\d+$/.test(release) ? { key, release } : null;
 }
 
 function containersOf({ status }: PodObject): readonly ContainerStatus[] {
   return [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
 }
 
-/** Returns the termination message of an init container that has succeeded. */
-function resultOf(pod: PodObject, container: string): string {
+/** Returns the termination message of an init container, or null unless the container has succeeded. */
+function resultOf(pod: PodObject, container: string): string | null {
   const { exitCode, message = '' } = containerOf(pod, container)?.state.terminated ?? {};
-  return exitCode === 0 ? message.trim() : '';
+  return exitCode === 0 ? message.trim() : null;
 }
 
 const lastExitOf = ({ state, lastState }: ContainerStatus): ContainerState['terminated'] =>

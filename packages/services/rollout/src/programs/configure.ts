@@ -20,8 +20,19 @@ interface NodeValues {
 /** The exit code of sysexits.h for a wrong configuration. */
 const EX_CONFIG = 78;
 const HOME = '/run/hypersync';
-const { POD_NAME: pod = '', POD_UID: uid, CONSENSUS_DATA_DIR: dataDir } = process.env;
+const pod = requiredVariable('POD_NAME');
+const uid = requiredVariable('POD_UID');
+const dataDir = requiredVariable('CONSENSUS_DATA_DIR');
+// The chart renders this file from values that Helm has validated against values.schema.json.
 const values = JSON.parse(readFileSync('/settings/node.json', 'utf8')) as NodeValues;
+
+/** Returns a variable that the chart sets. Without it, the pod cannot tell whether it may found a cluster. */
+function requiredVariable(name: string): string {
+  const value = process.env[name];
+  if (value !== undefined && value !== '') return value;
+  console.error(`error: ${name} is not set. Remove the patch that takes this variable from the chart's pod.`);
+  return process.exit(EX_CONFIG);
+}
 
 const readIfThere = (path: string): string | null => (existsSync(path) ? readFileSync(path, 'utf8') : null);
 
