@@ -2,7 +2,7 @@
 import { accessSync, constants, existsSync, readdirSync, statSync } from 'node:fs';
 import { LIMITS } from '../limits.ts';
 import { readUserText } from '../user-file.ts';
-import { isSystemCallError } from '../system-error.ts';
+import { hasSystemCode, isMissingFile } from '../system-error.ts';
 
 /** The folders of system units, by falling precedence. */
 const UNIT_FOLDERS = ['/etc', '/run', '/usr/local/lib', '/usr/lib', '/lib'].map((top) => `${top}/systemd/system`);
@@ -34,7 +34,11 @@ export function readUnitCommand(systemRoot: string, template: string, instance: 
   return words.length === 0 ? null : { words, variables };
 }
 
-/** Lists the unit's file and then its drop-ins, in the order in which systemd applies them, except unreadable files. */
+/**
+ * Lists the unit's file and then its drop-ins, in the order in which systemd applies them. A file that this user may
+ * not read is left out: operators make drop-ins with secrets private, and a command without root must still find the
+ * node. Commands that change a service's data run as root, and so see every file.
+ */
 function unitFiles(systemRoot: string, names: readonly string[]): readonly string[] {
   const folders = UNIT_FOLDERS.map((folder) => `${systemRoot}${folder}`);
   const main = names.flatMap((name) => folders.map((folder) => `${folder}/${name}`)).find((path) => existsSync(path));
@@ -53,13 +57,13 @@ export function namesIn(folder: string): readonly string[] {
   return isReadable(folder) && statSync(folder).isDirectory() ? readdirSync(folder).sort() : [];
 }
 
-/** Whether this user can read a path. */
+/** Whether a path exists and this user may read it. It throws any other error, such as an I/O error. */
 export function isReadable(path: string): boolean {
   try {
     accessSync(path, constants.R_OK);
     return true;
   } catch (thrown) {
-    if (isSystemCallError(thrown)) return false;
+    if (isMissingFile(thrown) || hasSystemCode(thrown, 'EACCES', 'EPERM', 'ELOOP', 'ENAMETOOLONG')) return false;
     throw thrown;
   }
 }

@@ -11,7 +11,7 @@ import { NUMERIC_DURATIONS } from '../generated/serve-flags.ts';
 import { openInstallation, withInstallation } from '../installation.ts';
 import { quotedList } from '../report.ts';
 import { logLicenseChanges } from '../service/license-notices.ts';
-import { checkNode, rememberMounts } from '../service/node-checks.ts';
+import { prepareNode, rememberMounts } from '../service/node-checks.ts';
 import { nodeStatus } from '../service/node-status.ts';
 import { runService, type Service, type ServiceLog } from '../service/service.ts';
 import { findBackupPaths } from './backups/paths.ts';
@@ -35,7 +35,7 @@ export async function serve(context: Context, flags: ConfigurationFlags): Promis
 async function runNode(context: Context, flags: ConfigurationFlags, host: Host, service: Service): Promise<number> {
   const { environment, root, report } = context;
   const options = { host, isManaged: service.isManaged, warn: warnOnce(context) };
-  const located = await service.waitFor(() => checkNode(context, flags, options));
+  const located = await service.waitFor(() => prepareNode(context, flags, options));
   const { configuration } = located;
   const log = await openEventLog(context, configuration.nodeId, configuration.logLevel);
   service.log = serviceLog(log);

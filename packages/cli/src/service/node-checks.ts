@@ -1,4 +1,4 @@
-/** @file The checks before a node starts. A service repeats them while they fail, so they leave nothing behind. */
+/** @file The steps before a node starts. A service repeats them while they fail, so they hold no port or lock. */
 import { codes, errorFrom } from '@hypersync/base';
 import { lockDataFolder, type Host, type Log } from '@hypersync/host';
 import { checkConfiguration, listenAddressesOf } from '@hypersync/server/configuration';
@@ -18,8 +18,11 @@ interface CheckOptions {
   readonly warn: (message: string) => void;
 }
 
-/** Returns the node with the configuration to start it with. */
-export async function checkNode(
+/**
+ * Checks that the node can start, and returns it with its configuration. If root starts a service's node by hand, this
+ * function also switches the process to the service's user for good, so that the service can open the node's new files.
+ */
+export async function prepareNode(
   context: Context,
   flags: ConfigurationFlags,
   { host, isManaged, warn }: CheckOptions,

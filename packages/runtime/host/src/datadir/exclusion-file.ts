@@ -24,14 +24,18 @@ const isExclusion = record<StoredExclusion>({
   epoch: count,
 });
 
-/** A damaged file counts as this exclusion, so that damage never puts a removed node back into service. */
-const REMOVED_IN_UNKNOWN_EPOCH: StoredExclusion = { kind: 'refused', epoch: Number.MAX_SAFE_INTEGER };
+/**
+ * What the node assumes if the file is damaged. The file's existence proves an exclusion, but its reason and epoch are
+ * lost. No epoch ends this exclusion, so damage never puts a removed node back into service. Its kind is not `removed`,
+ * because that kind would let `wipe` destroy the data without `--force`.
+ */
+const EXCLUSION_AFTER_DAMAGE: StoredExclusion = { kind: 'refused', epoch: Number.MAX_SAFE_INTEGER };
 
 /** Reads why the node is out of service. Returns null if it is not. */
 export async function readExclusion(dataDir: string): Promise<StoredExclusion | null> {
   const stored = await readExpendable(join(dataDir, FILE), 256);
   if (stored.kind === 'missing') return null;
-  return (stored.kind === 'intact' ? decode(stored.content, isExclusion) : null) ?? REMOVED_IN_UNKNOWN_EPOCH;
+  return (stored.kind === 'intact' ? decode(stored.content, isExclusion) : null) ?? EXCLUSION_AFTER_DAMAGE;
 }
 
 /** Stores why the node is out of service. Null deletes the file. */

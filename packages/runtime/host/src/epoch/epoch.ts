@@ -99,9 +99,9 @@ export const FEATURE_VERSION = 5;
 export type LogMark = Readonly<{
   run: number;
   records: number;
-  /** The number of that run among the member's starts, if it has listed them. */
+  /** How many times the member had started, including that run. It is absent or 0 if the member did not report it. */
   start?: number;
-  /** The sum of the last frontier that the member has reported. */
+  /** How many writes the member had, which is the sum of its version vector. It is absent or 0 if not reported. */
   writes?: number;
 }>;
 
@@ -331,6 +331,7 @@ function readTransferredState(reader: AbiReader, kind: TransferredState['kind'] 
   }
 }
 
+/** The format has no optional fields, so it stores 0 for a count that is unknown. No copy is behind a count of 0. */
 function writeMarks(writer: AbiWriter, marks: WriterMarks): void {
   writer.list(Object.entries(marks), ([id, { run, records, start = 0, writes = 0 }]) => {
     writer.text(id);

@@ -20,7 +20,11 @@ export interface IntactRecords {
    * checkpoint may include some effects of the damaged record.
    */
   readonly image: DurableImage;
-  /** The last change to each key by the other intact records: its value, or null if it was deleted. */
+  /**
+   * The last change to each key by the other intact records: its value, or null if that one key was deleted. A range
+   * delete names no keys, so it only removes the earlier changes in its range. The map therefore tells which writes can
+   * still be salvaged, and must not be applied to `image` to reconstruct a later state.
+   */
   readonly later: ReadonlyMap<string, Uint8Array | null>;
 }
 
