@@ -128,7 +128,7 @@ function operationOf(descriptor: Descriptor, proposal: Proposal): Op {
 function keyed(descriptor: Descriptor, proposal: KeyedValue): Op {
   const { key, value, expected, seen } = proposal;
   if (descriptor.guarantee === 'total-order') return { kind: 'append', value: encodeWrite(writeOf(proposal)) };
-  if (expected !== undefined) throw unsupported(descriptor, 'conditional writes', descriptor.operations);
+  if (expected !== undefined) throw unsupported(descriptor, 'conditional writes', descriptor.operations, NO_CONDITIONS);
   if (value === null) return { kind: 'delete', key };
   const bytes = bytesOf(value);
   switch (descriptor.guarantee) {
@@ -151,7 +151,7 @@ function keyed(descriptor: Descriptor, proposal: KeyedValue): Op {
       );
     }
     case 'approximate':
-      throw unsupported(descriptor, 'operations on keys', descriptor.operations);
+      throw unsupported(descriptor, 'operations on keys', descriptor.operations, NO_KEYS);
   }
 }
 
@@ -213,9 +213,17 @@ function bytesOf(value: string | Uint8Array): Uint8Array {
   return typeof value === 'string' ? toUtf8(value) : value;
 }
 
-function unsupported(descriptor: Descriptor, what: string, has: readonly string[]): HyperSyncError {
+const NO_CONDITIONS = 'Write without a condition, or migrate to a mechanism with total order.';
+const NO_KEYS = 'Run hypersync operations to list what the mechanism offers instead.';
+
+function unsupported(
+  descriptor: Descriptor,
+  what: string,
+  has: readonly string[],
+  hint = `It supports: ${has.join(', ')}.`,
+): HyperSyncError {
   return new HyperSyncError(codes.unsupportedOperation, `Mechanism "${descriptor.id}" does not support ${what}.`, {
-    hint: `It supports: ${has.join(', ')}.`,
+    hint,
     details: { mechanism: descriptor.id, has },
   });
 }
