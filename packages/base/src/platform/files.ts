@@ -1,4 +1,7 @@
 import fs from 'node:fs';
+import { HyperSyncError } from '../error.ts';
+import { codes } from '../errors/codes.ts';
+import { unlessMissing } from '../system-error.ts';
 import { IS_LINUX } from './support.ts';
 
 const { O_DIRECTORY, O_NOFOLLOW, O_RDONLY, S_IWUSR } = fs.constants;
@@ -22,5 +25,19 @@ export function renameEntry(from: string, to: string): void {
     }
   } finally {
     fs.closeSync(directory);
+  }
+}
+
+/**
+ * Whether a path exists. Use it instead of `existsSync` where absence decides what happens to data, because
+ * `existsSync` also returns false after an I/O error, a denial or a loop of links.
+ * @throws HS-1004 if the system cannot tell.
+ * @internal
+ */
+export function pathExists(path: string): boolean {
+  try {
+    return unlessMissing(() => fs.statSync(path)) !== null;
+  } catch (cause) {
+    throw new HyperSyncError(codes.fileUnreadable, `${path} cannot be read: ${(cause as Error).message}.`, { cause });
   }
 }

@@ -4,6 +4,8 @@
  */
 /** @internal */
 export { machineId } from './machine-id.ts';
+/** @internal */
+export { pathExists } from './files.ts';
 export { HAS_DURABLE_DSYNC, renameEntry } from './files.ts';
 export {
   anonymousBytes,

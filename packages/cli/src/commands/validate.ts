@@ -1,4 +1,5 @@
-import { codes, isHyperSyncError } from '@hypersync/base';
+import { existsSync, statSync } from 'node:fs';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { checkConfiguration, checkMechanism, configuredSelection } from '@hypersync/server/configuration';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { findConfiguration, offerOf, offerOfVendor } from '../configuration.ts';
@@ -78,6 +79,7 @@ async function examine(context: Context, flags: { readonly config?: string }): P
   try {
     return await withInstallation(context, undefined, async (host) => {
       const { configuration, dataDir } = locateNode(context, flags, offerOf(host, context));
+      checkDataDir(dataDir);
       const selection = configuredSelection(configuration);
       if (selection !== null) await checkMechanism(host, configuration, dataDir, selection);
       return { configuration, askedPlugin: selection !== null };
@@ -86,4 +88,12 @@ async function examine(context: Context, flags: { readonly config?: string }): P
     if (isHyperSyncError(thrown) && thrown.code === codes.notInstalled) return alone();
     throw thrown;
   }
+}
+
+/** The directory need not exist, because the node creates it. A user who may not look at it learns nothing here. */
+function checkDataDir(dataDir: string): void {
+  if (!existsSync(dataDir) || statSync(dataDir).isDirectory()) return;
+  throw new HyperSyncError(codes.invalidConfiguration, `The data directory ${dataDir} is not a directory.`, {
+    hint: 'Move that file away, or correct data_dir.',
+  });
 }

@@ -193,8 +193,9 @@ function textOf({ environment }: Context, path: string | undefined): string | nu
 /** Returns the token, and warns about a credential flag that has no effect. */
 function tokenOf(context: Context, { tokenFile, cert }: NodeFlags): string | null {
   const text = textOf(context, tokenFile ?? context.environment.env['HYPERSYNC_TOKEN_FILE']);
-  if (text !== null && isGiven(cert)) {
-    const source = tokenFile === undefined ? 'HYPERSYNC_TOKEN_FILE' : '--token-file';
+  const source = tokenFile === undefined ? 'HYPERSYNC_TOKEN_FILE' : '--token-file';
+  if (text === '') warnOnce(context, `The file in ${source} contains no token.`);
+  else if (text !== null && isGiven(cert)) {
     warnOnce(context, `--cert is not used to identify you, because the token in ${source} takes precedence.`);
   }
   if (text === null && !isGiven(cert) && (tokenFile === '' || cert === '')) {

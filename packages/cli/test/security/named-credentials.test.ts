@@ -119,6 +119,8 @@ it('warns if a token takes the place of the named certificate, or a flag names n
     const empty = await cluster.succeed(cluster.on('n1'), [command, '--token-file', ''].join(' '));
     expect(empty.err).toContain('--token-file is empty');
   }
+  const { err } = await cluster.run(cluster.on('n1'), 'members --token-file /dev/null');
+  expect(err).toContain('The file in --token-file contains no token.');
 });
 
 it('serves a renewed certificate on an open API, and stops despite silent connections', async () => {

@@ -101,6 +101,23 @@ it.each(['serve', 'wipe --force --forget-cluster', 'audit verify'])('%s refuses 
   expect(await run(line)).toMatchObject({ code: 75, err: expect.stringContaining(codes.notMounted) });
 });
 
+it.each([
+  'wipe --force',
+  'wipe --force --forget-cluster',
+  'recover --force-new-cluster',
+  'serve --bind-address 127.0.0.1:7000',
+])('%s does not take a data directory that cannot be read for an empty one', async (line) => {
+  symlinkSync('epochs', `${system.folder(DATA)}/epochs`);
+  const { err } = await run(`${line} --data-dir ${system.root}${DATA}`);
+  expect(err).toContain(codes.fileUnreadable);
+  expect(err).toContain('ELOOP');
+});
+
+it('validate refuses a data directory that is a file', async () => {
+  system.write('/etc/hypersync/n1/data', '');
+  expect(await run('validate')).toMatchObject({ code: 78, err: expect.stringContaining('is not a directory') });
+});
+
 describe('the data of a trial run', () => {
   beforeEach(() => void system.folder('/etc/hypersync/n1/data/epochs/1'));
 

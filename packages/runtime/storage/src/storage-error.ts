@@ -8,6 +8,10 @@ export function corruptionError(file: string, offset: number, what: string, hint
   });
 }
 
+/** The errors that mean that something else is where a file or directory of the node should be. */
+const WRONG_PATH = new Set(['EEXIST', 'EISDIR', 'ELOOP', 'ENOTDIR']);
+const WRONG_PATH_HINT = 'Check the path in the message. A file, a directory or a broken link is in the wrong place.';
+
 /**
  * Converts an I/O error into HS-2027.
  *
@@ -20,5 +24,6 @@ export function storageError(thrown: unknown, context: string): HyperSyncError {
   return new HyperSyncError(codes.storageFailed, `${context}: ${message}`, {
     cause: thrown,
     details: { system: code },
+    ...(WRONG_PATH.has(code) && { hint: WRONG_PATH_HINT }),
   });
 }

@@ -1,7 +1,7 @@
-import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { asOwnerOf } from '@hypersync/base/foreign-folder';
+import { pathExists } from '@hypersync/base/platform';
 import { forgetCluster, readClusterFile, wipeNode, type WipeOptions } from '@hypersync/host';
 import { offerOf, type ConfigurationFlags } from '../../configuration.ts';
 import type { Context } from '../../context.ts';
@@ -22,7 +22,7 @@ export function wipe(context: Context, flags: WipeFlags): Promise<number> {
     const { nodeId, identity } = configuration;
     const { force = false, forgetCluster: forgets = false } = flags;
     const keyDir = configuration.dataKeyDir ?? join(dataDir, 'personal-data');
-    const exists = existsSync(join(dataDir, 'epochs'));
+    const exists = pathExists(join(dataDir, 'epochs'));
     if (!exists && !(force && forgets))
       throw new HyperSyncError(codes.invalidEpoch, `${dataDir} is not the data directory of a node.`, {
         hint: 'If the node runs with --data-dir, and not as the service hypersync@NAME, pass the same --data-dir here.',
@@ -30,7 +30,7 @@ export function wipe(context: Context, flags: WipeFlags): Promise<number> {
 
     const { hadKeys } = exists ? await wipeAsOwner({ nodeId, dataDir, keyDir, force }) : { hadKeys: false };
     const clusterFile =
-      identity?.clusterFile !== undefined && existsSync(identity.clusterFile) ? identity.clusterFile : null;
+      identity?.clusterFile !== undefined && pathExists(identity.clusterFile) ? identity.clusterFile : null;
     if (forgets && clusterFile !== null) await forgetAsOwner(clusterFile);
     const { found, forgotten } = await asOwnerOf(dirname(clusterFile ?? '/'), () =>
       readClusterFile(clusterFile ?? undefined),

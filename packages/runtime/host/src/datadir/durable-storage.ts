@@ -1,8 +1,8 @@
-import { existsSync } from 'node:fs';
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import { nodeLockFiles } from '@hypersync/base/lock-files';
+import { pathExists } from '@hypersync/base/platform';
 import type { NodeId } from '@hypersync/interface';
 import { KeyValue, type BlobStore, type StateMachine } from '@hypersync/state';
 import {
@@ -82,7 +82,7 @@ export async function durableStorage(
   options: StorageOptions = {},
 ): Promise<NodeStorage> {
   const epochs = join(directory, 'epochs');
-  await mkdir(epochs, { recursive: true });
+  if (!pathExists(epochs)) await mkdir(epochs, { recursive: true });
   const owner = await OwnerFile.open(join(directory, 'node'), self);
   if (owner.condition === 'missing' && (await numbersIn(epochs)).length === 0) await owner.raiseTo(1);
   const repairs: Finding[] = [];
@@ -132,7 +132,7 @@ export async function readStoredEpoch(directory: string, self: NodeId): Promise<
 /** @internal Like {@link readStoredEpoch}, but returns the whole genesis. */
 export async function readStoredGenesis(directory: string, self: NodeId): Promise<Genesis | null> {
   const epochs = join(directory, 'epochs');
-  if (!existsSync(epochs)) return null;
+  if (!pathExists(epochs)) return null;
   await OwnerFile.open(join(directory, 'node'), self);
   for (const number of (await numbersIn(epochs)).reverse()) {
     const entry = await new EpochFolder(join(epochs, String(number)), number).readEntry();
@@ -195,7 +195,7 @@ class DirectoryStorage implements Omit<NodeStorage, 'readExclusion' | 'writeExcl
 
   openDisk(epoch: number): Promise<Disk> {
     const { mark, repairs } = this.#files;
-    if (this.#markers.some(({ path }) => existsSync(path))) for (const file of this.#markers) file.holds(() => MARKER);
+    if (this.#markers.some(({ path }) => pathExists(path))) for (const file of this.#markers) file.holds(() => MARKER);
     const opening = this.#folderOf(epoch).openLog({
       segmentBytes: this.#options.logSegmentBytes,
       beforeWrite: () => this.storageIds.flush(),
@@ -303,11 +303,11 @@ export async function claimForMachine(
   { isNew }: { isNew: boolean },
 ): Promise<void> {
   const [marker, copy] = markersIn(directory);
-  const [isMarked, isCustom] = [existsSync(marker) || existsSync(copy), !(machine instanceof KeyValue)];
+  const [isMarked, isCustom] = [pathExists(marker) || pathExists(copy), !(machine instanceof KeyValue)];
   if (!isMarked && !isCustom) return;
   if (isCustom && (isMarked || isNew)) {
     if (!isMarked) await writeDurably(marker, MARKER);
-    if (!existsSync(copy)) await writeDurably(copy, MARKER);
+    if (!pathExists(copy)) await writeDurably(copy, MARKER);
     return;
   }
   if (isMarked)
@@ -355,7 +355,7 @@ export async function lockDataFolder(directory: string): Promise<() => void> {
 export async function keepEpochs(directory: string): Promise<string> {
   const epochs = join(directory, 'epochs');
   const numbers = await numbersIn(epochs);
-  const latest = numbers.findLast((epoch) => existsSync(join(epochs, String(epoch), 'begin')));
+  const latest = numbers.findLast((epoch) => pathExists(join(epochs, String(epoch), 'begin')));
   if (latest !== undefined) await keepState(directory, join(epochs, String(latest)));
   for (const epoch of numbers) await writeDurably(join(epochs, String(epoch), 'keep'), MARKER);
   return join(directory, RECOVERY_ARCHIVE);
@@ -370,7 +370,7 @@ export async function moveKeptEpochs(directory: string, current: number): Promis
   const [epochs, kept] = [join(directory, 'epochs'), join(directory, RECOVERY_ARCHIVE)];
   try {
     for (const epoch of await numbersIn(epochs)) {
-      if (epoch >= current || !existsSync(join(epochs, String(epoch), 'keep'))) continue;
+      if (epoch >= current || !pathExists(join(epochs, String(epoch), 'keep'))) continue;
       await nodeLogFiles.makeFolder(kept);
       await rename(join(epochs, String(epoch)), join(kept, String(epoch)));
       await nodeLogFiles.syncFolder(kept);
@@ -385,7 +385,7 @@ export async function moveKeptEpochs(directory: string, current: number): Promis
  * after a migration.
  */
 async function removeEpoch(folder: string, isLast: boolean): Promise<void> {
-  const keepsRecord = isLast && existsSync(join(folder, 'record'));
+  const keepsRecord = isLast && pathExists(join(folder, 'record'));
   // The genesis goes first, so that a log that is half deleted is never resumed.
   await rm(join(folder, 'begin'), { force: true });
   const names = keepsRecord ? (await readdir(folder)).filter((name) => name !== 'record') : ['.'];

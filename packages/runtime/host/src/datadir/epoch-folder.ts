@@ -1,8 +1,8 @@
-import { existsSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import { AbiReader, AbiWriter, encodeEntries, readEntries } from '@hypersync/interface';
 import {
   corruptionError,
@@ -88,7 +88,7 @@ export class EpochFolder {
 
   /** @internal */
   get isCatchingUp(): boolean {
-    return existsSync(this.#behind);
+    return pathExists(this.#behind);
   }
 
   /** @internal @throws HS-2027 on an I/O error. */
@@ -210,7 +210,7 @@ export class EpochFolder {
   }
 
   async #logFiles(): Promise<readonly string[]> {
-    const names = existsSync(this.#logFolder) ? await readdir(this.#logFolder) : [];
+    const names = pathExists(this.#logFolder) ? await readdir(this.#logFolder) : [];
     return names.filter((name) => parseFileName(name) !== null);
   }
 

@@ -1,7 +1,7 @@
-import { existsSync } from 'node:fs';
 import { copyFile, link, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { flush } from '@hypersync/base/durable-write';
+import { pathExists } from '@hypersync/base/platform';
 import { nodeLogFiles, storageError } from '@hypersync/storage';
 
 /** The files of `state/` that are never changed in place. The key index is left out, because it can be rebuilt. */
@@ -15,7 +15,7 @@ const IMMUTABLE = /^(checkpoint|[0-9a-f]{64})$/;
  */
 export async function keepState(dataDir: string, folder: string): Promise<void> {
   const [state, kept] = [join(dataDir, 'state'), join(folder, 'state')];
-  if (!existsSync(state)) return;
+  if (!pathExists(state)) return;
   try {
     // An interrupted recovery may have left an older copy.
     await rm(kept, { recursive: true, force: true });

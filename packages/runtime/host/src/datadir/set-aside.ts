@@ -2,9 +2,9 @@
  * @file Moves a damaged consensus log out of the way, so that its member can rejoin with a new storage ID, and later
  * reads the intact part of that log.
  */
-import { existsSync } from 'node:fs';
 import { readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { pathExists } from '@hypersync/base/platform';
 import type { NodeId } from '@hypersync/interface';
 import { nodeLogFiles, readIntactRecords, storageError } from '@hypersync/storage';
 import type { Epoch } from '../epoch/epoch.ts';
@@ -50,7 +50,7 @@ export function canReadmit(epoch: Epoch): boolean {
 
 /** Whether a crash has interrupted `setAside`, which must then be called again. */
 export function isBeingSetAside(dataDir: string): boolean {
-  return existsSync(join(dataDir, ARCHIVE, UNFINISHED));
+  return pathExists(join(dataDir, ARCHIVE, UNFINISHED));
 }
 
 /**
@@ -65,7 +65,7 @@ export async function setAside(dataDir: string, self: NodeId): Promise<string> {
   try {
     await nodeLogFiles.makeFolder(unfinished);
     for (const name of MOVED) {
-      const isPending = existsSync(join(dataDir, name)) && !existsSync(join(unfinished, name));
+      const isPending = pathExists(join(dataDir, name)) && !pathExists(join(unfinished, name));
       if (isPending) await rename(join(dataDir, name), join(unfinished, name));
     }
     await keepState(dataDir, unfinished);
@@ -153,10 +153,10 @@ async function giveNextNumber(archive: string, folder: string): Promise<string> 
  */
 async function readSetAside(dataDir: string, self: NodeId, logEpoch: number): Promise<SetAsideLog | null> {
   const archive = join(dataDir, ARCHIVE);
-  if (!existsSync(archive)) return null;
+  if (!pathExists(archive)) return null;
   const kept = join(archive, String((await numbersIn(archive)).at(-1)));
   const directory = join(kept, 'epochs', String(logEpoch), 'log');
-  if (!existsSync(directory)) return null;
+  if (!pathExists(directory)) return null;
 
   const copies = [await readIds(join(kept, 'lives')), await readIds(join(kept, 'lives.copy'))];
   const ids = copies.find((copy) => copy.kind === 'intact')?.content;
@@ -180,5 +180,5 @@ export function originOf(
  * Returns the last epoch that has a genesis. A folder without a genesis may belong to an epoch that was only prepared.
  */
 async function lastEpochIn(epochs: string): Promise<number> {
-  return (await numbersIn(epochs)).findLast((epoch) => existsSync(join(epochs, String(epoch), 'begin'))) ?? 1;
+  return (await numbersIn(epochs)).findLast((epoch) => pathExists(join(epochs, String(epoch), 'begin'))) ?? 1;
 }

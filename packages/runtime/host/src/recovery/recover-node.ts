@@ -1,6 +1,6 @@
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, HyperSyncError, type Random } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import type { NodeId } from '@hypersync/interface';
 import { KeyValue, type StateMachine } from '@hypersync/state';
 import { nodeAuditPaths } from '../audit/files.ts';
@@ -48,7 +48,7 @@ interface Recovery {
 export async function recoverNode(options: RecoverOptions, machine: StateMachine = new KeyValue()): Promise<Recovery> {
   const { host, dataDir, nodeId: self, random } = options;
   // Check before locking, because taking the lock would create a misspelled directory.
-  if (!existsSync(join(dataDir, 'epochs')))
+  if (!pathExists(join(dataDir, 'epochs')))
     throw new HyperSyncError(codes.invalidEpoch, `The data directory ${dataDir} contains no epoch to recover.`);
   await using opened = new AsyncDisposableStack();
   opened.defer(await lockDataFolder(dataDir));

@@ -1,8 +1,8 @@
-import { existsSync } from 'node:fs';
 import { open, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { flush } from '@hypersync/base/durable-write';
+import { pathExists } from '@hypersync/base/platform';
 import type { NodeId } from '@hypersync/interface';
 import { storageError } from '@hypersync/storage';
 import { nodeAuditPaths } from '../audit/files.ts';
@@ -55,8 +55,8 @@ export async function wipeNode({
   opened.defer(await lockDataFolder(dataDir));
   await OwnerFile.open(join(dataDir, 'node'), nodeId);
   const wasRemoved = (await readExclusion(dataDir))?.kind === 'removed';
-  const hadKeys = existsSync(join(keyDir, 'keys'));
-  const hasData = hadKeys || FILES.some((name) => existsSync(join(dataDir, name)));
+  const hadKeys = pathExists(join(keyDir, 'keys'));
+  const hasData = hadKeys || FILES.some((name) => pathExists(join(dataDir, name)));
   if (hasData && !wasRemoved && !force)
     throw new HyperSyncError(
       codes.invalidUsage,
@@ -99,7 +99,7 @@ async function destroyKeys(keyDir: string): Promise<void> {
  * Deletes a folder's contents. The folder itself stays, because it may be a mount point or a link to another volume.
  */
 async function emptyFolder(folder: string): Promise<void> {
-  if (!existsSync(folder)) return;
+  if (!pathExists(folder)) return;
   for (const name of await readdir(folder)) await rm(join(folder, name), { recursive: true });
   await flush(folder);
 }
