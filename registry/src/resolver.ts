@@ -249,6 +249,7 @@ function bundle(context: Context, resource: Evidence): Content {
   );
 }
 
+/** Returns the text for npm's required field `predicateType`, which is empty for a bundle that signs no statement. */
 function predicateTypeOf(bundle: JsonValue): string {
   const envelope = isObject(bundle) ? bundle['dsseEnvelope'] : undefined;
   const payload = isObject(envelope) ? envelope['payload'] : undefined;

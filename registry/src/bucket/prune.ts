@@ -59,6 +59,7 @@ export async function prune(store: ObjectStore, options: { keep: number; dryRun:
   await inParallel(kept, async (path) => {
     const bytes = await read(path);
     const limits = { maxBytes: LIMITS.tufTargetsBytes, maxDepth: LIMITS.manifestDepth, source: path };
+    // A snapshot has no targets. A malformed document throws here, before anything is removed.
     const { targets = {} } = (parseJson(bytes, limits) as unknown as TargetsDocument).signed;
     for (const { hashes } of Object.values(targets)) listed.add(hashes.sha512);
     const script = targets[INSTALL_SCRIPT_TARGET]?.hashes.sha512;

@@ -75,6 +75,7 @@ export async function createAzureDriver(settings: StoreSettings, env: Environmen
         for await (const page of pages.byPage(cursor === null ? {} : { continuationToken: cursor })) {
           const objects = page.segment.blobItems.map(({ name, properties }) => ({
             key: name,
+            // The SDK types the length as optional, but List Blobs sends it for every blob.
             size: properties.contentLength ?? 0,
           }));
           return { objects, next: page.continuationToken || null };

@@ -125,10 +125,12 @@ async function textOf(body: IncomingMessage): Promise<string> {
 
 function parsePage(xml: string): ObjectPage {
   if (!xml.includes('<ListBucketResult')) throw new ServiceError(200, 'NotAListing');
-  const objects = elements(xml, 'Contents').map((entry) => ({
-    key: unescapeXml(elements(entry, 'Key')[0] ?? ''),
-    size: Number(elements(entry, 'Size')[0]),
-  }));
+  const objects = elements(xml, 'Contents').map((entry) => {
+    const [key] = elements(entry, 'Key');
+    const size = Number(elements(entry, 'Size')[0]);
+    if (key === undefined || !Number.isSafeInteger(size)) throw new ServiceError(200, 'MalformedListing');
+    return { key: unescapeXml(key), size };
+  });
   const [next] = elements(xml, 'IsTruncated')[0] === 'true' ? elements(xml, 'NextContinuationToken') : [];
   return { objects, next: next === undefined ? null : unescapeXml(next) };
 }

@@ -1,6 +1,7 @@
 /** An object's content, and the ETag that identifies this version of it. */
 export interface StoredObject {
   readonly bytes: Uint8Array;
+  /** Empty if the response had no ETag. */
   readonly etag: string;
   /** Whether the bucket would keep the object as an older version after a deletion. */
   readonly isVersioned?: boolean;

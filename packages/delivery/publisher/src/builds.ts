@@ -10,6 +10,7 @@ import {
   sha512Hex,
   type JsonValue,
 } from '@hypersync/base';
+import { anyText, count, isObject, list, nullable, oneOf, optional, record } from '@hypersync/base/shape';
 import type { Catalog } from '@hypersync/manifest';
 import { runtimeCapabilities } from '@hypersync/manifest/builds';
 import { withMlDsaKey } from './additional-evidence/anchor-key.ts';
@@ -234,7 +235,24 @@ export function readBuilds(workspace: Pick<Workspace, 'paths'>): readonly Stored
 /** A build without its tarball. */
 export type BuildFacts = Omit<StoredBuild, 'tarball'>;
 
-/** Lists the builds in the workspace without reading their tarballs. */
+const BUILD_FACTS = record<BuildFacts>({
+  kind: oneOf('plugin', 'runtime', 'library'),
+  name: anyText,
+  version: anyText,
+  mechanism: nullable(anyText),
+  interface: anyText,
+  sha512: anyText,
+  files: list(record<BuildFacts['files'][number]>({ path: anyText, size: count, sha512: anyText })),
+  manifest: (value): value is BuildFacts['manifest'] => isObject(value),
+  // The fields of a placement depend on the release that stored the build.
+  placement: optional((value): value is Placement => isObject(value)),
+  checked: optional(anyText),
+});
+
+/**
+ * Lists the builds in the workspace without reading their tarballs.
+ * @throws HS-1710 if a JSON file in `builds/` does not describe a build.
+ */
 export function listBuilds({ paths }: Pick<Workspace, 'paths'>): readonly BuildFacts[] {
   if (!existsSync(paths.builds)) return [];
   return readdirSync(paths.builds)
@@ -243,7 +261,11 @@ export function listBuilds({ paths }: Pick<Workspace, 'paths'>): readonly BuildF
     .map((name) => {
       const source = join(paths.builds, name);
       const bytes = readBounded(source, LIMITS.manifestBytes) ?? new Uint8Array();
-      return parseJson(bytes, { maxBytes: LIMITS.manifestBytes, maxDepth: 16, source }) as unknown as BuildFacts;
+      const facts: unknown = parseJson(bytes, { maxBytes: LIMITS.manifestBytes, maxDepth: 16, source });
+      if (BUILD_FACTS(facts)) return facts;
+      throw new HyperSyncError(codes.treeInconsistent, `${source} does not describe a build.`, {
+        hint: 'Delete the file, and run hyper-publish build again.',
+      });
     });
 }
 

@@ -102,6 +102,7 @@ export function findInvitation(folder: IssuerFolder, id: string): Stored | null 
  * @throws HS-2902 if the secret is wrong, or the invitation is revoked, used up or expired.
  */
 export function checkTicket(folder: IssuerFolder, { id, secret }: Ticket, uses: readonly Use[], now: number): void {
+  // An unknown invitation yields an empty digest, which the comparison of the lengths refuses.
   const sha256 = Buffer.from(findInvitation(folder, id)?.sha256 ?? '', 'hex');
   const given = hash('sha256', secret, 'buffer');
   if (sha256.length !== given.length || !timingSafeEqual(sha256, given)) throw unknown();

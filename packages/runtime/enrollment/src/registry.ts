@@ -268,7 +268,8 @@ export class Registry {
   /** Adds the uses of invitations that the cluster has recorded, which an old copy of the issuer lacks. */
   #usesGiven(members: readonly Member[], keys: readonly KeyRecord[]): readonly Use[] {
     const uses = new Map(this.#state.uses.map((use) => [use.member.publicKey, use]));
-    for (const { name: id, signingKey: publicKey = '', invitation = '' } of keys) {
+    for (const { name: id, signingKey: publicKey, invitation } of keys) {
+      if (publicKey === undefined || invitation === undefined) continue;
       if (findInvitation(this.#deps.folder, invitation) === null) continue;
       uses.set(publicKey, {
         invitation,

@@ -216,6 +216,12 @@ describe('Kubernetes', () => {
     await expect(source.change(signal)).rejects.toThrow('returned status 403');
   });
 
+  it('does not take a response that is no list for a service without pods', async () => {
+    slices = { kind: 'Status' };
+    const source = kubernetesSource(service(), () => Promise.resolve(), time);
+    await expect(source.list(new AbortController().signal)).rejects.toThrow('did not return a list');
+  });
+
   it('limits the size of a response', async () => {
     slices = { items: Array.from({ length: 100 }, () => 'x'.repeat(100_000)) };
     follow(service());

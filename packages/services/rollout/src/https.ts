@@ -12,7 +12,10 @@ export class HttpError extends Error {
   }
 }
 
-/** Sends and receives JSON. Unlike `fetch`, it takes a CA and a client certificate. */
+/**
+ * Sends and receives JSON. Unlike `fetch`, it takes a CA and a client certificate. The response is not validated, so
+ * `T` must follow the published schema of the Kubernetes API or of the node's API.
+ */
 export async function requestJson<T>(options: RequestOptions, body?: unknown): Promise<T> {
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     request(options, resolve).on('error', reject).end(JSON.stringify(body));

@@ -73,10 +73,13 @@ export const namespace = (): string => accountFile('namespace');
  * @param rest What follows the resource in the URL, such as `/NAME` or a query.
  */
 export function call<T>(method: string, resource: Resource, rest: string, body?: unknown, type = 'json'): Promise<T> {
+  const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env;
+  // Without this check, Node.js would send the request to localhost.
+  if (!host || !port) throw new TypeError('KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set.');
   const options = {
     method,
-    host: process.env['KUBERNETES_SERVICE_HOST'],
-    port: process.env['KUBERNETES_SERVICE_PORT'],
+    host,
+    port,
     path: `/${GROUPS[resource]}/namespaces/${namespace()}/${resource}${rest}`,
     ca: accountFile('ca.crt'),
     checkServerIdentity: checkHostOrAddress,

@@ -88,6 +88,7 @@ export const RECORD_KEY = 'cluster.json';
 /** Returns the record in the data of the ConfigMap, or null if there is none yet. */
 export function recordIn(data: Entries = {}): ClusterRecord | null {
   const text = data[RECORD_KEY];
+  // Only the rollout writes the record.
   return text === undefined ? null : (JSON.parse(text) as ClusterRecord);
 }
 
@@ -97,6 +98,7 @@ export function recordIn(data: Entries = {}): ClusterRecord | null {
  */
 export function settingsOf({ metadata }: StatefulSet): Settings | null {
   const text = metadata.annotations?.[SETTINGS] ?? metadata.annotations?.['hypersync/rollout'];
+  // The chart renders the annotation from values that Helm has validated.
   return text === undefined ? null : (JSON.parse(text) as Settings);
 }
 

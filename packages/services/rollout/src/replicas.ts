@@ -30,6 +30,7 @@ const DEFAULT_REPLICAS = 1;
 export function sizingOf(set: StatefulSet, settings: Pick<Settings, 'replicas'>): Sizing {
   const [{ replicas }, { generation = 0 }] = [set.spec, set.metadata];
   const now = { change: changeOf(set), isDeclared: declaresReplicas(set), replicas, generation };
+  // Only the rollout writes this annotation, with the result of this function or of `resized`.
   const last = JSON.parse(set.metadata.annotations?.[SIZING] ?? 'null') as Sizing | null;
   // Manifests that declared the field may also have been applied and replaced again while the rollout was not looking.
   const mayHaveDeclared = last !== null && (last.isDeclared || generation > last.generation + 1);
@@ -52,7 +53,7 @@ function declaresReplicas(set: StatefulSet): boolean {
   const { annotations = {}, managedFields = [] } = set.metadata;
   if (!(SETTINGS in annotations)) return true;
   // The copy counts only if it is current, because a tool that has changed to server-side apply leaves an outdated copy
-  // behind.
+  // behind. kubectl writes the copy from a manifest that the API server has accepted.
   const applied = JSON.parse(annotations[LAST_APPLIED] ?? 'null') as StatefulSet | null;
   if (applied !== null && changeOf(applied) === changeOf(set)) return 'replicas' in applied.spec;
   return managedFields.some(({ operation, fieldsV1 }) => operation === 'Apply' && fieldsV1?.['f:spec']?.['f:replicas']);

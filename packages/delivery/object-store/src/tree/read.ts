@@ -24,9 +24,10 @@ export async function findVersion(store: ObjectStore, known?: TreeVersion): Prom
     const head = await store.get(HEAD_KEY, LIMITS.storedHeadBytes);
     if (head === null) return null;
     const { etag } = head;
-    if (etag === known?.etag) return known;
-    if (etag === failed?.etag) throw failed.error;
     const index = parseHead(head.bytes, `${store.location}/${HEAD_KEY}`);
+    // The index is compared too, because all versions have the same empty ETag if a proxy drops that header.
+    if (etag === known?.etag && index.sha512 === known.index.sha512) return known;
+    if (etag === failed?.etag) throw failed.error;
     try {
       const files = parseIndex(await readObject(store, index, 'the index'), `The index of ${store.location}`);
       return { etag, index, files, isVersioned: head.isVersioned === true };

@@ -33,6 +33,7 @@ let ownCode: Promise<SandboxCode> | undefined;
 
 async function readOwnCode(): Promise<SandboxCode> {
   if (import.meta.filename.endsWith('.ts')) return bundleSandbox(ownCheckout());
+  // The publisher's own package contains this file, which holds the result of `bundleSandbox`.
   return JSON.parse(readFileSync(join(ownCheckout(), SANDBOX_FILE), 'utf8')) as SandboxCode;
 }
 

@@ -31,6 +31,7 @@ export function completedCeremony(own: CeremonyFile, returned: CeremonyFile, now
 /** Serializes a proposed document with its valid signatures only. */
 export function signedBytes(ceremony: Ceremony, role: OfflineRole): Uint8Array {
   const valid = thresholdsOf(ceremony).flatMap((one) => (one.role === role ? one.signed : []));
+  // `openCeremony` has parsed each proposed text as signed metadata.
   const document = JSON.parse(ceremony.file.proposed[role] ?? '') as { signatures: { keyid: string }[] };
   return toUtf8(
     JSON.stringify({ ...document, signatures: document.signatures.filter(({ keyid }) => valid.includes(keyid)) }),

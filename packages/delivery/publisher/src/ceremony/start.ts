@@ -76,6 +76,7 @@ function bundleCeremonyFor(files: readonly TreeFile[]): CeremonyFile {
       .filter(({ path }) => pattern.test(path))
       .toSorted((a, b) => a.path.localeCompare(b.path, 'en', { numeric: true }))
       .map(({ bytes }) => fromUtf8(bytes));
+  // `openCeremony` refuses an empty text, so a bundle that lacks either document starts no ceremony.
   const [targets = ''] = texts(/^tuf\/metadata\/\d+\.targets\.json$/);
   const [permit = ''] = texts(/^tuf\/offline-permit\.json$/);
   const roots = texts(/^tuf\/metadata\/\d+\.root\.json$/);
@@ -92,8 +93,9 @@ function bundleCeremonyFor(files: readonly TreeFile[]): CeremonyFile {
 }
 
 function isSignedUnder({ root }: TufHeads, targets: string): boolean {
+  if (root === null) return false;
   try {
-    root?.document.verifyDelegate('targets', Metadata.fromJSON(MetadataKind.Targets, JSON.parse(targets)));
+    root.document.verifyDelegate('targets', Metadata.fromJSON(MetadataKind.Targets, JSON.parse(targets)));
     return true;
   } catch {
     // The block does no I/O, so any error means that the root's targets keys have not signed this text.

@@ -7,7 +7,7 @@ import { readHistory } from '../releases/history.ts';
 import { readState } from '../tree/catalog-state.ts';
 import { isInterrupted } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
-import { checkWorkspaceCurrent } from './current-workspace.ts';
+import { recoverAndCheckWorkspace } from './current-workspace.ts';
 import { haltRollout, isHalted, notifyOfHalt } from './halt.ts';
 import { checkPolicy, nextStep, type NextStep, type RolloutPolicy } from './next-step.ts';
 import type { Notifier } from './notifiers.ts';
@@ -61,7 +61,7 @@ export async function advanceRollouts(
   // A halt that was interrupted may be in the publisher's state without having reached the hosts.
   if (!dryRun && isInterrupted(workspace.paths.tree))
     await changeReleases(workspace, passphrase, {}, (_state, { draft }) => draft);
-  await checkWorkspaceCurrent(workspace, dryRun);
+  await recoverAndCheckWorkspace(workspace, dryRun);
   checkChannelExists(workspace, request.channel);
   const { location, reports, damaged } = await readReports(workspace, request.reports, LICENSED_PREFIX);
   // Reading the reports may have taken long, so the rollouts are read after them.

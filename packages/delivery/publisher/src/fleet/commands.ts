@@ -127,8 +127,8 @@ const advance: Action<AdvanceFlags> = async (context, flags) => {
 };
 
 function parseTimeout(text: string): number {
-  const ms = parseDuration(text) ?? 0;
-  if (ms > 0 && ms <= MAX_TIMER_MS) return Math.ceil(ms);
+  const ms = parseDuration(text);
+  if (ms !== null && ms > 0 && ms <= MAX_TIMER_MS) return Math.ceil(ms);
   throw new HyperSyncError(codes.invalidUsage, '--notify-timeout must be a positive number and a unit, such as 30s.');
 }
 

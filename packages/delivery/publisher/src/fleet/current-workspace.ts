@@ -7,12 +7,12 @@ import { readHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 
 /**
- * Checks that a workspace is not behind the published tree. `fleet advance` needs this check even when it publishes
- * nothing, because an outdated workspace could miss a rollout. A dry run does not open the bucket, because that may
- * complete an interrupted commit.
+ * Recovers the tree from an interrupted change, and checks that the workspace is not behind the published tree.
+ * `fleet advance` needs this check even when it publishes nothing, because an outdated workspace could miss a rollout.
+ * A dry run recovers nothing. Nor does it open the bucket, because opening may complete an interrupted commit.
  * @throws HS-1710 if the tree is incomplete, or HS-1745 or HS-1824 if the registry or the bucket is ahead.
  */
-export async function checkWorkspaceCurrent(workspace: Workspace, dryRun: boolean): Promise<void> {
+export async function recoverAndCheckWorkspace(workspace: Workspace, dryRun: boolean): Promise<void> {
   const { tree } = workspace.paths;
   const unlock = dryRun ? null : await lockTree(tree);
   try {

@@ -14,6 +14,7 @@ export const INSTALLER_SEQUENCE = 'installer-sequence.json';
 /** Returns the highest number that has been used or skipped. */
 export function lastSequence({ targets }: CatalogState): number {
   const text = targets?.[INSTALLER_LIST] ?? targets?.[INSTALLER_SEQUENCE];
+  // Only the publisher writes these two targets, and always with a sequence number.
   return text === undefined ? 0 : (JSON.parse(text) as { readonly sequence: number }).sequence;
 }
 

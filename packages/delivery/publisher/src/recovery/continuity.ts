@@ -1,6 +1,7 @@
 /** @file Refuses to sign in a workspace whose parts were restored from different times. */
 import { join } from 'node:path';
-import { codes, fromUtf8, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
+import { anyText, decode, isObject, record } from '@hypersync/base/shape';
 import { isTracked } from '../clone/git.ts';
 import { readBounded, writeDurably } from '../durable-files.ts';
 import { keyListDigest, type KeyRecord } from '../keyring.ts';
@@ -13,6 +14,9 @@ import { publishedKeys, rolesAhead, withPublishedKeys } from './published-keys.t
 export type LostVersions = Readonly<Record<string, string>>;
 
 const LOST_VERSIONS = 'lost-versions.json';
+const LOST_VERSIONS_FILE = record<{ versions: LostVersions }>({
+  versions: (value): value is LostVersions => isObject(value) && Object.values(value).every(anyText),
+});
 const CLONE_HINT =
   'Nothing was changed. Pull the latest commit, and use keys/ as the last rotation left it. If either is lost, run hyper-publish recover, with --from and the tree that hosts were served last.';
 
@@ -82,10 +86,9 @@ export function recordLostVersions({ directory }: Workspace, versions: LostVersi
 function readLostVersions(directory: string): LostVersions {
   const path = join(directory, LOST_VERSIONS);
   const bytes = readBounded(path, LIMITS.manifestBytes);
-  try {
-    return bytes === null ? {} : { ...(JSON.parse(fromUtf8(bytes)) as { versions: LostVersions }).versions };
-  } catch (cause) {
-    const hint = 'Restore it from a backup. If you delete it, do not reuse the version numbers that it listed.';
-    throw new HyperSyncError(codes.notAWorkspace, `${path} is damaged.`, { cause, hint });
-  }
+  if (bytes === null) return {};
+  const stored = decode(bytes, LOST_VERSIONS_FILE, LIMITS.manifestBytes);
+  if (stored !== null) return stored.versions;
+  const hint = 'Restore it from a backup. If you delete it, do not reuse the version numbers that it listed.';
+  throw new HyperSyncError(codes.notAWorkspace, `${path} is damaged.`, { hint });
 }

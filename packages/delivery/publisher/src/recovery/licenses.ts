@@ -25,6 +25,7 @@ export async function importLicenses(workspace: Workspace, files: readonly strin
       );
     const known = readRecords(workspace).find((record) => record.terms.serial === terms.serial);
     if (known !== undefined && readToken(workspace, terms.serial) !== null) continue;
+    // `verifyLicense` has found the signing key by this field of the token's header.
     const { kid } = JSON.parse(Buffer.from(token.split('.')[0] ?? '', 'base64url').toString()) as { kid: string };
     storeLocally(workspace, { ...known, terms, key: kid }, token);
     serials.push(terms.serial);

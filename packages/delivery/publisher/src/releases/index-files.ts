@@ -109,5 +109,6 @@ function readIndex({ tree, tier, published }: IndexRequest): ReleaseIndex | null
   if (published === undefined) return null;
   const bytes = readBounded(join(tree, 'tuf', RELEASE_PATHS.index(tier, published.sha512)), LIMITS.manifestBytes);
   if (bytes === null || sha512Hex(bytes) !== published.sha512) return null;
+  // The digest shows that these are the bytes that the publisher wrote.
   return (JSON.parse(fromUtf8(bytes)) as { readonly signed: ReleaseIndex }).signed;
 }

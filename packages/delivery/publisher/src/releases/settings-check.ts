@@ -87,6 +87,7 @@ function run(trials: readonly Trial[]): readonly Rejection[] {
     ['--permission', '--input-type=module', '--eval', PROGRAM],
     { input: JSON.stringify(trials), env: {}, encoding: 'utf8', timeout: TIMEOUT_MS },
   );
+  // The last line is the result that `PROGRAM` prints. Earlier lines may come from a plugin.
   if (status === 0) return JSON.parse(stdout.slice(stdout.lastIndexOf('\n'))) as Rejection[];
   const names = trials.map(({ id }) => id).join(', ');
   throw new HyperSyncError(codes.settingsRejected, `Checking the settings of ${names} did not finish.`, {

@@ -67,7 +67,7 @@ export async function loadReleases(deps: TierDeps, tier: TierId, floor: number):
   const localName = `${tier}.releases.json`;
   const bytes = await fetchFile(deps, localName, RELEASE_PATHS.index(tier, digest.sha512), digest);
   const index = verifyIndex(deps, role, bytes);
-  await checkProgress(deps, role, index, floor);
+  await acceptIndex(deps, role, index, floor);
   await keep(deps, localName, bytes);
   const loaded = { deps, role, index };
   return {
@@ -130,7 +130,7 @@ function verifyIndex({ state }: TierDeps, role: TierRole, bytes: Uint8Array): Re
  * Checks the index against the minimum release numbers and the high-water marks, and raises the marks. The release that
  * a host then chooses from the index may be older than these minimums.
  */
-async function checkProgress(deps: TierDeps, role: TierRole, index: ReleaseIndex, floor: number): Promise<void> {
+async function acceptIndex(deps: TierDeps, role: TierRole, index: ReleaseIndex, floor: number): Promise<void> {
   const { tier, keys } = role;
   const stable = index.channels[STABLE]?.release ?? 0;
   const knownStable = markOf(deps, tier, role);

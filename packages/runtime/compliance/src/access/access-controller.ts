@@ -98,7 +98,7 @@ export class AccessController implements DecisionPoint {
   }
 
   #verdictsFor(requester: Requester): Verdicts {
-    if (this.#tick !== null) this.#checkWindows();
+    if (this.#tick !== null) this.#updateClosedRules();
     if (this.#last?.requester === requester) return this.#last.verdicts;
     const id = `${requester.role} ${requester.address} ${requester.name}`;
     let verdicts = this.#cache.get(id);
@@ -118,13 +118,13 @@ export class AccessController implements DecisionPoint {
     clearTimeout(this.#timer);
     if (this.#tick === null) return;
     const check = (): void => {
-      this.#checkWindows();
+      this.#updateClosedRules();
       this.#schedule();
     };
     this.#timer = setTimeout(check, TICK_MS - (this.#clock.now() % TICK_MS)).unref();
   }
 
-  #checkWindows(): void {
+  #updateClosedRules(): void {
     const now = this.#clock.now();
     const tick = Math.floor(now / TICK_MS);
     if (tick === this.#tick) return;

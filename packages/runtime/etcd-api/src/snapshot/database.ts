@@ -55,6 +55,7 @@ export function readOverview(source: BoltSource): EtcdOverview {
   };
   const count = (name: BucketName): number => entriesOf(name).reduce((sum) => sum + 1, 0);
   const meta = new Map(entriesOf('meta').map(({ key, value }) => [key.toString('latin1'), value]));
+  // Older versions of etcd store no term, and etcd itself reads a missing counter as 0.
   const counter = (name: string): number => {
     const value = meta.get(name);
     return value?.length === 8 ? Math.min(Number(value.readBigUInt64BE()), Number.MAX_SAFE_INTEGER) : 0;

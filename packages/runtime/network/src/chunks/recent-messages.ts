@@ -37,7 +37,10 @@ export class RecentMessages {
   add(bytes: Uint8Array, now: () => number): void {
     if (bytes.length < MIN_BYTES || this.#entries.has(bytes)) return;
     if (bytes.length < LARGE_BYTES && now() >= this.#slowUntil) return;
-    if (this.#isTrafficFast(bytes.length, now())) return;
+    this.#countTraffic(bytes.length, now());
+    // In fast traffic, a message is evicted before a slow link could ask for it, but lives long enough to burden the
+    // garbage collector.
+    if (this.#traffic.previousBytes > FAST_BYTES_PER_SECOND) return;
     const cost = bytes.buffer.byteLength;
     if (cost > this.#limit) return;
     this.#entries.set(bytes, { addedAt: now(), cost, chunks: null });
@@ -72,17 +75,12 @@ export class RecentMessages {
     return found;
   }
 
-  /**
-   * Counts a message, and returns whether traffic is too fast for keeping messages. At such a rate a message is evicted
-   * before a slow link could ask for it, but lives long enough to burden the garbage collector.
-   */
-  #isTrafficFast(bytes: number, now: number): boolean {
+  #countTraffic(bytes: number, now: number): void {
     const second = Math.floor(now / 1_000_000);
     const last = this.#traffic;
     if (second !== last.second)
       this.#traffic = { second, bytes: 0, previousBytes: second === last.second + 1 ? last.bytes : 0 };
     this.#traffic.bytes += bytes;
-    return this.#traffic.previousBytes > FAST_BYTES_PER_SECOND;
   }
 
   #evictWhile(isDue: (entry: Entry) => boolean): void {

@@ -4,6 +4,7 @@ import { get } from 'node:https';
 import { join } from 'node:path';
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
 import { checkHostOrAddress } from '@hypersync/base/server-identity';
+import { anyText, count, list, nullable, optional, record } from '@hypersync/base/shape';
 import { formatAddress } from '../primitives/address.ts';
 import type { DiscoveredPeer, PeerSource } from './source.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
@@ -26,15 +27,40 @@ export function podApi(environment: Readonly<Record<string, string | undefined>>
 
 /** The fields of discovery.k8s.io/v1 that discovery uses. An empty list may be null. */
 interface EndpointSlice {
-  readonly endpoints?:
-    | null
-    | readonly {
-        readonly addresses?: readonly string[];
-        readonly hostname?: string;
-        readonly targetRef?: { readonly name?: string };
-      }[];
-  readonly ports?: null | readonly { readonly name?: string; readonly port?: number }[];
+  readonly endpoints: readonly Endpoint[] | null | undefined;
+  readonly ports: readonly EndpointPort[] | null | undefined;
 }
+
+interface Endpoint {
+  readonly addresses: readonly string[] | undefined;
+  readonly hostname: string | undefined;
+  readonly targetRef: { readonly name: string | undefined } | undefined;
+}
+
+interface EndpointPort {
+  readonly name: string | undefined;
+  readonly port: number | undefined;
+}
+
+interface SliceList {
+  readonly metadata: { readonly resourceVersion: string | undefined } | undefined;
+  readonly items: readonly EndpointSlice[] | null;
+}
+
+const ENDPOINT = record<Endpoint>({
+  addresses: optional(list(anyText)),
+  hostname: optional(anyText),
+  targetRef: optional(record({ name: optional(anyText) })),
+});
+const PORT = record<EndpointPort>({ name: optional(anyText), port: optional(count) });
+const SLICE = record<EndpointSlice>({
+  endpoints: optional(nullable(list(ENDPOINT))),
+  ports: optional(nullable(list(PORT))),
+});
+const SLICE_LIST = record<SliceList>({
+  metadata: optional(record({ resourceVersion: optional(anyText) })),
+  items: nullable(list(SLICE)),
+});
 
 /** Debounce delay: a rolling update causes many changes at once. */
 const DEBOUNCE_MS = 500;
@@ -80,12 +106,14 @@ export function kubernetesSource(
         readAll(await request('', limited)),
       );
       const limits = { maxBytes: LIMITS.discoveryBytes, maxDepth: 32, source: api.address };
-      const { metadata, items = [] } = parseJson(bytes, limits) as {
-        readonly metadata?: { readonly resourceVersion?: string };
-        readonly items?: readonly EndpointSlice[];
-      };
-      version = metadata?.resourceVersion ?? '';
-      return peersOf(items, port);
+      const slices: unknown = parseJson(bytes, limits);
+      if (!SLICE_LIST(slices)) {
+        const message = `the Kubernetes API at ${api.address} did not return a list of EndpointSlices`;
+        throw new HyperSyncError(codes.discoveryFailed, message);
+      }
+      // Without a version, the watch starts at the current state.
+      version = slices.metadata?.resourceVersion ?? '';
+      return peersOf(slices.items ?? [], port);
     },
     /** The watch serves only as a notification: any event, or its end, triggers a new list request. */
     async change(signal) {

@@ -61,7 +61,7 @@ export class Intake {
     const waiting = this.#reserve(bytes, 0);
     const start = (): void => {
       this.resume();
-      if (!this.#isClosed) this.#timer = setInterval(() => this.#checkUpload(refuse), UPLOAD_MS).unref();
+      if (!this.#isClosed) this.#timer = setInterval(() => this.#relieveWaiters(refuse), UPLOAD_MS).unref();
     };
     if (waiting === null) start();
     else this.pause();
@@ -144,7 +144,11 @@ export class Intake {
     return after;
   }
 
-  #checkUpload(refuse: (error: Error) => void): void {
+  /**
+   * Frees an upload's claim on the pool while other requests wait for the pool. The upload moves to the connection's
+   * memory if that has room. Otherwise the upload is refused if it has stalled.
+   */
+  #relieveWaiters(refuse: (error: Error) => void): void {
     const { connections } = this.#memory;
     const claim = this.#claim;
     const hasProgressed = this.#arrived >= PROGRESS_BYTES;

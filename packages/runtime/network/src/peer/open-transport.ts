@@ -408,6 +408,7 @@ class MemberTransport implements GrpcTransport {
       this.#context.handlers.unexpected?.({
         id: from,
         address: address ?? '',
+        // Epochs start at 1, so 0 means that the peer has named no epoch.
         listedIn: Number(header('epoch')) || 0,
         clusterId: header('cluster-id') || null,
         isConnected,

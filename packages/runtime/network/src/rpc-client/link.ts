@@ -172,7 +172,7 @@ export class ClientLink {
       this.#hasConnected = true;
       this.#checkRenewalAt = 0;
       this.#liveness = new Liveness(traffic);
-      checks = setInterval(() => this.#check(socket()), SAMPLE_MS).unref();
+      checks = setInterval(() => this.#superviseConnection(socket()), SAMPLE_MS).unref();
       this.#owner.opened();
     });
     stream.on('data', (frame: Buffer) => {
@@ -211,7 +211,7 @@ export class ClientLink {
     if (!this.#closed) this.#failed(mistake === null ? error : misconfigurationError(address, mistake));
   }
 
-  #check(socket: Socket | null): void {
+  #superviseConnection(socket: Socket | null): void {
     const verdict = this.#liveness?.check();
     if (verdict === 'transferring') this.#options.onProgress?.();
     if (verdict === 'dead') socket?.destroy();

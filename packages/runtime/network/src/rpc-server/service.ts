@@ -104,7 +104,9 @@ function authenticated(
     } catch (error) {
       const { code, message } = errorFrom(error);
       refusals.add(codes.clientUnauthenticated, message, socket.remoteAddress);
-      failCall(call, status.UNAUTHENTICATED, `${code}: ${message}`);
+      // The caller is unauthenticated, so the text of an unexpected error goes only to the record of refusals.
+      const reason = code === codes.unexpected ? 'The node has failed to check the credentials.' : message;
+      failCall(call, status.UNAUTHENTICATED, `${code}: ${reason}`);
       return false;
     }
   };

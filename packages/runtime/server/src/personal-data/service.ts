@@ -44,7 +44,7 @@ export async function openPersonalData(node: Node, deps: PersonalDataDeps): Prom
       log?.warn({ event: 'personal-data.delayed', code }, `The maintenance of personal data is delayed. ${message}`),
   });
   service.onClose(node.personalData.attach(service));
-  service.onClose(node.epochChecks.add((next) => checkEpoch(node, service, next)));
+  service.onClose(node.epochChecks.add((next) => prepareForEpoch(node, service, next)));
   // The key file of a member that rejoins may be as outdated as its log was.
   const distrustKeys = async (): Promise<void> =>
     node.identity.waiting === null ? undefined : service.prepareToJoin();
@@ -56,8 +56,11 @@ export async function openPersonalData(node: Node, deps: PersonalDataDeps): Prom
   return service;
 }
 
-/** @throws HS-2667 if this node stays a member, and the data keys would have no majority in the next epoch. */
-async function checkEpoch(node: Node, service: PersonalDataService, { number, members }: Epoch): Promise<void> {
+/**
+ * Prepares the data keys for the members of the next epoch.
+ * @throws HS-2667 if this node stays a member, and the data keys would have no majority in the next epoch.
+ */
+async function prepareForEpoch(node: Node, service: PersonalDataService, { number, members }: Epoch): Promise<void> {
   const next = members.map(({ id }) => id);
   if (!next.includes(node.id)) return;
   if (!node.isMember) return service.prepareToJoin();

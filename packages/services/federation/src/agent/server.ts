@@ -1,9 +1,10 @@
 import { isIPv6, type AddressInfo } from 'node:net';
 import { hostname } from 'node:os';
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { createHttpServer } from '@hypersync/http-server';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { systemCodeOf } from '@hypersync/base/system-error';
+import { noLog } from '../protocol/log.ts';
 import { PROBLEM_TYPE, problemOf } from '../protocol/problem.ts';
 import type { AgentMetrics } from './metrics.ts';
 import { DEFAULT_AGENT_LISTEN, type AgentOptions } from './options.ts';
@@ -15,7 +16,7 @@ import type { AgentStatus } from './status.ts';
  * @throws HS-2560 for an unusable certificate or key.
  */
 export function createServer(
-  { tls }: AgentOptions,
+  { tls, log = noLog }: Pick<AgentOptions, 'tls' | 'log'>,
   status: () => AgentStatus | null,
   metrics: AgentMetrics,
 ): FastifyInstance {
@@ -36,6 +37,13 @@ export function createServer(
   route('/metrics', (current, reply) => {
     reply.type(metrics.contentType);
     return metrics.render(current);
+  });
+  app.setErrorHandler((thrown: { statusCode?: number }, _, reply) => {
+    // Fastify's own handler answers a malformed request. For any other error, it would send the exception's text.
+    if (thrown.statusCode !== undefined && thrown.statusCode < 500) throw thrown;
+    const error = errorFrom(thrown);
+    log('error', 'A request to the agent failed.', { code: error.code, error: error.message });
+    return refuse(reply, error);
   });
   app.setNotFoundHandler((_, reply) => {
     const hint = 'Use POST /deploy, or GET /status, /health, /health/leader or /metrics.';

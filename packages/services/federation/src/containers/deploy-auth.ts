@@ -61,7 +61,7 @@ export class DeployAuthenticator {
     const tokens = deployTokens();
     if (tokens.length === 0 && seals === null)
       throw new HyperSyncError(codes.deployNotConfigured, 'This agent has neither a deploy token nor a seal.');
-    if (seals !== null && headers[HEADERS.signature] !== undefined) return this.#checkSignature(seals, request);
+    if (seals !== null && headers[HEADERS.signature] !== undefined) return this.#acceptSigned(seals, request);
     const given = /^Bearer +(.+)$/i.exec(headers.authorization ?? '')?.[1];
     if (given === undefined) throw refusal('The request has no credential that this agent accepts.');
     // Digests have equal lengths, so the time reveals neither the content nor the length of a token.
@@ -71,7 +71,7 @@ export class DeployAuthenticator {
     return null;
   }
 
-  #checkSignature(seals: Seals, { method, target, headers, body, name }: ReceivedRequest): Nonce {
+  #acceptSigned(seals: Seals, { method, target, headers, body, name }: ReceivedRequest): Nonce {
     const header = (name: string): string => String(headers[name] ?? '');
     const timestamp = header(HEADERS.timestamp);
     const nonce = header(HEADERS.nonce);
@@ -85,10 +85,11 @@ export class DeployAuthenticator {
         `The request is not signed for this agent, whose target is ${expected}.`,
         'Sign and send the request with that path and query.',
       );
-    return this.#checkFreshness(Number(timestamp) * 1000, nonce);
+    return this.#acceptOnce(Number(timestamp) * 1000, nonce);
   }
 
-  #checkFreshness(signedAt: number, nonce: string): Nonce {
+  /** Refuses a request that is old or replayed, and otherwise remembers its nonce. */
+  #acceptOnce(signedAt: number, nonce: string): Nonce {
     const now = this.#now();
     const clockHint = 'Synchronize the clocks of both hosts, and sign the request again.';
     if (Math.abs(now - signedAt) > SIGNATURE_WINDOW_MS)

@@ -76,6 +76,7 @@ export class DeployHistory {
     const isUndecided = created !== undefined && finalNameOf(created) !== created.name;
     if (isUndecided || this.#announced.has(id)) return;
     this.#announced.set(id, 'listed');
+    // `announce` creates the volume with all of these labels, and an engine cannot change a volume's labels.
     this.#list({
       id,
       at: labels[BEGAN_AT] ?? '',

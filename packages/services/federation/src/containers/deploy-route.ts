@@ -1,6 +1,7 @@
-import { codes, errorFrom, ERRORS, HyperSyncError, isHyperSyncError, LIMITS, parseJson } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, isHyperSyncError, LIMITS, parseJson } from '@hypersync/base';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { Log } from '../protocol/log.ts';
+import { PROBLEM_TYPE, problemOf } from '../protocol/problem.ts';
 import type { Role } from '../role/role.ts';
 import { DeployAuthenticator, nonceUsed, type DeployAuthOptions, type ReceivedRequest } from './deploy-auth.ts';
 import type { DeployPatch } from './deploy-request.ts';
@@ -68,7 +69,7 @@ function refuse(
   from: string,
   { role, log }: DeployRouteOptions,
 ): FastifyReply {
-  const { code, message, hint, details, httpStatus: status } = error;
+  const { code, message, httpStatus: status } = error;
   if (code === codes.notFederationLeader) {
     return send(reply, status, 'application/json', {
       status: 'not-leader',
@@ -83,17 +84,8 @@ function refuse(
     void reply.header('www-authenticate', 'Bearer realm="hypersync"');
   }
   if (status === 429 || status === 503) void reply.header('retry-after', '1');
-  const { title } = ERRORS[code];
-  const detail = code === codes.unexpected ? title : message;
-  return send(reply, status, 'application/problem+json', {
-    type: `/errors/${code}`,
-    title,
-    status,
-    detail,
-    code,
-    hint,
-    details,
-  });
+  if (code === codes.unexpected) log('error', 'A deploy request failed unexpectedly.', { from, error: message });
+  return send(reply, status, PROBLEM_TYPE, problemOf(error));
 }
 
 function send(reply: FastifyReply, status: number, type: string, body: object): FastifyReply {

@@ -1,7 +1,7 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { Log } from '../protocol/log.ts';
 import type { Role } from '../role/role.ts';
-import { checkFence } from './engine/fence.ts';
+import { claimFence } from './engine/fence.ts';
 import { finalNameOf, type Owner } from './engine/labels.ts';
 import type { EngineMonitor } from './engine/monitor.ts';
 import type { FailureLog } from './failure-log.ts';
@@ -112,7 +112,7 @@ export class FormerLeader {
   #settle(claim: Claim, name: string, isDraining: boolean): Promise<void> {
     const { queue, rescuer, log } = this.#context;
     return queue.run(name, async () => {
-      await checkFence(claim.engine.guardedBy(null), claim.owner);
+      await claimFence(claim.engine.guardedBy(null), claim.owner);
       if (!isDraining) await recover(claim, name, 'deploys');
       else if (await ensureStopped(claim, name, 'drain'))
         log('info', 'Stopped a drained container.', { container: name });
@@ -124,7 +124,7 @@ export class FormerLeader {
     const { role, monitor, stopSeconds, log } = this.#context;
     const { signal } = this.#ended;
     const engine = await monitor.connect();
-    const prepare = (): Promise<void> => checkFence(engine, this.#owner);
+    const prepare = (): Promise<void> => claimFence(engine, this.#owner);
     const confirm = (): void => {
       if (role.amLeader()) this.cancel();
       signal.throwIfAborted();

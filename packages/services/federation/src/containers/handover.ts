@@ -7,7 +7,7 @@ import { DeployHistory } from './deploy-history.ts';
 import { parseDeployRequest, type DeployPatch } from './deploy-request.ts';
 import type { EngineAddress } from './engine/address.ts';
 import { isEngineFailure } from './engine/engine.ts';
-import { checkFence, latestOwner } from './engine/fence.ts';
+import { claimFence, latestOwner } from './engine/fence.ts';
 import { containerName, finalNameOf, type Owner } from './engine/labels.ts';
 import { EngineMonitor } from './engine/monitor.ts';
 import { UsedNonces, type Nonce } from './engine/used-nonces.ts';
@@ -425,7 +425,7 @@ class EngineHandover implements AgentHandover {
     const owner = { environment, nodeId, token: role.fencingToken() ?? 0 };
     accepting.throwIfAborted();
     const engine = await monitor.connect();
-    const prepare = (): Promise<void> => checkFence(engine.guardedBy({ confirm }), owner);
+    const prepare = (): Promise<void> => claimFence(engine.guardedBy({ confirm }), owner);
     await prepare();
     confirm();
     if (this.#term?.leading !== leading) this.#enter({ kind: 'claimed', term: { owner, leading } });

@@ -47,6 +47,7 @@ export class DeploymentTables {
   recentDeploys(environment: string): DeploySummary[] {
     const sql = 'SELECT json FROM recent_deploys WHERE environment = ?';
     const [row] = this.#database.read<{ json: string }>(sql, environment);
+    // Only `addDeploys` writes this column.
     return row === undefined ? [] : (JSON.parse(row.json) as DeploySummary[]);
   }
 

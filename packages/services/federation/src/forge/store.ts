@@ -166,6 +166,7 @@ export class ForgeStore {
     return this.#database.read<{ n: number }>(sql)[0]!.n;
   }
 
+  /** Reads JSON columns. They are not validated again, because only the forge writes its database. */
   #documents<T>(sql: string, ...values: (string | number)[]): T[] {
     return this.#database.read<{ json: string }>(sql, ...values).map(({ json }) => JSON.parse(json) as T);
   }

@@ -8,13 +8,15 @@ import { find, type DataObject, type StatefulSet } from '../kubernetes.ts';
 import { isBeyondReplicas, recordIn } from '../record.ts';
 
 const name = process.argv[2]!;
-const { POD_NAME: pod = '', POD_UID: uid = '' } = process.env;
+const { POD_NAME: pod, POD_UID: uid } = process.env;
 
 /**
  * Whether the node must keep running. The StatefulSet is read before the ConfigMap, because the rollout marks a pod as
  * held before it restores `replicas`.
  */
 async function isNeeded(): Promise<boolean> {
+  // configure.ts starts no node without these variables, so there is then no node to keep running.
+  if (!pod || !uid) return false;
   const set = await find<StatefulSet>('statefulsets', name);
   if (set === null || set.metadata.deletionTimestamp !== undefined || set.spec.replicas === 0) return false;
   const { data = {} } = (await find<DataObject>('configmaps', `${name}-cluster`)) ?? {};

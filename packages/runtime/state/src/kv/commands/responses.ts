@@ -24,7 +24,10 @@ export type CommandResult =
   | { readonly type: 'part'; readonly locator: Locator }
   | { readonly type: 'renew'; readonly ttlSeconds: readonly number[] };
 
-/** Encodes a result for the deduplication table, which is part of the state's digest. */
+/**
+ * Encodes a result for the deduplication table, which is part of the state's digest. The decoders in this file read
+ * only what this function has written, so they do not validate the JSON.
+ */
 export function encodeResult(result: CommandResult, revision: number): Uint8Array {
   if (result.type === 'put' && result.previous === undefined && result.truncated === undefined)
     return encodePlainPut(revision);

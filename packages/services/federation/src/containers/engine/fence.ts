@@ -7,10 +7,11 @@ import type { Engine, Volume } from './engine.ts';
 import { LABELS, labelsOf, type Owner } from './labels.ts';
 
 /**
- * Checks that the engine knows no higher token, and records the owner's token if it is missing.
+ * Checks that the engine knows no higher token, and records the owner's token if it is missing. A new record
+ * replaces those of lower tokens.
  * @throws HS-2544 if there is a higher token, or if another agent has recorded the same one.
  */
-export async function checkFence(engine: Engine, owner: Owner): Promise<void> {
+export async function claimFence(engine: Engine, owner: Owner): Promise<void> {
   const name = `hypersync-fence-${owner.environment}-${owner.token}`;
   const recorded = await checkRecords(engine, owner);
   if (recorded.some((record) => record.name === name)) return;

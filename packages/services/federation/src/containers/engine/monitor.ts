@@ -53,8 +53,8 @@ export class EngineMonitor {
   }
 
   /**
-   * Returns whether the engine can list the containers. Asking for its version is not enough, because an engine that
-   * hangs may still report that.
+   * Lists the containers, records the list or the failure, and returns whether the engine has answered. Asking for the
+   * engine's version is not enough, because an engine that hangs may still report its version.
    */
   async check(): Promise<boolean> {
     const { address, environment, timeoutMs, log } = this.#options;

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Log } from '../../protocol/log.ts';
 import type { Engine } from '../engine/engine.ts';
-import { checkFence } from '../engine/fence.ts';
+import { claimFence } from '../engine/fence.ts';
 import type { Owner } from '../engine/labels.ts';
 
 /**
@@ -29,7 +29,7 @@ export interface Leadership extends Claim {
 
 /** Returns a claim that outlasts the leadership, so that an interrupted deploy can still be undone. */
 export function forRollback({ owner, engine, stopSeconds, log }: Claim): Claim {
-  const prepare = (): Promise<void> => checkFence(engine.guardedBy(null), owner);
+  const prepare = (): Promise<void> => claimFence(engine.guardedBy(null), owner);
   return { owner, engine: engine.guardedBy({ prepare }), stopSeconds, log };
 }
 

@@ -90,6 +90,7 @@ export async function stopRecords({ engine, owner }: Claim, finalName?: string):
   return [...volumes, ...pruned].map(parseRecord);
 }
 
+/** Reads the labels that {@link recordStop} sets atomically. Only `reason` and `restartPolicy` can be missing. */
 function parseRecord({ name, labels }: { readonly name: string; readonly labels: Labels }): StopRecord {
   const [policy, retries] = labels[STOP_LABELS.restartPolicy]?.split(':') ?? [];
   return {
