@@ -13,8 +13,16 @@ const sha256 = (content) => createHash("sha256").update(content).digest("hex");
 // src/programs/configure.ts
 const EX_CONFIG = 78;
 const HOME = "/run/hypersync";
-const { POD_NAME: pod = "", POD_UID: uid, CONSENSUS_DATA_DIR: dataDir } = process.env;
+const pod = requiredVariable("POD_NAME");
+const uid = requiredVariable("POD_UID");
+const dataDir = requiredVariable("CONSENSUS_DATA_DIR");
 const values = JSON.parse(readFileSync("/settings/node.json", "utf8"));
+function requiredVariable(name) {
+	const value = process.env[name];
+	if (value !== void 0 && value !== "") return value;
+	console.error(`error: ${name} is not set. Remove the patch that takes this variable from the chart's pod.`);
+	return process.exit(EX_CONFIG);
+}
 const readIfThere = (path) => existsSync(path) ? readFileSync(path, "utf8") : null;
 async function awaitRecord() {
 	const hasData = globSync(`${dataDir}/epochs/*`).length > 0;

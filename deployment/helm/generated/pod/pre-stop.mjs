@@ -50,10 +50,12 @@ const GROUPS = {
 const accountFile = (name) => readFileSync(`${ACCOUNT}/${name}`, "utf8").trim();
 const namespace = () => accountFile("namespace");
 function call(method, resource, rest, body, type = "json") {
+	const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env;
+	if (!host || !port) throw new TypeError("KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set.");
 	return requestJson({
 		method,
-		host: process.env["KUBERNETES_SERVICE_HOST"],
-		port: process.env["KUBERNETES_SERVICE_PORT"],
+		host,
+		port,
 		path: `/${GROUPS[resource]}/namespaces/${namespace()}/${resource}${rest}`,
 		ca: accountFile("ca.crt"),
 		checkServerIdentity: checkHostOrAddress,
@@ -89,8 +91,9 @@ function isBeyondReplicas(name, id, replicas) {
 }
 // src/programs/pre-stop.ts
 const name = process.argv[2];
-const { POD_NAME: pod = "", POD_UID: uid = "" } = process.env;
+const { POD_NAME: pod, POD_UID: uid } = process.env;
 async function isNeeded() {
+	if (!pod || !uid) return false;
 	const set = await find("statefulsets", name);
 	if (set === null || set.metadata.deletionTimestamp !== void 0 || set.spec.replicas === 0) return false;
 	const { data = {} } = await find("configmaps", `${name}-cluster`) ?? {};

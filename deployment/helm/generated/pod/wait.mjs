@@ -53,10 +53,12 @@ const GROUPS = {
 const accountFile = (name) => readFileSync(`${ACCOUNT}/${name}`, "utf8").trim();
 const namespace = () => accountFile("namespace");
 function call(method, resource, rest, body, type = "json") {
+	const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env;
+	if (!host || !port) throw new TypeError("KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set.");
 	return requestJson({
 		method,
-		host: process.env["KUBERNETES_SERVICE_HOST"],
-		port: process.env["KUBERNETES_SERVICE_PORT"],
+		host,
+		port,
 		path: `/${GROUPS[resource]}/namespaces/${namespace()}/${resource}${rest}`,
 		ca: accountFile("ca.crt"),
 		checkServerIdentity: checkHostOrAddress,
