@@ -5,6 +5,7 @@ import { featureVersionOf } from '../epoch/features.ts';
 import type { MigrationMessage, PeerMessage } from '../epoch/peer-messages.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import { movedBetween } from './addresses.ts';
+import { remoteErrorFilter } from '../primitives/remote-errors.ts';
 import { describeReadiness, readinessOfPeer, type Readiness } from './readiness.ts';
 
 /**
@@ -54,6 +55,7 @@ const PEER_PREPARE_TTL_MS = CONNECT_MS + PREPARE_MS;
 
 /** Asks the members whether they are ready for an epoch, and answers the same question from them. */
 export class PreflightExchange {
+  readonly #errorForPeer = remoteErrorFilter('Checking a migration request');
   readonly #deps: ExchangeDeps;
   /** This node's pending `prepare` requests by ID. */
   readonly #requests = new Map<number, Request>();
@@ -182,8 +184,8 @@ export class PreflightExchange {
       const epoch = decodeEpoch(bytes, `The migration request from node "${from}"`);
       this.#peerPrepares.set(from, { at: performance.now(), epoch: epoch.number });
       return await this.#runPreflight(epoch, from);
-    } catch (error) {
-      return { kind: 'unreadable', error };
+    } catch (thrown) {
+      return { kind: 'unreadable', error: this.#errorForPeer(thrown) };
     }
   }
 
@@ -191,8 +193,8 @@ export class PreflightExchange {
     try {
       await this.#deps.preflight(epoch, coordinator);
       return { kind: 'ready' };
-    } catch (error) {
-      return { kind: 'failed', error };
+    } catch (thrown) {
+      return { kind: 'failed', error: this.#errorForPeer(thrown) };
     }
   }
 }

@@ -1,5 +1,5 @@
 /** @file The result of a member's preflight checks, and its wording in plans and in the `ready` message. */
-import { isHyperSyncError } from '@hypersync/base';
+import type { HyperSyncError } from '@hypersync/base';
 import { isReleasedFeatureRefusal } from '@hypersync/manifest/builds';
 
 /** The result of one member's preflight checks. */
@@ -18,7 +18,7 @@ export type Readiness =
   /** This node has too many unanswered requests of the coordinator. */
   | { readonly kind: 'busy' }
   /** This node cannot decode the epoch record, or one of its checks has failed. */
-  | { readonly kind: 'unreadable' | 'failed'; readonly error: unknown }
+  | { readonly kind: 'unreadable' | 'failed'; readonly error: HyperSyncError }
   /** A peer has objected in these words, which are only for people to read. */
   | { readonly kind: 'refused'; readonly detail: string };
 
@@ -39,10 +39,8 @@ export function describeReadiness(readiness: Readiness): string {
       return 'has too many pending migration requests';
     case 'unreadable':
       return `cannot read the request: ${asClause(readiness.error)}`;
-    case 'failed': {
-      const { error } = readiness;
-      return isHyperSyncError(error) ? `reports ${error.code}: ${asClause(error)}` : `failed: ${String(error)}`;
-    }
+    case 'failed':
+      return `reports ${readiness.error.code}: ${asClause(readiness.error)}`;
     case 'refused':
       return readiness.detail;
   }
@@ -61,6 +59,6 @@ export function readinessOfPeer(problem: string, featureVersion: number, declare
 }
 
 /** Returns an error's message without its final period, to be embedded in a longer sentence. */
-function asClause(error: unknown): string {
-  return (error instanceof Error ? error.message : String(error)).replace(/\.$/, '');
+function asClause({ message }: HyperSyncError): string {
+  return message.replace(/\.$/, '');
 }

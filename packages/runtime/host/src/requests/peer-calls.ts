@@ -1,10 +1,11 @@
 import { randomInt } from 'node:crypto';
-import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { Lane, NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { CallMessage } from '../epoch/messages/calls.ts';
 import type { Congestion } from '../primitives/congestion.ts';
+import { remoteErrorFilter } from '../primitives/remote-errors.ts';
 import type { Links } from '../transfer/links.ts';
 
 const TIMEOUT_MS = 5000;
@@ -15,7 +16,7 @@ const MAX_PROBLEM_LENGTH = 300;
 const UNKNOWN_TOPIC = 'It is starting, or is not configured for';
 const EMPTY = new Uint8Array();
 
-/** Answers a call. If it throws, the caller receives the error's message. */
+/** Answers a call. If it throws, the caller receives the error's message, unless the error is unexpected. */
 export type PeerCallHandler = (request: Uint8Array, from: NodeId) => Promise<Uint8Array>;
 
 export interface PeerCallDeps {
@@ -36,6 +37,7 @@ export class PeerCalls {
   readonly #handlers = new Map<string, { readonly handler: PeerCallHandler; readonly prospective: boolean }>();
   readonly #pending = new Map<string, (reply: Reply) => void>();
   readonly #active = new Map<NodeId, number>();
+  readonly #errorForPeer = remoteErrorFilter("Answering a peer's call");
   /** The ID of the next call. It starts at random, so that a reply to an earlier process does not match. */
   #nextId = randomInt(2 ** 47);
 
@@ -88,7 +90,7 @@ export class PeerCalls {
       void this.#deps.send(from, { t: 'reply', id: message.id, problem, bytes }, 'bulk');
     this.#handle(from, message.topic, message.bytes).then(
       (bytes) => reply('', bytes),
-      (thrown: unknown) => reply(errorFrom(thrown).message, EMPTY),
+      (thrown: unknown) => reply(this.#errorForPeer(thrown).message, EMPTY),
     );
   }
 
