@@ -113,6 +113,12 @@ it('only warns of a node that already cannot start, and of a damaged data direct
   expect(stderr).toMatch(/cannot check .*nodes\/n2.*it runs absent/s);
 });
 
+it.each(['featureVersion', 'format'])('warns of a node whose %s is not a number', async (field) => {
+  const host = await hostThatRan('0.3.0', '0.3.1');
+  enterEpoch(host, `${ROOT}/nodes/n1`, { number: 1, mechanism: 'raft', featureVersion: 3, [field]: 'damaged' });
+  expect((await host.run('rollback')).stderr).toMatch(/cannot check .*nodes\/n1.*valid epoch record/s);
+});
+
 it('refuses a release without the plugin that a node runs, until the node has migrated', async () => {
   const host = await hostThatRan('0.3.0');
   enterEpoch(host, `${ROOT}/nodes/n1`, { number: 1, mechanism: 'gossip' });

@@ -1,5 +1,6 @@
 /** @file Reads the few facts of a node's data directory that every release stores in the same way. */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { count } from '@hypersync/base/shape';
 import type { FileSystem } from '@hypersync/store';
 
 /** What a node needs from an installation, according to the newest epoch that it has entered. */
@@ -35,7 +36,8 @@ export function readLocalNode(fs: FileSystem, dataDir: string): LocalNode | null
   const genesis = lengthPrefixed(readContentStart(fs, genesisPath));
   const record = JSON.parse(lengthPrefixed(genesis).toString()) as Record<string, unknown>;
   const { mechanism, members, format = 1 } = (record['epoch'] ?? record) as Record<string, unknown>;
-  if (typeof mechanism !== 'string' || !Array.isArray(members))
+  const { featureVersion = 1 } = record;
+  if (typeof mechanism !== 'string' || !Array.isArray(members) || !count(format) || !count(featureVersion))
     throw new HyperSyncError(codes.invalidEpoch, `${genesisPath} does not contain a valid epoch record.`);
   const owner = fs.stat(`${dataDir}/node`) === null ? '' : readContentStart(fs, `${dataDir}/node`).toString();
   const [, id = owner, ownerVersion = 1] = VERSIONED_OWNER.exec(owner) ?? [];
@@ -44,8 +46,8 @@ export function readLocalNode(fs: FileSystem, dataDir: string): LocalNode | null
     dataDir,
     mechanism: mechanism.replaceAll(/\p{Cc}/gu, ''),
     members: members.length,
-    format: Number(format),
-    featureVersion: Math.max(Number(record['featureVersion'] ?? 1), Number(ownerVersion)),
+    format,
+    featureVersion: Math.max(featureVersion, Number(ownerVersion)),
   };
 }
 
