@@ -73,7 +73,7 @@ function carriedFlags({ settings }: Invocation, words: readonly string[]): reado
 
 /**
  * Returns a flag's value as a suggestion may print it. A secret must not be printed, and a pipe cannot be read a second
- * time, so both become the placeholder `FILE`.
+ * time, so both become the placeholder `FILE`. Returns null for an invalid registry address.
  */
 function printableValue(flag: string, value: string): string | null {
   if (flag === '--registry') return printableAddress(value);

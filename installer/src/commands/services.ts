@@ -71,6 +71,7 @@ async function perform(context: Context, { action, replaceEdited, follow }: Serv
     follow === 'active' ? null : generationNumber(follow),
     waitOf(context),
   );
+  // Generations start at 1, so no units belong to generation 0.
   const current = hasServices(context) && hasUnitsOf(context, context.store.state().current ?? 0);
   return { text: changed ? 'Updated the units.' : 'Nothing to do.', changed, current };
 }
@@ -149,6 +150,7 @@ async function remove(context: Context): Promise<Outcome> {
 
 const waitOf = ({ settings }: Context): number => settings.waitMs || LOCK_WAIT_MS;
 
+/** Returns the root of another installation that owns this host's units, or null if there is none. */
 function otherOwner(context: Context): string | null {
   return hasServices(context) ? null : (readRecord(context.environment.fs)?.root ?? null);
 }

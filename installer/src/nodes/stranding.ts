@@ -79,6 +79,7 @@ export async function checkNodes(context: Context, target: Target): Promise<Node
   return { refusal, warnings };
 }
 
+/** Returns null unless a license is saved and the stored catalog has a key that has signed it. */
 async function readSavedLicense(context: Context): Promise<License | null> {
   const token = context.store.readLicense();
   if (token === null) return null;
@@ -126,6 +127,7 @@ function obstaclesOf(node: LocalNode, { manifest, mechanisms, license = null }: 
   }
   const plugin = manifest.plugins.find(({ mechanism }) => mechanism.id === node.mechanism);
   if (plugin !== undefined) found.push(...formatObstacles(node, plugin));
+  // 0 means no limit. A missing plugin or license is an obstacle of its own.
   const limits = [manifest.maxNodes, plugin?.profile.maxNodes ?? 0, needsLicense ? (license?.nodes ?? 0) : 0];
   const limit = Math.min(...limits.filter((one) => one > 0));
   if (node.members > limit) {

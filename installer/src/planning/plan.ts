@@ -134,6 +134,7 @@ export async function makePlan(context: Context, origin: Origin): Promise<Planne
   };
 }
 
+/** Returns the notes of the releases between the installed one and the planned one, or null if there are none. */
 async function skippedNotes(
   { selection: { releases }, manifest: { manifest } }: Origin,
   lock: LockFile | null,

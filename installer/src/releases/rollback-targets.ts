@@ -29,7 +29,10 @@ export function rollbackTargets(context: InstallationContext): readonly Rollback
   });
 }
 
-/** Combines a release's content digest with the installed mechanisms, because a generation omits recalled ones. */
+/**
+ * Combines a release's content digest with the installed mechanisms, because a generation omits recalled ones. Returns
+ * null if the digest is not known.
+ */
 function identify({ plugins }: LockFile, contents: string | null): string | null {
   return contents && [contents, ...Object.keys(plugins).sort()].join(' ');
 }

@@ -20,7 +20,7 @@ export function digestOf(report: HostReport): string {
   return sha256Hex(toUtf8(reportText(report)));
 }
 
-/** Identifies the license that a report would be sent with now. */
+/** Identifies the license that a report would be sent with now. Returns null if it would be sent without one. */
 export async function currentLicenseDigest(context: Context): Promise<string | null> {
   return licenseDigest(await licenseOf(context));
 }

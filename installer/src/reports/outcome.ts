@@ -73,6 +73,9 @@ export function outcomeOf(attempt: Attempt, earlier: readonly RecordedOutcome[],
   return installed;
 }
 
+/**
+ * Returns the kind of failure to report for an error, or null if it is neither of verification nor of the self-test.
+ */
 function failureOf(code: ErrorCode): Failure | null {
   if (SELF_TEST_ERRORS.includes(code)) return 'self-test-failed';
   return VERIFICATION_ERRORS.includes(code) ? 'verification-failed' : null;

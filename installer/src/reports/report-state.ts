@@ -44,6 +44,7 @@ export class ReportState {
     this.#machine = environment.machine.identity ?? (() => '');
   }
 
+  /** Returns null if no consent is stored. A damaged record counts as none, so no report is sent. */
   async consent(): Promise<Consent | null> {
     const { installation, since, to } = await this.#read(CONSENT_FILE);
     if (!matches(installation, /^[0-9a-f]{32}$/) || !matches(since, INSTANT)) return null;
@@ -87,6 +88,7 @@ export class ReportState {
     return this.#write(OUTCOMES_FILE, { outcomes });
   }
 
+  /** Returns the last delivery, or null if its record is missing or damaged. The report is then sent again. */
   async delivery(): Promise<Delivery | null> {
     const { sha256, license, at } = await this.#read(DELIVERY_FILE);
     if (typeof sha256 !== 'string' || !matches(at, INSTANT)) return null;

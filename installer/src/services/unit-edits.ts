@@ -48,7 +48,7 @@ function addedLines(base: Settings, copy: Settings): readonly string[] | null {
   return lines;
 }
 
-/** Returns the added assignments, unless their place among the shipped ones matters. */
+/** Returns the added assignments. Returns null if a shipped one was removed, or an added one resets or overrides it. */
 function addedVariables(before: readonly string[], values: readonly string[]): readonly string[] | null {
   const added = values.filter((value) => !before.includes(value));
   const shipped = before.flatMap((value) => value.match(/\w+=/g) ?? []);

@@ -21,6 +21,7 @@ export async function saveLicense(
   token: string,
   keys: LicenseKeySet,
 ): Promise<void> {
+  // A license without a valid signature or a sequence number supersedes nothing.
   const sequenceOf = (signed: string): number => signedLicense(signed, keys)?.sequence ?? 0;
   const kept = store.readLicense();
   if (kept !== null && signedLicense(token, keys)?.trial === true && sequenceOf(kept) > sequenceOf(token))

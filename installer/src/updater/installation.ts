@@ -247,7 +247,10 @@ function installedGeneration({ base, release, changes, damage }: Plan): number |
   return isSame ? base.generation : null;
 }
 
-/** Going back to a named release declines the one that it leaves, so that unattended upgrades do not return to it. */
+/**
+ * Returns the choice to store. Going back to a named release declines the release that was installed, so that
+ * unattended upgrades do not return to it.
+ */
 async function choiceAfter(selector: Selector, { base, release }: Plan, selection: Selection): Promise<Choice> {
   const goesBack = selector.release !== null && (await selection.isBehind());
   return goesBack ? afterRollback(selection.choice, { from: base?.release ?? null, to: release }) : selection.choice;

@@ -109,6 +109,7 @@ export function upgradingUpdater(
   return null;
 }
 
+/** Returns null if the updater's record is missing, too large or damaged. */
 function readEntry(context: InstallationContext, name: string): Entry | null {
   const { fs } = context.environment;
   const path = `${folderOf(context)}/${name}.json`;

@@ -147,6 +147,7 @@ export class Updater {
     return this.#deps.now() - since > this.#deps.startTimeoutMs;
   }
 
+  /** Returns what the node wants done with a job, or null while that is not known. */
   #actionFor(job: Job): Order['action'] | null {
     const node = this.#liveNode;
     if (node === null) return null;

@@ -36,7 +36,10 @@ export function refuseForeignLinks(...paths: readonly string[]): void {
   }
 }
 
-/** A running node deletes files at any time, and a confined root cannot follow what it cannot reach. */
+/**
+ * Returns null if the path is gone or out of reach. Both are normal: a running node deletes files at any time, and a
+ * confined root user cannot enter every folder.
+ */
 function unlessUnreachable<T>(read: (path: string) => T, path: string): T | null {
   try {
     return read(path);

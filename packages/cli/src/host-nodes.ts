@@ -1,6 +1,7 @@
 /** @file Finds the nodes that this host runs as services. */
 import { accessSync, constants, existsSync, readdirSync } from 'node:fs';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { hasSystemCode } from '@hypersync/base/system-error';
 import { absolute, usageError } from './context.ts';
 import type { Environment } from './environment.ts';
 import { quotedList } from './report.ts';
@@ -61,7 +62,7 @@ function directories(): readonly string[] {
     const entries = readdirSync(CONFIG_ROOT, { withFileTypes: true });
     return entries.filter((entry) => entry.isDirectory() || entry.isSymbolicLink()).map(({ name }) => name);
   } catch (thrown) {
-    if (['ENOENT', 'EACCES', 'ENOTDIR'].includes((thrown as NodeJS.ErrnoException).code ?? '')) return [];
+    if (hasSystemCode(thrown, 'ENOENT', 'EACCES', 'ENOTDIR')) return [];
     throw thrown;
   }
 }
@@ -71,6 +72,6 @@ function mayEnter(directory: string): boolean {
     accessSync(`${directory}/.`, constants.F_OK);
     return true;
   } catch (thrown) {
-    return (thrown as NodeJS.ErrnoException).code !== 'EACCES';
+    return !hasSystemCode(thrown, 'EACCES');
   }
 }

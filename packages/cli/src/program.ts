@@ -68,7 +68,10 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
   return found ?? 0;
 }
 
-/** The groups that were released as one command report a wrong action or argument as HS-1002, also in JSON. */
+/**
+ * Returns a command that fails with HS-1002, or null to leave the error to the parser. The groups that were released as
+ * one command report a wrong action or argument with that code, also in JSON.
+ */
 function codedUsageError(
   command: Command,
   { code, message }: CommanderError,

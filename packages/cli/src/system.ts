@@ -80,7 +80,10 @@ function exitAnyway(): void {
   process.exit();
 }
 
-/** Derives `<root>` from this module's path, `<root>/store/sha512-<hex>/runtime.mjs`. */
+/**
+ * Derives `<root>` from this module's path, `<root>/store/sha512-<hex>/runtime.mjs`. Returns null if the module lies
+ * elsewhere.
+ */
 function ownRoot(): string | null {
   const store = dirname(dirname(fileURLToPath(import.meta.url)));
   return basename(store) === 'store' ? dirname(store) : null;

@@ -64,6 +64,7 @@ export function sendSignal(target: number, signal: NodeJS.Signals): void {
   }
 }
 
+/** Returns an empty text if the process is gone, or if this user may not inspect it. */
 function readProcFile(pid: number, name: string): string {
   try {
     return readFileSync(`/proc/${pid}/${name}`, 'utf8');

@@ -63,10 +63,11 @@ export class CollectionPacer {
   observe(heap: HeapInfo): void {
     const used = usedBytes(heap);
     this.#liveBytes = Math.min(this.#liveBytes, used);
-    if (!this.#isCollecting && this.#isDue(used)) void this.#collect();
+    if (!this.#isCollecting && this.#measureNeed(used)) void this.#collect();
   }
 
-  #isDue(used: number): boolean {
+  /** Returns whether a collection is due. It reads the resident memory only after the heap has changed by 1 MiB. */
+  #measureNeed(used: number): boolean {
     const { limit, isProportional, residentBytes } = this.#options;
     const growth = used - this.#liveBytes;
     if (isProportional && growth > MIN_GROWTH_BYTES && used > GROWTH_FACTOR * this.#liveBytes) return true;

@@ -43,6 +43,7 @@ export function controlGroupLimit(systemRoot = '/'): number {
   const files = inVersion1 === undefined ? ['memory.max', 'memory.high'] : ['memory.limit_in_bytes'];
   let lowest = Infinity;
   for (let group = inVersion1 ?? /^0::(\/.*)$/m.exec(groups)?.[1] ?? '/'; ; group = dirname(group)) {
+    // A missing file and the value `max` both mean that the group sets no limit.
     for (const file of files) lowest = Math.min(lowest, Number(readIfPresent(join(mount, group, file))) || Infinity);
     if (group === '/') return lowest;
   }

@@ -61,7 +61,7 @@ export function uptimeOf(pid: number): number | null {
   return uptime() * 1000 - started * TICK_MS;
 }
 
-/** Converts the `[[dd-]hh:]mm:ss` of POSIX ps to ms. */
+/** Converts the `[[dd-]hh:]mm:ss` of POSIX ps to ms. Returns null if the text has no digits. */
 export function parseElapsed(text: string): number | null {
   const fields = text.match(/\d+/g);
   if (fields === null) return null;

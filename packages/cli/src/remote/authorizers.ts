@@ -70,8 +70,8 @@ export async function authorizersOf(
 }
 
 /**
- * Sends a request that succeeds only once it is authorized, so that one answer is enough. If all fail, it throws the
- * error of a member that refused, for which the others waited in vain.
+ * Sends a request to several members. The request succeeds only once enough of them have authorized it, so one answer
+ * is enough. If all fail, it throws the error of a member that refused, rather than the others' lack of authorizers.
  */
 export async function askAuthorizers<T>(remotes: readonly Remote[], ask: (remote: Remote) => Promise<T>): Promise<T> {
   const errors: unknown[] = [];

@@ -106,6 +106,7 @@ async function verified(remote: Remote, id: string, members: readonly Member[]):
   return found.id === id && isDeepStrictEqual(found.members, members) ? remote : null;
 }
 
+/** Returns null if the probe fails with one of our errors. A refusal of the credentials also goes to `refused`. */
 async function unlessUnavailable<T>(
   probe: () => Promise<T>,
   refused?: (error: HyperSyncError) => void,

@@ -5,6 +5,7 @@ import { Socket } from 'node:net';
 import { addAbortSignal, Writable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { cannotWrite, codes, HyperSyncError } from '@hypersync/base';
+import { hasSystemCode } from '@hypersync/base/system-error';
 import { SnapshotReader } from '@hypersync/host';
 import { usageError, type Context } from '../context.ts';
 import type { Output } from '../environment.ts';
@@ -94,7 +95,7 @@ function fileSink(fd: number, close: () => void): Sink {
     fchmodSync(fd, 0o600);
   } catch (thrown) {
     // The file belongs to another user, or its file system has no modes.
-    if (!['EPERM', 'ENOTSUP'].includes((thrown as NodeJS.ErrnoException).code ?? '')) throw thrown;
+    if (!hasSystemCode(thrown, 'EPERM', 'ENOTSUP')) throw thrown;
   }
   return { write: (text) => writeFileSync(fd, text), sync: () => fsyncSync(fd), [Symbol.dispose]: close };
 }
@@ -105,7 +106,7 @@ async function awaitReader(path: string, signal: AbortSignal): Promise<number> {
     try {
       return openSync(path, constants.O_WRONLY | constants.O_NONBLOCK);
     } catch (thrown) {
-      if ((thrown as NodeJS.ErrnoException).code !== 'ENXIO') throw thrown;
+      if (!hasSystemCode(thrown, 'ENXIO')) throw thrown;
     }
     await delay(READER_POLL_MS, undefined, { signal });
   }

@@ -356,6 +356,7 @@ function readState(fs: FileSystem, layout: Layout, locks: LockFiles | null, know
   return { current, generations, pending: interrupted ? describeInterruption(intent, reached) : null, problem };
 }
 
+/** Returns null if the generation's lock file is missing or damaged. */
 function readLock(fs: FileSystem, layout: Layout, id: number, known: LockFileCache): LockFile | null {
   const path = `${layout.generation(id)}/lock.json`;
   return readRecord(fs, path, LIMITS.manifestBytes, (bytes) => {

@@ -1,6 +1,9 @@
 import type { StateMachine } from '@hypersync/host';
 
-/** Sums integers. Every member applies the same commands in the same order, so all compute the same sum. */
+/**
+ * Sums integers. Every member applies the same commands in the same order, so all compute the same sum. A command that
+ * is not a number adds 0, because it has already been decided and cannot be refused.
+ */
 export class Sum implements StateMachine {
   #sum = 0;
 

@@ -148,7 +148,9 @@ function overrideOf(setting: FederationSetting): Override {
   return { name: setting.name, variable: setting.variable, path: pathOf(setting.key), read: readerOf(setting) };
 }
 
-/** Describes an invalid URL without repeating it, because it may contain a password. */
+/**
+ * Describes an invalid URL without repeating it, because it may contain a password. Returns null for other settings.
+ */
 function rewordUrl(path: SettingPath): Partial<Problem> | null {
   if (path.at(-1) !== 'url' && path.at(-1) !== 'advertise') return null;
   const schemes = path[1] === 'forge' ? 'dominion://, https:// or http://' : 'https:// or http://';

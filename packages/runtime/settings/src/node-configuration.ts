@@ -243,6 +243,7 @@ function etcdAddressOf(given = DISABLED): Pick<NodeConfiguration, 'etcdAddress'>
   return given === DISABLED ? {} : { etcdAddress: given };
 }
 
+/** Returns the configured address of a service, or else its default on loopback. Returns null if it has none. */
 function serviceAddress({ document: { consensus } }: NodeSettings, key: ServiceKey): string | null {
   const given = consensus[key];
   if (given !== undefined) return given === DISABLED ? null : given;

@@ -123,6 +123,7 @@ function changeOf(flags: SetFlags): SecurityChange {
   };
 }
 
+/** Returns null for `forever`. */
 function parseRetention(text: string): number | null {
   return text === 'forever'
     ? null

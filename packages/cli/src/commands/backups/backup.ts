@@ -53,8 +53,8 @@ export function inOrder(backups: readonly Backup[]): readonly Backup[] {
 }
 
 /**
- * Returns the backups of one series that retention deletes. An empty backup takes no place of one with keys, so a
- * cluster that has lost its keys cannot rotate them away.
+ * Returns the backups of one series that retention deletes. The newest `keep` backups with keys always stay, so the
+ * empty backups of a cluster that has lost its keys cannot displace them.
  */
 export function expiredAmong(series: readonly Backup[], keep: number): readonly Backup[] {
   const ordered = inOrder(series);

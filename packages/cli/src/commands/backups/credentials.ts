@@ -1,6 +1,7 @@
 import { accessSync, constants } from 'node:fs';
 import { join } from 'node:path';
 import { decodeUserText, LIMITS, readUserText } from '@hypersync/base';
+import { hasSystemCode } from '@hypersync/base/system-error';
 import { identityOf, type Environment } from '@hypersync/object-store';
 import { absolute, usageError, type Context } from '../../context.ts';
 import { allOf } from '../../remote/read-stream.ts';
@@ -42,7 +43,7 @@ function readServiceVariables(file: string): Environment {
     accessSync(file, constants.R_OK);
   } catch (thrown) {
     // Most hosts have no such file, and a user other than root may have a bucket of their own.
-    if (['ENOENT', 'EACCES'].includes((thrown as NodeJS.ErrnoException).code ?? '')) return {};
+    if (hasSystemCode(thrown, 'ENOENT', 'EACCES')) return {};
     throw thrown;
   }
   const lines = readUserText(file, LIMITS.configBytes).split('\n');

@@ -36,6 +36,7 @@ export async function lockHome({ environment, report }: Context, { home }: Backu
   throw new HyperSyncError(codes.backupRunning, `Another process holds ${lock}.`);
 }
 
+/** Returns the function that releases the lock, or null if another process holds the lock. */
 function tryLock(file: string): (() => void) | null {
   const release = nodeLockFiles.acquire(file, 'exclusive');
   // Any user who can read the file can hold a shared lock on it.

@@ -120,8 +120,10 @@ export async function changeSettings(
   };
 }
 
+/** Returns the interval in seconds, or null for `off`. */
 function parseInterval(given: string): number | null {
   if (given === 'off') return null;
+  // A text that is no duration counts as 0, which the range refuses.
   const seconds = Math.round((parseDuration(given) ?? 0) / 1000);
   if (seconds >= TICK_SECONDS && seconds <= MAX_INTERVAL_SECONDS) return seconds;
   throw usageError(

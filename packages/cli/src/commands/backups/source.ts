@@ -41,6 +41,7 @@ export async function awaitSeries({ environment }: Context, remote: Remote, requ
   }
 }
 
+/** Returns why no backup can be taken from this member now, or null if one can. */
 function obstacleIn({ epoch, featureVersion = 1, identity, health }: Cluster, mustBeReady: boolean): string | null {
   // Under a mechanism that needs no quorum, a founder is ready before it knows the ID.
   if (epoch === 1 && hasFeature(featureVersion, 'clusterIdentity') && identity?.clusterId === null)

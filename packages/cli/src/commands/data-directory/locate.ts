@@ -69,6 +69,10 @@ export function mountsOf({ environment }: Context, { configuration, dataDir }: L
   };
 }
 
+/**
+ * Returns the service that runs the located node from a copy of its configuration. Returns null if there is no such
+ * service, or if the operator has named another data directory.
+ */
 function serviceOfCopy(context: Context, flags: ConfigurationFlags, located: LocatedNode): NodeService | null {
   const file = findConfiguration(context, flags);
   const original = file === null ? null : serviceWithCopyOf(file, context.environment.systemRoot);

@@ -40,8 +40,8 @@ export async function renew(context: Context, flags: RenewFlags): Promise<number
 }
 
 /**
- * Renews the member's certificate at the issuer, if that is due or forced. The TLS key stays, so that one rename
- * completes the certificate renewal. The node notices the new file by itself.
+ * Renews the member's certificate at the issuer, if that is due or forced. The TLS key is kept, so only the
+ * certificate's file is replaced, in one rename. The node notices the new file by itself.
  * @throws HS-2202 if the node could not start with what the issuer has sent. Nothing has changed then.
  */
 export async function renewCertificate(

@@ -9,7 +9,7 @@ import { HOST_ISSUER } from './host-issuer.ts';
 
 const REFRESH_MS = 60_000;
 
-/** Runs the issuer. It ends when another generation becomes active, so that its service starts that one. */
+/** Runs the issuer until another generation becomes active. Its service then restarts it from the new generation. */
 export async function serveIssuer(context: Context): Promise<number> {
   const { environment, root } = context;
   const { clock, random, interrupted } = environment;

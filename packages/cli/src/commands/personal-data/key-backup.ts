@@ -219,6 +219,7 @@ async function registerBackup(context: Context, flags: NodeFlags, record: Backup
   return (await remoteOf(context, flags).call('registerKeyBackup', { body: record })).backups;
 }
 
+/** Also returns the number of values whose key the node lacks, or null if the node cannot tell. */
 async function warnOfMissingValues(context: Context, flags: NodeFlags): Promise<number | null> {
   const count = await askMissingValues(remoteOf(context, flags));
   if (count !== null && count > 0) context.report.note(missingValuesText(count));

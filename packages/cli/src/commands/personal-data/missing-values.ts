@@ -22,6 +22,7 @@ export async function askMissingValues(remote: Remote): Promise<number | null> {
     return missingValues ?? null;
   } catch (thrown) {
     if (!isHyperSyncError(thrown)) throw thrown;
+    // A node leaves the count out of this error if it holds no personal values.
     return thrown.code === codes.personalDataDisabled ? Number(thrown.details['missingValues'] ?? 0) : null;
   }
 }
@@ -42,6 +43,7 @@ export async function reportRestoredValues(context: Context, flags: NodeFlags, p
   return { personalValues, missingValues };
 }
 
+/** Returns the number of values whose key is missing, or null if no node of that cluster can tell. */
 async function countAfterRestore(context: Context, flags: NodeFlags): Promise<number | null> {
   // The REST API that is configured on this host may belong to another cluster than the client services.
   if (flags.clients !== undefined && flags.api === undefined) return null;

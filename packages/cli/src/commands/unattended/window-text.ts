@@ -46,6 +46,7 @@ function parseDays(text: string): readonly Weekday[] {
 }
 
 function parseLength(text: string): number {
+  // A text that is no duration counts as 0, which the range refuses.
   const length = (parseDuration(text) ?? 0) / 60_000;
   if (!Number.isInteger(length)) throw invalid('The length of a window must be in whole minutes', text);
   const { min, max } = RULES.minutes;

@@ -97,6 +97,7 @@ export class EtcdSurvey {
   convert(entry: EtcdKey): SavedEntry | null {
     if (this.#whyUnfit(entry) !== null) return null;
     const lease = this.leases.get(entry.lease);
+    // A key whose lease is not in the snapshot gets none. `missingLeases` counts such keys.
     return { ...entry, lease: lease?.id ?? 0, ttlSeconds: lease?.ttlSeconds ?? 0 };
   }
 

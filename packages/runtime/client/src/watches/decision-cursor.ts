@@ -65,6 +65,7 @@ export class DecisionCursor implements Cursor<ClientWatchEvent, WatchEvent> {
     this.#hasLostQuorum = false;
   }
 
+  /** Moves the cursor past an event. Returns what the application should see, or null for a mere position. */
   advance(event: ClientWatchEvent): WatchEvent | null {
     if (event.type === 'bearing') {
       this.#next = { ...event.next, checksum: event.checksum };

@@ -32,6 +32,7 @@ export class KeyCursor implements Cursor<KeyWatchBatch, KeyWatchBatch> {
     );
   }
 
+  /** Moves the cursor past a batch. Returns the part that is new to the application, or null if nothing is. */
   advance({ changes: all, revision }: KeyWatchBatch): KeyWatchBatch | null {
     const isResumed = !this.#isConfirmed && this.#revision !== null;
     this.#isConfirmed = true;

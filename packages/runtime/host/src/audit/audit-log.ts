@@ -205,7 +205,7 @@ export class AuditLog {
   async #write(): Promise<void> {
     this.#isWriteDue = false;
     try {
-      await this.#checkFiles();
+      await this.#recoverFromLostFiles();
       while (this.#buffer.length > 0) {
         const file = await this.#openOrRotate(this.#buffer[0]!.number);
         const lines = this.#linesThatFit();
@@ -223,7 +223,7 @@ export class AuditLog {
     }
   }
 
-  async #checkFiles(): Promise<void> {
+  async #recoverFromLostFiles(): Promise<void> {
     const { inventory, directory, files } = this.#deps;
     if (inventory == null) return;
     const lost = await inventory.findLost();

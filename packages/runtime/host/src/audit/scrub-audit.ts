@@ -28,7 +28,10 @@ export function auditScrub(directory: string): Scrub {
   };
 }
 
-/** Returns the last entry. What follows the last complete line may be a torn write, or one in progress. */
+/**
+ * Returns the last entry, or `before` if the file has none. It ignores what follows the last complete line, which may
+ * be a torn write or a write in progress.
+ */
 async function* scanFile(path: string, before: AuditHead | null): AsyncGenerator<number, AuditHead | null> {
   let head = before;
   let lines = 0;

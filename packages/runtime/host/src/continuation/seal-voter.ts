@@ -192,6 +192,7 @@ export class SealVoter {
     this.#states.set(digest, state);
   }
 
+  /** Downloads a final state from a peer. If that fails, it forgets the peer's vote and returns null. */
   async #fetch(peer: NodeId, digest: string): Promise<Uint8Array | null> {
     const call: PartCall = (request) => this.#deps.calls.call(peer, FINAL_STATE_TOPIC, request, 'control');
     const read = readerOfCalls(call, { target: `${this.epoch} ${digest}`, base: '' }, this.#isWanted);

@@ -31,7 +31,10 @@ export class WritePacker {
     return this.#writes.length === 0;
   }
 
-  /** Pending writes that a count of proposals misses: those of the open entry, and all but one of each packed one. */
+  /**
+   * The pending writes that a count of proposals misses. The open entry is not a proposal yet, and a packed entry is
+   * one proposal however many writes it holds.
+   */
   get uncountedWrites(): number {
     return this.#sharingWrites + this.#writes.length;
   }

@@ -78,7 +78,7 @@ async function inheritResult(member: Replica, entries: readonly KeyedValues[]): 
   await outcomeOf((listener) => member.driver.request(listener, { request, session: 0, sequence: 0 }));
 }
 
-/** Parses a point written as a JSON array, such as `[0.5, 2]`. */
+/** Parses a point written as a JSON array, such as `[0.5, 2]`. Returns null for any other value. */
 function readPoint(value: Uint8Array): readonly number[] | null {
   try {
     const point: unknown = JSON.parse(Buffer.from(value).toString());

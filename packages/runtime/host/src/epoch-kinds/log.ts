@@ -52,6 +52,7 @@ export const LOG: EpochKind = {
   offer: proposeInitialState,
 };
 
+/** Returns null for a custom state machine, and for a store that cannot be used. */
 function usageOf({ state: { machine }, genesis }: Replica): StateUsage | null {
   if (machine instanceof Store && machine.isUsable)
     return { bytes: machine.state.keyspace.usage.bytes, quotaBytes: machine.rules.quotaBytes };

@@ -155,7 +155,7 @@ function importProblem(machine: StateMachine, { epoch: { config }, descriptor }:
 
 /**
  * Converts the transferred state into the contents of the member's disk. The mechanism then finds the state there, as
- * if it had written the state itself.
+ * if it had written the state itself. Returns null if there is no state to convert.
  */
 async function restore({ genesis, realm, deps }: Replica, init: MechanismInit): Promise<DurableImage | null> {
   const { epoch, transferred } = genesis;

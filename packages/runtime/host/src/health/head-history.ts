@@ -17,7 +17,7 @@ export class HeadHistory {
     while (this.#samples.length > 1 && now - this.#samples[1]!.at >= MAX_LAG_MS) this.#samples.shift();
   }
 
-  /** The oldest known number of decisions: that of `MAX_LAG_MS` ago, or the first that this node learned. */
+  /** The number of decisions `MAX_LAG_MS` ago, or else the first number that this node learned; 0 before that. */
   get oldest(): number {
     return this.#samples[0]?.head ?? 0;
   }

@@ -288,6 +288,7 @@ export class HealthMonitor {
     return { runtime: FEATURE_VERSION, plugin: Math.min(FEATURE_VERSION, ofPlugin) };
   }
 
+  /** Returns null if this node sends no reports. A node that is not a member reports epoch 0 and no progress. */
   #ownStatus(): OwnStatus | null {
     const { self, node, reporting } = this.#deps;
     if (reporting === undefined) return null;

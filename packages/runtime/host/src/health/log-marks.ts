@@ -44,12 +44,12 @@ export class LogMarks {
   }
 
   /**
-   * Checks a member's report against its earlier ones.
+   * Records a member's report, or marks the member as outdated if the report lacks what it has reported before.
    *
    * @param history The last history of starts that the member has sent.
    * @param isInOrder Whether the report has come on the control lane. Reports on another lane can arrive out of order.
    */
-  check(member: NodeId, report: Report, history: StartHistory | undefined, isInOrder: boolean): void {
+  observe(member: NodeId, report: Report, history: StartHistory | undefined, isInOrder: boolean): void {
     const { run } = report;
     const records = isInOrder ? report.records : report.recordsAtStart;
     const mark = this.#marks.get(this.#writerOf(member));

@@ -240,7 +240,7 @@ export class MemberProgress {
     if (progress === undefined || progress.epoch !== this.#epoch?.number) return;
     if (!this.#epoch.model.members.some(({ id }) => id === peer)) return;
     const wasOutdated = this.isOutdated(peer);
-    this.#epoch.marks.check(peer, progress, starts, isInOrder);
+    this.#epoch.marks.observe(peer, progress, starts, isInOrder);
     if (!this.isOutdated(peer)) return;
     this.#deps.send(peer, { t: 'outdated', epoch: progress.epoch, run: progress.run });
     if (!wasOutdated) this.#deps.onPeerOutdated(peer);

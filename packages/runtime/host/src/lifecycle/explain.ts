@@ -130,6 +130,7 @@ function meetsOnlyOtherCluster(node: Lifecycle): boolean {
   return intactPeersOf(node).length === 0 && connectedOf(node).some((id) => isForeign(node, id));
 }
 
+/** Explains the wait of a founder whose cluster already exists. Returns null if that is not why it waits. */
 function explainFounder(node: Lifecycle): string | null {
   const isMismatched = connectedOf(node).some((id) => isMisconfigured(node, id));
   if (!hasSignsOfCluster(node) || commitsLocally(node.epoch!.descriptor) || isMismatched) return null;

@@ -30,6 +30,7 @@ function ceilingOf(bytes: Uint8Array): string | null {
   return null;
 }
 
+/** Returns the first character whose encoding sorts after these bytes, or null if there is none. */
 function characterAbove(bytes: Uint8Array): string | null {
   let low = 0;
   let high = CHARACTERS;

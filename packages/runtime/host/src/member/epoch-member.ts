@@ -189,7 +189,7 @@ export class EpochMember {
     return this.#sealed;
   }
 
-  /** The number of durable records in the epoch's write-ahead log. */
+  /** The number of durable records in the epoch's write-ahead log. It is 0 until the log is open. */
   get records(): number {
     return this.#log?.records ?? 0;
   }

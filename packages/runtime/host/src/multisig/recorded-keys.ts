@@ -84,7 +84,7 @@ export class RecordedKeys implements Disposable {
     this.#byDigest.set(digest, key);
   }
 
-  /** Resolves to the first right answer, so that a silent peer delays nothing. */
+  /** Resolves to the first right answer, so that a silent peer delays nothing, or to null if no peer has the key. */
   #askPeers(digest: string): Promise<Uint8Array | null> {
     const { promise, resolve, reject } = Promise.withResolvers<Uint8Array | null>();
     const calls = this.#node.peers.map(async ({ id }) => {

@@ -67,6 +67,7 @@ export class LeaseExpiry {
   tick(store: Store): void {
     const { health } = this.#node;
     const isAvailable = this.#isAvailable(health);
+    this.#applied = this.#node.member.state.applied;
     store.leaseClock.runFor(isAvailable ? CLOCK_RUN_MS : 0);
     if (!isAvailable) this.#graceUntil = this.#now + GRACE_MS;
     this.#trackView(health);
@@ -90,9 +91,7 @@ export class LeaseExpiry {
   /** Whether a client could renew a lease now. A decision since the last tick proves it. */
   #isAvailable({ mayStillFail, members }: Health): boolean {
     const { member, isReady, leader } = this.#node;
-    const hasDecided = member.state.applied !== this.#applied;
-    this.#applied = member.state.applied;
-    if (hasDecided) return true;
+    if (member.state.applied !== this.#applied) return true;
     // A Byzantine mechanism may keep a failed leader until a request arrives, so only a request would end that outage.
     const isLeaderLost =
       this.#isCrashModel && members.some(({ id, state }) => id === leader && state === 'unreachable');

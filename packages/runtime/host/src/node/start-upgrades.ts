@@ -58,7 +58,7 @@ export async function startUpgrades(node: Node, options: UpgradeOptions): Promis
 
 /**
  * Returns the cluster as the upgrade protocol sees it. The view is taken several times a second, so its costly fields
- * are computed only when they are read.
+ * are computed only when they are read. Returns null unless the node is a running member.
  */
 function viewOf(node: Node): ClusterView | null {
   if (!node.isMember || node.ended !== null) return null;

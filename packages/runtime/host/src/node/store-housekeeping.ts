@@ -44,7 +44,10 @@ export class StoreHousekeeping {
     this.#alarm.set(null);
   }
 
-  /** Returns the time that a lease has left if nobody renews it and the cluster stays available. */
+  /**
+   * Returns the time that a lease has left if nobody renews it and the cluster stays available. Returns 0 without a
+   * store.
+   */
   remainingMs(lease: Lease): number {
     return this.#store?.state.leases.remainingMs(lease) ?? 0;
   }

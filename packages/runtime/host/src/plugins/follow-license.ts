@@ -37,7 +37,7 @@ export function followLicense(
       throw thrown;
     }
   };
-  const check = async (): Promise<void> => {
+  const reload = async (): Promise<void> => {
     const saved = readSaved();
     const catalog = await (saved === token ? newerCatalog() : newestCatalog(installation));
     if (saved === token && catalog === null && (limits.nextRefusal ?? null) === null) return;
@@ -52,11 +52,12 @@ export function followLicense(
     }
   };
   // After a failure, the limits stay as they are.
-  const poll = (): void => void check().catch(onCheckFailed);
+  const poll = (): void => void reload().catch(onCheckFailed);
   const timer = manifest.evidence.license ? setInterval(poll, CHECK_INTERVAL_MS).unref() : undefined;
   return { limits: () => limits, stop: () => clearInterval(timer) };
 }
 
+/** Returns the higher of two node limits, where 0 is unlimited. If either is null (no license), returns `after`. */
 function higherLimit(before: number | null, after: number | null): number | null {
   if (before === null || after === null) return after;
   return before === 0 || after === 0 ? 0 : Math.max(before, after);

@@ -26,6 +26,7 @@ export class InvariantChecker {
     this.#decided = decided;
   }
 
+  /** Records one step of the mechanism, and returns the rules that the step breaks. */
   check(inputs: readonly Input[], { effects, status }: StepReply): string[] {
     for (const input of inputs) if ('ticket' in input) this.#open.add(input.ticket);
     const violations = [

@@ -64,6 +64,7 @@ export function unpackRecord(file: string, bytes: Uint8Array): EpochRecord {
   return { directory: file, files: { list: async () => names, read: async (path) => parts.get(path)! } };
 }
 
+/** Returns the paths of the parts that a record's head lists, or null if the head is damaged or of another format. */
 function listedIn(head: Uint8Array, file: string): readonly string[] | null {
   const reader = new AbiReader(head, false);
   const paths: string[] = [];

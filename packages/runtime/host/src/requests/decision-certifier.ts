@@ -85,6 +85,7 @@ export class DecisionCertifier {
     );
   }
 
+  /** Returns null if the write is not confirmed in this member's epoch, or no certificate could be collected. */
   async #certifyIn(member: EpochMember, write: DecidedWrite): Promise<Certified | null> {
     const position = await this.#confirm(member, write);
     if (position === null) return null;

@@ -92,6 +92,7 @@ function answerAll(renewals: readonly Renewal[], answer: Uint8Array | null): voi
   const result = decodeRenewResult(answer);
   for (const [at, renewal] of renewals.entries()) {
     const { lease } = renewal;
+    // The store answers for every lease, with 0 for one that it does not have.
     const ttlSeconds = result.ttlSeconds[at] ?? 0;
     if (ttlSeconds === 0) renewal.reject(new Refusal('lease-missing', lease).toError());
     else renewal.resolve({ type: 'keep-alive', lease, ttlSeconds, revision: result.revision });

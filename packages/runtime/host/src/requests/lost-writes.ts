@@ -120,6 +120,7 @@ export class LostWrites {
     return this.#queued;
   }
 
+  /** Asks every member for its frontier. Returns null unless all of them answer. */
   async #survey({ self, peers, genesis }: EpochMember): Promise<Survey | null> {
     const { number: epoch } = genesis.epoch;
     const theirs = await Promise.all(peers.map((id) => this.#ask(id, epoch)));

@@ -13,7 +13,7 @@ export interface ResponseSource {
   readonly state: () => StoreState | null;
 }
 
-/** Reserves memory for the response to a query. */
+/** Reserves memory for the response to a query. Returns null if there is no need to wait. */
 export function roomForQuery(room: ResponseRoom, query: StoreQuery, source: ResponseSource): Promise<void> | null {
   if (query.type === 'leases') return room.reserve((source.state()?.leases.size ?? 0) * RESPONSE_ENTRY_BYTES);
   if (query.type === 'lease') {
@@ -28,7 +28,7 @@ export function roomForQuery(room: ResponseRoom, query: StoreQuery, source: Resp
   });
 }
 
-/** Reserves memory for the response to a command that has been applied. */
+/** Reserves memory for the response to a command that has been applied. Returns null if there is no need to wait. */
 export function roomForResult(
   room: ResponseRoom,
   { type }: StoreCommand,

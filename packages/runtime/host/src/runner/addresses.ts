@@ -70,6 +70,7 @@ export function stabilityOf(peers: readonly PeerState[]): Stability {
   return {
     averageUptime: Math.floor((WHOLE * (reachable.length + 1)) / (peers.length + 1)),
     partitionEvents: peers.length - reachable.length,
+    // The median, or 0 if no round trip has been measured.
     latency: roundTrips[roundTrips.length >> 1] ?? 0,
   };
 }

@@ -103,6 +103,7 @@ export class SettingsComparison implements Disposable {
     if (summary !== null && this.#others().includes(member)) this.#summaries.set(member, summary);
   }
 
+  /** Returns null if the call to the member fails. */
   async #ask(member: NodeId): Promise<SettingsSummary | null> {
     try {
       const summary = decode(await this.#node.peerCalls.call(member, TOPIC, encode(this.#own())));

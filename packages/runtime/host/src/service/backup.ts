@@ -89,6 +89,7 @@ export function securityToSave({ epoch, security }: Node): SecuritySettings | un
 export async function resumeBackup(node: Node, cursor: BackupCursor): Promise<AsyncIterable<string>> {
   await node.store.execute({ type: 'range', key: NO_BOUND, revision: cursor.revision, keysOnly: true });
   // The lease is revoked at the end, so it must not be one of an application.
+  // No lease has the ID 0.
   const lease = localState(node).leases.find(cursor.hold ?? 0);
   const isHold = lease !== undefined && lease.holds !== 0 && lease.keys === 0;
   return textOf(node, null, { ...cursor, hold: isHold ? lease.id : undefined });

@@ -44,6 +44,7 @@ interface Act extends Required<Pick<AuditedAct, 'facts'>> {
   readonly failed: AuditEventId;
 }
 
+/** Returns the audit events of an administrative request, or null for any other request. */
 function actOf(request: StoreRequest): Act | null {
   if (request.type === 'compact')
     return {

@@ -49,6 +49,9 @@ export class CopyServer {
     return { total: whole.length, bytes: whole.subarray(offset, offset + Math.min(length, CHUNK_BYTES)) };
   }
 
+  /**
+   * Returns the delta from `base` to `target`, or all of `target` if `base` is empty. Returns null if a copy is gone.
+   */
   async #encode(base: string, target: string): Promise<Uint8Array | null> {
     if (base === '') return this.#copies.get(target) ?? null;
     const from = this.#copies.get(base);

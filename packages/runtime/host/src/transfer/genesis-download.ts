@@ -84,6 +84,7 @@ export class GenesisDownload {
     return from === undefined || genesis === null ? null : { from, genesis };
   }
 
+  /** Tries the sources in turn until one delivers the genesis. Returns null if the signal aborts first. */
   async #fetchWhole(digest: string, download: Download, signal: AbortSignal): Promise<Fetched | null> {
     while (!signal.aborted) {
       for (const from of this.#deps.sourcesOf(digest)) {

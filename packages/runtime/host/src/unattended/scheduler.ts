@@ -198,6 +198,7 @@ export class Scheduler {
     return this.#findBackoff(upgrade) ?? (plansAlways ? null : this.#judgeWindow(policy).hold);
   }
 
+  /** Returns the pause after an upgrade that did not succeed, if any. It notes when it first sees such an upgrade. */
   #findBackoff(upgrade: UpgradeProgress | null): Hold | null {
     if (upgrade === null || upgrade.endedAt === null || upgrade.state === 'done') return null;
     const { wall, monotonic } = this.#deps;

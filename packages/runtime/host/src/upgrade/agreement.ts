@@ -34,7 +34,9 @@ export function withSharedId(upgrade: Upgrade, clusterId = ''): Upgrade {
   return { ...upgrade, id: digest.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5') };
 }
 
-/** Returns this member's part after it has weighed the statements of all members. */
+/**
+ * Returns this member's part after it has weighed the statements of all members. Returns null if it knows no upgrade.
+ */
 export function agreedPart(own: Part | null, poll: Poll): Part | null {
   const joined = laterPart(own, poll) ?? own;
   if (joined === null) return null;
@@ -51,6 +53,7 @@ export function agreedStop({ upgrade: { id } }: Part, poll: Poll): string | null
   });
 }
 
+/** Returns a part in a later upgrade than this member's, or null unless enough members name one. */
 function laterPart(own: Part | null, poll: Poll): Part | null {
   const isLater = ({ number }: Upgrade): boolean => number > (own?.upgrade.number ?? 0);
   const claimOf = ({ part, start }: Statement): Omit<Part, 'step'> | null => {

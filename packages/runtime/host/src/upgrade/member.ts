@@ -142,7 +142,7 @@ export class UpgradeMember {
     const reverts = job?.state === 'reverting' && generation !== job.previous && mayRevert(part, situation);
     if (!advances && !reverts) this.#handOverUntil = null;
     const needsRestart = reverts || (advances && job?.generation !== generation);
-    return { order, mayRestart: needsRestart ? this.#hasHandedOver(cluster) : advances };
+    return { order, mayRestart: needsRestart ? this.#tryHandOver(cluster) : advances };
   }
 
   get status(): UpgradeStatus {
@@ -201,7 +201,8 @@ export class UpgradeMember {
     return reasons;
   }
 
-  #hasHandedOver({ leader }: ClusterView): boolean {
+  /** Starts to hand over the leadership if this member has it. Returns whether the member may restart now. */
+  #tryHandOver({ leader }: ClusterView): boolean {
     const { self, monotonic, handOver } = this.#deps;
     if (leader === self) this.#handOverUntil ??= monotonic() + (handOver() ? HAND_OVER_MS : 0);
     const hasSuccessor = leader !== self && leader !== null;

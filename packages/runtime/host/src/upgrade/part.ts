@@ -133,7 +133,7 @@ const PRECEDENCE: readonly (UpgradeOutcome | undefined)[] = [undefined, 'cancell
 /** Bounds the numbers that a faulty member can use up with one report. */
 const MAX_NUMBER_STEP = 1_000_000;
 
-/** Returns this member's part after it has received a peer's part. */
+/** Returns this member's part after it has received a peer's part. Returns null if it still knows no upgrade. */
 export function merged(own: Part | null, other: Part, now: number): Part | null {
   const distance = other.upgrade.number - (own?.upgrade.number ?? 0);
   if (distance < 0 || distance > MAX_NUMBER_STEP) return own;

@@ -8,7 +8,7 @@ function verdictsAfter(lengths: readonly number[]): boolean[] {
   const storageIds = memoryStorageIds(OWN);
   const marks = new LogMarks({ epoch: epochOf(2, 'abc'), transferred: { kind: 'nothing' } }, storageIds);
   return lengths.map((length) => {
-    marks.check('b', { run: 7, recordsAtStart: 10, records: Math.abs(length) }, undefined, length > 0);
+    marks.observe('b', { run: 7, recordsAtStart: 10, records: Math.abs(length) }, undefined, length > 0);
     return marks.isOutdated('b');
   });
 }

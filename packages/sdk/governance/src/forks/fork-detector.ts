@@ -83,6 +83,7 @@ export class ForkDetector {
     return { kind, fork: tree.forkOf(vertex.hash) };
   }
 
+  /** Returns null if the layout is one chain, the author is unnamed, or there are too many authors. */
   #createTree(author: NodeId): ForkTree | null {
     if (this.#options.layout === 'chain' || author === '' || this.#trees.size >= this.#limits.maxLanes) return null;
     const tree = new ForkTree({ hash: '', parent: '', sequence: 0, author, weight: 0 }, this.#limits);

@@ -259,7 +259,7 @@ export class WeightedVotingSystem {
   }
 }
 
-/** Decodes the current weights, which must be empty or sum to 1,000,000. */
+/** Decodes the current weights, which must be empty or sum to 1,000,000. Returns null if they are empty or invalid. */
 function readTable(reader: ByteReader, max: number): WeightTable | null {
   let [previous, sum] = ['', 0];
   const members = reader.list(max, (r) => {
