@@ -8,8 +8,9 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { readSourcePackage } from './bundle.ts';
 import { findPackages } from './layout.ts';
 
-/** Patterns for named imports and exports, `export *` and inline `import()` types, as tsc emits them. */
+/** Patterns for named imports and exports, `import *`, `export *` and inline `import()` types, as tsc emits them. */
 const NAMES = /^(import|export)( type)? \{([^}]*)\} from ['"]([^'"]+)['"];$/gm;
+const NAMESPACE = /^(import(?: type)? \* as \w+) from ['"]([^'"]+)['"];$/gm;
 const ALL = /^export \* from ['"]([^'"]+)['"];$/gm;
 const IN_PLACE = /\bimport\(['"]([^'"]+)['"]\)/g;
 
@@ -147,6 +148,9 @@ class DeclarationLinker {
           })
           .join('\n');
       })
+      .replaceAll(NAMESPACE, (whole, clause: string, specifier: string) =>
+        isBuiltin(specifier) ? whole : `${clause} from '${use(this.#resolve(module, specifier))}';`,
+      )
       .replaceAll(ALL, (_whole, specifier: string) => `export * from '${use(this.#resolve(module, specifier))}';`)
       .replaceAll(IN_PLACE, (whole, specifier: string) =>
         isBuiltin(specifier) ? whole : `import('${use(this.#resolve(module, specifier))}')`,

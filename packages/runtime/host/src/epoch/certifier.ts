@@ -120,7 +120,8 @@ export class EpochCertifier {
     if (own !== null && to !== this.#options.self) this.#options.send(to, own);
   }
 
-  receive(from: NodeId, { epoch, genesis, plugin, signature }: Extract<PeerMessage, { t: 'vouch' }>): void {
+  receive(from: NodeId, message: Extract<PeerMessage, { t: 'vouch' }>): void {
+    const { epoch, genesis, plugin, signature } = message;
     const collection = this.#collection;
     if (collection === null || epoch !== collection.subject.epoch || genesis !== collection.subject.beginning) return;
     if (!DIGEST.test(plugin)) return;

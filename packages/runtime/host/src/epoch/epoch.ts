@@ -167,7 +167,8 @@ const KINDS = ['nothing', 'application', 'own', 'keyed', 'awaited', 'checkpoint'
  * Encodes an epoch record as canonical JSON. From feature version 2 on, the record is nested beside its version, so
  * that a runtime which knows of no versions refuses it instead of ignoring the new fields.
  */
-export function encodeEpoch({ featureVersion, credentials, ...rest }: Epoch): Uint8Array {
+export function encodeEpoch(record: Epoch): Uint8Array {
+  const { featureVersion, credentials, ...rest } = record;
   const epoch = { ...rest, ...(credentials && { credentials: credentials.map(packKey) }) };
   return canonicalJsonBytes((featureVersion === undefined ? epoch : { featureVersion, epoch }) as unknown as JsonValue);
 }
