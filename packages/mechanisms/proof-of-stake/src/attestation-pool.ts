@@ -1,6 +1,6 @@
 import type { StateWriter } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
-import type { Attestation } from './chain/attestation.ts';
+import { sameAttestationData, type Attestation } from './chain/attestation.ts';
 import type { ChainState, Rules } from './chain/chain-state.ts';
 import { isIncludable } from './chain/transition.ts';
 
@@ -8,8 +8,8 @@ import { isIncludable } from './chain/transition.ts';
 const VERSIONS = 2;
 
 /**
- * Verified attestations of the current and previous staking epochs that await inclusion in a block. Bounded per
- * validator.
+ * Verified attestations that await inclusion in a block. The caller adds only those of the previous, the current and
+ * the next staking epoch, so the pool is bounded per validator.
  */
 export class AttestationPool {
   readonly #byValidator = new Map<NodeId, readonly Attestation[]>();
@@ -18,6 +18,8 @@ export class AttestationPool {
     const { validator, data } = attestation;
     const known = this.#byValidator.get(validator) ?? [];
     const sameEpoch = known.filter((other) => other.data.target.epoch === data.target.epoch);
+    // An attestation usually arrives twice: from its validator, and in a block.
+    if (sameEpoch.some((other) => sameAttestationData(other.data, data))) return;
     if (sameEpoch.length < VERSIONS) this.#byValidator.set(validator, [...known, attestation]);
   }
 

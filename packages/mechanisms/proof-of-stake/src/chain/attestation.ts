@@ -1,5 +1,5 @@
 import type { NodeId } from '@hypersync/interface';
-import { ByteReader, ByteWriter, hashKey, type Signed, type WeightTable } from '@hypersync/consensus-kit';
+import { ByteReader, ByteWriter, compareBytes, hashKey, type Signed, type WeightTable } from '@hypersync/consensus-kit';
 
 /** A Casper FFG checkpoint: the last block at or before a staking epoch's first slot. */
 export interface Checkpoint {
@@ -37,6 +37,11 @@ export function makeCheckpoint(epoch: number, root: Uint8Array): Checkpoint {
 
 export function sameCheckpoint(a: Checkpoint, b: Checkpoint): boolean {
   return a.epoch === b.epoch && a.key === b.key;
+}
+
+export function sameAttestationData(a: AttestationData, b: AttestationData): boolean {
+  const isSameLink = sameCheckpoint(a.source, b.source) && sameCheckpoint(a.target, b.target);
+  return isSameLink && a.slot === b.slot && compareBytes(a.head, b.head) === 0;
 }
 
 function writeData(writer: ByteWriter, data: AttestationData): void {
