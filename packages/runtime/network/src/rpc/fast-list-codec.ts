@@ -20,10 +20,16 @@ import {
   writeNumber,
 } from '../protobuf/fields.ts';
 
-/** The fields of `Answer`, and that of a range in `Executed`. */
-const EXECUTED = 7;
-const KEY_CHANGES = 8;
-const RANGE = 6;
+// The field numbers of client.proto, by message.
+const ANSWERS = { answers: 1 } as const;
+const ANSWER = { id: 1, executed: 7, keyChanges: 8 } as const;
+const EXECUTED = { revision: 1, position: 2, range: 6 } as const;
+const RANGE_RESULT = { entries: 1, more: 2, count: 3 } as const;
+const KEY_ENTRY = { key: 1, value: 2, createRevision: 3, modRevision: 4, version: 5, lease: 6 } as const;
+const KEY_CHANGES = { changes: 1, revision: 2 } as const;
+const KEY_CHANGE = { deleted: 1, entry: 2, previous: 3 } as const;
+
+type Page = StoreResponse<RangeRequest>;
 
 /** Encoded fields, which are copied only once, when the reply is complete. */
 type Parts = readonly Uint8Array[];
@@ -31,33 +37,52 @@ type Parts = readonly Uint8Array[];
 const scratch = newWriter();
 const encodedChanges = new WeakMap<KeyChange, Uint8Array>();
 
-/** Encodes a page as a one-element `Answers`, and frees the buffers that its entries own. */
-export function encodePage(id: number, page: StoreResponse<RangeRequest>): Uint8Array {
+/**
+ * Encodes a page as a one-element `Answers`, and frees the buffers that its entries own.
+ *
+ * A plain entry has neither a type nor siblings. Its size is easy to compute, so it is written straight into the reply
+ * and its value is copied only once. The general encoder handles the other entries beforehand.
+ */
+export function encodePage(id: number, page: Page): Uint8Array {
   const entries = page.entries.map((entry) =>
     (entry.type ?? entry.siblings) === undefined ? entry : typedEntryField(entry),
   );
   const tail = Buffer.concat([
-    numberField(2, Number(page.more)),
-    ...(page.count === undefined ? [] : [varintField(3, page.count)]),
+    numberField(RANGE_RESULT.more, Number(page.more)),
+    ...(page.count === undefined ? [] : [varintField(RANGE_RESULT.count, page.count)]),
   ]);
-  let length = tail.length;
-  for (const entry of entries) length += 'key' in entry ? fieldBytes(plainEntryBytes(entry)) : entry.length;
+  let rangeBytes = tail.length;
+  for (const entry of entries) rangeBytes += isEncoded(entry) ? entry.length : fieldBytes(plainEntryBytes(entry));
 
-  const position = page.position === undefined ? [] : nest(2, [Buffer.from(JSON.stringify(page.position))]);
-  const executed = [numberField(1, page.revision), ...position, fieldPrefix(RANGE, length)];
-  const head = Buffer.concat(nest(1, [numberField(1, id), ...nest(EXECUTED, executed, length)], length));
-  const borrowed = borrowBuffer(head.length + length);
+  const head = pageHeader(id, page, rangeBytes);
+  const borrowed = borrowBuffer(head.length + rangeBytes);
   const reply = Buffer.from(borrowed.buffer, borrowed.byteOffset, borrowed.length);
   let at = head.copy(reply);
-  for (const entry of entries) at = 'key' in entry ? writePlainEntry(reply, at, entry) : at + entry.copy(reply, at);
+  for (const entry of entries) at = isEncoded(entry) ? at + entry.copy(reply, at) : writePlainEntry(reply, at, entry);
   tail.copy(reply, at);
   freeOwnedBuffers(page.entries);
   return reply;
 }
 
+/**
+ * Encodes everything that precedes the content of the `RangeResult`. That content ends the reply, so the length of
+ * each enclosing message includes `rangeBytes`.
+ */
+function pageHeader(id: number, { revision, position }: Page, rangeBytes: number): Buffer {
+  const executed = [
+    numberField(EXECUTED.revision, revision),
+    ...(position === undefined ? [] : nest(EXECUTED.position, [Buffer.from(JSON.stringify(position))])),
+    fieldPrefix(EXECUTED.range, rangeBytes),
+  ];
+  const answer = [numberField(ANSWER.id, id), ...nest(ANSWER.executed, executed, rangeBytes)];
+  return Buffer.concat(nest(ANSWERS.answers, answer, rangeBytes));
+}
+
+const isEncoded = (entry: KeyEntry | Buffer): entry is Buffer => entry instanceof Uint8Array;
+
 function typedEntryField(entry: KeyEntry): Buffer {
   scratch.reset();
-  writeEntry(scratch, 1, entry);
+  writeEntry(scratch, RANGE_RESULT.entries, entry);
   return Buffer.from(scratch.written());
 }
 
@@ -70,13 +95,13 @@ function plainEntryBytes({ key, value, createRevision, modRevision, version, lea
 }
 
 function writePlainEntry(target: Buffer, start: number, entry: KeyEntry): number {
-  let at = writeField(target, start, delimitedTag(1), plainEntryBytes(entry));
-  at = writeBytes(target, at, 1, entry.key);
-  at = writeBytes(target, at, 2, entry.value);
-  at = writeNumber(target, at, 3, entry.createRevision);
-  at = writeNumber(target, at, 4, entry.modRevision);
-  at = writeNumber(target, at, 5, entry.version);
-  return writeNumber(target, at, 6, entry.lease);
+  let at = writeField(target, start, delimitedTag(RANGE_RESULT.entries), plainEntryBytes(entry));
+  at = writeBytes(target, at, KEY_ENTRY.key, entry.key);
+  at = writeBytes(target, at, KEY_ENTRY.value, entry.value);
+  at = writeNumber(target, at, KEY_ENTRY.createRevision, entry.createRevision);
+  at = writeNumber(target, at, KEY_ENTRY.modRevision, entry.modRevision);
+  at = writeNumber(target, at, KEY_ENTRY.version, entry.version);
+  return writeNumber(target, at, KEY_ENTRY.lease, entry.lease);
 }
 
 function writeBytes(target: Buffer, start: number, field: number, bytes: Uint8Array): number {
@@ -88,23 +113,20 @@ function writeBytes(target: Buffer, start: number, field: number, bytes: Uint8Ar
 
 /** Encodes a batch as a one-element `Answers`. A change that several watches share is encoded once. */
 export function encodeKeyChanges(id: number, { changes, revision }: KeyWatchBatch): Uint8Array {
-  return answer(id, KEY_CHANGES, [...changes.map(changeField), numberField(2, revision)]);
+  const batch = [...changes.map(changeField), numberField(KEY_CHANGES.revision, revision)];
+  return delimitedField(ANSWERS.answers, [numberField(ANSWER.id, id), ...nest(ANSWER.keyChanges, batch)]);
 }
 
 function changeField(change: KeyChange): Uint8Array {
   const known = encodedChanges.get(change);
   if (known !== undefined) return known;
   scratch.reset();
-  flag(scratch, 1, change.type === 'delete');
-  writeEntry(scratch, 2, change.entry);
-  if (change.previous !== undefined) writeEntry(scratch, 3, change.previous);
-  const field = delimitedField(1, [scratch.written()]);
+  flag(scratch, KEY_CHANGE.deleted, change.type === 'delete');
+  writeEntry(scratch, KEY_CHANGE.entry, change.entry);
+  if (change.previous !== undefined) writeEntry(scratch, KEY_CHANGE.previous, change.previous);
+  const field = delimitedField(KEY_CHANGES.changes, [scratch.written()]);
   encodedChanges.set(change, field);
   return field;
-}
-
-function answer(id: number, field: number, outcome: Parts): Uint8Array {
-  return delimitedField(1, [numberField(1, id), ...nest(field, outcome)]);
 }
 
 /**
