@@ -7,7 +7,7 @@ export function cloneNode(node: QuorumNode): QuorumNode {
     ...node,
     fx: node.fx.clone(),
     signed: node.signed.clone(),
-    claims: new Map(node.claims),
+    stopVotes: new Map(node.stopVotes),
     awake: new Set(node.awake),
     registers: node.registers.clone(),
     inherited: new Map(node.inherited),

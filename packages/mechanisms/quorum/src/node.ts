@@ -108,9 +108,9 @@ export interface QuorumNode {
   frozen: StopSign | null;
   sealing: Sealing | null;
   /** Each member's vote to end the epoch; see `recordStopVote`. */
-  claims: Map<NodeId, StopSign>;
+  stopVotes: Map<NodeId, StopSign>;
   /** When to retransmit this member's vote. */
-  claimAt: Micros;
+  stopVoteAt: Micros;
   /** Peers that have sent a message since the vote was last sent. */
   awake: Set<NodeId>;
   sealed: boolean;
@@ -127,11 +127,11 @@ export interface QuorumNode {
   lastToken: Token;
   bootDirty: boolean;
   ceilingDirty: boolean;
-  claimDirty: boolean;
+  stopVoteDirty: boolean;
   frozenDirty: boolean;
   bootToken: Token;
   ceilingToken: Token;
-  claimToken: Token;
+  stopVoteToken: Token;
   frozenToken: Token;
   /** Messages of this step, sent by `flush`. */
   outbox: { readonly to: Send['to']; readonly bytes: Uint8Array; readonly lane: Lane; readonly gate: Gate }[];
@@ -143,7 +143,7 @@ export function createNode(init: MechanismInit, image: DurableImage): QuorumNode
   const settings = readSettings(init.config);
   const table = new WeightTable(init.members);
   const quorums = quorumsOf(table, settings);
-  const claim = restored.frozen ?? restored.claim;
+  const vote = restored.frozen ?? restored.stopVote;
   return {
     self: init.self,
     peers: table.ids.filter((id) => id !== init.self),
@@ -183,8 +183,8 @@ export function createNode(init: MechanismInit, image: DurableImage): QuorumNode
     helloAt: init.now + settings.retransmit,
     frozen: restored.frozen,
     sealing: null,
-    claims: new Map(claim === null ? [] : [[init.self, claim]]),
-    claimAt: init.now,
+    stopVotes: new Map(vote === null ? [] : [[init.self, vote]]),
+    stopVoteAt: init.now,
     awake: new Set(),
     sealed: false,
     stops: [],
@@ -196,11 +196,11 @@ export function createNode(init: MechanismInit, image: DurableImage): QuorumNode
     lastToken: 0,
     bootDirty: true,
     ceilingDirty: false,
-    claimDirty: false,
+    stopVoteDirty: false,
     frozenDirty: false,
     bootToken: 0,
     ceilingToken: 0,
-    claimToken: 0,
+    stopVoteToken: 0,
     frozenToken: 0,
     outbox: [],
   };
@@ -311,7 +311,7 @@ export function flush(node: QuorumNode): void {
   if (node.bootDirty) writes.push(putNumber('boot', node.boot));
   if (node.ceilingDirty) writes.push(putNumber('ceiling', node.ceiling));
   if (node.frozenDirty) writes.push(putSign('frozen', node.frozen!));
-  else if (node.claimDirty && node.frozen === null) writes.push(putSign('claim', node.claims.get(node.self)!));
+  else if (node.stopVoteDirty && node.frozen === null) writes.push(putSign('claim', node.stopVotes.get(node.self)!));
   for (const key of node.dirty) writes.push(putRegister(key, registerOf(node, key)));
   for (const key of node.disinherited.splice(0)) writes.push({ op: 'delete', key: TRANSFERRED_PREFIX + key });
   if (node.fencesDirty) writes.push(putFences([...node.fences]));
@@ -321,10 +321,10 @@ export function flush(node: QuorumNode): void {
     node.lastToken = token;
     if (node.bootDirty) node.bootToken = token;
     if (node.ceilingDirty) node.ceilingToken = token;
-    if (node.claimDirty) node.claimToken = token;
+    if (node.stopVoteDirty) node.stopVoteToken = token;
     if (node.frozenDirty) node.frozenToken = token;
     for (const key of node.dirty) node.volatile.set(key, token);
-    node.bootDirty = node.ceilingDirty = node.claimDirty = node.frozenDirty = node.fencesDirty = false;
+    node.bootDirty = node.ceilingDirty = node.stopVoteDirty = node.frozenDirty = node.fencesDirty = false;
     node.dirty.clear();
   }
   const tokens = { none: 0, boot: node.bootToken, step: token };

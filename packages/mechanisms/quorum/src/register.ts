@@ -123,7 +123,7 @@ export interface Restored {
   /** Upper bound of every `ts` that earlier runs issued. */
   readonly ceiling: number;
   /** This member's vote to end the epoch. */
-  readonly claim: StopSign | null;
+  readonly stopVote: StopSign | null;
   readonly frozen: StopSign | null;
   readonly registers: Map<string, Register>;
   readonly inherited: Map<string, Uint8Array>;
@@ -148,7 +148,7 @@ export function restore(image: DurableImage): Restored {
   return {
     boot: parse(image, 'boot', 0, (reader) => reader.varint()),
     ceiling: parse(image, 'ceiling', 0, (reader) => reader.varint()),
-    claim: parse(image, 'claim', null, readSign),
+    stopVote: parse(image, 'claim', null, readSign),
     frozen: parse(image, 'frozen', null, readSign),
     registers,
     inherited,

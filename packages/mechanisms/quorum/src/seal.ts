@@ -34,8 +34,8 @@ export function onStop(node: QuorumNode, input: Extract<Input<'register'>, { t: 
   if (node.sealed) answerStops(node, sealedPosition(node.sealing!.joined, node.epoch));
 }
 
-function onStopVote(node: QuorumNode, from: NodeId, claim: StopSign): void {
-  const sign = node.sealed ? null : recordStopVote(node, from, claim);
+function onStopVote(node: QuorumNode, from: NodeId, vote: StopSign): void {
+  const sign = node.sealed ? null : recordStopVote(node, from, vote);
   if (sign !== null) freeze(node, sign);
 }
 

@@ -12,29 +12,40 @@ export const IDLE_BACKOFF = 10;
  * With `faultyStores` = f, this is Bracha's reliable broadcast (1987). A member echoes a sign that has f + 1 votes,
  * because one of them is correct. It freezes at 2f + 1, because every correct member then sees f + 1. So all correct
  * members freeze or none does, and until then they keep serving. With f = 0, one vote is enough.
+ *
+ * Concurrent stop requests can name different signs. Unlike in Bracha's broadcast, a member may therefore change its
+ * vote, so that the votes do not stay split, and its newest vote replaces its earlier one. A member moves only to a
+ * sign that has f + 1 votes, so Byzantine members cannot win with a sign of their own. See `nextVote`.
  */
 export function recordStopVote(node: QuorumNode, from: NodeId, sign: StopSign): StopSign | null {
-  const before = node.claims.get(node.self);
+  const previous = node.stopVotes.get(node.self);
   // Share one object per distinct sign, because signs can be large and every member sends one.
-  const heard = node.claims.values().find((claim) => compareSigns(claim, sign) === 0) ?? sign;
-  node.claims.set(from, heard);
-  const own = node.claims.get(node.self);
-  const { faultyStores } = node.settings;
-  const isShared = (claim: StopSign): boolean => countVotes(node, claim) > faultyStores;
-  const isWanted = own === undefined || !isShared(own) || compareSigns(heard, own) < 0;
-  const next = isWanted && isShared(heard) ? heard : own;
+  const heard = node.stopVotes.values().find((vote) => compareSigns(vote, sign) === 0) ?? sign;
+  node.stopVotes.set(from, heard);
+  const next = nextVote(node, heard);
   if (next === undefined) return null;
-  if (next !== before) {
-    node.claims.set(node.self, next);
-    node.claimDirty = true;
-    node.claimAt = node.now;
+  if (next !== previous) {
+    node.stopVotes.set(node.self, next);
+    node.stopVoteDirty = true;
+    node.stopVoteAt = node.now;
   }
-  return countVotes(node, next) > 2 * faultyStores ? next : null;
+  return countVotes(node, next) > 2 * node.settings.faultyStores ? next : null;
+}
+
+/**
+ * Returns the sign that this member votes for after it has counted a vote for `heard`. If both its own sign and
+ * `heard` have a correct voter, the smaller sign wins.
+ */
+function nextVote(node: QuorumNode, heard: StopSign): StopSign | undefined {
+  const own = node.stopVotes.get(node.self);
+  const hasCorrectVoter = (sign: StopSign): boolean => countVotes(node, sign) > node.settings.faultyStores;
+  if (!hasCorrectVoter(heard)) return own;
+  return own === undefined || !hasCorrectVoter(own) || compareSigns(heard, own) < 0 ? heard : own;
 }
 
 /** Counts the votes for a sign. Weights are ignored, because `faultyStores` counts members. */
-function countVotes({ claims }: QuorumNode, sign: StopSign): number {
-  return [...claims.values()].filter((claim) => claim === sign).length;
+function countVotes({ stopVotes }: QuorumNode, sign: StopSign): number {
+  return [...stopVotes.values()].filter((vote) => vote === sign).length;
 }
 
 /** Orders stop signs by epoch, then by metadata, so that concurrent stops resolve to the same sign everywhere. */
@@ -43,18 +54,18 @@ export function compareSigns(a: StopSign, b: StopSign): number {
 }
 
 /** Whether this member has voted to end the epoch and is waiting for more votes. */
-export function isWaiting({ claims, self, frozen }: QuorumNode): boolean {
-  return frozen === null && claims.has(self);
+export function isWaiting({ stopVotes, self, frozen }: QuorumNode): boolean {
+  return frozen === null && stopVotes.has(self);
 }
 
 /** Retransmits this member's vote while it waits for more. */
 export function driveStopVote(node: QuorumNode): void {
   if (node.now < stopVoteDeadline(node)) return;
   rejectExpiredStops(node);
-  const sign = node.claims.get(node.self)!;
+  const sign = node.stopVotes.get(node.self)!;
   node.awake.clear();
-  node.claimAt = node.now + IDLE_BACKOFF * node.settings.retransmit;
-  const gate = node.claimDirty ? 'step' : Math.max(node.claimToken, node.bootToken);
+  node.stopVoteAt = node.now + IDLE_BACKOFF * node.settings.retransmit;
+  const gate = node.stopVoteDirty ? 'step' : Math.max(node.stopVoteToken, node.bootToken);
   send(node, 'all', { type: 'frontier', boot: node.boot, sign, after: null }, gate);
 }
 
@@ -62,11 +73,11 @@ export function driveStopVote(node: QuorumNode): void {
 function rejectExpiredStops(node: QuorumNode): void {
   const late = node.stops.filter(({ deadline }) => deadline <= node.now);
   if (late.length === 0) return;
-  const hint = node.peers.find((peer) => node.awake.has(peer) && !node.claims.has(peer)) ?? null;
+  const hint = node.peers.find((peer) => node.awake.has(peer) && !node.stopVotes.has(peer)) ?? null;
   for (const { ticket } of late) node.fx.reject(ticket, 'no-quorum', hint);
   node.stops = node.stops.filter((stop) => !late.includes(stop));
 }
 
 export function stopVoteDeadline(node: QuorumNode): Micros {
-  return isWaiting(node) ? node.claimAt : Infinity;
+  return isWaiting(node) ? node.stopVoteAt : Infinity;
 }
