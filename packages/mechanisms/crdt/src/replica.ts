@@ -2,7 +2,7 @@ import { LIMITS } from '@hypersync/base';
 import { ByteWriter, covers, encodeReceipt, invariant, positionFromReceipt, toRecord } from '@hypersync/consensus-kit';
 import { SessionTable, StableOutput, type StateWriter, type Vector, type Writers } from '@hypersync/consensus-kit';
 import { corruptRecord } from '@hypersync/consensus-kit/leaderless';
-import type { MechanismInit, Micros, NodeId, Position } from '@hypersync/interface';
+import { NO_SESSION_ID, type MechanismInit, type Micros, type NodeId, type Position } from '@hypersync/interface';
 import { COUNTERS, MV_REGISTER } from './address.ts';
 import { hasFeature, type CrdtConfig } from './config.ts';
 import { decisionOf, type Origin } from './decisions.ts';
@@ -35,7 +35,7 @@ export interface Applied {
   readonly hasEffect: boolean;
 }
 
-const NO_SESSION: WriteId = { session: 0, sequence: 0 };
+const NO_SESSION: WriteId = { session: NO_SESSION_ID, sequence: 0 };
 /** A larger delta is not broadcast. Anti-entropy transfers it in parts. */
 const MAX_BROADCAST_BYTES = LIMITS.messageBytes / 2;
 
@@ -129,9 +129,9 @@ export class Replica {
     const before = delta.base[author]!;
     const length = delta.upTo[author]! - before;
     const receipt: Receipt = { author, counter: before + 1, length, session, sequence, effect: effectOf(edit) };
-    const isShared = session !== 0 && this.#hasReceipts;
+    const isShared = session !== NO_SESSION_ID && this.#hasReceipts;
     if (isShared) this.#receipts.add(receipt, incrementOf(edit, delta));
-    else if (session !== 0)
+    else if (session !== NO_SESSION_ID)
       this.disk.session(this.#sessions, { session, sequence }, encodeReceipt(delta.upTo, this.position.root));
 
     if (this.writers.peers.length > 0) {

@@ -6,7 +6,13 @@ import {
   Writers,
   type StateWriter,
 } from '@hypersync/consensus-kit';
-import { MECHANISM_FEATURES, type Effects, type MechanismInit, type Position } from '@hypersync/interface';
+import {
+  MECHANISM_FEATURES,
+  NO_SESSION_ID,
+  type Effects,
+  type MechanismInit,
+  type Position,
+} from '@hypersync/interface';
 import { readConfig, type GossipConfig } from './config.ts';
 import { Positions } from './positions.ts';
 import type { Rumour } from './rumour.ts';
@@ -104,7 +110,8 @@ export class Replica {
     this.store.add(rumour);
     this.disk.rumour(rumour);
     this.saveClock();
-    if (rumour.session !== 0) this.disk.session(this.sessions, rumour, encodeReceipt(this.store.frontier, ''));
+    if (rumour.session !== NO_SESSION_ID)
+      this.disk.session(this.sessions, rumour, encodeReceipt(this.store.frontier, ''));
     this.#deliver(rumour);
   }
 

@@ -9,7 +9,7 @@ import {
   type StateWriter,
   type Vector,
 } from '@hypersync/consensus-kit';
-import type { DurableImage, MechanismInit, Position } from '@hypersync/interface';
+import { NO_SESSION_ID, type DurableImage, type MechanismInit, type Position } from '@hypersync/interface';
 import { readConfig, tracksCausality, type MerkleTreeConfig } from './config.ts';
 import { readImage } from './image.ts';
 import { ImageWriter } from './image-writer.ts';
@@ -22,7 +22,7 @@ import { isServable, type Delivery } from './signed-rows.ts';
 import { decisionsOf, StepBatch, type Origin } from './step-batch.ts';
 import { versionIn } from './versions.ts';
 
-const NO_SESSION: Origin = { session: 0, sequence: 0 };
+const NO_SESSION: Origin = { session: NO_SESSION_ID, sequence: 0 };
 
 /** One member's copy of the state. It applies writes and repairs, persists them and delivers the changes. */
 export class Replica {
@@ -156,7 +156,7 @@ export class Replica {
     const receipt = encodeReceipt(set.vector, position.root);
     for (const { ticket, session, sequence, reply, wasAbsent } of writes) {
       const stored = wasAbsent && set.isCausal ? markAbsent(receipt) : receipt;
-      if (session !== 0) this.disk.session(this.sessions, { session, sequence }, stored);
+      if (session !== NO_SESSION_ID) this.disk.session(this.sessions, { session, sequence }, stored);
       this.output.resolve(ticket, outcomeOf(reply, position, wasAbsent));
     }
     return rows;

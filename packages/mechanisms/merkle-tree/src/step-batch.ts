@@ -1,5 +1,5 @@
 import type { Writers } from '@hypersync/consensus-kit';
-import type { Decision, Position, Ticket } from '@hypersync/interface';
+import { NO_SESSION_ID, type Decision, type Position, type Ticket } from '@hypersync/interface';
 import { certificateOf } from './verification/proof.ts';
 import type { Reply } from './requests/outcomes.ts';
 import type { Row } from './row.ts';
@@ -82,7 +82,7 @@ export class StepBatch {
 
   /** Returns the operation if this step has already applied it. */
   findWrite({ session, sequence }: Origin): OwnWrite | undefined {
-    if (session === 0 || sequence > (this.#highest.get(session) ?? -1)) return undefined;
+    if (session === NO_SESSION_ID || sequence > (this.#highest.get(session) ?? -1)) return undefined;
     return this.#writes.find((write) => write.session === session && write.sequence === sequence);
   }
 

@@ -1,3 +1,4 @@
+import { NO_SESSION_ID } from '@hypersync/interface';
 import { decodeStopSign, operationKey, type Entry } from './entry.ts';
 import type { PaxosNode } from './node.ts';
 import { rejectSealed, requeueSuperseded, resolveDecided, resolveRetries } from './proposals.ts';
@@ -23,7 +24,7 @@ export function deliver(node: PaxosNode): void {
 
 function deliverEntry(node: PaxosNode, entry: Entry, index: number): void {
   const { proposer, session, sequence, value } = entry;
-  if (session === 0) resolveDecided(node, entry, index);
+  if (session === NO_SESSION_ID) resolveDecided(node, entry, index);
   else {
     node.sessions.remember(session, sequence, index);
     node.leading?.undelivered.delete(operationKey(entry));

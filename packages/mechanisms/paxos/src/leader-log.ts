@@ -1,5 +1,5 @@
 /** @file The leader's bookkeeping: its own log entries and the progress of each acceptor. */
-import type { NodeId } from '@hypersync/interface';
+import { NO_SESSION_ID, type NodeId } from '@hypersync/interface';
 import { sameBallot, type Ballot } from './ballot.ts';
 import { operationKey, sizeOfEntry, type Entry, type OperationId } from './entry.ts';
 import type { AcceptorProgress, LeaderState } from './node-types.ts';
@@ -22,7 +22,7 @@ export function appendOwn(node: PaxosNode, entry: Entry): void {
 /** Records that the leader's log holds this stop sign or client operation. */
 export function trackEntry(leading: LeaderState, entry: Entry): void {
   if (entry.kind === 'stop') leading.stopInLog = true;
-  if (entry.session !== 0) leading.undelivered.add(operationKey(entry));
+  if (entry.session !== NO_SESSION_ID) leading.undelivered.add(operationKey(entry));
 }
 
 /**
@@ -30,7 +30,7 @@ export function trackEntry(leading: LeaderState, entry: Entry): void {
  * adopt whole logs and extend them, so no log contains an operation twice, and the log index equals the decision index.
  */
 export function hasOperation(node: PaxosNode, leading: LeaderState, { session, sequence }: OperationId): boolean {
-  if (session === 0) return false;
+  if (session === NO_SESSION_ID) return false;
   return (
     leading.undelivered.has(operationKey({ session, sequence })) ||
     node.sessions.find(session, sequence, node.delivered) > 0

@@ -1,5 +1,5 @@
 /** @file Client proposals, from their arrival at any node until they are decided, are rejected or time out. */
-import type { Input, Lane, NodeId, RejectReason } from '@hypersync/interface';
+import { NO_SESSION_ID, type Input, type Lane, type NodeId, type RejectReason } from '@hypersync/interface';
 import { compareBallots, sameBallot, type Ballot } from './ballot.ts';
 import { encodeStopSign, MAX_VALUE, operationKey, type Entry, type OperationId } from './entry.ts';
 import { appendOwn, hasOperation } from './leader-log.ts';
@@ -45,7 +45,7 @@ function enqueue(node: PaxosNode, request: ClientRequest): void {
   const deadline = node.now + node.settings.proposalTimeout;
   const proposal: Proposal = { ...request, serial, deadline, ballot: null, sentAt: 0 };
   node.proposals.set(serial, proposal);
-  if (request.session !== 0) node.retries.set(operationKey(request), [...serialsOf(node, request), serial]);
+  if (request.session !== NO_SESSION_ID) node.retries.set(operationKey(request), [...serialsOf(node, request), serial]);
   submit(node, proposal);
 }
 

@@ -1,6 +1,6 @@
 /** @file Runs client commands whose causal dependencies have been delivered. */
 import { bytesToJson, scanKeys } from '@hypersync/consensus-kit';
-import type { ImportRequest, Outcome, Position, StateResult } from '@hypersync/interface';
+import { NO_SESSION_ID, type ImportRequest, type Outcome, type Position, type StateResult } from '@hypersync/interface';
 import { isWrite, type Admitted, type ClientInput, type Refusal, type WriteCommand } from './admission.ts';
 import { encodeContext, replacing } from './context.ts';
 import { sizeOf } from './dotted-store.ts';
@@ -10,7 +10,7 @@ import type { Replica, Write } from './replica.ts';
 type Reply = Outcome<'causal'> | Refusal;
 
 const NOTHING = new Uint8Array(0);
-const NO_SESSION = { session: 0, sequence: 0 };
+const NO_SESSION = { session: NO_SESSION_ID, sequence: 0 };
 /** Limit on the values that `siblings.get` converts to JSON in one step. */
 const MAX_JSON_BYTES = 16 * 1024 * 1024;
 const RAISE = 'Run `hypersync feature-version raise`';

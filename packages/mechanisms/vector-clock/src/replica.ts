@@ -13,6 +13,7 @@ import {
 } from '@hypersync/consensus-kit';
 import {
   MECHANISM_FEATURES,
+  NO_SESSION_ID,
   type DurableImage,
   type Effects,
   type MechanismInit,
@@ -178,7 +179,7 @@ export class Replica {
     this.#changedKeys.add(event.key);
     this.disk.event(event);
     this.#hasClockChanged = true;
-    if (event.session !== 0) this.disk.session(this.sessions, event, encodeReceipt(event));
+    if (event.session !== NO_SESSION_ID) this.disk.session(this.sessions, event, encodeReceipt(event));
     this.#deliver(event);
   }
 

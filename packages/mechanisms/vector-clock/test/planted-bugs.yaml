@@ -53,8 +53,8 @@
     A put replaces all local siblings instead of those that its client had read, so concurrent values are lost.
 - id: dot-used-twice
   file: src/replica.ts
-  anchor: "    this.#hasClockChanged = true;\n    if (event.session !== 0)"
-  replacement: "    if (event.session !== 0)"
+  anchor: "    this.#hasClockChanged = true;\n    if (event.session !== NO_SESSION_ID)"
+  replacement: "    if (event.session !== NO_SESSION_ID)"
   story: >-
     The local counter is not persisted with the event. After a restart, a dot is reused and replicas diverge.
 - id: put-before-its-context

@@ -42,7 +42,7 @@ export type {
   StoreOp,
 } from './effects.ts';
 export { noEffects } from './effects.ts';
-export { SUSPECT_PHI } from './inputs.ts';
+export { NO_SESSION_ID, SUSPECT_PHI } from './inputs.ts';
 export { afterIn, extended, NEW_SESSION, type SessionToken } from './session-token.ts';
 export type { Input, RequestInput } from './inputs.ts';
 export type { Epoch, Json, Micros, NodeId, StopSign, Ticket, Token } from './primitives.ts';

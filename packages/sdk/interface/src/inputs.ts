@@ -9,6 +9,9 @@ import type { StateRequest } from './requests.ts';
  */
 export const SUSPECT_PHI = 8;
 
+/** The `session` of an operation that belongs to no client session, and is therefore never deduplicated. */
+export const NO_SESSION_ID = 0;
+
 /** A request for the state of a mechanism that has declared it. The other fields are those of `propose`. */
 export interface RequestInput {
   readonly t: 'request';
@@ -24,9 +27,9 @@ export interface RequestInput {
  *
  * - `time`: A deadline may have passed. Compare it with the step's `now`.
  * - `message`: Bytes from a peer. The transport authenticates `from`, but the bytes are untrusted.
- * - `propose`, `read`: A client request. `session` and `sequence` identify retries; session 0 means none. For causal
- *   mechanisms, `after` (since 1.1) is what the client's session has read and written. The request waits until this
- *   node has all of it, so a session can move between nodes (Terry et al. 1994).
+ * - `propose`, `read`: A client request. `session` and `sequence` identify retries, unless `session` is
+ *   `NO_SESSION_ID`. For causal mechanisms, `after` (since 1.1) is what the client's session has read and written. The
+ *   request waits until this node has all of it, so a session can move between nodes (Terry et al. 1994).
  * - `durable`: The persist effect with this token, and all earlier ones, are on stable storage.
  * - `signed`, `verified`: The results of crypto effects, in any order.
  * - `suspicion`: The failure detector's phi value for a peer (Hayashibara 2004). It is a hint and never proof of

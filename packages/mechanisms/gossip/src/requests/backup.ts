@@ -8,7 +8,13 @@ import {
   scanKeys,
   validateKey,
 } from '@hypersync/consensus-kit';
-import type { ScanRequest, StateEntry, StateResult, TypedValue } from '@hypersync/interface';
+import {
+  NO_SESSION_ID,
+  type ScanRequest,
+  type StateEntry,
+  type StateResult,
+  type TypedValue,
+} from '@hypersync/interface';
 import type { Replica } from '../replica.ts';
 import { VALUE_BYTES } from '../rumour.ts';
 import { Archive } from '../store/archive.ts';
@@ -26,7 +32,7 @@ const TOO_MANY_EVENTS: Refusal = {
   reason: 'too-large',
   detail: `A cluster can restore ${MAX_EVENTS} events of ${MAX_EVENT_MIB} MiB in total, including those of earlier restores.`,
 };
-const NO_SESSION = { session: 0, sequence: 0 } as const;
+const NO_SESSION = { session: NO_SESSION_ID, sequence: 0 } as const;
 
 /** Answers a scan. The events are the values of one key, and the saved form of each is its origin. */
 export function scan(replica: Replica, request: ScanRequest): StateResult<'scan'> {

@@ -1,4 +1,4 @@
-import type { AbiReader, AbiWriter } from '@hypersync/interface';
+import { NO_SESSION_ID, type AbiReader, type AbiWriter } from '@hypersync/interface';
 import { hasFeature } from '@hypersync/kv-model';
 import type { Retention } from './dedup/retention.ts';
 import type { OperationResult, Session } from './dedup/session.ts';
@@ -68,8 +68,8 @@ export class DedupTable {
   /** Stores the result of a new operation. Session 0 means no session and is ignored. */
   record(session: number, sequence: number, answer: OperationResult, now = Number.NEGATIVE_INFINITY): void {
     this.#isTracking = true;
-    this.#hasUntracked ||= session === 0;
-    if (session !== 0) this.#retention.record(session, sequence, answer, now);
+    this.#hasUntracked ||= session === NO_SESSION_ID;
+    if (session !== NO_SESSION_ID) this.#retention.record(session, sequence, answer, now);
   }
 
   /** Encodes the table for a snapshot. */

@@ -1,5 +1,12 @@
 /** @file Serves the operations, scans and imports of an `AgreementSeries`. */
-import type { ImportRequest, Json, RejectReason, RequestInput, StateResult } from '@hypersync/interface';
+import {
+  NO_SESSION_ID,
+  type ImportRequest,
+  type Json,
+  type RejectReason,
+  type RequestInput,
+  type StateResult,
+} from '@hypersync/interface';
 import { writes } from './durable-series.ts';
 import type { Outbox } from './outbox.ts';
 import { coordinatesOf, type Output } from './output.ts';
@@ -24,6 +31,11 @@ export interface SeriesState {
 
 type Answer = StateResult | { readonly type: 'refusal'; readonly reason: RejectReason; readonly detail?: string };
 
+type TrustedResult = Result & { readonly status: 'restored' | 'agreed' };
+
+/** Agreements are numbered from 1. */
+const BEFORE_FIRST_AGREEMENT = 0;
+
 const NEEDS_RAISE: Answer = {
   type: 'refusal',
   reason: 'unsupported',
@@ -38,7 +50,8 @@ export function serveRequest(state: SeriesState, { request, session }: RequestIn
     case 'scan':
       return scanResult(trustedResult(state), request, space);
     case 'import':
-      return session === 0 ? inherit(state, request, space) : restore(state, request, space);
+      // The driver offers the previous epoch's result without a session. A restore from a backup has a session.
+      return session === NO_SESSION_ID ? inherit(state, request, space) : restore(state, request, space);
     case 'call':
       if (!hasStateRequests(state.options)) return NEEDS_RAISE;
       if (request.name === 'reading.submit') return submit(state, request.input['value'], space);
@@ -64,17 +77,18 @@ function submit(state: SeriesState, value: Json | undefined, space: SeriesSpace)
   return { type: 'call', output: { member: options.ids[options.committee.self]! } };
 }
 
-/** Takes the previous epoch's result, which the driver offers at every start. */
+/** Takes the previous epoch's result, which the driver offers at every start, unless this member has a result. */
 function inherit(state: SeriesState, { entries }: ImportRequest, space: SeriesSpace): Answer {
   const result = parseResult(entries, space);
   if (result === null) return invalidImport(space);
   if (trustedResult(state) !== null) return { type: 'import' };
 
-  const inherited = state.restored.replace(result, 0);
+  const inherited = state.restored.replace(result, BEFORE_FIRST_AGREEMENT);
   if (hasStateRequests(state.options)) state.outbox.rememberDurably(writes.restore(inherited));
   return { type: 'import' };
 }
 
+/** Replaces the current result with the result from a backup, until the next agreement finishes. */
 function restore(state: SeriesState, { entries }: ImportRequest, space: SeriesSpace): Answer {
   if (entries.length === 0) return { type: 'import' };
   if (!hasStateRequests(state.options)) return NEEDS_RAISE;
@@ -92,8 +106,8 @@ function invalidImport({ rule }: SeriesSpace): Answer {
   return { type: 'refusal', reason: 'invalid', detail };
 }
 
-function trustedResult({ restored, output, options }: SeriesState): (Result & { readonly status: string }) | null {
-  const saved = restored.at(output?.round ?? 0);
+function trustedResult({ restored, output, options }: SeriesState): TrustedResult | null {
+  const saved = restored.at(output?.round ?? BEFORE_FIRST_AGREEMENT);
   if (saved !== null) return { ...saved, status: 'restored' };
   if (output === null) return null;
   const contributors = output.contributors.map((member) => options.ids[member]!);
@@ -105,7 +119,7 @@ function describeResult(state: SeriesState, space: SeriesSpace): Readonly<Record
   const { n, f, self } = options.committee;
   const counted = output?.contributors ?? (readings.latest === null ? present : [...present, self]);
   const missing = options.ids.filter((_, member) => !counted.includes(member));
-  const progress = { missing, required: n - f, round: output?.round ?? 0 };
+  const progress = { missing, required: n - f, round: output?.round ?? BEFORE_FIRST_AGREEMENT };
 
   const trusted = trustedResult(state);
   const result = trusted ?? restored.unconfirmed;

@@ -1,3 +1,4 @@
+import { NO_SESSION_ID } from '@hypersync/interface';
 import { ByteReader, ByteWriter } from '../codec.ts';
 import type { StateWriter } from '../state-writer.ts';
 
@@ -39,7 +40,7 @@ export class SessionTable {
 
   /** Returns the operation's receipt, `new` if it has not been applied, or `forgotten` if it is too old to know. */
   find(session: number, sequence: number): Uint8Array | 'new' | 'forgotten' {
-    const stored = session === 0 ? undefined : this.#sessions.get(session);
+    const stored = session === NO_SESSION_ID ? undefined : this.#sessions.get(session);
     if (stored === undefined || sequence > stored.highest) return 'new';
     const { receipts } = readSession(stored.record)!;
     const found = receipts.find((receipt) => receipt.sequence === sequence);

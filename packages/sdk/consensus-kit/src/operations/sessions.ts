@@ -1,3 +1,4 @@
+import { NO_SESSION_ID } from '@hypersync/interface';
 import type { ByteReader, ByteWriter } from '../codec.ts';
 import type { StateWriter } from '../state-writer.ts';
 
@@ -37,7 +38,7 @@ export class Sessions {
    * Session 0 is not deduplicated.
    */
   find(session: number, sequence: number, decisions: number): number {
-    if (session === 0) return 0;
+    if (session === NO_SESSION_ID) return 0;
     const mask = this.#newest.length - 1;
     let number = this.#newest[hashOf(session, sequence) & mask]!;
     for (; number >= this.#first; number = this.#before[number & mask]!) {
@@ -50,7 +51,7 @@ export class Sessions {
   }
 
   remember(session: number, sequence: number, decision: number): void {
-    if (session === 0) return;
+    if (session === NO_SESSION_ID) return;
     const { length } = this.#newest;
     if (this.#last - this.#first + 1 === length) this.#renumber(2 * length);
     else if (this.#last === MAX_ENTRY_NUMBER) this.#renumber(length);

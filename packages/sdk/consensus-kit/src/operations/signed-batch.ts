@@ -1,5 +1,5 @@
 import { concatBytes } from '@hypersync/base';
-import type { NodeId } from '@hypersync/interface';
+import { NO_SESSION_ID, type NodeId } from '@hypersync/interface';
 import type { Signed } from '../authenticator.ts';
 import { ByteReader, ByteWriter } from '../codec.ts';
 import { hashKey, shortKey } from './hash-key.ts';
@@ -194,7 +194,7 @@ export function retryKeysOf(batch: SignedBatch): readonly (string | null)[] {
   return batch.operations.map((operation, i) => (isDeduplicated(operation) ? shortKey(leaves[i]!) : null));
 }
 
-const isDeduplicated = ({ kind, session }: Operation): boolean => session !== 0 && kind === 'append';
+const isDeduplicated = ({ kind, session }: Operation): boolean => session !== NO_SESSION_ID && kind === 'append';
 
 /**
  * Returns the deduplication key of an `append`, or null for other kinds and for session 0. It is a truncated hash of
