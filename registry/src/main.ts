@@ -1,10 +1,10 @@
 #!/usr/bin/env node
 import { systemClock } from '@hypersync/base';
+import { reportLostOutput } from '@hypersync/base/standard-output';
 import { once } from 'node:events';
 import { runProgram } from './program.ts';
 
-// A closed pipe (as with `| head`) is not an error, and the server must keep running if its log reader exits.
-for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
+reportLostOutput('hyper-registry', 73);
 
 process.exitCode = await runProgram({
   argv: process.argv.slice(2),

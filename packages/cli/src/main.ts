@@ -9,8 +9,7 @@ const refused = refuseOldNode('hypersync', process);
 process.exitCode = refused ?? (await start());
 
 async function start(): Promise<number> {
-  // A closed pipe (`| head`) is not an error.
-  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
+  (await import('@hypersync/base/standard-output')).reportLostOutput('hypersync', 73);
   const { readCommandLine } = await import('./program.ts');
   // Load only the argument parser first, so that help is about as fast as an empty Node.js process.
   const line = readCommandLine(process.argv.slice(2), process.stdout, process.stderr);

@@ -1,6 +1,5 @@
 import os from 'node:os';
 import { basename, dirname } from 'node:path';
-import { addAbortSignal } from 'node:stream';
 import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
 import { errorFrom, systemClock, systemRandom } from '@hypersync/base';
@@ -13,6 +12,7 @@ import { offer } from './offer.ts';
 import type { CommandLine } from './program.ts';
 import { runCommand } from './run.ts';
 import { leadsToJournal, stderrAt } from './service/journal.ts';
+import { readStandardInput } from './standard-input.ts';
 
 /** The commands that run until they are stopped. */
 const SERVICES = new Set(['serve', 'federation agent', 'federation run', 'federation forge']);
@@ -48,7 +48,7 @@ export async function runOnThisMachine(line: CommandLine, hasHungUp = (): boolea
     ...environment,
     stdout: process.stdout,
     ...output,
-    stdin: () => addAbortSignal(interrupted.signal, process.stdin),
+    stdin: () => readStandardInput(interrupted.signal),
     isInteractive: () => isatty(0) && isatty(2),
     clock: systemClock,
     random: systemRandom,

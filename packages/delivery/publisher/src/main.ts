@@ -1,11 +1,9 @@
 #!/usr/bin/env node
 import { systemClock } from '@hypersync/base';
+import { reportLostOutput } from '@hypersync/base/standard-output';
 import { runPublisher } from './cli/program.ts';
 
-// A closed pipe (as with `| head`) is not an error.
-for (const stream of [process.stdout, process.stderr]) {
-  stream.on('error', (error: NodeJS.ErrnoException) => process.exit(error.code === 'EPIPE' ? 0 : 70));
-}
+reportLostOutput('hyper-publish', 70);
 
 process.exitCode = await runPublisher(process.argv.slice(2), {
   clock: systemClock,

@@ -1,0 +1,22 @@
+import { createReadStream, fstatSync } from 'node:fs';
+import { addAbortSignal } from 'node:stream';
+import { codes, HyperSyncError } from '@hypersync/base';
+import { isSystemCallError } from '@hypersync/base/system-error';
+
+/**
+ * Yields the chunks of standard input, until it ends or `signal` aborts.
+ * @throws HS-1004 if it cannot be read.
+ */
+export async function* readStandardInput(signal: AbortSignal): AsyncGenerator<Uint8Array> {
+  try {
+    // `process.stdin` presents a directory or a block device as empty input.
+    const kind = fstatSync(0);
+    const stream = kind.isDirectory() || kind.isBlockDevice() ? createReadStream('', { fd: 0 }) : process.stdin;
+    yield* addAbortSignal(signal, stream) as AsyncIterable<Uint8Array>;
+  } catch (cause) {
+    if (!isSystemCallError(cause)) throw cause;
+    throw new HyperSyncError(codes.fileUnreadable, `Standard input cannot be read: ${(cause as Error).message}.`, {
+      cause,
+    });
+  }
+}
