@@ -1,7 +1,8 @@
-import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { dirname, join } from 'node:path';
 import { cannotWrite, LIMITS, readUserText } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import { GUARANTEE_NAMES, offeredMechanism } from '@hypersync/manifest';
 import { formatAddress, isGeneratedAuthority, loopbackHost, splitAddress } from '@hypersync/network';
 import { ROLES, type ClientIdentity } from '@hypersync/access';
@@ -75,8 +76,8 @@ function parseRequest(context: Context, flags: CertsFlags): CertsRequest {
   const { out, nodes, clients: names, mechanism } = flags;
   const folder = absolute(context.environment, out);
   const clients = clientsOf(names);
-  const hasAuthority = existsSync(join(folder, 'ca.key'));
-  if (!hasAuthority && existsSync(join(folder, 'ca.crt')))
+  const hasAuthority = pathExists(join(folder, 'ca.key'));
+  if (!hasAuthority && pathExists(join(folder, 'ca.crt')))
     throw usageError(
       `${folder} contains ca.crt but not ca.key, so that CA cannot sign.`,
       "Copy the CA's key there as ca.key, or choose an empty --out directory to create a new CA.",
@@ -227,7 +228,7 @@ function membersOf(text: string, folder: string): readonly NewMember[] {
         'For example: --nodes a=127.0.0.1:7001,b=127.0.0.1:7002,c=127.0.0.1:7003. Names may contain a-z 0-9 . _ -',
       );
     const key = join(folder, id, 'signing.key');
-    const signingKey = existsSync(key) ? read(key) : null;
+    const signingKey = pathExists(key) ? read(key) : null;
     return { id, address, ...servicesBeside(address), signingKey, joins };
   });
   if (new Set(members.map(({ id }) => id)).size < members.length)
@@ -242,8 +243,8 @@ function membersOf(text: string, folder: string): readonly NewMember[] {
  * hosts since, so a generated CA is proof enough. An operator's own CA is not.
  */
 function hasCluster(folder: string): boolean {
-  if (!existsSync(join(folder, 'ca.key'))) return false;
-  const hasMembers = readdirSync(folder).some((name) => existsSync(join(folder, name, 'node.yaml')));
+  if (!pathExists(join(folder, 'ca.key'))) return false;
+  const hasMembers = readdirSync(folder).some((name) => pathExists(join(folder, name, 'node.yaml')));
   return hasMembers || isGeneratedAuthority(read(join(folder, 'ca.crt')));
 }
 
@@ -270,7 +271,7 @@ export function writeFiles(folder: string, files: ReadonlyMap<string, ClusterFil
     for (const [path, { text, secret }] of files) {
       const target = join(folder, path);
       mkdirSync(dirname(target), { recursive: true });
-      if (existsSync(target) && /(?:signing\.key|api\.tokens|node\.yaml)$/.test(path)) {
+      if (pathExists(target) && /(?:signing\.key|api\.tokens|node\.yaml)$/.test(path)) {
         if (path.endsWith('node.yaml')) kept.push(path);
         continue;
       }

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import {
@@ -10,6 +10,7 @@ import {
   sha512Hex,
   type JsonValue,
 } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import { anyText, count, isObject, list, nullable, oneOf, optional, record } from '@hypersync/base/shape';
 import type { Catalog } from '@hypersync/manifest';
 import { runtimeCapabilities } from '@hypersync/manifest/builds';
@@ -178,7 +179,7 @@ function buildVendorRuntime(workspace: Workspace, request: BuildRequest, catalog
 /** Lists the IDs of a checkout's packages for hosts, starting with `runtime`. The SDK is not among them. */
 export function buildable(checkout: string): readonly string[] {
   const folder = join(checkout, 'packages', 'mechanisms');
-  const ids = readdirSync(folder).filter((id) => existsSync(join(folder, id, 'src', 'index.ts')));
+  const ids = readdirSync(folder).filter((id) => pathExists(join(folder, id, 'src', 'index.ts')));
   return ['runtime', ...ids.sort()];
 }
 
@@ -254,7 +255,7 @@ const BUILD_FACTS = record<BuildFacts>({
  * @throws HS-1710 if a JSON file in `builds/` does not describe a build.
  */
 export function listBuilds({ paths }: Pick<Workspace, 'paths'>): readonly BuildFacts[] {
-  if (!existsSync(paths.builds)) return [];
+  if (!pathExists(paths.builds)) return [];
   return readdirSync(paths.builds)
     .filter((name) => name.endsWith('.json'))
     .sort()

@@ -1,6 +1,7 @@
-import { existsSync, mkdirSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { codes, HyperSyncError, type Clock } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import type { Secret } from '@hypersync/registry-client';
 import { makeTreeReadable } from './tree/tree-modes.ts';
 import { diskError, writeDurably } from './durable-files.ts';
@@ -49,7 +50,7 @@ export interface InitOptions
  */
 export async function initWorkspace(options: InitOptions): Promise<Workspace> {
   const directory = resolve(options.directory);
-  if (existsSync(join(directory, 'vendor.json')))
+  if (pathExists(join(directory, 'vendor.json')))
     throw new HyperSyncError(codes.workspaceExists, `${directory} is already a workspace.`);
   checkPassphrase(options.passphrase);
   const tokenRoles = rolesInToken(options);
@@ -65,12 +66,12 @@ export async function initWorkspace(options: InitOptions): Promise<Workspace> {
   }
   writeGitRules(directory);
   const rootPath = join(paths.tree, 'tuf', 'metadata', '1.root.json');
-  const hasRoot = existsSync(rootPath);
+  const hasRoot = pathExists(rootPath);
   // If a root exists, so did its keys. A missing key list must fail with HS-1705 instead of creating new keys.
   const keys = hasRoot || hasKeyList({ paths }) ? readKeys({ paths }) : makeKeys(paths, options, tokenRoles);
   if (!hasRoot) {
     const signers = openKeyring({ paths }, options.passphrase, keys).signersOf('root');
-    if (!existsSync(join(paths.tree, LEDGER_PATH))) writeDurably(join(paths.tree, LEDGER_PATH), ledgerFile([]).bytes);
+    if (!pathExists(join(paths.tree, LEDGER_PATH))) writeDurably(join(paths.tree, LEDGER_PATH), ledgerFile([]).bytes);
     writeDurably(rootPath, await signDocument(rootDocument(1, keys, options.clock.now()), signers));
   }
   makeTreeReadable(paths.tree);

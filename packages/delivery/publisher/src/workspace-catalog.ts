@@ -1,6 +1,7 @@
-import { existsSync, globSync } from 'node:fs';
+import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { toUtf8 } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import {
   loadCatalog,
   loadVendorCatalog,
@@ -34,7 +35,7 @@ export function catalogOf(workspace: Place, pending: readonly SourcedEntry[] = [
 /** Like {@link catalogOf}, with a checkout's `manifests/`, so that every publisher builds the same runtime. */
 export function catalogOfCheckout(workspace: Place, pending: readonly SourcedEntry[], checkout: string): Catalog {
   const manifests = join(checkout, 'manifests');
-  return loadWorkspaceCatalog(workspace, pending, existsSync(manifests) ? manifests : standardManifests()).catalog;
+  return loadWorkspaceCatalog(workspace, pending, pathExists(manifests) ? manifests : standardManifests()).catalog;
 }
 
 /** Like {@link catalogOf}, with what the workspace's `manifests/` leaves open. */
@@ -51,7 +52,7 @@ export function loadWorkspaceCatalog(
     .sort((a, b) => (a.entry.id < b.entry.id ? -1 : 1))
     .reduce((catalog, { entry, source }) => withCatalogEntry(catalog, entry, source), loadCatalog(standard));
   const directory = manifestsOf(workspace);
-  if (!existsSync(directory)) return { catalog: known, inheritedSettings: {}, notes: [] };
+  if (!pathExists(directory)) return { catalog: known, inheritedSettings: {}, notes: [] };
   return loadVendorCatalog(directory, known, [...own.keys()]);
 }
 

@@ -1,9 +1,10 @@
 /** @file Small files that both root and a service read and write. */
-import { chownSync, existsSync, renameSync, rmSync, statSync } from 'node:fs';
+import { chownSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { cannotWrite, codes, HyperSyncError, LIMITS, readUserFile } from '@hypersync/base';
 import { flushSync } from '@hypersync/base/durable-write';
 import { createOwnedFile } from '@hypersync/base/owned-file';
+import { pathExists } from '@hypersync/base/platform';
 import { decode, type Shape } from '@hypersync/base/shape';
 
 /** A flat directory with files named `<kind>-<id>.json`. */
@@ -41,7 +42,7 @@ export function writeRecord(path: string, value: object, mode = 0o600): void {
  * @throws HS-1004 if it is unreadable or damaged.
  */
 export function readRecord<T>(path: string, shape: Shape<T>): T | null {
-  if (!existsSync(path)) return null;
+  if (!pathExists(path)) return null;
   const value = decode(readUserFile(path, LIMITS.enrollmentMessageBytes), shape, LIMITS.enrollmentMessageBytes);
   if (value !== null) return value;
   throw new HyperSyncError(codes.fileUnreadable, `${path} is damaged.`, { hint: 'Restore it from a copy.' });

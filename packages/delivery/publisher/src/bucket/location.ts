@@ -1,6 +1,6 @@
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, HyperSyncError, LIMITS, parseJson, readUserText, toUtf8 } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import { writeDurably } from '../durable-files.ts';
 
 /** Where a workspace's tree is stored, as recorded in its `bucket.json`. It contains no credentials. */
@@ -18,7 +18,7 @@ const FILE = 'bucket.json';
  */
 export function readBucketLocation(directory: string): BucketLocation | null {
   const source = join(directory, FILE);
-  if (!existsSync(source)) return null;
+  if (!pathExists(source)) return null;
   const bytes = toUtf8(readUserText(source, LIMITS.configBytes));
   const damaged = (cause?: unknown): HyperSyncError =>
     new HyperSyncError(codes.storeSettingsInvalid, `${source} does not name a location, an endpoint and a region.`, {

@@ -1,7 +1,7 @@
 /** @file The key of a holder who has no workspace: an encrypted file, or a key in a token. */
 import { createPublicKey } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import type { Secret } from '@hypersync/registry-client';
 import { writeDurably } from '../durable-files.ts';
 import { checkPassphrase } from '../keyring.ts';
@@ -42,5 +42,5 @@ export function makeHolderKey(
 
 /** Throws HS-1730 if the path exists. */
 export function refuseOverwrite(path: string): void {
-  if (existsSync(path)) throw new HyperSyncError(codes.outputExists, `${path} already exists, so nothing was written.`);
+  if (pathExists(path)) throw new HyperSyncError(codes.outputExists, `${path} already exists, so nothing was written.`);
 }

@@ -1,6 +1,6 @@
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import { STATE_PATH } from '../tree/catalog-state.ts';
 import { isInterrupted } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
@@ -13,7 +13,7 @@ import { findConvertedFile } from './git.ts';
  */
 export function checkTreeIntact(workspace: Workspace): void {
   const { tree } = workspace.paths;
-  const has = (path: string): boolean => existsSync(join(tree, path));
+  const has = (path: string): boolean => pathExists(join(tree, path));
   const published = ['tuf/metadata/timestamp.json', 'registry.json'];
   const isPublished = published.some(has) && !isInterrupted(tree);
   const needed = ['tuf/metadata/1.root.json', ...(isPublished ? [STATE_PATH, 'tuf/metadata/timestamp.json'] : [])];

@@ -1,5 +1,5 @@
-import { existsSync } from 'node:fs';
 import { codes, HyperSyncError, systemRandom, toHex, type Random } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import { graceEnd, looksLikeTrial, type LicenseTerms } from '@hypersync/entitlement';
 import { TIERS, type TierId } from '@hypersync/manifest';
 import { secretOf, type Secret } from '@hypersync/registry-client';
@@ -139,7 +139,7 @@ function checkUnused(workspace: Workspace, serial: string): void {
   checkSerial(serial);
   const { revokedSerials } = readState(workspace.paths.tree, workspace.vendor);
   const used = [...revokedSerials, ...listLicenses(workspace).map(({ terms }) => terms.serial)];
-  if (!used.includes(serial) && !existsSync(tokenPath(workspace, serial))) return;
+  if (!used.includes(serial) && !pathExists(tokenPath(workspace, serial))) return;
   throw new HyperSyncError(codes.versionImmutable, `A license with the serial ${serial} has already been issued.`, {
     hint: `Choose another serial number, or get that license's token with hyper-publish license export ${serial}`,
   });

@@ -5,7 +5,6 @@
  * reaches every clone and the bucket. The tokens are not in the license ledger but in `licenses/`, which Git ignores,
  * each with a copy of its record. Releases up to 0.3.0 wrote only that folder.
  */
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   canonicalJsonBytes,
@@ -18,6 +17,7 @@ import {
   toUtf8,
   type JsonValue,
 } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import * as shape from '@hypersync/base/shape';
 import type { LicenseTerms } from '@hypersync/entitlement';
 import { isTracked } from '../clone/git.ts';
@@ -61,7 +61,7 @@ export function unsharedRecords(workspace: Workspace): readonly LicenseRecord[] 
  * that has issued licenses.
  */
 export function lacksRecords(workspace: Workspace): boolean {
-  if (existsSync(join(workspace.paths.tree, LEDGER_PATH))) return false;
+  if (pathExists(join(workspace.paths.tree, LEDGER_PATH))) return false;
   return readLocalRecords(workspace).length === 0 && isTracked(workspace);
 }
 
@@ -120,7 +120,7 @@ export function isSerial(text: string): boolean {
 
 function readLedger({ paths }: Pick<Workspace, 'paths'>): readonly LicenseRecord[] {
   const path = join(paths.tree, LEDGER_PATH);
-  if (!existsSync(path)) return [];
+  if (!pathExists(path)) return [];
   const ledger = readJson(path, LIMITS.licenseLedgerBytes) as { readonly licenses?: unknown } | null;
   if (!Array.isArray(ledger?.licenses) || !ledger.licenses.every(isRecord)) throw damaged(path);
   return ledger.licenses;

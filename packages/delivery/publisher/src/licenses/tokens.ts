@@ -1,6 +1,7 @@
 /** @file Signs tokens and hands them out. */
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { cannotWrite, codes, HyperSyncError, toUtf8 } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import { issueLicense, type LicenseTerms } from '@hypersync/entitlement';
 import { writeDurably } from '../durable-files.ts';
 import type { Keyring } from '../keyring.ts';
@@ -47,13 +48,13 @@ export async function exportToken(
 ): Promise<void> {
   const token = await recoverToken(workspace, keyring, license);
   refuseOverwrite(out, `${token}\n`);
-  if (!existsSync(license.file)) writeDurably(license.file, toUtf8(`${token}\n`), 0o600);
+  if (!pathExists(license.file)) writeDurably(license.file, toUtf8(`${token}\n`), 0o600);
   if (out !== undefined) copyToken(token, out, license.file);
 }
 
 /** Throws HS-1730 if a file has other content than `allowed`. */
 export function refuseOverwrite(path: string | undefined, allowed = ''): void {
-  if (path === undefined || !existsSync(path)) return;
+  if (path === undefined || !pathExists(path)) return;
   const present = statSync(path);
   if (present.isFile() && present.size <= allowed.length && ['', allowed].includes(readFileSync(path, 'utf8'))) return;
   throw new HyperSyncError(codes.outputExists, `${path} already exists, so no license was issued.`);

@@ -1,7 +1,7 @@
 /** @file Decides where `publish` takes each plugin's catalog entry from. */
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readUserText, LIMITS } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import { tierCovers, type Catalog } from '@hypersync/manifest';
 import type { BuildFacts } from '../builds.ts';
 import { entryInReleaseLine, NOTHING_OPEN, type OpenParts } from '../releases/release-lines/line-entry.ts';
@@ -76,7 +76,7 @@ function decider(workspace: Workspace, given: Catalog | undefined): Decider {
   if (given !== undefined) return { catalog: given, decide: (id) => placementIn(given, id) };
   const { catalog, inheritedSettings, notes } = loadWorkspaceCatalog(workspace);
   const folder = manifestsOf(workspace);
-  if (!existsSync(folder)) return { catalog, decide: null };
+  if (!pathExists(folder)) return { catalog, decide: null };
   for (const detail of notes) workspace.onProgress({ step: 'note', detail });
   // Loading the catalog has validated the file.
   const mapping = JSON.parse(readUserText(join(folder, 'tier-mapping.json'), LIMITS.manifestBytes)) as {
@@ -86,7 +86,7 @@ function decider(workspace: Workspace, given: Catalog | undefined): Decider {
     Object.values(catalog.overrides).some((ofTier) => ofTier[id]?.[key] !== undefined);
   const openParts = (id: string): OpenParts => ({
     tiers: !mapping.mechanisms.some((row) => row.id === id),
-    profile: !existsSync(join(folder, 'profiles', `${id}.yaml`)),
+    profile: !pathExists(join(folder, 'profiles', `${id}.yaml`)),
     settings: (inheritedSettings[id] ?? []).filter((key) => !isOverridden(id, key)),
   });
   const decide: Decide = (id, bound) => {

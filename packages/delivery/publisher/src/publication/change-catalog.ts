@@ -1,6 +1,6 @@
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { bytesEqual, codes, HyperSyncError, isHyperSyncError, LIMITS, sha512Hex } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import { loadCatalog, RELEASE_PATHS, TIERS, type Catalog } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { readBucketLocation } from '../bucket/location.ts';
@@ -290,7 +290,7 @@ function filesToWrite(
 
 function hasContent(tree: string, file: TreeFile): boolean {
   const path = join(tree, file.path);
-  if (!existsSync(path)) return false;
+  if (!pathExists(path)) return false;
   const present = readBounded(path, Number.MAX_SAFE_INTEGER);
   return present !== null && bytesEqual(present, file.bytes);
 }

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { pathExists } from '@hypersync/base/platform';
 import type { Command } from 'commander';
 import type { AddCommand, CommandContext } from '../cli/command.ts';
 
@@ -34,7 +34,7 @@ async function showTiers(context: CommandContext): Promise<void> {
   const { loadWorkspaceCatalog, manifestsOf } = await import('../workspace-catalog.ts');
   const workspace = await context.workspace({ readOnly: true });
   const { catalog, notes } = loadWorkspaceCatalog(workspace);
-  const directory = existsSync(manifestsOf(workspace)) ? manifestsOf(workspace) : null;
+  const directory = pathExists(manifestsOf(workspace)) ? manifestsOf(workspace) : null;
   const lines = catalog.tiers.map(({ title, maxNodes, mechanisms }, index) => {
     const below = catalog.tiers[index - 1]?.mechanisms ?? [];
     const added = mechanisms.filter((id) => !below.includes(id));

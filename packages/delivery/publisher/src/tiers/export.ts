@@ -1,6 +1,7 @@
-import { existsSync, globSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { globSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { toUtf8 } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import { loadCatalog, type Catalog, type CatalogRule } from '@hypersync/manifest';
 import { diskError, writeDurably } from '../durable-files.ts';
 import { manifestsOf, standardManifests } from '../workspace-catalog.ts';
@@ -20,12 +21,12 @@ const GENERAL_RULES: readonly CatalogRule['check'][] = ['tiers-grow', 'profile-r
 export function exportTiers(workspace: Pick<Workspace, 'directory'>): TierExport {
   const directory = manifestsOf(workspace);
   const files = exportedFiles();
-  const kept = [...files.keys()].filter((name) => existsSync(join(directory, name)));
+  const kept = [...files.keys()].filter((name) => pathExists(join(directory, name)));
   const missing = [...files].filter(([name]) => !kept.includes(name));
   const writeTo = (target: string): void => {
     for (const [name, text] of missing) writeDurably(join(target, name), toUtf8(text));
   };
-  if (existsSync(directory)) writeTo(directory);
+  if (pathExists(directory)) writeTo(directory);
   else createAtomically(directory, writeTo);
   return { directory, written: missing.map(([name]) => name), kept };
 }

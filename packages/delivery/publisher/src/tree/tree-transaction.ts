@@ -1,8 +1,9 @@
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { canonicalJsonBytes, codes, HyperSyncError, isSha512Hex, LIMITS, parseJson, sha512Hex } from '@hypersync/base';
 import { diskError, readBounded, writeDurably } from '../durable-files.ts';
 import { flushSync, createFileSync } from '@hypersync/base/durable-write';
+import { pathExists } from '@hypersync/base/platform';
 import * as shape from '@hypersync/base/shape';
 import { isSystemCallError } from '@hypersync/base/system-error';
 import { isServed, makeReadable, makeReadableParents, makeTreeReadable } from './tree-modes.ts';
@@ -31,7 +32,7 @@ export function commitFiles(tree: string, files: readonly TreeFile[], onStep: (s
   try {
     mkdirSync(staging, { recursive: true });
     // Until its first publication, a tree has the modes that the umask of `init` gave it.
-    if (!existsSync(join(tree, 'registry.json'))) makeTreeReadable(tree);
+    if (!pathExists(join(tree, 'registry.json'))) makeTreeReadable(tree);
     for (const [number, file] of files.entries()) {
       onStep(`stage ${file.path}`);
       createFileSync(join(staging, String(number)), file.bytes);
@@ -50,7 +51,7 @@ export function commitFiles(tree: string, files: readonly TreeFile[], onStep: (s
  * one.
  */
 export function recoverTree(tree: string, onStep: (step: string) => void = () => {}): boolean {
-  if (!existsSync(journalPath(tree))) {
+  if (!pathExists(journalPath(tree))) {
     rmSync(join(tree, '.publish', 'staging'), { recursive: true, force: true });
     return false;
   }
@@ -60,7 +61,7 @@ export function recoverTree(tree: string, onStep: (step: string) => void = () =>
 
 /** Whether a commit to the tree or to its bucket has started and not finished. */
 export function isInterrupted(tree: string): boolean {
-  return existsSync(journalPath(tree)) || existsSync(uploadPath(tree));
+  return pathExists(journalPath(tree)) || pathExists(uploadPath(tree));
 }
 
 /** Records the files that are about to be committed to a bucket, so that they can be recognized after a crash. */
@@ -70,7 +71,7 @@ export function recordUpload(tree: string, files: readonly TreeFile[]): void {
 
 /** Returns the SHA-512 of each recorded file by its path, in the order of writing. It is empty without a record. */
 export function readUpload(tree: string): ReadonlyMap<string, string> {
-  const files = existsSync(uploadPath(tree)) ? readJournal(uploadPath(tree)).files : [];
+  const files = pathExists(uploadPath(tree)) ? readJournal(uploadPath(tree)).files : [];
   return new Map(files.map(({ path, sha512 }) => [path, sha512]));
 }
 
@@ -84,7 +85,7 @@ function finishCommit(tree: string, onStep: (step: string) => void): void {
   const folders = new Set<string>();
   for (const [number, { path, sha512 }] of readJournal(journalPath(tree)).files.entries()) {
     const [staged, target] = [join(staging, String(number)), join(tree, path)];
-    if (existsSync(staged)) {
+    if (pathExists(staged)) {
       onStep(`place ${path}`);
       place(staged, tree, path);
       folders.add(dirname(target));
@@ -148,5 +149,5 @@ function uploadPath(tree: string): string {
 
 /** Lists a directory in sorted order. Returns an empty list if it does not exist. */
 export function namesIn(directory: string): readonly string[] {
-  return existsSync(directory) ? readdirSync(directory).sort() : [];
+  return pathExists(directory) ? readdirSync(directory).sort() : [];
 }

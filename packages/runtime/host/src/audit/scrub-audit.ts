@@ -1,5 +1,6 @@
-import { createReadStream, existsSync } from 'node:fs';
+import { createReadStream } from 'node:fs';
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import { nodeLogFiles, type Scrub } from '@hypersync/storage';
 import type { AuditHead } from './audit-log.ts';
 import { readEntry } from './entry.ts';
@@ -14,7 +15,7 @@ const NEWLINE = 0x0a;
  */
 export function auditScrub(directory: string): Scrub {
   return async function* (onFinding) {
-    if (!existsSync(directory)) return;
+    if (!pathExists(directory)) return;
     let head: AuditHead | null = null;
     for (const file of await auditFiles(directory, nodeLogFiles)) {
       try {

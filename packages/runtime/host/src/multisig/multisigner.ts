@@ -1,7 +1,7 @@
 import type { KeyObject } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { bytesEqual, codes, errorFrom, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import { multiSignatureDriver, type MultiSignatureDriver } from '../driver/multi-signatures.ts';
 import type { Genesis } from '../epoch/epoch.ts';
 import { faultModelOf, votingMembers } from '../epoch/fault-model.ts';
@@ -203,7 +203,7 @@ export class MultiSigner {
     for (const [name, certified] of statements) {
       // The epoch can end while a certificate is being stored.
       if (!this.#node.isMember || this.#node.member !== member) return;
-      if (existsSync(join(directory, name))) continue;
+      if (pathExists(join(directory, name))) continue;
       const collection = this.#collectionFor(name, certified);
       if (collection === null) return;
       const { collector, fallback } = collection;

@@ -1,7 +1,8 @@
 /** @file The ML-DSA-87 keys that an epoch record names by their digests, because they are too large for it. */
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, HyperSyncError, isHyperSyncError, sha256Hex, toUtf8 } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import type { NodeId } from '@hypersync/interface';
 import { withDeadline } from '@hypersync/network';
 import { keyRecordsOf } from '../epoch/credentials.ts';
@@ -75,7 +76,7 @@ export class RecordedKeys implements Disposable {
 
   async #fetch(digest: string): Promise<void> {
     const path = join(this.#directory, digest);
-    const stored = existsSync(path) ? readFileSync(path) : null;
+    const stored = pathExists(path) ? readFileSync(path) : null;
     if (stored !== null && sha256Hex(stored) === digest) return void this.#byDigest.set(digest, stored);
 
     const key = await this.#askPeers(digest);

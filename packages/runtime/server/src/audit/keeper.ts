@@ -1,7 +1,8 @@
 import type { KeyObject } from 'node:crypto';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, errorFrom, HyperSyncError, LIMITS, readUserText, systemClock, type Clock } from '@hypersync/base';
+import { pathExists } from '@hypersync/base/platform';
 import {
   activeHolds,
   parseCheckpointKey,
@@ -108,7 +109,7 @@ export class AuditKeeper {
   /** Returns the changes of legal holds, and how many of them are in the audit log. */
   #readHolds(): { readonly changes: readonly HoldChange[]; readonly logged: number } {
     const changes = readHoldChanges(this.#deps.directory);
-    const logged = existsSync(this.#loggedFile) ? Number(readFileSync(this.#loggedFile, 'utf8')) : 0;
+    const logged = pathExists(this.#loggedFile) ? Number(readFileSync(this.#loggedFile, 'utf8')) : 0;
     if (logged <= changes.length) return { changes, logged };
     throw new HyperSyncError(
       codes.holdsUnreadable,
