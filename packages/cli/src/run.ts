@@ -1,4 +1,5 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { hasSystemCode } from '@hypersync/base/system-error';
 import { absolute, type Context } from './context.ts';
 import type { Environment } from './environment.ts';
 import { readCommandLine, type CommandLine } from './program.ts';
@@ -19,10 +20,18 @@ export async function runCommand({ flags, perform }: CommandLine, environment: E
   try {
     return await perform(context);
   } catch (thrown) {
-    const error = environment.interrupted.aborted ? interruption(thrown) : errorFrom(thrown);
+    const error = environment.interrupted.aborted ? interruption(thrown) : explained(errorFrom(thrown));
     report.error(error, flags.verbose);
     return error.exitCode;
   }
+}
+
+/** Reports a path that the user can repair as HS-1004, wherever a command has met it, and not as a bug. */
+function explained(error: HyperSyncError): HyperSyncError {
+  const { code, message, cause } = error;
+  const namesPath = cause instanceof Error && 'path' in cause;
+  const isBadPath = namesPath && hasSystemCode(cause, 'EACCES', 'EPERM', 'ELOOP', 'ENOTDIR', 'EISDIR');
+  return code === codes.unexpected && isBadPath ? new HyperSyncError(codes.fileUnreadable, message, { cause }) : error;
 }
 
 /** Reports an aborted wait as an interruption rather than a failure of the node. */

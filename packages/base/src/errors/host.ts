@@ -132,7 +132,7 @@ export const HOST_ERRORS = {
   'HS-2018': {
     title: 'Operation was rejected',
     cause: 'The mechanism rejected the operation, so it did not take effect.',
-    hint: 'The message gives the reason. For too-large, write less or split the value: a key and its value may total 1 MiB, and without total order a key may have 240 bytes. For unsupported, run hypersync info to see what the mechanism supports. For invalid, correct the key or value, or use the data type that the key already has.',
+    hint: 'The message gives the reason. For too-large, write less or split the value: under total order, hypersync quota shows the limit, and otherwise a write may have 1 MiB and its key 240 bytes. If the key did not have the expected value, read it again. For unsupported, run hypersync info to see what the mechanism supports. For invalid, correct the key or value, or use the data type that the key already has.',
     exit: 65,
     http: 409,
   },
@@ -199,7 +199,7 @@ export const HOST_ERRORS = {
   'HS-2027': {
     title: 'Node storage failed',
     cause:
-      'A write or fsync failed, or the disk is full. The node cannot know what reached the disk, so it stops acknowledging writes.',
+      'The node cannot open or read its files, a write or fsync failed, or the disk is full. After a failed write, the node cannot know what reached the disk, so it stops acknowledging writes.',
     hint: 'Free disk space or check the disk (dmesg, SMART), then restart the node. It recovers everything that it had acknowledged.',
     exit: 73,
     http: 507,

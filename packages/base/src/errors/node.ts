@@ -4,7 +4,8 @@ import type { ErrorTable } from './entry.ts';
 export const NODE_ERRORS = {
   'HS-2050': {
     title: 'Invalid epoch record',
-    cause: 'An epoch record in the data directory, or one received from a peer, cannot be decoded.',
+    cause:
+      'An epoch record in the data directory, or one received from a peer, cannot be decoded. The code is also used for a directory that has no epoch at all, because it is not the data directory of a node.',
     hint: 'Check that all members run compatible releases. If a file on this node is damaged and the other members are a quorum, move its data directory away and start it, so that it rejoins.',
     exit: 65,
     http: 500,

@@ -34,7 +34,7 @@ export function addNodes(add: Add): void {
     );
   add<ValidateFlags>(
     'validate [file]',
-    'check that a node can start with a configuration file',
+    'check a configuration file, and the keys and certificates that it names',
     async (context, flags, [file]) => (await import('../commands/online.ts')).validate(context, file, flags),
   )
     .option('--strict', 'refuse an access policy that has warnings, such as a client that keeps all keys')

@@ -1,5 +1,6 @@
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, lstatSync, statSync } from 'node:fs';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { hasSystemCode, isMissingFile } from '@hypersync/base/system-error';
 import { checkConfiguration, checkMechanism, configuredSelection } from '@hypersync/server/configuration';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { findConfiguration, offerOf, offerOfVendor } from '../configuration.ts';
@@ -92,8 +93,24 @@ async function examine(context: Context, flags: { readonly config?: string }): P
 
 /** The directory need not exist, because the node creates it. A user who may not look at it learns nothing here. */
 function checkDataDir(dataDir: string): void {
-  if (!existsSync(dataDir) || statSync(dataDir).isDirectory()) return;
-  throw new HyperSyncError(codes.invalidConfiguration, `The data directory ${dataDir} is not a directory.`, {
-    hint: 'Move that file away, or correct data_dir.',
-  });
+  if (existsSync(dataDir)) {
+    if (statSync(dataDir).isDirectory()) return;
+    throw new HyperSyncError(codes.invalidConfiguration, `The data directory ${dataDir} is not a directory.`, {
+      hint: 'Move that file away, or correct data_dir.',
+    });
+  }
+  if (isBrokenLink(dataDir))
+    throw new HyperSyncError(codes.invalidConfiguration, `The data directory ${dataDir} is a broken link.`, {
+      hint: 'Mount the volume that the link points to, or correct data_dir.',
+    });
+}
+
+function isBrokenLink(path: string): boolean {
+  try {
+    return lstatSync(path).isSymbolicLink() && statSync(path, { throwIfNoEntry: false }) === undefined;
+  } catch (thrown) {
+    if (hasSystemCode(thrown, 'ELOOP')) return true;
+    if (isMissingFile(thrown) || hasSystemCode(thrown, 'EACCES')) return false;
+    throw thrown;
+  }
 }

@@ -91,6 +91,8 @@ export function namedApis({ environment }: Context, flags: NodeFlags): readonly 
 export function clientOf(context: Context, flags: NodeFlags): Client {
   const { clients } = flags;
   const token = tokenOf(context, flags);
+  if (token === '')
+    throw usageError('This command cannot use an empty token file.', 'Put a token in the file, or do not name it.');
   const configuration = clients === undefined || flags.config !== undefined ? ownNode(context, flags) : null;
   const address = configuration?.clientAddress;
   const addresses = clients?.split(',').map(withoutScheme) ?? (address == null ? [] : [reachable(address)]);

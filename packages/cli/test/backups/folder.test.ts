@@ -84,6 +84,7 @@ describe('the schedule', () => {
     const status = join(member.folder, 'backups/status.json');
     rmSync(status);
     mkdirSync(status);
+    expect((await member.run('status')).err).toContain('status.json is unreadable or damaged');
     expect(await member.run('backups run --if-due')).toMatchObject({ err: expect.stringContaining('Cannot write') });
     rmSync(status, { recursive: true });
     await member.succeed('backups run --if-due');

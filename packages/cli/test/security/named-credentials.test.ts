@@ -121,6 +121,7 @@ it('warns if a token takes the place of the named certificate, or a flag names n
   }
   const { err } = await cluster.run(cluster.on('n1'), 'members --token-file /dev/null');
   expect(err).toContain('The file in --token-file contains no token.');
+  expect((await cluster.run(cluster.on('n1'), 'get color --token-file /dev/null')).err).toContain('empty token file');
 });
 
 it('serves a renewed certificate on an open API, and stops despite silent connections', async () => {

@@ -172,6 +172,13 @@ it('refuses the changes that would lose the data keys, also if the members that 
   expect(await data.list({ subject: 'alice' })).toMatchObject({ values: [{ name: 'address' }] });
 });
 
+it('status warns that it cannot list the key backups under a mechanism without total order', async () => {
+  const { nodes, enable, run, json } = await cluster({ mechanisms: ['raft', 'crdt'] });
+  for (const i of nodes.keys()) await enable(i);
+  await json('migrate start --to crdt --allow-weaker');
+  expect((await run('personal-data status')).out).toContain('cannot list the key backups');
+});
+
 it('waits for a new member to copy the keys when the old one is removed at once', async () => {
   const [first, second] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
   const { host, nodes, enable, json } = await cluster({ nodes: 1, node: () => ({ bindAddress: first }) });

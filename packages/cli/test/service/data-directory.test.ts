@@ -118,6 +118,11 @@ it('validate refuses a data directory that is a file', async () => {
   expect(await run('validate')).toMatchObject({ code: 78, err: expect.stringContaining('is not a directory') });
 });
 
+it('validate refuses a data directory that is a broken link', async () => {
+  symlinkSync('unmounted', `${system.root}/etc/hypersync/n1/data`);
+  expect(await run('validate')).toMatchObject({ code: 78, err: expect.stringContaining('is a broken link') });
+});
+
 describe('the data of a trial run', () => {
   beforeEach(() => void system.folder('/etc/hypersync/n1/data/epochs/1'));
 

@@ -57,6 +57,8 @@ export interface VerifiedGeneration {
   readonly licenseKeys: Uint8Array;
   /** The saved license token. Null if there is none or this user cannot read it. */
   readonly license: string | null;
+  /** @internal Why this user cannot read the saved license. Absent if the license was read, or if there is none. */
+  readonly licenseFailure?: HyperSyncError;
   /** The latest signed time in the stored metadata, in ms, or 0. The system clock should not be earlier than this. */
   readonly latestSignedTime: number;
   /** The revocation list as of the generation's installation. */
@@ -134,7 +136,7 @@ export async function loadGeneration(options: {
     runtimeFiles: filesOf(manifest.runtime),
     ...(additionalEvidence && { runtimeAdditionalEvidence: additionalEvidence }),
     licenseKeys: newest.licenseKeys,
-    license: readableLicense(fs, layout),
+    ...savedLicense(fs, layout),
     latestSignedTime: catalog.latestSignedTime,
     revocations: catalog.revocations,
     newestRevocations: newest.revocations,
@@ -309,14 +311,13 @@ async function newestSince(
   return newest !== null && newest.latestSignedTime >= own.latestSignedTime ? newest : own;
 }
 
-/**
- * Reads the saved license, or returns null if only its owner can read it. That does not make the generation invalid.
- */
-function readableLicense(fs: FileSystem, layout: Layout): string | null {
+/** Reads the saved license. Usually only its owner can, which does not make the generation invalid for other users. */
+function savedLicense(fs: FileSystem, layout: Layout): Pick<VerifiedGeneration, 'license' | 'licenseFailure'> {
   try {
-    return readLicense(fs, layout);
+    return { license: readLicense(fs, layout) };
   } catch (thrown) {
-    if (isHyperSyncError(thrown) && thrown.code === codes.fileUnreadable) return null;
+    if (isHyperSyncError(thrown) && thrown.code === codes.fileUnreadable)
+      return { license: null, licenseFailure: thrown };
     throw thrown;
   }
 }

@@ -100,7 +100,8 @@ describe('a loaded generation', () => {
         throw Object.assign(new Error('EACCES: permission denied'), { code: 'EACCES' });
       },
     };
-    expect((await verify(root, vendor, undefined, refusing)).license).toBeNull();
+    const { license, licenseFailure } = await verify(root, vendor, undefined, refusing);
+    expect([license, licenseFailure?.code]).toEqual([null, 'HS-1004']);
     expect(() => storeAt(root, refusing).readLicense()).toThrow(expect.objectContaining({ code: 'HS-1004' }) as Error);
   });
 

@@ -8,9 +8,13 @@ export function corruptionError(file: string, offset: number, what: string, hint
   });
 }
 
-/** The errors that mean that something else is where a file or directory of the node should be. */
-const WRONG_PATH = new Set(['EEXIST', 'EISDIR', 'ELOOP', 'ENOTDIR']);
-const WRONG_PATH_HINT = 'Check the path in the message. A file, a directory or a broken link is in the wrong place.';
+/** The errors that mean that a file or directory of the node is gone, or that something else is in its place. */
+const WRONG_PATH = new Set(['EEXIST', 'EISDIR', 'ELOOP', 'ENOENT', 'ENOTDIR']);
+const WRONG_PATH_HINT =
+  'Check the path in the message. It is missing, or a file, a directory or a broken link is in its place.';
+
+const DENIED = new Set(['EACCES', 'EPERM']);
+const DENIED_HINT = 'Check the owner and the permissions of the path in the message. The user of the node must own it.';
 
 /**
  * Converts an I/O error into HS-2027.
@@ -25,5 +29,6 @@ export function storageError(thrown: unknown, context: string): HyperSyncError {
     cause: thrown,
     details: { system: code },
     ...(WRONG_PATH.has(code) && { hint: WRONG_PATH_HINT }),
+    ...(DENIED.has(code) && { hint: DENIED_HINT }),
   });
 }

@@ -142,6 +142,8 @@ export const erase: Command = async (context, flags, [subject]) => {
   return print(context, erasure, lines.join('\n'));
 };
 
+const NEEDS_STORE = 'For that, it needs a quorum and a mechanism with total order.';
+
 /** Prints the state of the node's data keys and of their backups. */
 export const status: Command = async (context, flags) => {
   // A node of release 0.2.0 reports only its own keys.
@@ -153,8 +155,11 @@ export const status: Command = async (context, flags) => {
       : `This node has not been able to compare its keys with ${unsynchronized ? quotedList(unsynchronized) : 'the others'}.`;
   const lines = [`Data keys: ${liveKeys} live, ${destroyedKeys} destroyed.`, comparison];
   if (!complete) lines.push('Its key file is new, and counts only once it has been filled from the other members.');
-  if (missingValues === null) lines.push('The cluster has not said in time whether the key of any value is missing.');
+  if (missingValues === null)
+    lines.push(`The node cannot tell whether the key of any value is missing. ${NEEDS_STORE}`);
   else if (missingValues > 0) lines.push(missingValuesText(missingValues));
+  if (backups === null)
+    lines.push(`The node cannot list the key backups, which may still hold destroyed keys. ${NEEDS_STORE}`);
   if (backups?.length === 0 && liveKeys > 0)
     lines.push('No key backup is on record. Make one with hypersync personal-data keys save FILE.');
   lines.push(...backupLines(backups ?? []));

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { X509Certificate } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
@@ -195,7 +196,11 @@ function desiredOf(context: Context, flags: NodeFlags): Desired | null {
 
 function backupsOf(context: Context, flags: NodeFlags): BackupReport | null {
   const paths = findBackupPaths(context, flags);
-  return paths && backupReportOf(readBackupStatus(paths.status), context.environment.clock.now());
+  if (paths === null) return null;
+  const status = readBackupStatus(paths.status);
+  if (status === null && existsSync(paths.status))
+    context.report.warn(`The state of the backups is unknown, because ${paths.status} is unreadable or damaged.`);
+  return backupReportOf(status, context.environment.clock.now());
 }
 
 /** Returns null if there is no installation or it fails verification. The node may be running regardless. */

@@ -3,7 +3,7 @@ import { site, steps } from '@hypersync/base/steps';
 
 const replaceMember = (): string =>
   'Do not repair the data directory, because this member may have voted on what it lost. Check its disk. ' +
-  `At feature version 4, ${steps().enable('rejoin')}, and it comes back by itself. ` +
+  `From feature version 4 on, ${steps().enable('rejoin')}, and it comes back by itself. ` +
   // Every cluster that `hypersync init` has created is at feature version 4 or later.
   (site().kind === 'enrolled'
     ? ''

@@ -36,21 +36,16 @@ export interface NodeLimits {
 export async function readNodeLimits(options: {
   readonly manifest: TierManifest;
   readonly license: string | null;
+  /** @internal Why the saved license could not be read. */
+  readonly licenseFailure?: HyperSyncError;
   readonly licenseKeys: Uint8Array;
   readonly latestSignedTime: number;
 }): Promise<NodeLimits> {
   const { manifest, license, latestSignedTime } = options;
   const base = { tier: manifest.tier, byTier: manifest.maxNodes, latestSignedTime };
   if (!manifest.evidence.license) return { ...base, byLicense: null, license: null, refusal: null };
-  if (license === null) {
-    const message = `The ${tierName(manifest.tier)} tier requires a license to form a cluster, but this installation has none.`;
-    return {
-      ...base,
-      byLicense: null,
-      license: null,
-      refusal: new HyperSyncError(codes.clusterLicenseRequired, message),
-    };
-  }
+  if (license === null)
+    return { ...base, byLicense: null, license: null, refusal: noLicenseError(manifest.tier, options.licenseFailure) };
   let verified: License;
   try {
     verified = await verifyLicense(license, parseLicenseKeys(options.licenseKeys, 'license-keys.json'));
@@ -67,6 +62,17 @@ export async function readNodeLimits(options: {
     };
   }
   return { ...base, byLicense: verified.nodes, license: verified, refusal: null };
+}
+
+function noLicenseError(tier: TierId, readFailure: HyperSyncError | undefined): HyperSyncError {
+  const rule = `The ${tierName(tier)} tier requires a license to form a cluster`;
+  if (readFailure === undefined)
+    return new HyperSyncError(codes.clusterLicenseRequired, `${rule}, but this installation has none.`);
+  const message = `${rule}, but this user cannot read the saved license. ${readFailure.message}`;
+  return new HyperSyncError(codes.clusterLicenseRequired, message, {
+    hint: 'Run the command as a user who can read that file, such as the owner of the installation.',
+    cause: readFailure,
+  });
 }
 
 /**

@@ -1,4 +1,4 @@
-import { toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import { createFakeVendor, MemoryDisk } from '@hypersync/testkit';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { followLicense } from '../../src/plugins/follow-license.ts';
@@ -38,4 +38,16 @@ it('adopts a renewed license, but neither an invalid one nor a lower node limit'
   expect(followed.limits().nextRefusal).toBeUndefined();
   followed.stop();
   expect(await save(await vendor.license('pro', { serial: 'L-5' }))).toEqual(['L-4', 5]);
+});
+
+it('does not report an unreadable license as missing', async () => {
+  const vendor = await createFakeVendor({ mechanisms: ['gossip'] });
+  const { refusal } = await readNodeLimits({
+    manifest: vendor.manifest('pro'),
+    license: null,
+    licenseFailure: new HyperSyncError(codes.fileUnreadable, 'Reading license.jwt failed with EACCES.'),
+    licenseKeys: new Uint8Array(),
+    latestSignedTime: 0,
+  });
+  expect(refusal?.message).toMatch(/cannot read the saved license.*EACCES/);
 });
