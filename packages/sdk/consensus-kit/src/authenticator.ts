@@ -46,6 +46,9 @@ export interface AuthenticatorOptions {
 /** Maximum signature size, in bytes. It fits every supported scheme; an ML-DSA-87 signature has 4,627 bytes. */
 export const MAX_SIGNATURE = 8192;
 
+/** @internal Maximum size of an encoded member ID, in bytes. */
+export const MAX_ID_BYTES = 64;
+
 /** Accepts requests to sign and verify. */
 export type CryptoPort = Pick<EffectsBuilder, 'sign' | 'verify'>;
 
@@ -154,7 +157,7 @@ export class Authenticator<G extends Guarantee = Guarantee> {
     if (!acceptable) return this.#drop();
     const key = statementKey(statement);
     if (this.#known.has(key)) return { kind: 'message', from, ...statement };
-    if (!this.#enter(from, 1)) return this.#drop();
+    if (!this.#tryReserve(from, 1)) return this.#drop();
     this.#request(fx, { from, statement, key, group: null });
     return null;
   }
@@ -162,7 +165,8 @@ export class Authenticator<G extends Guarantee = Guarantee> {
   /**
    * Verifies a group of statements received from `from`, such as a certificate.
    * @param tag An opaque value that is returned in the verdict, so that the caller can match it to the request.
-   * @returns The verdict if it is known immediately, or null if `verified` will return it.
+   * @returns The verdict if it is known immediately, or null if `verified` will return it. The verdict is also invalid
+   * if a signer is not a member or the peer's queue is full, so an invalid verdict does not prove a forgery.
    */
   verifyGroup(fx: CryptoPort, from: NodeId, tag: Uint8Array, statements: readonly Signed[]): Verdict | null {
     if (statements.some((statement) => !this.#members.has(statement.signer)))
@@ -170,7 +174,7 @@ export class Authenticator<G extends Guarantee = Guarantee> {
     const keyed = statements.map((statement) => ({ statement, key: statementKey(statement) }));
     const unknown = keyed.filter(({ key }) => !this.#known.has(key));
     if (unknown.length === 0) return { kind: 'group', from, tag, valid: true };
-    if (!this.#enter(from, unknown.length)) {
+    if (!this.#tryReserve(from, unknown.length)) {
       this.#drop();
       return { kind: 'group', from, tag, valid: false };
     }
@@ -207,7 +211,8 @@ export class Authenticator<G extends Guarantee = Guarantee> {
     this.#incoming.set(fx.verify(signer, this.signedBytes(payload), signature), incoming);
   }
 
-  #enter(from: NodeId, count: number): boolean {
+  /** Reserves room for `count` verifications in a peer's queue. Returns false if they do not all fit. */
+  #tryReserve(from: NodeId, count: number): boolean {
     const inFlight = (this.#inFlight.get(from) ?? 0) + count;
     if (inFlight > this.#options.queuePerPeer) return false;
     this.#inFlight.set(from, inFlight);
@@ -267,7 +272,7 @@ export function encodeEnvelope(statement: Signed): Uint8Array {
 export function decodeEnvelope(bytes: Uint8Array, maxPayload: number): Signed | null {
   const reader = new ByteReader(bytes);
   const statement = {
-    signer: reader.string(64),
+    signer: reader.string(MAX_ID_BYTES),
     payload: reader.bytes(maxPayload),
     signature: reader.bytes(MAX_SIGNATURE),
   };

@@ -108,17 +108,21 @@ export class Authorship<T, M> {
     const statements = this.#options.signs ? statementsIn(message) : [];
     if (statements.length === 0) return true;
     const held = (this.#heldBytes.get(from) ?? 0) + bytes;
-    const isFlood = held > MAX_HELD_BYTES || statements.some(({ signature }) => signature.length === 0);
+    const hasUnsigned = statements.some(({ signature }) => signature.length === 0);
+    if (held > MAX_HELD_BYTES || hasUnsigned) {
+      this.#dropped++;
+      return false;
+    }
     const tag = new ByteWriter(8).varint(this.#nextHeld).finish();
-    const verdict = isFlood ? undefined : this.#authenticator.verifyGroup(port, from, tag, statements);
+    const verdict = this.#authenticator.verifyGroup(port, from, tag, statements);
     if (verdict === null) {
       this.#held.set(this.#nextHeld++, { from, message, bytes });
       this.#heldBytes.set(from, held);
       return null;
     }
-    const isGood = verdict?.kind === 'group' && verdict.valid;
-    if (!isGood) this.#dropped++;
-    return isGood;
+    const isGenuine = verdict.kind === 'group' && verdict.valid;
+    if (!isGenuine) this.#dropped++;
+    return isGenuine;
   }
 
   /**

@@ -13,6 +13,22 @@ export type PlainData =
   | ReadonlySet<string | number>
   | { readonly [key: string]: PlainData };
 
+/** The byte that precedes each value in `StateWriter.data`. Recorded fingerprints depend on these numbers. */
+const TAG = {
+  undefined: 0,
+  false: 1,
+  true: 2,
+  varint: 3,
+  double: 4,
+  string: 5,
+  null: 6,
+  bytes: 7,
+  array: 8,
+  map: 9,
+  set: 10,
+  object: 11,
+} as const;
+
 /**
  * Encodes a mechanism's state for `fingerprint()`. Equal states give equal bytes, regardless of the insertion order of
  * maps and sets.
@@ -20,25 +36,25 @@ export type PlainData =
 export class StateWriter extends ByteWriter {
   /** Writes any plain data, with type tags. Object property names are part of the encoding. */
   data(value: PlainData): this {
-    if (value === undefined) return this.u8(0);
-    if (value === null) return this.u8(6);
-    if (typeof value === 'boolean') return this.u8(value ? 2 : 1);
-    if (typeof value === 'string') return this.u8(5).string(value);
+    if (value === undefined) return this.u8(TAG.undefined);
+    if (value === null) return this.u8(TAG.null);
+    if (typeof value === 'boolean') return this.u8(value ? TAG.true : TAG.false);
+    if (typeof value === 'string') return this.u8(TAG.string).string(value);
     if (typeof value === 'number') {
       const whole = Number.isSafeInteger(value) && value >= 0 && !Object.is(value, -0);
-      return whole ? this.u8(3).varint(value) : this.u8(4).f64(value);
+      return whole ? this.u8(TAG.varint).varint(value) : this.u8(TAG.double).f64(value);
     }
     return this.#structure(value);
   }
 
   #structure(value: Exclude<PlainData, null | undefined | boolean | number | string>): this {
-    if (value instanceof Uint8Array) return this.u8(7).bytes(value);
+    if (value instanceof Uint8Array) return this.u8(TAG.bytes).bytes(value);
     if (Array.isArray(value))
-      return this.u8(8).list(value as readonly PlainData[], (writer, item) => writer.data(item));
+      return this.u8(TAG.array).list(value as readonly PlainData[], (writer, item) => writer.data(item));
     if (value instanceof Map)
-      return this.u8(9).map(value as Map<string | number, PlainData>, (writer, item) => writer.data(item));
-    if (value instanceof Set) return this.u8(10).set(value as Set<string | number>);
-    return this.u8(11).map(new Map(Object.entries(value as Record<string, PlainData>)), (writer, item) =>
+      return this.u8(TAG.map).map(value as Map<string | number, PlainData>, (writer, item) => writer.data(item));
+    if (value instanceof Set) return this.u8(TAG.set).set(value as Set<string | number>);
+    return this.u8(TAG.object).map(new Map(Object.entries(value as Record<string, PlainData>)), (writer, item) =>
       writer.data(item),
     );
   }

@@ -71,7 +71,8 @@ export class Agreement {
 
   /**
    * Processes a peer's statements, numbered from `first`. Returns how many were new, whether earlier ones are missing,
-   * and how many the protocol rejected.
+   * and how many the protocol rejected. After a gap, all statements are ignored until the peer retransmits the missing
+   * ones. Statements beyond the limit for one member are ignored too.
    */
   hear(
     now: Micros,

@@ -59,9 +59,9 @@ export class EpochStop {
     this.#sealed = true;
   }
 
-  /** Whether this member should seal now. */
-  shouldSeal(now: Micros, resting: boolean, othersResting: boolean): boolean {
-    return this.frozen && !this.#sealed && ((resting && othersResting) || now >= this.#graceDeadline);
+  /** Whether this member should seal now. See the class for the rule. */
+  shouldSeal(now: Micros, isIdle: boolean, arePeersIdle: boolean): boolean {
+    return this.frozen && !this.#sealed && ((isIdle && arePeersIdle) || now >= this.#graceDeadline);
   }
 
   /** Seals the epoch and resolves the pending `stop` requests. */

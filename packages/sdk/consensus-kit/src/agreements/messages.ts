@@ -7,6 +7,10 @@ const MAX_BATCH = 8192;
 /** Size limit for the statements in one retransmitted message, in bytes. */
 export const BATCH_BYTES = 49_152;
 
+/** The first byte of each kind of message. `encodeRestore` uses the next tag. */
+const SAY_TAG = 1;
+const STATUS_TAG = 2;
+
 /** The progress of one agreement: how many statements the sender has made, and received from each member. */
 export interface AgreementReport {
   readonly round: number;
@@ -34,10 +38,10 @@ export type SeriesMessage =
 export function encodeSeriesMessage(message: SeriesMessage): Uint8Array {
   const writer = new ByteWriter(256);
   if (message.kind === 'say') {
-    writer.u8(1).varint(message.round).varint(message.first);
+    writer.u8(SAY_TAG).varint(message.round).varint(message.first);
     return writer.list(message.statements, (w, statement) => w.bytes(statement)).finish();
   }
-  writer.u8(2).varint(message.last).varint(message.oldest).bool(message.frozen).bool(message.resting);
+  writer.u8(STATUS_TAG).varint(message.last).varint(message.oldest).bool(message.frozen).bool(message.resting);
   writer.list(message.reports, (w, { round, said, heard }) => {
     w.varint(round)
       .varint(said)
@@ -53,13 +57,13 @@ export function decodeSeriesMessage(
   maxStatement: (round: number) => number,
 ): SeriesMessage | null {
   const reader = new ByteReader(bytes);
-  const kind = reader.u8();
-  if (kind === 1) {
+  const tag = reader.u8();
+  if (tag === SAY_TAG) {
     const [round, first] = [reader.varint(), reader.varint()];
     const statements = reader.list(MAX_BATCH, (r) => r.bytes(maxStatement(round)));
     return reader.done() ? { kind: 'say', round, first, statements } : null;
   }
-  if (kind !== 2) return null;
+  if (tag !== STATUS_TAG) return null;
   const [last, oldest] = [reader.varint(), reader.varint()];
   const [frozen, resting] = [reader.bool(), reader.bool()];
   const reports = reader.list(MAX_REPORTS, (r) => {

@@ -1,4 +1,4 @@
-import type { Decision, Position } from '@hypersync/interface';
+import { NO_SESSION_ID, type Decision, type Position } from '@hypersync/interface';
 import { ByteReader, ByteWriter } from '../codec.ts';
 import type { SeriesSetup } from './series-options.ts';
 
@@ -42,7 +42,7 @@ export function decisionOf(
   return {
     position: positionOf(options, output),
     proposer: ids[committee.self]!,
-    session: own?.session ?? 0,
+    session: own?.session ?? NO_SESSION_ID,
     sequence: own?.sequence ?? 0,
     key: '',
     value: output.value,

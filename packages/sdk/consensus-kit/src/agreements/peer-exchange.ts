@@ -79,7 +79,8 @@ export class PeerExchange {
   }
 
   /**
-   * Handles a peer's status: retransmits what the peer lacks, and replies with our status if it is ahead or far behind.
+   * Handles a peer's status, and retransmits what the peer lacks. This member replies with its own status if the peer
+   * is ahead, or needs an agreement that this member has discarded.
    */
   #onStatus(now: Micros, peer: number, status: Extract<SeriesMessage, { kind: 'status' }>): void {
     this.#member.claims.learn(peer, status);
@@ -90,9 +91,10 @@ export class PeerExchange {
       if (!this.#served.spend(id, bytes.length, now)) break;
       this.#member.fx.send(id, bytes, { lane: 'bulk' });
     }
-    const behind = status.last + 1 < this.#member.window.oldest; // needs a discarded agreement
-    const ahead = status.last > this.#member.window.last || this.#member.window.lacks(peer, status.reports);
-    if ((behind || ahead) && this.#member.claims.tryReserveReply(peer, now, settings.retransmitMs * 500))
+    const needsDiscarded = status.last + 1 < this.#member.window.oldest;
+    const isAhead = status.last > this.#member.window.last || this.#member.window.lacks(peer, status.reports);
+    const replyInterval = (settings.retransmitMs * 1000) / 2;
+    if ((needsDiscarded || isAhead) && this.#member.claims.tryReserveReply(peer, now, replyInterval))
       this.sendStatus(id);
   }
 

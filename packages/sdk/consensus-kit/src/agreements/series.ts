@@ -224,9 +224,10 @@ export class AgreementSeries implements ConsensusMechanism<G> {
   }
 
   /**
-   * Skips ahead if peers have discarded the agreement that this member is waiting for. It resumes at the latest
-   * agreement that a correct member is known to have finished. No correct member is then more than one agreement ahead
-   * of what f + 1 correct members have finished, so they all meet within the retained window.
+   * Skips ahead if any peer claims to have discarded the agreement that this member is waiting for. A false claim
+   * cannot send this member too far, because it resumes at the latest agreement that a correct member is known to have
+   * finished. No correct member is then more than one agreement ahead of what f + 1 correct members have finished, so
+   * they all meet within the retained window.
    */
   #catchUp(): void {
     const window = this.#window;
@@ -263,7 +264,9 @@ export class AgreementSeries implements ConsensusMechanism<G> {
   }
 
   /**
-   * Joins the next agreement: immediately if a client reading is waiting, otherwise once other members have started it.
+   * Joins the next agreement. This member joins at once if a client reading is waiting, or if its latest reading has
+   * attempts left. Otherwise it joins when other members have begun the agreement and `pauseMs` has passed since the
+   * previous one. A member that has never had a reading only observes.
    */
   #join(): void {
     const { current, last } = this.#window;
@@ -298,13 +301,17 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     this.#statusTimer.sendNow(this.#now);
   }
 
+  /**
+   * Seals if `EpochStop` allows it. Before the grace period ends, n - f members including this one must be frozen and
+   * idle, and no correct member may be known to have finished a later agreement.
+   */
   #seal(): void {
     const { committee } = this.#options;
     const { last } = this.#window;
-    const resting = this.#claims.countIdlePeers(last) + 1 >= committee.n - committee.f;
-    if (!this.#stop.shouldSeal(this.#now, this.#window.idle, resting && this.#claims.provenLast <= last)) return;
-    const taking = this.#readings.finish();
-    if (taking !== null) this.#fx.resolve(taking.ticket, { kind: 'unknown' });
+    const isQuorumIdle = this.#claims.countIdlePeers(last) + 1 >= committee.n - committee.f;
+    if (!this.#stop.shouldSeal(this.#now, this.#window.idle, isQuorumIdle && this.#claims.provenLast <= last)) return;
+    const active = this.#readings.finish();
+    if (active !== null) this.#fx.resolve(active.ticket, { kind: 'unknown' });
     const sign = this.#emitSealed();
     this.#outbox.remember(writes.sealed(sign));
     this.#statusTimer.sendNow(this.#now);

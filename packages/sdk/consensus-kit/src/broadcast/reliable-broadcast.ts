@@ -112,7 +112,10 @@ export class ReliableBroadcast {
     return state;
   }
 
-  /** Processes a member's statement. Returns false if no correct member could have made it. */
+  /**
+   * Processes a member's statement. Returns false if the slot is out of range, or if a SEND has an invalid payload or
+   * does not come from the slot's owner. A contradiction is ignored, and reported only by `takeContradicting`.
+   */
   hear(from: number, { step, slot, payload }: BroadcastStatement): boolean {
     if (slot >= this.#slotLimit) return false;
     const state = this.#ensureSlot(slot);
@@ -120,10 +123,10 @@ export class ReliableBroadcast {
       case 'send':
         return this.#recordSend(from, slot, state, payload);
       case 'echo':
-        this.#heardEcho(from, state, payload);
+        this.#recordEcho(from, state, payload);
         break;
       case 'ready':
-        this.#heardReady(from, state, payload);
+        this.#recordReady(from, state, payload);
         break;
     }
     this.#advance(slot, state);
@@ -145,12 +148,12 @@ export class ReliableBroadcast {
     return true;
   }
 
-  #heardEcho(from: number, state: Slot, payload: Uint8Array): void {
+  #recordEcho(from: number, state: Slot, payload: Uint8Array): void {
     if (!this.#recordFirst(from, state.echoed)) return;
     candidateOf(state, payload).echoes++;
   }
 
-  #heardReady(from: number, state: Slot, payload: Uint8Array): void {
+  #recordReady(from: number, state: Slot, payload: Uint8Array): void {
     if (!this.#recordFirst(from, state.readied)) return;
     candidateOf(state, payload).readies++;
   }
@@ -167,6 +170,11 @@ export class ReliableBroadcast {
     return false;
   }
 
+  /**
+   * Applies Bracha's thresholds. More than (n + f) / 2 ECHOs exist for at most one payload, because two such sets share
+   * a correct member. Any f + 1 READYs include one from a correct member. Any 2f + 1 READYs include f + 1 from correct
+   * members, which make every correct member send READY too, so the payload can be delivered.
+   */
   #advance(slot: number, state: Slot): void {
     const { n, f } = this.#committee;
     for (const { payload, echoes, readies } of state.candidates.values()) {

@@ -33,7 +33,9 @@ export class AntiEntropyTimer {
   digestDue(now: Micros, active: boolean, prng: Prng): boolean {
     const pause = active ? this.#pauses.antiEntropyIntervalMs : this.#pauses.idleIntervalMs;
     const due = now >= this.#nextDigest;
-    if (due || this.#nextDigest > now + 2 * pause * MICROS_PER_MS) this.#nextDigest = now + jittered(pause, prng);
+    // A digest that was scheduled with the idle interval is brought forward once some member may be behind.
+    const isTooFarOff = this.#nextDigest > now + 2 * pause * MICROS_PER_MS;
+    if (due || isTooFarOff) this.#nextDigest = now + jittered(pause, prng);
     return due;
   }
 

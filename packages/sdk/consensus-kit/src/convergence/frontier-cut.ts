@@ -25,7 +25,7 @@ interface Freeze {
  * Determines the end of an epoch without consensus. Each member durably freezes at its own event counter and announces
  * it. Once all have frozen, every member computes the same cut, the join of all histories, and a member that has
  * computed it can treat it as final. Concurrent stop signs need no vote either: all members end with the same set of
- * freezes, and the smallest sign wins.
+ * freezes, and `compareEndings` picks the sign. Among freezes that name the same lost members, the smallest sign wins.
  *
  * The epoch can end without permanently lost members. Their events count if some remaining member has them. A member's
  * set of lost members only grows, and a cut requires freezes that all name the same set. Two members that do not
@@ -89,6 +89,7 @@ export class FrontierCut {
   get cut(): Vector | null {
     const { lost } = this;
     const present = this.#freezes.filter((_, i) => !lost.includes(i));
+    // Each freeze names a subset of `lost`, so equal lengths mean equal sets.
     const agree = present.every((freeze) => freeze?.ending.lost.length === lost.length);
     if (present.length === 0 || !agree) return null;
     return this.#freezes.map((freeze, i) => {
@@ -106,7 +107,10 @@ export class FrontierCut {
     return first?.sign ?? null;
   }
 
-  /** Encodes the cut. Each distinct ending is written once, because all members usually share one. */
+  /**
+   * Encodes the cut. Each distinct ending is written once, because all members usually share one. A freeze refers to
+   * its ending by a number from 1, and 0 stands for a member that has not frozen.
+   */
   writeTo(writer: ByteWriter): void {
     const endings: Ending[] = [];
     const indexOf = (ending: Ending): number => endings.findIndex((other) => compareEndings(other, ending) === 0);
@@ -142,7 +146,10 @@ export class FrontierCut {
     return cut;
   }
 
-  /** Merges the freezes known to `other`. Returns true if anything changed. */
+  /**
+   * Merges the freezes known to `other`. If `other` is final, its freezes replace all of these. A cut that is already
+   * final does not change. Returns true if anything changed.
+   */
   merge(other: FrontierCut): boolean {
     let changed = false;
     if (other.#decided && !this.#decided) {

@@ -95,7 +95,10 @@ export class Salvage<Write> {
     if (this.#writes !== null && !this.#reports.has(peer)) this.#reports = new Map(this.#reports).set(peer, vector);
   }
 
-  /** Stores that the obsolete writes to a key must not be repeated, for a mechanism that may forget the reason. */
+  /**
+   * Durably marks the obsolete writes to a key, so that `take` skips them. A mechanism needs this if it may erase the
+   * newer change, such as a tombstone, before the salvaged write is due.
+   */
   discard<G extends Guarantee>(output: StableOutput<G>, key: string, isObsolete: (write: Write) => boolean): void {
     if (this.#writes === null) return;
     for (const index of this.#byKey.get(key) ?? []) {

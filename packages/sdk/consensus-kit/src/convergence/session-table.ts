@@ -38,7 +38,10 @@ export class SessionTable {
   #isInOrder = true;
   #uses = 0;
 
-  /** Returns the operation's receipt, `new` if it has not been applied, or `forgotten` if it is too old to know. */
+  /**
+   * Returns the operation's receipt, or `forgotten` if the operation is older than all receipts of a full session.
+   * Otherwise returns `new`. An evicted session leaves no trace, so its operations count as `new` again.
+   */
   find(session: number, sequence: number): Uint8Array | 'new' | 'forgotten' {
     const stored = session === NO_SESSION_ID ? undefined : this.#sessions.get(session);
     if (stored === undefined || sequence > stored.highest) return 'new';

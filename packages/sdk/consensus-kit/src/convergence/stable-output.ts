@@ -16,7 +16,8 @@ import type {
   Token,
 } from '@hypersync/interface';
 
-interface Released<G extends Guarantee> {
+/** The output of a step, which may be released once `token` is durable. */
+interface StepOutput<G extends Guarantee> {
   readonly token: Token;
   readonly decisions: readonly Decision<G>[];
   readonly answers: readonly { readonly ticket: Ticket; readonly outcome: Outcome<G> }[];
@@ -32,12 +33,13 @@ interface Released<G extends Guarantee> {
 export class StableOutput<G extends Guarantee> {
   #effects = new EffectsBuilder<G>();
   #writes: StoreOp[] = [];
+  /** The index in `#writes` of this step's write to each key, which a later write to the key replaces. */
   #slots = new Map<string, number>();
   #outbox: { to: Send['to']; bytes: Uint8Array; lane: Lane }[] = [];
   #decisions: Decision<G>[] = [];
   #answers: { ticket: Ticket; outcome: Outcome<G> }[] = [];
   #sealed: Sealed<G> | null = null;
-  #parked: Released<G>[] = [];
+  #parked: StepOutput<G>[] = [];
   #position: Position<G>;
   #lastToken: Token = 0;
 
@@ -144,14 +146,14 @@ export class StableOutput<G extends Guarantee> {
    * Queues output until it is durable. A step without output only updates the position of the last entry, so that the
    * queue does not grow while the disk is slow.
    */
-  #park(rest: Released<G>): void {
+  #park(rest: StepOutput<G>): void {
     const last = this.#parked.at(-1);
     const isEmpty = rest.decisions.length === 0 && rest.answers.length === 0 && rest.sealed === null;
     if (isEmpty && last?.token === rest.token) this.#parked.splice(-1, 1, { ...last, position: rest.position });
     else this.#parked.push(rest);
   }
 
-  #release({ decisions, answers, sealed, position }: Released<G>): void {
+  #release({ decisions, answers, sealed, position }: StepOutput<G>): void {
     this.#position = position;
     for (const decision of decisions) this.#effects.deliver(decision);
     for (const { ticket, outcome } of answers) this.#effects.resolve(ticket, outcome);

@@ -28,5 +28,6 @@ export function decodeStorageOwner(
   const ids = reader.list(writers.count, () => reader.string(record.length));
   const stored = reader.remaining > 0 ? reader.varint(epoch) : since;
   if (!reader.done() || format !== FORMAT || !writers.continues(since, ids)) return null;
+  // Writers are added only between epochs, so a record of this epoch must list them all.
   return stored === epoch && ids.length < writers.count ? null : { epoch: stored, width: ids.length };
 }

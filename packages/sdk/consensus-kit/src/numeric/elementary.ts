@@ -23,6 +23,9 @@ const PI_LOW = 1.2246467991473532e-16;
 /** `sin` and `cos` return NaN beyond this magnitude, where argument reduction is no longer accurate. */
 const MAX_RADIANS = 1_000_000;
 const SQRT_2 = 1.4142135623730951;
+const SMALLEST_NORMAL = 2.2250738585072014e-308;
+const TWO_53 = 9007199254740992;
+const TWO_54 = 18014398509481984;
 
 const view = new DataView(new ArrayBuffer(8));
 
@@ -129,8 +132,8 @@ function logParts(f: number, k: number, lost: number): number {
 /** Returns the natural logarithm. The error is below 1 ulp. */
 export function log(x: number): number {
   if (!(x > 0) || x === Number.POSITIVE_INFINITY) return x === 0 ? Number.NEGATIVE_INFINITY : x > 0 ? x : Number.NaN;
-  const shift = x < 2.2250738585072014e-308 ? 54 : 0; // normalize subnormal numbers
-  const { k, mantissa } = split(shift === 0 ? x : x * 18014398509481984);
+  const shift = x < SMALLEST_NORMAL ? 54 : 0; // normalize subnormal numbers
+  const { k, mantissa } = split(shift === 0 ? x : x * TWO_54);
   return logParts(mantissa - 1, k - shift, 0);
 }
 
@@ -146,7 +149,7 @@ function split(x: number): { readonly k: number; readonly mantissa: number } {
 export function log1p(x: number): number {
   if (!(x > -1)) return x === -1 ? Number.NEGATIVE_INFINITY : Number.NaN;
   if (x > -0.29 && x < 0.41) return x === 0 ? x : logParts(x, 0, 0);
-  if (x > 9007199254740992) return log(x);
+  if (x > TWO_53) return log(x);
   const sum = 1 + x;
   // The rounding error of the sum, relative to the sum.
   const lost = (x > sum / 2 ? 1 - (sum - x) : x - (sum - 1)) / sum;
@@ -211,7 +214,7 @@ function atanOfQuotient(y: number, x: number): { readonly high: number; readonly
   return { high, low: ATAN_HIGH[k]! - high + t + low };
 }
 
-/** Returns the angle of the point (x, y), in [-pi, pi]. The error is below 2 ulp. */
+/** Returns the angle of the point (x, y), in [-pi, pi], or NaN unless both are finite. The error is below 2 ulp. */
 export function atan2(y: number, x: number): number {
   const [up, right] = [Math.abs(y), Math.abs(x)];
   if (!(up < Number.POSITIVE_INFINITY && right < Number.POSITIVE_INFINITY)) return Number.NaN;

@@ -63,8 +63,11 @@ export function spectrum(symmetric: Matrix, n: number): Spectrum {
   return { values: Array.from({ length: n }, (_, i) => a[i * n + i]!), vectors: q };
 }
 
+const TWO_56 = 72_057_594_037_927_936;
+
+/** Whether a[p][r] is more than 2^-56 of the smaller of its two diagonal entries, in magnitude. */
 function isSignificant(a: Matrix, n: number, p: number, r: number): boolean {
-  const offDiagonal = Math.abs(a[p * n + r]!) * 72_057_594_037_927_936;
+  const offDiagonal = Math.abs(a[p * n + r]!) * TWO_56;
   return offDiagonal > Math.abs(a[p * n + p]!) || offDiagonal > Math.abs(a[r * n + r]!);
 }
 

@@ -4,14 +4,13 @@
  * mechanism's certificate has the length of its proof.
  */
 import type { Epoch, NodeId } from '@hypersync/interface';
-import { signedBytes } from '../authenticator.ts';
+import { MAX_ID_BYTES, signedBytes } from '../authenticator.ts';
 import { ByteReader, ByteWriter } from '../codec.ts';
 import { sha256 } from '../sha256.ts';
 import type { WeightTable } from '../weights.ts';
 
 const DOMAIN = 'hypersync/decided/1';
 const MARKER = 0;
-const MAX_ID_BYTES = 64;
 const MAX_SIGNATURE_BYTES = 64;
 
 /** Returns the bytes that a member signs to attest that these members decided a value in an epoch. */

@@ -1,3 +1,4 @@
+import { MAX_SIGNATURE } from '../authenticator.ts';
 import type { ByteReader, ByteWriter } from '../codec.ts';
 import type { WeightTable } from '../weights.ts';
 import { MAX_SNAPSHOT, PARTITION } from './snapshot.ts';
@@ -29,7 +30,6 @@ export type CompactionMessage =
     };
 
 const MAX_PARTITIONS = MAX_SNAPSHOT / PARTITION;
-const MAX_SIGNATURE = 8192;
 const TAGS = ['claim', 'fetch', 'chunk'] as const;
 
 export function writeCompaction(writer: ByteWriter, message: CompactionMessage): void {

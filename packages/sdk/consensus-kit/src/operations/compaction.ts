@@ -211,20 +211,22 @@ export class Compaction {
    */
   chunk(from: NodeId, message: Of<'chunk'>, now: Micros): Of<'fetch'> | null {
     const current = this.#download;
-    const isSame = current !== null && hashKey(current.digest) === hashKey(message.digest);
-    const isTurn = current?.from === from;
-    if (!(isSame && isTurn) && (!this.#mayBegin(from, message, now) || message.offset !== 0 || !matchesRoot(message)))
+    const isSameSnapshot = current !== null && hashKey(current.digest) === hashKey(message.digest);
+    const isSamePeer = current?.from === from;
+    const continues = isSameSnapshot && isSamePeer;
+    // A start or a takeover needs the partition digests, which only a message with offset 0 carries.
+    if (!continues && (!this.#mayBegin(from, message, now) || message.offset !== 0 || !matchesRoot(message)))
       return null;
-    if (current !== null && !isTurn) this.#stalls.set(current.from, (this.#stalls.get(current.from) ?? 0) + 1);
+    if (current !== null && !isSamePeer) this.#stalls.set(current.from, (this.#stalls.get(current.from) ?? 0) + 1);
     const renewed = now + this.#options.patience;
-    const until = isTurn ? current.until : renewed;
-    const download = isSame ? { ...current, from, until } : this.#begin(from, message, until);
+    const until = isSamePeer ? current.until : renewed;
+    const download = isSameSnapshot ? { ...current, from, until } : this.#begin(from, message, until);
     const added = message.bytes.length === 0 ? null : addPartition(download, message);
     if (added === 'bad') {
       this.#download = { ...download, until: Math.min(until, now) }; // let the next peer take over
       return null;
     }
-    if (isSame && isTurn && added === null && now < until) return null; // a duplicate
+    if (continues && added === null && now < until) return null; // a duplicate
     if (added !== null) this.#stalls.delete(from);
     this.#download = added === null ? download : { ...added, until: renewed };
     const [next] = this.#download.lacking;
@@ -248,15 +250,15 @@ export class Compaction {
     const known = new Map<string, Uint8Array>();
     for (const source of [...this.#pending.values(), this.#stable, this.#download]) {
       const lacking = new Set(source !== null && 'lacking' in source ? source.lacking : []);
-      for (const [place, one] of source?.partitions.entries() ?? [])
-        if (!lacking.has(place)) known.set(hashKey(one), partitionAt(source!.bytes, place));
+      for (const [part, partDigest] of source?.partitions.entries() ?? [])
+        if (!lacking.has(part)) known.set(hashKey(partDigest), partitionAt(source!.bytes, part));
     }
     const bytes = new Uint8Array(size);
     const lacking: number[] = [];
-    for (const [place, one] of partitions.entries()) {
-      const same = known.get(hashKey(one));
-      if (same?.length === partitionAt(bytes, place).length) bytes.set(same, place * PARTITION);
-      else lacking.push(place);
+    for (const [part, partDigest] of partitions.entries()) {
+      const same = known.get(hashKey(partDigest));
+      if (same?.length === partitionAt(bytes, part).length) bytes.set(same, part * PARTITION);
+      else lacking.push(part);
     }
     return { index, size, digest, from, signatures: this.#signers(message), partitions, bytes, lacking, until };
   }
@@ -304,16 +306,16 @@ function matchesRoot({ size, digest, partitions }: Of<'chunk'>): boolean {
   return partitions.length === Math.ceil(size / PARTITION) && hashKey(rootOf(partitions)) === hashKey(digest);
 }
 
-function partitionAt(bytes: Uint8Array, place: number): Uint8Array {
-  return bytes.subarray(place * PARTITION, (place + 1) * PARTITION);
+function partitionAt(bytes: Uint8Array, part: number): Uint8Array {
+  return bytes.subarray(part * PARTITION, (part + 1) * PARTITION);
 }
 
 /** Verifies and stores a partition. Returns null if it is not needed, or `bad` if it does not match its digest. */
 function addPartition(download: Download, { offset, bytes }: Of<'chunk'>): Download | 'bad' | null {
-  const place = offset / PARTITION;
-  if (!download.lacking.includes(place)) return null;
-  const expected = hashKey(download.partitions[place]!);
-  if (bytes.length !== partitionAt(download.bytes, place).length || hashKey(sha256(bytes)) !== expected) return 'bad';
+  const part = offset / PARTITION;
+  if (!download.lacking.includes(part)) return null;
+  const expected = hashKey(download.partitions[part]!);
+  if (bytes.length !== partitionAt(download.bytes, part).length || hashKey(sha256(bytes)) !== expected) return 'bad';
   download.bytes.set(bytes, offset);
-  return { ...download, lacking: download.lacking.filter((other) => other !== place) };
+  return { ...download, lacking: download.lacking.filter((other) => other !== part) };
 }

@@ -1,5 +1,5 @@
 import type { Epoch, Member, NodeId } from '@hypersync/interface';
-import { signedBytes, type Signed } from '../authenticator.ts';
+import { MAX_ID_BYTES, signedBytes, type Signed } from '../authenticator.ts';
 import { ByteReader, ByteWriter } from '../codec.ts';
 import { WeightTable } from '../weights.ts';
 import { attestedStatement, readAttestations } from './attested-certificate.ts';
@@ -81,7 +81,7 @@ export async function isProven(rules: ProofRules, claim: DecisionClaim): Promise
 
   const reader = new ByteReader(certificate);
   const proof = reader.bytes(MAX_PROOF);
-  const [origin, incarnation, number] = [reader.string(64), reader.varint(), reader.varint()];
+  const [origin, incarnation, number] = [reader.string(MAX_ID_BYTES), reader.varint(), reader.varint()];
   const [count, place] = [reader.varint(MAX_OPERATIONS), reader.varint(MAX_OPERATIONS)];
   const [session, sequence] = [reader.varint(), reader.varint()];
   const path = reader.list(MAX_DEPTH, (r) => r.raw(32));

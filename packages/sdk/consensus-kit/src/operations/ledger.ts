@@ -1,4 +1,5 @@
 import type { Epoch, NodeId, StopSign } from '@hypersync/interface';
+import { MAX_ID_BYTES } from '../authenticator.ts';
 import { ByteReader, ByteWriter } from '../codec.ts';
 import type { StateWriter } from '../state-writer.ts';
 import { hashKey } from './hash-key.ts';
@@ -25,6 +26,10 @@ export interface Applied {
   readonly place: number;
   /** `retryKey` of the operation. */
   readonly key: string | null;
+  /**
+   * `stopped` means that a stop request was counted. The epoch ends only when `LedgerOptions.mayStop` is satisfied.
+   * `sealed` means that the epoch had ended before this operation, and `invalid` that its stop sign was unusable.
+   */
   readonly result: 'delivered' | 'duplicate' | 'read' | 'accused' | 'stopped' | 'sealed' | 'invalid';
   readonly index: number;
 }
@@ -180,7 +185,7 @@ export class Ledger {
       if (ledger.sealed === null) reader.fail();
     }
     reader.list(MAX_ORIGINS, (r) => {
-      const id = r.string(64);
+      const id = r.string(MAX_ID_BYTES);
       const incarnation = r.varint();
       const highest = r.varint();
       const recent = new Set(r.list(ORIGIN_WINDOW, (r2) => highest - r2.varint(ORIGIN_WINDOW)));
@@ -188,7 +193,7 @@ export class Ledger {
     });
     ledger.#sessions = Sessions.read(reader);
     reader.list(MAX_ORIGINS, (r) => {
-      const id = r.string(64);
+      const id = r.string(MAX_ID_BYTES);
       ledger.#stops.set(id, r.string(2 * MAX_STOP_METADATA + 64));
     });
     return reader.done() ? ledger : null;

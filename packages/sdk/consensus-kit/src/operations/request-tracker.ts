@@ -1,4 +1,12 @@
-import type { Epoch, Input, Micros, NodeId, Position, Ticket } from '@hypersync/interface';
+import {
+  NO_SESSION_ID,
+  type Epoch,
+  type Input,
+  type Micros,
+  type NodeId,
+  type Position,
+  type Ticket,
+} from '@hypersync/interface';
 import type { Authenticator, Signed } from '../authenticator.ts';
 import type { EffectsBuilder } from '../effects-builder.ts';
 import type { StateWriter } from '../state-writer.ts';
@@ -115,7 +123,7 @@ export class RequestTracker {
   /** Queues evidence against a member as an `accuse` operation, without a ticket. Returns false if it is too large. */
   accuse(evidence: Uint8Array): boolean {
     if (evidence.length > this.#options.limits.maxValueBytes) return false;
-    this.#enqueue({ kind: 'accuse', session: 0, sequence: 0, value: evidence }, null);
+    this.#enqueue({ kind: 'accuse', session: NO_SESSION_ID, sequence: 0, value: evidence }, null);
     return true;
   }
 
@@ -128,13 +136,13 @@ export class RequestTracker {
   }
 
   #operationOf(request: Request): Operation | null {
-    if (request.t === 'read') return { kind: 'read', session: 0, sequence: 0, value: new Uint8Array(0) };
+    if (request.t === 'read') return { kind: 'read', session: NO_SESSION_ID, sequence: 0, value: new Uint8Array(0) };
     if (request.t === 'propose') {
       const { session, sequence, op } = request;
       return { kind: 'append', session, sequence, value: op.value };
     }
     if (!(Number.isSafeInteger(request.sign.nextEpoch) && request.sign.nextEpoch > this.#options.epoch)) return null;
-    return { kind: 'stop', session: 0, sequence: 0, value: encodeStopSign(request.sign) };
+    return { kind: 'stop', session: NO_SESSION_ID, sequence: 0, value: encodeStopSign(request.sign) };
   }
 
   *#allWaiting(): Generator<Waiting> {

@@ -5,7 +5,10 @@ import type { StateWriter } from '../state-writer.ts';
 /** Retries are deduplicated within this many of the most recent decisions. */
 export const SESSION_WINDOW = 16_384;
 
-/** Fields per entry: session, sequence number and decision index. */
+/** The offsets of an entry's fields, which are the session, the sequence number and the decision index. */
+const SESSION = 0;
+const SEQUENCE = 1;
+const DECISION = 2;
 const FIELDS = 3;
 /** Initial capacity, in entries. Every capacity is a power of two. */
 const INITIAL_CAPACITY = 64;
@@ -43,8 +46,8 @@ export class Sessions {
     let number = this.#newest[hashOf(session, sequence) & mask]!;
     for (; number >= this.#first; number = this.#before[number & mask]!) {
       const at = FIELDS * (number & mask);
-      if (this.#ring[at] !== session || this.#ring[at + 1] !== sequence) continue;
-      const decision = this.#ring[at + 2]!;
+      if (this.#ring[at + SESSION] !== session || this.#ring[at + SEQUENCE] !== sequence) continue;
+      const decision = this.#ring[at + DECISION]!;
       return decision > decisions - SESSION_WINDOW ? decision : 0;
     }
     return 0;
@@ -61,9 +64,9 @@ export class Sessions {
     this.#before[number & mask] = this.#newest[hash]!;
     this.#newest[hash] = number;
     const at = FIELDS * (number & mask);
-    this.#ring[at] = session;
-    this.#ring[at + 1] = sequence;
-    this.#ring[at + 2] = decision;
+    this.#ring[at + SESSION] = session;
+    this.#ring[at + SEQUENCE] = sequence;
+    this.#ring[at + DECISION] = decision;
   }
 
   /** Rebuilds the ring with the given capacity and renumbers its entries from 1. */
@@ -74,7 +77,8 @@ export class Sessions {
     this.#before = new Int32Array(size);
     this.#first = 1;
     this.#last = 0;
-    for (let n = old.#first; n <= old.#last; n++) this.remember(old.#field(n, 0), old.#field(n, 1), old.#field(n, 2));
+    for (let n = old.#first; n <= old.#last; n++)
+      this.remember(old.#field(n, SESSION), old.#field(n, SEQUENCE), old.#field(n, DECISION));
   }
 
   #field(number: number, field: number): number {
@@ -91,14 +95,14 @@ export class Sessions {
   /** Returns the number of the first entry with a decision index above `decision`. */
   #after(decision: number): number {
     let number = this.#first;
-    while (number <= this.#last && this.#field(number, 2) <= decision) number++;
+    while (number <= this.#last && this.#field(number, DECISION) <= decision) number++;
     return number;
   }
 
   /** Encodes the table as of decision `decisions`, which may be earlier than the newest entry. */
   write(writer: ByteWriter, decisions: number): void {
     let to = this.#last;
-    while (to >= this.#first && this.#field(to, 2) > decisions) to--;
+    while (to >= this.#first && this.#field(to, DECISION) > decisions) to--;
     this.#write(writer, this.#after(decisions - SESSION_WINDOW), to);
   }
 

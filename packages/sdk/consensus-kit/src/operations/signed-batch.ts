@@ -1,6 +1,6 @@
 import { concatBytes } from '@hypersync/base';
 import { NO_SESSION_ID, type NodeId } from '@hypersync/interface';
-import type { Signed } from '../authenticator.ts';
+import { MAX_ID_BYTES, MAX_SIGNATURE, type Signed } from '../authenticator.ts';
 import { ByteReader, ByteWriter } from '../codec.ts';
 import { hashKey, shortKey } from './hash-key.ts';
 import { rootOf } from './hash-tree.ts';
@@ -63,7 +63,6 @@ export const BATCH_OVERHEAD = 256;
 export const OPERATION_OVERHEAD = 24;
 
 const KINDS: readonly OperationKind[] = ['append', 'read', 'stop', 'accuse'];
-const MAX_SIGNATURE = 8192;
 const STATEMENT_TAG = 0x42;
 
 function writeBody(
@@ -165,7 +164,7 @@ export function writeSignedBatch(writer: ByteWriter, batch: SignedBatch): void {
  * signature.
  */
 export function readSignedBatch(reader: ByteReader, limits: SignedBatchLimits): SignedBatch {
-  const origin = reader.string(64);
+  const origin = reader.string(MAX_ID_BYTES);
   const incarnation = reader.varint();
   const number = reader.varint();
   let remaining = limits.maxBundleBytes;

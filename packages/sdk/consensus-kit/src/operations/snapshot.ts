@@ -1,4 +1,5 @@
 import type { NodeId } from '@hypersync/interface';
+import { MAX_ID_BYTES, MAX_SIGNATURE } from '../authenticator.ts';
 import { ByteReader, ByteWriter } from '../codec.ts';
 import { sha256 } from '../sha256.ts';
 import { hashList } from './hash-key.ts';
@@ -58,7 +59,7 @@ export interface StableSnapshot extends SnapshotClaim {
 
 /** Maximum size of an encoded snapshot, in bytes. */
 export const MAX_SNAPSHOT = 1 << 30;
-const MAX_SIGNATURE = 8192;
+const MAX_SIGNERS = 4096;
 const CLAIM_TAG = 0x43;
 
 /** Returns the payload that a member signs for a snapshot. */
@@ -119,7 +120,9 @@ export function decodeStable(
 ): { readonly stable: StableSnapshot; readonly snapshot: Snapshot } | null {
   const reader = new ByteReader(encoded);
   const bytes = reader.bytes(MAX_SNAPSHOT);
-  const signatures = new Map(reader.list(4096, (r) => [r.string(64), r.bytes(MAX_SIGNATURE)] as const));
+  const signatures = new Map(
+    reader.list(MAX_SIGNERS, (r) => [r.string(MAX_ID_BYTES), r.bytes(MAX_SIGNATURE)] as const),
+  );
   const snapshot = decodeSnapshot(bytes, options);
   if (!reader.done() || snapshot === null) return null;
   const partitions = partitionsOf(bytes);

@@ -125,7 +125,7 @@ export abstract class ReplicaState<Setup extends ReplicaSetup = ReplicaSetup, Me
    * Starts verifying a message's signatures, and charges `bytes` to the sender's quota meanwhile.
    * @param statements Returns the signed statements in the message. It is not called if the quota is full.
    * @returns `pending` if `ByzantineReplica.onChecked` will get the message, `valid` if all its signatures are already
-   * known, or `flood` if the sender has too much waiting.
+   * known, or `flood` if the sender has too much waiting or a statement names a signer that is not a member.
    */
   verify(from: NodeId, message: Message, bytes: number, statements: () => Signed[]): 'pending' | 'valid' | 'flood' {
     const tag = this.inbox.enter(from, message, bytes);
