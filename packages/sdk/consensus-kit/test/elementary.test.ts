@@ -204,6 +204,7 @@ describe('elementary functions against the oracle', () => {
       -1,
     ]);
     expect(own.sinh(710) / own.cosh(710)).toBe(1);
+    expect([-1e10, -1e17, -1e200].map((x) => own.acosh(x))).toEqual([Number.NaN, Number.NaN, Number.NaN]);
     expect([own.asinh(1e200), own.acosh(1e200)].map((y) => Math.round(y * 1e6))).toEqual([461210166, 461210166]);
     expect([
       own.euclideanNorm([3e200, 4e200]) / 1e200,

@@ -284,6 +284,7 @@ export function asinh(x: number): number {
 
 /** Returns the inverse hyperbolic cosine, with an error below 4 ulp, or NaN if x < 1. */
 export function acosh(x: number): number {
+  if (x < 1) return Number.NaN;
   if (x > 1e150) return log(x) + (LN2_HIGH + LN2_LOW);
   const t = x - 1;
   return log1p(t + Math.sqrt(2 * t + t * t));
