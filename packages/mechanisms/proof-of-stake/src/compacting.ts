@@ -50,7 +50,7 @@ class GasperSnapshots extends Snapshots<State, Savepoint> {
   protected truncate(s: State, { state }: Savepoint, encoded: Uint8Array): void {
     s.log = s.log.filter(({ signed }) => signed.block.slot > state.slot);
     s.logKeys = new Set(s.log.map(({ signed }) => signed.block.key));
-    s.fx.persist(s.setup.journal.checkpoint(state.slot, encoded), false);
+    s.persistWithoutSync(s.setup.journal.checkpoint(state.slot, encoded));
   }
 
   protected onInstalled(s: State, { state }: Savepoint): void {

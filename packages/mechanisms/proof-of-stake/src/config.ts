@@ -23,7 +23,7 @@ export interface Config {
    */
   readonly standby: string;
   /**
-   * Staking epochs from the finalization of an activation request until it takes effect. Likewise `exitDelayEpochs`.
+   * Staking epochs from scheduling a finalized activation request until it takes effect. Likewise `exitDelayEpochs`.
    */
   readonly activationDelayEpochs: number;
   readonly exitDelayEpochs: number;

@@ -8,7 +8,7 @@ import {
   type Attestation,
   type Checkpoint,
 } from './chain/attestation.ts';
-import { readHeader, type Block } from './chain/block.ts';
+import { MAX_BUNDLES, readHeader, type Block } from './chain/block.ts';
 
 /** A Casper FFG supermajority link that finalizes its source checkpoint. */
 export interface Link {
@@ -17,7 +17,6 @@ export interface Link {
   readonly votes: readonly Attestation[];
 }
 
-const MAX_BUNDLES = 1024;
 const MAX_HEADERS = 4096;
 const MAX_HEADER = 256;
 
@@ -60,6 +59,10 @@ export function readFinalityProof(
   return { bundleIds, link, statements: link.votes.map(attestationSigned) };
 }
 
+/**
+ * Returns whether over 2/3 of the weight votes from the checkpoint to one target, one or two staking epochs later. A
+ * link over two epochs finalizes its source only if the checkpoint in between is justified, which is not checked here.
+ */
 function isValidLink({ checkpoint, votes }: Link, table: WeightTable): boolean {
   const target = votes[0]?.data.target;
   if (target === undefined || target.epoch <= checkpoint.epoch || target.epoch > checkpoint.epoch + 2) return false;
@@ -69,6 +72,7 @@ function isValidLink({ checkpoint, votes }: Link, table: WeightTable): boolean {
   return agree && table.hasByzantineQuorum(votes.map(({ validator }) => validator));
 }
 
+/** Returns whether the headers form a chain from the block with these bundle IDs up to the checkpoint. */
 function isValidChain(ids: readonly Uint8Array[], headers: readonly Uint8Array[], { key }: Checkpoint): boolean {
   const last = headers.at(-1);
   if (last === undefined || hashKey(sha256(last)) !== key) return false;

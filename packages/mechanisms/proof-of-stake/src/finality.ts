@@ -23,7 +23,7 @@ export function advanceFinality(s: State): void {
   }
   noteFinal(s, node);
   const lost = s.tree.prune(node.key).flatMap(({ signed }) => (signed === null ? [] : [signed.block]));
-  s.fx.persist(s.setup.journal.finalized(blocks, lost, { checkpoint, votes }), false);
+  s.persistWithoutSync(s.setup.journal.finalized(blocks, lost, { checkpoint, votes }));
   s.pool.prune(s.ledger);
   s.pruneRequests();
 }
@@ -75,6 +75,7 @@ function finalizingVotes(s: State, checkpoint: Checkpoint): Attestation[] {
   return [];
 }
 
+/** Returns a supermajority's attestations from `checkpoint` to one target on the branch of `tip`, or null. */
 function linkFrom(s: State, checkpoint: Checkpoint, tip: TreeNode): Attestation[] | null {
   const byTarget = new Map<string, Attestation[]>();
   for (const { signed } of s.tree.pathTo(tip.key)) {
@@ -86,13 +87,8 @@ function linkFrom(s: State, checkpoint: Checkpoint, tip: TreeNode): Attestation[
     }
   }
   for (const votes of byTarget.values()) {
-    if (
-      isSupermajority(
-        tip.state.stakes,
-        votes.map(({ validator }) => validator),
-      )
-    )
-      return votes;
+    const voters = votes.map(({ validator }) => validator);
+    if (isSupermajority(tip.state.stakes, voters)) return votes;
   }
   return null;
 }

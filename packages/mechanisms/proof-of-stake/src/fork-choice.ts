@@ -127,7 +127,7 @@ export class ForkChoice {
     }
   }
 
-  /** Returns each block's weight: the votes and the boost for it and its descendants. */
+  /** Returns each block's weight in hundredths of a stake unit: the votes and the boost for it and its descendants. */
   #weights(tree: BlockTree): Map<string, number> {
     const weights = new Map<string, number>();
     const support = (head: string, weight: number): void => {
@@ -161,6 +161,11 @@ export class ForkChoice {
     return viable;
   }
 
+  /**
+   * Returns whether a leaf may be the head, as in `filter_block_tree` of the Ethereum specification. The source that an
+   * attester would use on it must be from our justified staking epoch or at most two epochs old, unless only genesis is
+   * justified. The leaf must also descend from our finalized checkpoint, if the tree holds that block.
+   */
   #isViableLeaf(tree: BlockTree, leaf: TreeNode, currentEpoch: number): boolean {
     const source = leaf.state.epoch < currentEpoch ? leaf.unrealized.justified : leaf.state.justified;
     const agrees =

@@ -24,6 +24,8 @@ const GOSSIP_EPOCHS = 2;
  */
 const MAX_TREE = 4096;
 const MAX_TREE_BYTES = 64 * 1024 * 1024;
+/** Multiplied by the number of members, this limits `waitingVotes`. The limit applies to the total. */
+const WAITING_VOTES_PER_MEMBER = 4;
 
 /** How a block arrived: unrequested, as this member's own blocks do too, or in a chain that this member requested. */
 export type BlockSource = 'gossip' | 'sync';
@@ -68,7 +70,7 @@ function admitBlock(s: State, signed: SignedBlock, source: BlockSource): ImportO
 function storeBlock(s: State, signed: SignedBlock, state: ChainState): void {
   const { block } = signed;
   const node = s.tree.add(signed, state);
-  s.fx.persist([s.setup.journal.block(signed)], false);
+  s.persistWithoutSync([s.setup.journal.block(signed)]);
   for (const bundle of block.bundles) s.pool.add(bundle, s.ledger);
   for (const { culprit, statements } of block.evidence) {
     accuse(s, culprit, statements);
@@ -95,13 +97,16 @@ function ensureCapacity(s: State, parent: TreeNode): boolean {
   if (!isFull()) return true;
   const head = s.fork.head(s.tree, s.slot);
   const lost = s.tree.evict(head.key, s.slot - GOSSIP_EPOCHS * s.setup.config.slotsPerEpoch);
-  s.fx.persist(s.setup.journal.forgotten(lost), false);
+  s.persistWithoutSync(s.setup.journal.forgotten(lost));
   return s.tree.get(parent.key) !== undefined && (!isFull() || s.tree.isAncestor(head.key, parent.key));
 }
 
-/** Returns whether the clock is in the first third of `slot`. Slots that follow messages boost at their end. */
+/**
+ * Returns whether a block of `slot` that arrives now gets the proposer boost, which it does in the slot's first third.
+ * If slots follow messages, `followMessages` gives the boost instead.
+ */
 function isTimely(s: State, slot: number): boolean {
-  return s.pacemaker === null && slot === s.slot && s.now < s.clock.timeOf(slot, 1);
+  return s.pacemaker === null && slot === s.slot && s.now < s.clock.attestationTimeOf(slot);
 }
 
 /**
@@ -132,7 +137,7 @@ export function takeAttestation(s: State, attestation: Attestation): void {
   const epoch = s.epochAt(s.slot);
   if (target.epoch + 1 >= epoch && target.epoch <= epoch + 1) s.attestations.add(attestation);
   if (slot < s.slot) s.fork.attest(attestation);
-  else if (s.waitingVotes.length < 4 * s.setup.table.size) s.waitingVotes.push(attestation);
+  else if (s.waitingVotes.length < WAITING_VOTES_PER_MEMBER * s.setup.table.size) s.waitingVotes.push(attestation);
 }
 
 /** Keeps a verified exit or activation request until the finalized chain has scheduled it. */

@@ -24,7 +24,10 @@ export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   else if (outcome === 'flood') s.refuse(from, 'flood');
 }
 
-/** Removes the parts of a message that are already known or untimely. Returns null if nothing is left. */
+/**
+ * Removes the parts of a message that are not worth verifying: those that are known, untimely or unrequested, and the
+ * attestations of anyone but the sender. Returns null if nothing is left. Dropping a block can trigger a fetch.
+ */
 function filterMessage(s: State, from: NodeId, message: Message): Message | null {
   switch (message.t) {
     case 'bundles': {
@@ -32,7 +35,7 @@ function filterMessage(s: State, from: NodeId, message: Message): Message | null
       return bundles.length === 0 ? null : { ...message, bundles };
     }
     case 'block':
-      return isBlockWanted(s, message.signed, from) ? message : null;
+      return screenGossipedBlock(s, message.signed, from) ? message : null;
     case 'attestations': {
       const attestations = message.attestations.filter((one) => one.validator === from && isVoteTimely(s, one));
       return attestations.length === 0 ? null : { ...message, attestations };
@@ -60,16 +63,17 @@ function isNew(s: State, { block }: SignedBlock): boolean {
 }
 
 /**
- * Returns whether a slot has not started yet. By the clock, that allows for a quarter of a slot plus our clock error.
- * Otherwise it allows for one staking epoch, which a peer enters as soon as it has a block that may not have reached
- * us.
+ * Returns whether a slot is too far ahead to accept its messages. If slots follow the clock, the tolerance is a quarter
+ * of a slot plus our clock error. Otherwise it is one staking epoch, because a peer enters the next epoch as soon as it
+ * has the justifying block, which may not have reached us yet.
  */
 function isFromTheFuture(s: State, slot: number): boolean {
   if (s.pacemaker !== null) return s.epochAt(slot) > s.epochAt(s.slot) + 1;
   return !s.clock.isKnown || s.clock.timeOf(slot) > s.now + s.clock.error + Math.floor(s.setup.slotMicros / 4);
 }
 
-function isBlockWanted(s: State, signed: SignedBlock, from: NodeId): boolean {
+/** Returns whether to verify a block now. If only its parent is missing, this schedules a fetch of its chain. */
+function screenGossipedBlock(s: State, signed: SignedBlock, from: NodeId): boolean {
   const { block } = signed;
   if (!isNew(s, signed) || isFromTheFuture(s, block.slot) || block.size > s.setup.config.maxBlockBytes) return false;
   if (s.tree.get(block.parentKey) !== undefined) return true;

@@ -13,6 +13,7 @@ import {
   type MechanismInit,
   type Micros,
   type NodeId,
+  type StoreOp,
   type Token,
 } from '@hypersync/interface';
 import { AttestationPool } from './attestation-pool.ts';
@@ -55,7 +56,9 @@ export interface Wanted {
   readonly after: number;
   /** The slot up to which each peer's replies held only known blocks. */
   readonly skipped: ReadonlyMap<NodeId, number>;
+  /** Requests sent since the last progress. */
   readonly attempts: number;
+  /** When to send the next request. */
   readonly until: Micros;
 }
 
@@ -89,7 +92,7 @@ export class State extends ReplicaState<Setup, Message> {
   /** Tracks local suspicion of peers and verified evidence. */
   guard: ByzantineGuard;
   attestations = new AttestationPool();
-  /** Attestations of the current slot, which affect the fork choice from the next slot on. */
+  /** Attestations of the current or a later slot. Each affects the fork choice once its slot has ended. */
   waitingVotes: Attestation[] = [];
   /** Exit and activation requests that are not scheduled yet. */
   requests = new Map<NodeId, Request>();
@@ -113,7 +116,7 @@ export class State extends ReplicaState<Setup, Message> {
     const { self, epoch, table, config, slotMicros, rules } = setup;
     const root = rules.genesis;
     super(setup, now, {
-      signing: { domain: domainOf(root), maxPayload: 256, queuePerPeer: 4096, cache: 8192 },
+      signing: { domain: domainOf(root), maxPayload: MAX_PAYLOAD, queuePerPeer: 4096, cache: 8192 },
       servingInterval: slotMicros,
       downloadPatience: 2 * slotMicros,
     });
@@ -133,6 +136,14 @@ export class State extends ReplicaState<Setup, Message> {
   /** Captures a starting point for log replay. `state` is that of the last delivered block. */
   savepoint(state: ChainState): Savepoint {
     return { ledger: this.ledger.clone(), state };
+  }
+
+  /**
+   * Writes one atomic batch without an fsync, so a crash may lose it.
+   * @internal
+   */
+  persistWithoutSync(writes: readonly StoreOp[]): void {
+    this.fx.persist(writes, false);
   }
 
   get rules(): Rules {

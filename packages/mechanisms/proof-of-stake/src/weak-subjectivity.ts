@@ -29,7 +29,7 @@ export function noteFinal(s: State, node: TreeNode): void {
   if (trusted === null || s.anchoring !== 'awaited') return;
   if (node.slot <= trusted.slot && node.key !== trusted.key) return;
   s.anchoring = 'reached';
-  s.fx.persist([journal.reached(trusted)], false);
+  s.persistWithoutSync([journal.reached(trusted)]);
 }
 
 /** Returns whether a snapshot with this state is consistent with the trusted checkpoint. */
@@ -57,7 +57,7 @@ function containsTrusted(s: State, state: ChainState): boolean {
 export function noteInstalled(s: State, state: ChainState): void {
   if (s.anchoring !== 'awaited' || !containsTrusted(s, state)) return;
   s.anchoring = 'reached';
-  s.fx.persist([s.setup.journal.reached(s.setup.trusted!)], false);
+  s.persistWithoutSync([s.setup.journal.reached(s.setup.trusted!)]);
 }
 
 /**

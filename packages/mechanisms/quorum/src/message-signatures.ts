@@ -1,11 +1,12 @@
 import type { Signed } from '@hypersync/consensus-kit';
 import type { KeyedRegister, Message } from './messages.ts';
 import type { QuorumNode } from './node.ts';
+import { isWritten } from './register.ts';
 import { statementOf } from './signed-values.ts';
 
 /** Returns the signatures to verify for the registers in a message. */
 export function statementsIn(node: QuorumNode, message: Message): readonly Signed[] {
-  const written = registersIn(node, message).filter(({ register }) => register.tag.ts > 0);
+  const written = registersIn(node, message).filter(({ register }) => isWritten(register));
   return written.map((each) => {
     const { tag, signature } = each.register;
     return { signer: tag.writer, payload: statementOf(each), signature };

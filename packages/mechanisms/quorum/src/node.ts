@@ -19,6 +19,7 @@ import type { Collection, Drain, Hint, Operation, Scan, Sealing } from './node-t
 import {
   compareRegisters,
   compareTags,
+  isWritten,
   putFences,
   putNumber,
   putRegister,
@@ -120,10 +121,12 @@ export interface QuorumNode {
   /** Writers whose equivocation has already been reported. */
   accused: Set<NodeId>;
 
+  /** The keys that this step has changed. `flush` persists them, and each record whose `Dirty` flag is set. */
   dirty: Set<string>;
   /** The transferred values that this step has dropped. */
   disinherited: string[];
   fencesDirty: boolean;
+  /** The token of the latest batch. Each `Token` field below is that of the batch that last wrote its record. */
   lastToken: Token;
   bootDirty: boolean;
   ceilingDirty: boolean;
@@ -216,9 +219,9 @@ function indexesOf(registers: ReadonlyMap<string, Register>): Pick<QuorumNode, '
 }
 
 /** Returns what a key holds according to this register, or undefined if it has no value. */
-export function valueOf(node: QuorumNode, key: string, { tag, value, isDeleted }: Register): Uint8Array | undefined {
-  if (isDeleted === true) return undefined;
-  return tag.ts === 0 ? node.inherited.get(key) : value;
+export function valueOf(node: QuorumNode, key: string, register: Register): Uint8Array | undefined {
+  if (register.isDeleted === true) return undefined;
+  return isWritten(register) ? register.value : node.inherited.get(key);
 }
 
 /** Returns the last durable value of a register. A later one could be lost in a crash and its tag reused. */

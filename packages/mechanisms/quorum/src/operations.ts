@@ -1,6 +1,6 @@
 /** @file Reads and writes of single registers: the coordinator's two phases, and the replica's answers to them. */
 import { invariant, validateKey, type Authored, type Rejection } from '@hypersync/consensus-kit';
-import type { Input, NodeId, RejectReason, Token } from '@hypersync/interface';
+import { NO_SESSION_ID, type Input, type NodeId, type RejectReason, type Token } from '@hypersync/interface';
 import { answerFailure, answerRead, answerWrite, positionOf } from './answers.ts';
 import type { Message } from './messages.ts';
 import type { Operation } from './node-types.ts';
@@ -22,6 +22,7 @@ import {
   compareTags,
   EMPTY,
   isEarlier,
+  isWritten,
   MAX_TS,
   MAX_VALUE,
   UNWRITTEN,
@@ -46,7 +47,15 @@ export function onPropose(node: QuorumNode, input: Extract<Input<'register'>, { 
 export function onRead(node: QuorumNode, input: Extract<Input<'register'>, { t: 'read' }>): void {
   const { ticket, level, key } = input;
   node.fx.open(ticket);
-  const read = { ticket, kind: 'read', answer: 'plain', key, value: EMPTY, session: 0, sequence: 0 } as const;
+  const read = {
+    ticket,
+    kind: 'read',
+    answer: 'plain',
+    key,
+    value: EMPTY,
+    session: NO_SESSION_ID,
+    sequence: 0,
+  } as const;
   if (level === 'eventual') return answerRead(node, read, durableOf(node, key));
   if (level !== 'linearizable') return node.fx.reject(ticket, 'unsupported');
   begin(node, read);
@@ -133,6 +142,7 @@ export function onOwnDurable(node: QuorumNode): void {
   }
 }
 
+/** Ends each phase that has reached its quorum. A delete that finds no value continues as a read. */
 function advance(node: QuorumNode, operation: Operation): void {
   if (operation.phase === 'query' && node.quorums.isRead(operation.replies.keys())) {
     if (
@@ -200,8 +210,8 @@ function chooseRead(node: QuorumNode, operation: Operation): void {
   operation.chosen = found;
   for (const [member, register] of operation.replies)
     if (compareRegisters(register, found) >= 0) operation.stored.add(member);
-  // Skip the write-back only if a whole write quorum has the register. Otherwise a later read could miss it.
   adopt(node, operation.key, found);
+  // Skip the write-back only if a whole write quorum has the register. Otherwise a later read could miss it.
   if (node.quorums.isWrite(operation.stored)) return;
   transmit(node, operation);
 }
@@ -236,7 +246,7 @@ function assertUnused(node: QuorumNode, key: string, ts: number): void {
 function complete(node: QuorumNode, operation: Operation): void {
   const { key, session, sequence, chosen } = operation;
   node.operations.delete(operation.id);
-  if (chosen!.tag.ts > 0) leaveHint(node, operation);
+  if (isWritten(chosen!)) leaveHint(node, operation);
   if (operation.kind === 'read') return answerRead(node, operation, chosen!);
   const position = positionOf(node, key, chosen!);
   answerWrite(node, operation, position);
@@ -276,7 +286,7 @@ export function expire(node: QuorumNode): void {
 export function onQuery(node: QuorumNode, from: NodeId, m: Extract<Message, { type: 'query' }>): void {
   const { boot, id, key } = m;
   const held = registerOf(node, key);
-  const register = held.tag.ts === 0 ? UNWRITTEN : held; // all members have the transferred values
+  const register = isWritten(held) ? held : UNWRITTEN; // all members have the transferred values
   const lane = register.value.length > MAX_CONTROL_VALUE ? 'bulk' : 'control';
   const room = hasCapacity(node, key, m.size);
   send(node, from, { type: 'query-reply', boot, id, register, room }, gateOf(node, key), lane);

@@ -168,7 +168,10 @@ function onMessage(node: QuorumNode, from: NodeId, bytes: Uint8Array): void {
     onVerified(node, from, message);
 }
 
-/** An older plugin could not read a tombstone from this member's disk after a rollback. */
+/**
+ * Whether a message carries a tombstone although the feature version has none. Storing it would prevent a rollback,
+ * because an older plugin could not read it from this member's disk.
+ */
 function isTooNew(node: QuorumNode, message: Message): boolean {
   return !node.hasDeletes && registersIn(node, message).some(({ register }) => register.isDeleted === true);
 }

@@ -54,8 +54,12 @@ function pack(register: Register): Register | Packed {
   return { ts: tag.ts, writer: tag.writer, text: Reflect.apply(String.fromCharCode, null, value) as string };
 }
 
+function isPacked(held: Register | Packed): held is Packed {
+  return 'text' in held;
+}
+
 function unpack(held: Register | Packed): Register {
-  if ('tag' in held) return held;
+  if (!isPacked(held)) return held;
   const { ts, writer, text } = held;
   const value = new Uint8Array(text.length);
   for (let i = 0; i < text.length; i++) value[i] = text.charCodeAt(i);

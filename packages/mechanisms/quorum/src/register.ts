@@ -48,6 +48,14 @@ export const EMPTY = new Uint8Array(0);
 /** A register that was never written. */
 export const UNWRITTEN: Register = { tag: { ts: 0, writer: '' }, value: EMPTY, signature: EMPTY };
 
+/**
+ * Whether a register was written or deleted in this epoch. Otherwise it holds the transferred value, if there is one.
+ * @internal
+ */
+export function isWritten({ tag }: Register): boolean {
+  return tag.ts > 0;
+}
+
 export function compareTags(a: Tag, b: Tag): number {
   if (a.ts !== b.ts) return a.ts - b.ts;
   return a.writer < b.writer ? -1 : a.writer > b.writer ? 1 : 0;
@@ -112,6 +120,7 @@ export function putNumber(key: 'boot' | 'ceiling', value: number): StoreOp {
   return { op: 'put', key, value: new ByteWriter(8).varint(value).finish() };
 }
 
+/** Stores this member's stop vote, whose record is named `claim`, or the sign with which it has frozen. */
 export function putSign(key: 'claim' | 'frozen', { nextEpoch, metadata }: StopSign): StoreOp {
   const writer = new ByteWriter(metadata.length + 12).varint(nextEpoch).bytes(metadata);
   return { op: 'put', key, value: writer.finish() };

@@ -8,7 +8,7 @@ import { positionOf } from './answers.ts';
 import { PAGE_BYTES, sizeOfRegister, type KeyedRegister, type RangePage, type RangeQuery } from './messages.ts';
 import type { Scan } from './node-types.ts';
 import { durableOf, gateOfAll, registerOf, send, valueOf, type QuorumNode } from './node.ts';
-import { compareRegisters, UNWRITTEN, type Register } from './register.ts';
+import { compareRegisters, isWritten, UNWRITTEN, type Register } from './register.ts';
 import { SIGNED_PAGE } from './signed-values.ts';
 
 /** A page has at least this many registers, so that a short scan does not cross tombstones one round at a time. */
@@ -63,7 +63,7 @@ export function onRangePage(node: QuorumNode, from: NodeId, page: RangePage): vo
   advance(node, scan);
 }
 
-/** Returns the first registers of a range, with tombstones. All members have the transferred values. */
+/** Returns the first registers of a range, with tombstones. It omits the transferred values, which all members have. */
 function pageOf(node: QuorumNode, { from, to, keys }: RangeQuery): Page {
   const most = Math.min(keys, node.settings.faultyStores === 0 ? MAX_PAGE_KEYS : SIGNED_PAGE);
   const registers: KeyedRegister[] = [];
@@ -73,7 +73,7 @@ function pageOf(node: QuorumNode, { from, to, keys }: RangeQuery): Page {
     if (registers.length >= most || bytes >= PAGE_BYTES) return { registers, next: key };
     const held = registerOf(node, key);
     bytes += sizeOfRegister(key, held);
-    registers.push({ key, register: held.tag.ts === 0 ? UNWRITTEN : held });
+    registers.push({ key, register: isWritten(held) ? held : UNWRITTEN });
   }
   return { registers, next: null };
 }

@@ -16,7 +16,7 @@ import { send, type Gate, type QuorumNode } from './node.ts';
 import { abort } from './operations.ts';
 import { sendHello } from './presence.ts';
 import { describeRanges, isSameRange } from './range-digests.ts';
-import { compareRegisters, compareTags, UNWRITTEN, type Register } from './register.ts';
+import { compareRegisters, compareTags, isWritten, UNWRITTEN, type Register } from './register.ts';
 import { forgetHints } from './repair.ts';
 import { abortScan } from './scans.ts';
 import { SIGNED_PAGE } from './signed-values.ts';
@@ -65,7 +65,7 @@ export function beginSealing(node: QuorumNode): void {
     enoughSince: null,
     cursors: new Map(node.peers.map((peer) => [peer, { after: null, done: false }])),
     joined,
-    keys: [...joined].flatMap(([key, { tag }]) => (tag.ts === 0 ? [] : [key])).sort(),
+    keys: [...joined].flatMap(([key, register]) => (isWritten(register) ? [key] : [])).sort(),
   };
 }
 
@@ -88,6 +88,7 @@ function frontierGate(node: QuorumNode): Gate {
   return gate;
 }
 
+/** Returns the next page of this replica's written registers, without the ranges that the requester has too. */
 function pageFor(node: QuorumNode, { boot, after, ranges = [] }: Frontier): FrontierPage {
   const { keys } = node.sealing!;
   const most = node.settings.faultyStores === 0 ? Infinity : SIGNED_PAGE;
@@ -111,6 +112,7 @@ function pageFor(node: QuorumNode, { boot, after, ranges = [] }: Frontier): Fron
     if (isSameRange(node, keys.slice(next, end), range)) next = end;
     else addUpTo(end);
   }
+  // After a full list of ranges, the next request may describe more, so go beyond them only to make progress.
   if (ranges.length < MAX_RANGES || next === first) addUpTo(keys.length);
   const last = next === keys.length;
   // The next request continues after the page's last register.

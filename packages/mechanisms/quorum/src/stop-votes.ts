@@ -15,7 +15,8 @@ export const IDLE_BACKOFF = 10;
  *
  * Concurrent stop requests can name different signs. Unlike in Bracha's broadcast, a member may therefore change its
  * vote, so that the votes do not stay split, and its newest vote replaces its earlier one. A member moves only to a
- * sign that has f + 1 votes, so Byzantine members cannot win with a sign of their own. See `nextVote`.
+ * sign that its own host requests or that has f + 1 votes, so Byzantine members cannot win with a sign of their own.
+ * See `nextVote`.
  */
 export function recordStopVote(node: QuorumNode, from: NodeId, sign: StopSign): StopSign | null {
   const previous = node.stopVotes.get(node.self);

@@ -141,7 +141,10 @@ export class CausalBroadcast {
     return { events: this.#unstable[this.#self]!.length, bytes: this.#unstableBytes[this.#self]! };
   }
 
-  /** Accepts an event and returns all events that became deliverable, in causal order. Ignores duplicates. */
+  /**
+   * Accepts an event and returns all events that became deliverable, in causal order. The event's vector counts as its
+   * author's acknowledgement, even if the event is a duplicate. A duplicate has no other effect.
+   */
   receive(event: CausalEvent): readonly CausalEvent[] {
     this.acknowledge(event.author, eventVector(event));
     if (event.counter <= this.#delivered[event.author]! || this.#pending[event.author]!.has(event.counter)) return [];

@@ -13,7 +13,7 @@ import {
   type Vector,
   type Writers,
 } from '@hypersync/consensus-kit';
-import type { Sibling } from './dotted-store.ts';
+import { INHERITED_COUNTER, type Sibling } from './dotted-store.ts';
 import { KEEPS_INHERITED, type CausalEvent } from './event.ts';
 
 const HASH_BYTES = 12;
@@ -60,7 +60,11 @@ export function decodeContext(writers: Writers, key: string, text: string): Read
   return reader.done() ? { vector, hashes } : null;
 }
 
-/** Returns the context and flags of an event that replaces none of the current siblings but those that were read. */
+/**
+ * Returns the context and flags of an event that replaces only siblings that the client has read. If the client's
+ * vector covers a sibling whose hash the client lacks, the context is lowered below that sibling. A context cannot
+ * exclude an inherited sibling, so `KEEPS_INHERITED` keeps those.
+ */
 export function replacing(
   read: ReadContext,
   siblings: readonly Sibling[],
@@ -70,7 +74,7 @@ export function replacing(
   for (const sibling of siblings) {
     const { author, counter } = sibling;
     if (counter > context[author]! || read.hashes.has(toBase64(hashOf(sibling)))) continue;
-    if (counter === 0) flags = KEEPS_INHERITED;
+    if (counter === INHERITED_COUNTER) flags = KEEPS_INHERITED;
     else context[author] = counter - 1;
   }
   return { context, flags };

@@ -24,6 +24,12 @@ export interface Snapshot {
 
 type Dot = Pick<Sibling, 'author' | 'counter'>;
 
+/**
+ * The counter of the values inherited from a sealed epoch. No event has it, and every vector covers it.
+ * @internal
+ */
+export const INHERITED_COUNTER = 0;
+
 const NOTHING = new Uint8Array(0);
 const ATTESTATION_BYTES = 65_536;
 
@@ -96,7 +102,9 @@ export class DottedStore {
   /** Returns the siblings of `key` that an event does not replace. */
   survivors(key: string, event: Pick<CausalEvent, 'context' | 'flags'>): readonly Sibling[] {
     const keepsInherited = hasFlag(event, KEEPS_INHERITED);
-    return this.read(key).filter((old) => (old.counter === 0 ? keepsInherited : !isCovered(old, event.context)));
+    return this.read(key).filter((old) =>
+      old.counter === INHERITED_COUNTER ? keepsInherited : !isCovered(old, event.context),
+    );
   }
 
   /** Whether growing by this many bytes would exceed the limit. */

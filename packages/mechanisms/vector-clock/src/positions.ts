@@ -7,7 +7,7 @@ import {
   type Writers,
   writeVector,
 } from '@hypersync/consensus-kit';
-import type { Decision, Epoch, NodeId, Position } from '@hypersync/interface';
+import { NO_SESSION_ID, type Decision, type Epoch, type NodeId, type Position } from '@hypersync/interface';
 import { sameDot, type Sibling } from './dotted-store.ts';
 import type { CausalEvent } from './event.ts';
 
@@ -52,7 +52,7 @@ export class Positions {
   merged(position: Position<'causal'>, key: string, siblings: readonly Sibling[]): Decision<'causal'> {
     const { author, value } = siblings.at(-1) ?? { author: this.#self, value: NOTHING };
     const proposer = this.#nodes[author]!;
-    const decision = { position, proposer, session: 0, sequence: 0, key, value, certificate: NOTHING };
+    const decision = { position, proposer, session: NO_SESSION_ID, sequence: 0, key, value, certificate: NOTHING };
     return siblings.length === 1 ? decision : withChange(decision, siblings);
   }
 

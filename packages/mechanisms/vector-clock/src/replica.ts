@@ -52,6 +52,7 @@ export class Replica {
   readonly outgoing: CausalEvent[] = [];
   readonly #init: MechanismInit;
   #merge: Merge | null = null;
+  /** The number of writers in the first epoch of the lineage; see `statementOf`. */
   readonly #founders: number;
   /** The keys to persist at the end of this step, and whether to persist the clock. */
   readonly #changedKeys = new Set<string>();
@@ -87,6 +88,7 @@ export class Replica {
     const { delivered, stable, events } = restored;
     this.#phase = restored.epoch === this.#init.epoch ? 'running' : 'entering';
     this.broadcast.restore(delivered, stable, events);
+    // Without snapshots, an event is pruned only once all members have it.
     if (!this.hasSnapshots) for (const peer of this.writers.peers) this.broadcast.acknowledge(peer, stable);
     this.output = new StableOutput(this.position);
     this.#applied = restored.applied;

@@ -3,6 +3,7 @@
  */
 import { ByteReader, joinVectors, meetVectors, zeroVector, type Vector, type Writers } from '@hypersync/consensus-kit';
 import type { LaterChanges } from '@hypersync/consensus-kit/salvage';
+import { NO_SESSION_ID } from '@hypersync/interface';
 import { decodeSiblings } from './dotted-store.ts';
 import { DELETES, hasFlag, KEEPS_INHERITED, readEvent, type CausalEvent } from './event.ts';
 import { CLOCK, siblingsKey } from './image.ts';
@@ -59,7 +60,7 @@ export function repeatWrite(replica: Replica, write: SalvagedWrite): void {
   if (counter <= broadcast.delivered[author]!) return;
   const context = meetVectors([write.context, broadcast.delivered]);
   if (hasFlag(write, DELETES) && store.survivors(key, { context, flags }).length === store.read(key).length) return;
-  replica.write({ context, session: 0, sequence: 0, key, value, flags });
+  replica.write({ context, session: NO_SESSION_ID, sequence: 0, key, value, flags });
 }
 
 function asRemoval(write: SalvagedWrite): SalvagedWrite {

@@ -44,7 +44,10 @@ function attestedBy({ key, sibling }: KeyedSibling, replica: Replica): Signed {
   return signedBy({ ...event, ...vectors, author, counter, key, value }, replica);
 }
 
-/** Compares two events without their signatures, because one statement can have several valid signatures. */
+/**
+ * Whether two events have the same signature or the same statement, which can have several valid signatures. If the
+ * signatures are equal, the other fields are not compared.
+ */
 function isSame(a: CausalEvent, b: CausalEvent): boolean {
   return sameBytes(a.signature, b.signature) || sameBytes(statementOf(a), statementOf(b));
 }

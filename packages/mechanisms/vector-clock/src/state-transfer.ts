@@ -13,12 +13,12 @@ import {
 } from '@hypersync/consensus-kit';
 import { META } from '@hypersync/consensus-kit/leaderless';
 import type { Epoch, KeyedValues, NodeId } from '@hypersync/interface';
-import { encodeSiblings, fits, type DottedStore } from './dotted-store.ts';
+import { encodeSiblings, fits, INHERITED_COUNTER, type DottedStore } from './dotted-store.ts';
 import { CLOCK, encodeClock, siblingsKey } from './image.ts';
 
 /**
  * The state transferred between epochs: the siblings of each key. Vectors restart from zero in the next epoch.
- * Transferred siblings get counter 0, so every new put replaces them.
+ * Transferred siblings get `INHERITED_COUNTER`, so every event without `KEEPS_INHERITED` replaces them.
  */
 const stateFormat: StateFormat<readonly KeyedValues[]> = {
   label: 'vector-clock 1',
@@ -34,7 +34,7 @@ const stateFormat: StateFormat<readonly KeyedValues[]> = {
       [CLOCK, encodeClock(zero, zero, zero)],
     ]);
     for (const { key, values } of held) {
-      const siblings = values.map((value) => ({ author: 0, counter: 0, value }));
+      const siblings = values.map((value) => ({ author: 0, counter: INHERITED_COUNTER, value }));
       image.set(siblingsKey(key), encodeSiblings(siblings));
     }
     return image;

@@ -58,7 +58,8 @@ export function readRequest(reader: ByteReader, table: WeightTable): Request {
 export function isValidating(registry: Registry, id: NodeId, epoch: number): boolean {
   const entry = registry.get(id);
   if (entry === undefined) return true;
-  return isExit(entry.sequence) !== (entry.due !== null && epoch >= entry.due);
+  const hasTakenEffect = entry.due !== null && epoch >= entry.due;
+  return isExit(entry.sequence) ? !hasTakenEffect : hasTakenEffect;
 }
 
 /** Returns the sequence number of the request that makes a member `active` or inactive, or null if none is needed. */
@@ -67,7 +68,10 @@ export function nextRequest(registry: Registry, id: NodeId, active: boolean): nu
   return isExit(last) === active ? last + 1 : null;
 }
 
-/** Returns whether the next block of this branch may include a request. */
+/**
+ * Returns whether the next block of this branch may include a request. It must be the next request of an unslashed
+ * member whose previous request has taken effect. An exit must also leave `MIN_VALIDATORS` validators.
+ */
 export function isRequestDue(state: ChainState, { validator, sequence }: Request, rules: Rules): boolean {
   const entry = state.registry.get(validator);
   if (sequence !== (entry?.sequence ?? 0) + 1 || state.slashed.has(validator)) return false;

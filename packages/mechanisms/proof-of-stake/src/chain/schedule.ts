@@ -13,6 +13,10 @@ export function seedOf(epoch: number, genesis: Uint8Array): Uint8Array {
   return nextSeed(genesis, epoch).seed;
 }
 
+/** The committees and each slot's proposer are drawn from separate random streams of one seed. */
+const COMMITTEE_STREAM = 0;
+const FIRST_PROPOSER_STREAM = 1;
+
 function prngOf(seed: Uint8Array, stream: number): Prng {
   return new Prng(new DataView(seed.buffer, seed.byteOffset).getUint32(0), stream);
 }
@@ -25,7 +29,8 @@ export function proposerAt(seed: Uint8Array, place: number, stakes: Stakes): Nod
   const ids = [...stakes.keys()].sort();
   const total = ids.reduce((sum, id) => sum + stakes.get(id)!, 0);
   if (total === 0) return ids[place % ids.length]!;
-  const random = prngOf(seed, 1 + place);
+  const random = prngOf(seed, FIRST_PROPOSER_STREAM + place);
+  // Rejection sampling of 53 bits, which avoids modulo bias.
   const limit = TWO_53 - (TWO_53 % total);
   let drawn = limit;
   while (drawn >= limit) drawn = random.nextInt(2 ** 21) * TWO_32 + random.nextU32();
@@ -42,6 +47,6 @@ export function proposerAt(seed: Uint8Array, place: number, stakes: Stakes): Nod
  * of nearly equal size.
  */
 export function committees(seed: Uint8Array, slotsPerEpoch: number, stakes: Stakes): ReadonlyMap<NodeId, number> {
-  const order = prngOf(seed, 0).shuffle([...stakes.keys()].sort());
+  const order = prngOf(seed, COMMITTEE_STREAM).shuffle([...stakes.keys()].sort());
   return new Map(order.map((id, i) => [id, Math.floor((i * slotsPerEpoch) / order.length)]));
 }

@@ -1,4 +1,4 @@
-/** @file Slots that follow the wall clock, as in the Gasper paper. Each validator attests in a slot of its own. */
+/** @file Slots that follow the wall clock, as in the Gasper paper. Each validator attests in its committee's slot. */
 import type { Micros } from '@hypersync/interface';
 import { attestingSlot } from '../chain/transition.ts';
 import { attest, missProposer, openEpoch, openSlot, propose, resendBundles } from '../duties.ts';
@@ -11,8 +11,8 @@ export function followClock(s: State): void {
   const slot = s.clock.slotAt(s.now);
   if (slot > s.slot) enter(s, slot);
   if (s.slot < 0 || slot < 0 || !s.isActive || !s.isAnchored) return;
-  if (s.proposerChecked < s.slot && s.now < s.clock.timeOf(s.slot, 1)) propose(s);
-  if (s.attesterChecked >= s.slot || s.now < s.clock.timeOf(s.slot, 1)) return;
+  if (s.proposerChecked < s.slot && s.now < s.clock.attestationTimeOf(s.slot)) propose(s);
+  if (s.attesterChecked >= s.slot || s.now < s.clock.attestationTimeOf(s.slot)) return;
   s.attesterChecked = s.slot;
   if (attestingSlot(s.present, s.setup.self, s.rules) === s.slot) attest(s);
 }
@@ -33,5 +33,5 @@ function enter(s: State, slot: number): void {
 export function clockDeadline(s: State): Micros | null {
   if (!s.isActive) return null;
   if (s.slot < 0) return s.clock.isKnown ? s.clock.timeOf(0) : null;
-  return s.isAnchored && s.attesterChecked < s.slot ? s.clock.timeOf(s.slot, 1) : s.clock.timeOf(s.slot + 1);
+  return s.isAnchored && s.attesterChecked < s.slot ? s.clock.attestationTimeOf(s.slot) : s.clock.timeOf(s.slot + 1);
 }

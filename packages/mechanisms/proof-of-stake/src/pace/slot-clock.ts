@@ -45,6 +45,14 @@ export class SlotClock {
     return wall - (this.#offset ?? 0);
   }
 
+  /**
+   * Returns when a slot's committee attests, which is a third into the slot. The slot's block is due by then.
+   * @internal
+   */
+  attestationTimeOf(slot: number): Micros {
+    return this.timeOf(slot, 1);
+  }
+
   clone(): SlotClock {
     const copy = new SlotClock(this.#slotMicros, this.#genesis);
     copy.#offset = this.#offset;

@@ -1,6 +1,6 @@
 import type { StateWriter, Vector } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
-import { sameDot, type KeyedSibling } from '../dotted-store.ts';
+import { INHERITED_COUNTER, sameDot, type KeyedSibling } from '../dotted-store.ts';
 import { encodeAttestation, VERIFICATION } from '../event.ts';
 import type { Replica } from '../replica.ts';
 import type { MessageOf } from '../wire.ts';
@@ -68,7 +68,7 @@ export class SnapshotServer {
 /** Adds the signature of a local value that was signed after the snapshot was taken. Returns null if there is none. */
 function attested(item: KeyedSibling, { config, store, broadcast }: Replica): KeyedSibling | null {
   const { key, sibling } = item;
-  if (!config.signs || sibling.counter === 0 || sibling.attestation !== undefined) return item;
+  if (!config.signs || sibling.counter === INHERITED_COUNTER || sibling.attestation !== undefined) return item;
   const current = store.read(key).find((other) => sameDot(other, sibling));
   if (current?.attestation !== undefined) return { key, sibling: current };
   const event = broadcast.find(sibling.author, sibling.counter);
