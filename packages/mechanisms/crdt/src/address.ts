@@ -24,10 +24,12 @@ export type TypeName = (typeof TYPES)[TypeTag];
 /** Any type except a map. A map has no state of its own, only the objects in its fields. */
 export type LeafTag = Exclude<TypeTag, 5>;
 
+const PN_COUNTER = 1;
 export const LWW_REGISTER = 2;
 export const MV_REGISTER = 3;
 export const MAP: TypeTag = 5;
 export const SET = 4;
+const G_COUNTER = 6;
 export const TEXT = 7;
 export const LIST = 8;
 
@@ -37,8 +39,7 @@ export function tagOf(type: TypeName): TypeTag {
   return TAGS.find((tag) => TYPES[tag] === type)!;
 }
 
-/** The tags of `pn-counter` and `g-counter`. */
-export const COUNTERS: readonly TypeTag[] = [1, 6];
+export const COUNTERS: readonly TypeTag[] = [PN_COUNTER, G_COUNTER];
 
 export const isSequence = (type: TypeTag): boolean => type === TEXT || type === LIST;
 
@@ -69,5 +70,6 @@ export function readAddress(reader: ByteReader): Address {
   const name = reader.string(NAME_BYTES);
   if (!name.isWellFormed()) reader.fail();
   const path = reader.list(MAX_DEPTH, () => reader.string(FIELD_BYTES));
-  return { type: isLeaf ? (tag as LeafTag) : 1, name, path: path.length === 0 ? TOP_LEVEL : path.slice() };
+  // After a bad tag the reader has failed, so any valid type will do.
+  return { type: isLeaf ? (tag as LeafTag) : PN_COUNTER, name, path: path.length === 0 ? TOP_LEVEL : path.slice() };
 }

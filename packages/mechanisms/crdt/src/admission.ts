@@ -3,6 +3,7 @@ import { KEY_BYTES, validateKey } from '@hypersync/consensus-kit';
 import { MAX_DEPTH, TYPES } from './address.ts';
 import { Refusal, type Edit } from './edit.ts';
 import type { NewEntry } from './entry.ts';
+import { isCounterMutation } from './mutation.ts';
 import { editOf, findTypeConflict, type Target } from './objects.ts';
 import type { ReplicaState } from './replica-state.ts';
 import type { Author } from './types/plan.ts';
@@ -31,7 +32,7 @@ export function admit(state: ReplicaState, key: string, target: Target, author: 
   if (target.path.length > MAX_DEPTH) return new Refusal('invalid', `Maps nest at most ${MAX_DEPTH} deep.`);
   const edit = editOf(state, key, target, author);
   if (edit !== null) return edit;
-  return 'amount' in target.mutation
+  return isCounterMutation(target.mutation)
     ? new Refusal('invalid', "A member's increments of a counter, and its decrements, must each stay below 2^53.")
     : new Refusal('invalid', `The index is beyond the end of the ${target.mutation.type}.`);
 }

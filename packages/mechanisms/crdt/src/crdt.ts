@@ -29,7 +29,7 @@ import { Replica } from './replica.ts';
 import { Peers, type Fences } from './replication/peers.ts';
 import { RequestQueue, type Availability } from './requests/queue.ts';
 import { encodeSealedState } from './state-transfer.ts';
-import { Transfers } from './replication/transfer.ts';
+import { TRANSFER_GONE, Transfers } from './replication/transfer.ts';
 import type { CrdtValue } from './value.ts';
 import { decodeMessage, encodeMessage, type Message } from './replication/wire.ts';
 
@@ -231,9 +231,10 @@ export class Crdt extends LeaderlessMember<G, Replica, Message, SalvagedEdit> im
     if (!answered && (isPeerStale || isPeerFetching || !covers(this.vector, theirs))) this.ask(now, sender);
   }
 
+  /** Sends a peer what it lacks. A repair in several parts waits while another peer's transfer is running. */
   private answer(now: Micros, to: number, theirs: Vector): void {
     if (covers(theirs, this.vector)) return;
-    // Encoding a large delta is slow, and further digests queue up meanwhile.
+    // Reuse a prepared transfer, because encoding a large delta is slow and further digests queue up meanwhile.
     const prepared = this.transfers.repeat(now, to, theirs);
     if (prepared !== null) return this.sendPart(to, prepared);
     if (this.transfers.isServingOther(now, to) && this.replica.isFarAheadOf(theirs)) return;
@@ -246,7 +247,7 @@ export class Crdt extends LeaderlessMember<G, Replica, Message, SalvagedEdit> im
 
   private sendPart(to: number, part: ReturnType<Transfers['part']>): void {
     if (part !== null) this.send(to, { type: 'part', part }, 'bulk');
-    if (part !== null && part.count > 0) this.parts++;
+    if (part !== null && part.count !== TRANSFER_GONE) this.parts++;
   }
 
   private acknowledge(k: number, vector: Vector): void {

@@ -4,7 +4,7 @@ import { encodeObject } from './keyed/binary.ts';
 import { NO_BYTES } from './packed.ts';
 import type { ReplicaState } from './replica-state.ts';
 
-/** The source of a change: a local client session, or a peer (session 0). */
+/** The source of a change: a local client session, or a peer (with `NO_SESSION_ID`). */
 export interface Origin {
   readonly proposer: NodeId;
   readonly session: number;

@@ -66,12 +66,17 @@ function isPayloadOf(type: LeafTag, payload: Uint8Array): boolean {
     case 'g-counter': {
       const plus = reader.varint();
       const minus = reader.varint();
-      // The rest of a `Share` may follow.
-      if (!reader.done()) for (const max of [undefined, plus, minus, undefined]) reader.varint(max);
+      // The other fields of a `Share` are optional.
+      if (!reader.done()) {
+        reader.varint(); // origin
+        reader.varint(plus); // voidPlus
+        reader.varint(minus); // voidMinus
+        reader.varint(); // resetAt
+      }
       return reader.done() && (TYPES[type] === 'pn-counter' || minus === 0);
     }
     case 'lww-register':
-      reader.varint();
+      reader.varint(); // the timestamp
       return reader.ok;
     case 'or-set':
       return payload.length === 0;

@@ -47,6 +47,11 @@ export type MutationOf<T extends TypeName> = Mutations[T];
  */
 export type Mutation = MutationOf<TypeName>;
 
+/** @internal */
+export function isCounterMutation(mutation: Mutation): mutation is MutationOf<'g-counter' | 'pn-counter'> {
+  return 'amount' in mutation;
+}
+
 /*
  * Encoding: type tag (u8), action (u8), arguments. Numbers are LEB128 varints, strings and bytes are length-prefixed.
  *

@@ -40,7 +40,7 @@ export class ObjectNode {
   /** Returns the types of the objects in this node. */
   types(): TypeTag[] {
     if (this.weight === 0) return [];
-    if (this.containers === null && 'type' in this.scalars) return [this.scalars.type];
+    if (this.containers === null && isSingle(this.scalars)) return [this.scalars.type];
     return TAGS.filter((tag) => this.has(tag));
   }
 
@@ -87,6 +87,11 @@ export class ObjectNode {
       else yield* this.entries(type).filter((entry) => !isReset(entry));
     }
   }
+}
+
+/** @internal Tells the entries from the sequences in the output of `ObjectNode.everything`. */
+export function isEntry(part: Entry | Sequence): part is Entry {
+  return 'payload' in part;
 }
 
 /** The index of all objects, by name and field path. */
@@ -207,8 +212,12 @@ function weightOf(entry: Entry): number {
   return isReset(entry) ? 0 : ENTRY_WEIGHT + entry.payload.length;
 }
 
+function isSingle(entries: Entries): entries is Entry {
+  return 'type' in entries;
+}
+
 function listOf(entries: Entries = NOTHING): readonly Entry[] {
-  return 'type' in entries ? [entries] : entries;
+  return isSingle(entries) ? [entries] : entries;
 }
 
 function withEntry(entries: readonly Entry[], entry: Entry): Entries {

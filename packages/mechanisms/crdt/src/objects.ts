@@ -1,6 +1,6 @@
 import type { Delta } from './delta.ts';
 import { deltaOfEdit, type Edit } from './edit.ts';
-import type { Mutation } from './mutation.ts';
+import { isCounterMutation, type Mutation } from './mutation.ts';
 import type { ObjectNode } from './object-tree.ts';
 import { LWW_REGISTER, MV_REGISTER, MAP, MAX_DEPTH, tagOf, TYPES, type LeafTag, type TypeTag } from './address.ts';
 import type { ReplicaState } from './replica-state.ts';
@@ -52,7 +52,7 @@ export function editOf(state: ReplicaState, name: string, { path, mutation }: Ta
   const entries = add === undefined ? [] : [{ name, path, type, field: add.field, payload: add.payload }];
   const insertions =
     insert === undefined ? [] : [{ address: { name, path, type }, point: insert.point, content: insert.content }];
-  return 'amount' in mutation
+  return isCounterMutation(mutation)
     ? { entries, insertions, remove, amount: mutation.amount }
     : { entries, insertions, remove };
 }
@@ -83,8 +83,8 @@ export function hasTypeConflict(state: ReplicaState, name: string, mutation: Mut
 }
 
 /**
- * Finds the first node, on the path or at the target, that holds an object of another type. One of a node's several
- * types can still be cleared.
+ * Finds the first node, on the path or at the target, that holds an object of another type. A `clear` may pass or
+ * target a node with several types if the type that it needs is among them, so that a client can resolve the conflict.
  */
 export function findTypeConflict(
   state: ReplicaState,

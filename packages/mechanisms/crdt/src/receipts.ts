@@ -35,6 +35,11 @@ export interface StoredReceipt extends Receipt {
   readonly increment: Increment | null;
 }
 
+/** A receipt that the table has added or dropped, and that the storage has yet to follow. */
+type ReceiptChange = readonly [receipt: StoredReceipt, isKept: boolean];
+const KEPT = true;
+const DROPPED = false;
+
 export function writeReceipt(writer: ByteWriter, receipt: Receipt): void {
   writeRange(writer, receipt);
   writer.varint(receipt.session).varint(receipt.sequence).varint(EFFECTS.indexOf(receipt.effect));
@@ -78,8 +83,8 @@ export class ReceiptTable {
   /** By `idOf`, oldest first. */
   #older = new Map<string, StoredReceipt>();
   #order = 0;
-  /** Receipts that were added (true) or dropped. Empty between steps. */
-  #changes: (readonly [StoredReceipt, boolean])[] = [];
+  /** Empty between steps. */
+  #changes: ReceiptChange[] = [];
 
   /** Returns the write's receipt, `new` if it has not been applied, or `forgotten` if it is too old to know. */
   find(session: number, sequence: number): StoredReceipt | 'new' | 'forgotten' {
@@ -94,7 +99,7 @@ export class ReceiptTable {
   /** Adds the receipt of a write that has none. */
   add(receipt: Receipt, increment: Increment | null): void {
     const stored = toStored(receipt, this.#order + 1, increment);
-    this.#changes.push([stored, true]);
+    this.#changes.push([stored, KEPT]);
     this.#insert(stored);
   }
 
@@ -130,17 +135,18 @@ export class ReceiptTable {
     for (const evicted of takeExcess(this.#sessions, MAX_SESSIONS)) for (const each of evicted) this.#demote(each);
   }
 
+  /** Keeps a receipt that has left its session's recent writes only if a repetition would count twice. */
   #demote(receipt: StoredReceipt): void {
     if (receipt.effect === 'cumulative') this.#older.set(idOf(receipt.session, receipt.sequence), receipt);
-    else this.#changes.push([receipt, false]);
-    for (const evicted of takeExcess(this.#older, MAX_OLDER)) this.#changes.push([evicted, false]);
+    else this.#changes.push([receipt, DROPPED]);
+    for (const evicted of takeExcess(this.#older, MAX_OLDER)) this.#changes.push([evicted, DROPPED]);
   }
 
   #remove(receipt: StoredReceipt): void {
     const recent = this.#sessions.get(receipt.session) ?? [];
     if (recent.includes(receipt)) recent.splice(recent.indexOf(receipt), 1);
     else this.#older.delete(idOf(receipt.session, receipt.sequence));
-    this.#changes.push([receipt, false]);
+    this.#changes.push([receipt, DROPPED]);
   }
 
   /** Returns the receipts that a replica with this vector has not received, oldest first. */
@@ -152,7 +158,7 @@ export class ReceiptTable {
     return found.sort(byOrder);
   }
 
-  takeChanges(): readonly (readonly [StoredReceipt, boolean])[] {
+  takeChanges(): readonly ReceiptChange[] {
     return this.#changes.splice(0);
   }
 

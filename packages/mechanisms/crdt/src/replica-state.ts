@@ -52,7 +52,8 @@ export class ReplicaState {
   /** The resets of counters, by the writer whose shares they are for. */
   readonly #resets = new Map<string, Set<Entry>>();
   readonly #importRecords = new Set<Entry>();
-  #hiddenBytes = 0;
+  /** The footprint of the resets and import records. */
+  #bookkeepingBytes = 0;
   readonly #sum = new EntrySum();
   #root: string | null = null;
 
@@ -83,7 +84,7 @@ export class ReplicaState {
 
   /** The footprint of tombstones, resets and import records. */
   get garbageBytes(): number {
-    return this.#hiddenBytes + this.#sequences.garbageBytes;
+    return this.#bookkeepingBytes + this.#sequences.garbageBytes;
   }
 
   /** The names that have a value, in the order of a scan. */
@@ -188,6 +189,7 @@ export class ReplicaState {
     // Adding first keeps the node of an overwritten key in the index.
     for (const entry of added) this.#add(entry);
     for (const entry of removed) this.#remove(entry);
+    // Only visible changes count. A new reset is visible if the counter has a value, which the reset may change.
     for (const entry of removed) if (!isReset(entry) && !isImportRecord(entry)) names.add(entry.name);
     for (const entry of added) {
       if (isImportRecord(entry)) continue;
@@ -247,15 +249,15 @@ export class ReplicaState {
 
   #account(sign: 1 | -1, entry: Entry): void {
     this.#size += sign;
-    if (isReset(entry) || isImportRecord(entry)) this.#hiddenBytes += sign * entryFootprint(entry);
+    if (isReset(entry) || isImportRecord(entry)) this.#bookkeepingBytes += sign * entryFootprint(entry);
     else this.#bytes += sign * entryFootprint(entry);
     this.#sum.update(sign, entry);
   }
 
   /** Collects the causally stable tombstones (see `TombstoneTracker`). Affected runs are recorded in the journal. */
   collectGarbage(known: Vector, heard: Vector, exposed: Vector = zeroVector(known.length)): void {
-    const takeStable = this.#garbage.takeStable({ known, heard, exposed });
-    if (takeStable.length > 0) this.#sequences.collect(takeStable);
+    const stable = this.#garbage.takeStable({ known, heard, exposed });
+    if (stable.length > 0) this.#sequences.collect(stable);
   }
 
   /** Whether any tombstones are waiting for causal stability. */

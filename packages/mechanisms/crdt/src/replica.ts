@@ -110,7 +110,7 @@ export class Replica {
   findWrite({ session, sequence }: WriteId): Applied | 'new' | 'forgotten' {
     const found = (this.#hasReceipts ? this.#receipts : this.#sessions).find(session, sequence);
     if (typeof found === 'string') return found;
-    if ('effect' in found) return this.#appliedAs(found);
+    if (isReceipt(found)) return this.#appliedAs(found);
     const position = positionFromReceipt(this.#init.epoch, this.writers.ids, found);
     return { position, author: this.writers.self, last: position.frontier[this.#init.self]!, hasEffect: true };
   }
@@ -129,19 +129,20 @@ export class Replica {
     const before = delta.base[author]!;
     const length = delta.upTo[author]! - before;
     const receipt: Receipt = { author, counter: before + 1, length, session, sequence, effect: effectOf(edit) };
-    const isShared = session !== NO_SESSION_ID && this.#hasReceipts;
-    if (isShared) this.#receipts.add(receipt, incrementOf(edit, delta));
+    const sendsReceipt = session !== NO_SESSION_ID && this.#hasReceipts;
+    if (sendsReceipt) this.#receipts.add(receipt, incrementOf(edit, delta));
     else if (session !== NO_SESSION_ID)
       this.disk.session(this.#sessions, { session, sequence }, encodeReceipt(delta.upTo, this.position.root));
 
     if (this.writers.peers.length > 0) {
       const writer = new ByteWriter();
-      writeDelta(writer, delta, isShared ? [receipt] : []);
+      writeDelta(writer, delta, sendsReceipt ? [receipt] : []);
       if (writer.length <= MAX_BROADCAST_BYTES) this.#outgoing.push(finishPooled(writer));
     }
     return this.#appliedAs(receipt);
   }
 
+  /** Appends a reset for each counter share of another writer that the edit removes. See `types/counter.ts`. */
   #withResets(edit: Edit): Edit {
     if (!this.#hasReceipts) return edit;
     const shares = this.#state
@@ -156,7 +157,7 @@ export class Replica {
    */
   merge(delta: Delta, proposer: NodeId, canWrite: boolean): boolean {
     const receipts = delta.receipts?.filter((receipt) => !includesDot(this.#state.vector, receipt)) ?? [];
-    if (!this.#join(delta, { proposer, session: 0, sequence: 0 })) return false;
+    if (!this.#join(delta, { proposer, ...NO_SESSION })) return false;
     const { self } = this.writers;
     const duplicates = this.#receipts
       .merge(receipts)
@@ -274,8 +275,14 @@ export class Replica {
   }
 }
 
+/** Tells a result of `ReceiptTable` from the encoded position that `SessionTable` returns. */
+function isReceipt(found: Receipt | Uint8Array): found is Receipt {
+  return 'effect' in found;
+}
+
 function effectOf({ entries, insertions, remove }: Edit): Receipt['effect'] {
-  // The records choose between the copies of an import. Receipts might cancel the chosen one.
+  // If two members apply one import, the import records decide which copy stays. As a `cumulative` write, that copy
+  // could be cancelled as the duplicate, and neither would be left.
   if (entries.some(isImportRecord)) return 'idempotent';
   if (insertions.length > 0 || entries.some(({ type }) => type === MV_REGISTER || COUNTERS.includes(type)))
     return 'cumulative';

@@ -44,8 +44,8 @@
     A tombstone is collected while an earlier insertion next to it is still in flight, so that insertion has no parent.
 - id: never-collects-tombstones
   file: src/replica-state.ts
-  anchor: if (takeStable.length > 0) this.#sequences.collect(takeStable);
-  replacement: if (takeStable.length < 0) this.#sequences.collect(takeStable);
+  anchor: if (stable.length > 0) this.#sequences.collect(stable);
+  replacement: if (stable.length < 0) this.#sequences.collect(stable);
   story: >-
     yjs#741. Tombstones are never collected, so memory grows with everything ever written.
 - id: child-does-not-inherit-sort-key

@@ -23,7 +23,8 @@ const CHECKSUM_BYTES = 6;
 
 /** Encodes a context for the client. */
 export function encodeContext({ vector, needs, own, views, scope }: Context, key: string, writers: Writers): string {
-  const writer = new ByteWriter().varint(writers.since).varint(needs.findLastIndex((counter) => counter > 0) + 1);
+  const writersNeeded = needs.findLastIndex((counter) => counter > 0) + 1;
+  const writer = new ByteWriter().varint(writers.since).varint(writersNeeded);
   writeSparse(writer, vector);
   writeSparse(writer, needs);
   writer
@@ -36,7 +37,10 @@ export function encodeContext({ vector, needs, own, views, scope }: Context, key
   return text.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
 }
 
-/** Decodes a client's context. It is refused if it is damaged, or belongs to another key or lineage. */
+/**
+ * Decodes a client's context. It is refused if it is damaged, belongs to another key or lineage, or has dots of a
+ * writer that this member does not know yet.
+ */
 export function decodeContext(text: string, key: string, writers: Writers): Context | Refusal {
   const damaged = new Refusal(
     'invalid',
@@ -54,7 +58,8 @@ export function decodeContext(text: string, key: string, writers: Writers): Cont
       `The context is from before a migration, or from another cluster. Read "${key}" again.`,
     );
   }
-  if (reader.varint() > writers.count) return new Refusal('no-quorum', CONTEXT_IS_AHEAD);
+  const writersNeeded = reader.varint();
+  if (writersNeeded > writers.count) return new Refusal('no-quorum', CONTEXT_IS_AHEAD);
   return readContext(reader, writers.count) ?? damaged;
 }
 

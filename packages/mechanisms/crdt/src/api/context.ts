@@ -3,6 +3,7 @@ import { raised, type Vector } from '@hypersync/consensus-kit';
 import type { LeafTag } from '../address.ts';
 import { firstWhere } from '../binary-search.ts';
 import { compareDots, lastOf, normalised, splitAt, type DotRange } from '../dots.ts';
+import { isEntry } from '../object-tree.ts';
 import type { ReplicaState } from '../replica-state.ts';
 import type { Sequence } from '../sequence/sequence.ts';
 
@@ -36,7 +37,11 @@ export function bareContext({ vector }: ReplicaState): Context {
   return { vector, own: [], needs: vector, views: [], scope: null };
 }
 
-/** Returns the context of reading the object at a path. */
+/**
+ * Returns the context of reading the object at a path. The views share a budget of `maxRanges`, toward which their
+ * paths count too. If the budget runs out before the last sequence, the context has no `scope`, so that the omitted
+ * sequences are not taken for empty.
+ */
 export function captureContext(
   state: ReplicaState,
   key: string,
@@ -46,7 +51,7 @@ export function captureContext(
   const views: View[] = [];
   let room = maxRanges;
   for (const part of state.node(key, path)?.everything() ?? []) {
-    if ('payload' in part) continue;
+    if (isEntry(part)) continue;
     if (room <= 0) return { ...bareContext(state), views };
     const view = viewOf(part, room);
     views.push(view);
@@ -95,7 +100,11 @@ export function seenOf({ vector, own }: Context, ranges: readonly DotRange[]): D
   });
 }
 
-/** Adds the dots of the client's edit to its context, and drops the dots of earlier edits that are no longer live. */
+/**
+ * Adds the dots of the client's edit to its context. If they follow the context's vector without a gap, the vector is
+ * raised. Otherwise a raised vector would cover writes that the client has not seen, so the dots go into `own`, which
+ * keeps only the ranges that are still live, up to `MAX_RANGES`.
+ */
 export function withOwnDots(context: Context, state: ReplicaState, dots: DotRange): Context {
   const { author, counter: last } = lastOf(dots);
   const needs = raised(context.needs, author, last);

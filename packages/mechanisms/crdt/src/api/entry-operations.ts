@@ -2,7 +2,7 @@
 import { MAP, tagOf, type TypeName } from '../address.ts';
 import { admit, MAX_SIBLINGS } from '../admission.ts';
 import { Refusal, removalOf, type Edit } from '../edit.ts';
-import type { Mutation } from '../mutation.ts';
+import { isCounterMutation, type Mutation } from '../mutation.ts';
 import type { Applied } from '../replica.ts';
 import { dotsIn } from '../types/collections.ts';
 import { counterTotal } from '../types/counter.ts';
@@ -80,7 +80,7 @@ export function mutationOf(subject: Subject, mutation: Mutation): Operation {
   const { state, key, path, author } = subject;
   // Two edits ignore the context. A counter's new share includes the total of the share that it replaces, and a last-
   // writer-wins register overwrites even the values that its writer has not seen.
-  const replacesAll = 'amount' in mutation || mutation.type === 'lww-register';
+  const replacesAll = isCounterMutation(mutation) || mutation.type === 'lww-register';
   return {
     plan() {
       const edit = admit(state, key, { path, mutation }, author);
@@ -94,7 +94,10 @@ function holds({ state, key, path }: Subject, type: TypeName): boolean {
   return state.node(key, path)?.has(tagOf(type)) === true;
 }
 
-/** Restricts an edit's removals to the dots that the client's context has seen. */
+/**
+ * Restricts an edit's removals to the dots that the client's context has seen. An edit that adds an entry is refused if
+ * it would leave `MAX_SIBLINGS` or more unseen entries beside the new one.
+ */
 function limitToSeen({ context, key }: Subject, edit: Edit): Edit | Refusal {
   if (context === null) return edit;
   const remove = seenOf(context, edit.remove);

@@ -43,8 +43,9 @@ export function planImportRecords(state: ReplicaState, keys: readonly ImportedKe
   return records;
 }
 
-/** Returns the live dots that these imports gave to keys which a later one of them has too. */
+/** Returns the live dots of the imports that lose. For each key, the latest import that has the key wins. */
 export function supersededDots(state: ReplicaState, records: readonly Entry[]): DotRange[] {
+  // One writer's imports are not concurrent: each has already removed what it replaced.
   if (records.every(({ author }) => author === records[0]!.author)) return [];
   const latestFirst = records.toSorted((a, b) => readStamp(b) - readStamp(a) || compareDots(b, a));
   const taken = new Set<string>();

@@ -6,7 +6,7 @@ import type { Address, LeafTag, TypeTag } from '../address.ts';
 import { Refusal, type Edit, type Insertion } from '../edit.ts';
 import { PAYLOAD_BYTES, type NewEntry } from '../entry.ts';
 import { COLLECTION_BYTES, contentFootprint, entryFootprint, runFootprint, SEQUENCE_BYTES } from '../footprint.ts';
-import type { ObjectNode } from '../object-tree.ts';
+import { isEntry, type ObjectNode } from '../object-tree.ts';
 import { pack, type Packed } from '../packed.ts';
 import type { ReplicaState } from '../replica-state.ts';
 import { readContent, type Content } from '../sequence/content.ts';
@@ -58,7 +58,7 @@ function nodeFootprint(node: ObjectNode): number {
       continue;
     }
     for (const part of node.everything([type])) {
-      bytes += 'payload' in part ? entryFootprint(part) : sequenceFootprint(part.address, part.contents());
+      bytes += isEntry(part) ? entryFootprint(part) : sequenceFootprint(part.address, part.contents());
     }
   }
   return bytes;

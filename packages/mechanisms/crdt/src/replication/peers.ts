@@ -85,7 +85,7 @@ export class Peers {
 
   /**
    * Returns how far the members have come, for garbage collection. The absent members are left out if every present
-   * member has fenced them.
+   * member has fenced them, unless all members, including the absent ones, are known to have reached `own`.
    */
   stability(own: Vector): Stability {
     const withoutAbsent = this.#stabilityOfPresent(own);

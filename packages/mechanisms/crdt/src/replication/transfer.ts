@@ -12,10 +12,10 @@ const LONGEST_WAIT = 8;
  */
 const BYTES_PER_MICRO = 4;
 
-/**
- * One part of a reply that is too large for one message. `id` is the sender's transfer ID. A `count` of 0 means that
- * the sender no longer has the transfer.
- */
+/** @internal The `count` of the empty part with which a sender says that it no longer has the transfer. */
+export const TRANSFER_GONE = 0;
+
+/** One of the `count` parts of a reply that is too large for one message. `id` is the sender's transfer ID. */
 export interface Part {
   readonly id: number;
   readonly index: number;
@@ -104,7 +104,8 @@ export class Transfers {
   /** Returns the requested part, or null for an index past the end, with which the receiver cancels the transfer. */
   part(now: Micros, to: number, id: number, index: number): Part | null {
     const outgoing = this.#outgoing;
-    if (outgoing === null || outgoing.id !== id || outgoing.to !== to) return { id, index, count: 0, bytes: NO_BYTES };
+    if (outgoing === null || outgoing.id !== id || outgoing.to !== to)
+      return { id, index, count: TRANSFER_GONE, bytes: NO_BYTES };
     const { partBytes, retryInterval } = this.#options;
     const count = Math.max(1, Math.ceil(outgoing.bytes.length / partBytes));
     // After the last part, keep the data in case that part is lost, but let another transfer replace it.
@@ -118,7 +119,7 @@ export class Transfers {
    * member is cancelled by requesting an index past its end.
    */
   receive(now: Micros, from: number, { id, index, count, bytes }: Part): Received | null {
-    if (count === 0) {
+    if (count === TRANSFER_GONE) {
       if (this.#incoming?.from === from && this.#incoming.id === id) this.#incoming = null;
       return null;
     }

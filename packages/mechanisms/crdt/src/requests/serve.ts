@@ -36,9 +36,10 @@ export function serve(replica: Replica, input: ClientInput, { isFrozen, hasWaite
   }
   const action = input.t === 'propose' ? prepareMutation(replica, input.op) : prepare(replica, input.request);
   if (action instanceof Refusal) return action;
-  if ('type' in action) return { kind: 'result', position: replica.position, result: action };
+  if (isResult(action)) return { kind: 'result', position: replica.position, result: action };
 
   const earlier = replica.findWrite(input);
+  // A request that has waited was new when it arrived, so `forgotten` is not taken as a sign of an earlier attempt.
   if (earlier === 'forgotten' && !hasWaited) return { kind: 'unknown' };
   if (typeof earlier !== 'string') return outcomeOf(action, earlier);
   if (isFrozen) return new Refusal('sealed');
@@ -46,6 +47,11 @@ export function serve(replica: Replica, input: ClientInput, { isFrozen, hasWaite
   if (needs !== undefined && !covers(replica.state.vector, needs)) return { kind: 'behind', needs };
   const edit = action.plan();
   return edit instanceof Refusal ? edit : outcomeOf(action, replica.commit(edit, input));
+}
+
+/** Whether preparing the request has already answered it, as for a read. */
+function isResult(action: StateResult | Write): action is StateResult {
+  return 'type' in action;
 }
 
 function outcomeOf(write: Write, applied: Applied): Outcome<G> {

@@ -42,6 +42,9 @@ export interface RunOwner {
   collect(start: Run): void;
 }
 
+/** @internal The author of the empty run at the root of a sequence's tree. No writer has this index. */
+export const ROOT_AUTHOR = -1;
+
 const NONE: readonly Run[] = [];
 
 /** A run in its sequence's tree and list. Only its first element has left children, only its last has right ones. */
@@ -95,9 +98,10 @@ export class Run {
     return { author, start, length, parent: this.#anchor(), left: this.left, key, content };
   }
 
+  /** Returns the dot of the parent element, or null if the parent is the sequence's root. */
   #anchor(): Dot | null {
     const parent = this.parent!;
-    if (parent.author < 0) return null;
+    if (parent.author === ROOT_AUTHOR) return null;
     return { author: parent.author, counter: this.left ? parent.start : parent.end - 1 };
   }
 

@@ -5,7 +5,7 @@ import { contentBytes, joinContents, sliceOf, splitContent, type Content } from 
 import { seedsOf, type ElementSum, type Seeds } from './element-sum.ts';
 import type { RunIndex } from './run-index.ts';
 import { RunList } from './run-list.ts';
-import { Run, type RunOwner, type RunRecord } from './run.ts';
+import { ROOT_AUTHOR, Run, type RunOwner, type RunRecord } from './run.ts';
 
 /** Limits to which a run grows by appending, because every change rewrites its whole record. */
 export const MAX_RUN_ELEMENTS = 512;
@@ -44,7 +44,7 @@ export interface InsertionPoint {
   readonly left: boolean;
 }
 
-const START: Dot = { author: -1, counter: 0 };
+const START: Dot = { author: ROOT_AUTHOR, counter: 0 };
 
 /**
  * A sequence CRDT. Each element is a left or right child of the neighbor next to which it was inserted, and the
@@ -84,7 +84,11 @@ export class Sequence implements RunOwner {
     return this.#root.rights.length === 0;
   }
 
-  /** Returns the insertion point for a new element at `index`. */
+  /**
+   * Returns the insertion point for a new element at `index`. The element becomes the left child of its visible
+   * successor if that is in the right subtree of its visible predecessor, and otherwise the predecessor's right child.
+   * At index 0, the root counts as the predecessor.
+   */
   insertionPointAt(index: number): InsertionPoint {
     if (index === 0) {
       const first = this.#list.after(this.#root);
@@ -143,13 +147,13 @@ export class Sequence implements RunOwner {
    */
   insert(record: RunRecord, reshape: boolean): void {
     const isLong = record.content !== null && contentBytes(record.content) > MAX_RUN_BYTES;
-    if (reshape && isLong) for (const piece of pieces(record)) this.#place(piece, false);
-    else this.#place(record, reshape);
+    if (reshape && isLong) for (const piece of pieces(record)) this.#place(piece);
+    else this.#place(record, { mayExtend: reshape });
   }
 
-  #place(record: RunRecord, grow: boolean): void {
+  #place(record: RunRecord, { mayExtend } = { mayExtend: false }): void {
     const parent = this.#parentOf(record);
-    if (grow && this.#grows(parent, record)) return this.#extend(parent, record.content!);
+    if (mayExtend && this.#canExtend(parent, record)) return this.#extend(parent, record.content!);
     const { author, start, length, content } = record;
     const run = new Run(this, author, start, length, content);
     run.left = record.left;
@@ -176,7 +180,7 @@ export class Sequence implements RunOwner {
     return run;
   }
 
-  #grows(run: Run, { author, start, left, key, content }: RunRecord): boolean {
+  #canExtend(run: Run, { author, start, left, key, content }: RunRecord): boolean {
     return (
       content !== null &&
       run.content !== null &&
@@ -229,6 +233,7 @@ export class Sequence implements RunOwner {
     return before === null ? START : dotAt(before, before.length - 1);
   }
 
+  /** Updates the digest after the visible predecessor of a run's first element has changed from `old` to `now`. */
   #relink(run: Run, old: Dot, now: Dot): void {
     const { sum } = this.#context;
     sum.run(-1, this.#seeds, run.author, run.start, run.content!, old, 1);

@@ -26,9 +26,9 @@ export interface Stability {
  * also sends the deletion and those insertions.
  */
 export class TombstoneTracker {
-  /** Batches in phase 1; `#known` holds those in phase 2. Vectors only increase, so each list completes in order. */
+  /** The batches in phase 1, and those in phase 2. Vectors only increase, so each list completes in order. */
   #fresh: Batch[] = [];
-  #known: Batch[] = [];
+  #seenByAll: Batch[] = [];
   /** Tombstones that an absent member may still see as elements. */
   #pinned: DotRange[] = [];
   #exposed: Vector = [];
@@ -46,15 +46,15 @@ export class TombstoneTracker {
   takeStable({ known, heard, exposed }: Stability): readonly DotRange[] {
     if (!equalVectors(exposed, this.#exposed)) this.#restart(exposed);
     const seen = this.#pinExposed(takeCovered(this.#fresh, known));
-    if (seen.length > 0) this.#known.push({ ranges: seen, until: heard });
-    return this.#pinExposed(takeCovered(this.#known, known));
+    if (seen.length > 0) this.#seenByAll.push({ ranges: seen, until: heard });
+    return this.#pinExposed(takeCovered(this.#seenByAll, known));
   }
 
   /** Returns all tombstones to phase 1. Phase 2 may be waiting for dots that only a member that has left holds. */
   #restart(exposed: Vector): void {
-    this.track([...this.#pinned, ...this.#known.flatMap(({ ranges }) => ranges)], this.#latest);
+    this.track([...this.#pinned, ...this.#seenByAll.flatMap(({ ranges }) => ranges)], this.#latest);
     this.#pinned = [];
-    this.#known = [];
+    this.#seenByAll = [];
     this.#exposed = exposed;
   }
 
@@ -70,13 +70,13 @@ export class TombstoneTracker {
 
   /** Number of waiting batches and pinned ranges. */
   get waiting(): number {
-    return this.#fresh.length + this.#known.length + this.#pinned.length;
+    return this.#fresh.length + this.#seenByAll.length + this.#pinned.length;
   }
 
   clone(): TombstoneTracker {
     const copy = new TombstoneTracker();
     copy.#fresh = [...this.#fresh];
-    copy.#known = [...this.#known];
+    copy.#seenByAll = [...this.#seenByAll];
     copy.#pinned = [...this.#pinned];
     copy.#exposed = this.#exposed;
     copy.#latest = this.#latest;
@@ -85,7 +85,7 @@ export class TombstoneTracker {
 
   writeTo(state: StateWriter): void {
     state.data(this.#exposed);
-    for (const batches of [this.#fresh, this.#known, [{ ranges: this.#pinned, until: this.#latest }]]) {
+    for (const batches of [this.#fresh, this.#seenByAll, [{ ranges: this.#pinned, until: this.#latest }]]) {
       state.list(batches, (writer, { ranges, until }) => {
         writer.data([until, ranges.map(({ author, counter, length }) => [author, counter, length])]);
       });

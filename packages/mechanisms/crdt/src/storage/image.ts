@@ -36,9 +36,12 @@ export const CLOCK = 'clock';
 export const FENCES = 'fences';
 export const FETCHING = 'fetching';
 
-export const entryKey = (dot: Dot): string => `d/${dot.author}/${dot.counter}`;
-export const receiptKey = (dot: Dot): string => `q/${dot.author}/${dot.counter}`;
-export const runKey = ({ author, counter }: Dot): string => `r/${author}/${counter}`;
+/** @internal */
+export const PREFIXES = { entry: 'd/', receipt: 'q/', run: 'r/' } as const;
+
+export const entryKey = (dot: Dot): string => `${PREFIXES.entry}${dot.author}/${dot.counter}`;
+export const receiptKey = (dot: Dot): string => `${PREFIXES.receipt}${dot.author}/${dot.counter}`;
+export const runKey = ({ author, counter }: Dot): string => `${PREFIXES.run}${author}/${counter}`;
 
 /** The decoded records of a member. */
 export interface Restored {
@@ -113,13 +116,14 @@ export function readImage(image: DurableImage, epoch: Epoch, writers: Writers): 
   const runs = new Map<string, { address: Address; runs: RunRecord[] }>();
   const sessions = records.sessions();
   for (const key of image.keys()) {
-    if (key.startsWith('d/')) entries.push(records.read(key, (reader) => readEntry(reader, count)));
-    else if (key.startsWith('r/'))
+    if (key.startsWith(PREFIXES.entry)) entries.push(records.read(key, (reader) => readEntry(reader, count)));
+    else if (key.startsWith(PREFIXES.run))
       addRun(
         runs,
         records.read(key, (reader) => readOneRun(reader, count)),
       );
-    else if (key.startsWith('q/')) receipts.push(records.read(key, (reader) => readStoredReceipt(reader, count)));
+    else if (key.startsWith(PREFIXES.receipt))
+      receipts.push(records.read(key, (reader) => readStoredReceipt(reader, count)));
   }
   const isFetching = image.has(FETCHING);
   return { epoch: meta.epoch, isFetching, vector, entries, parts: [...runs.values()], sessions, receipts, fences, cut };

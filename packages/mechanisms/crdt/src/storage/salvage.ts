@@ -11,7 +11,7 @@ import { isImportRecord, isReset, readEntry, type Entry } from '../entry.ts';
 import { readStoredReceipt, type StoredReceipt } from '../receipts.ts';
 import type { Replica } from '../replica.ts';
 import { isWritableShare, planCounter, readShare } from '../types/counter.ts';
-import { entryKey, readOneRun, runKey } from './image.ts';
+import { entryKey, PREFIXES, readOneRun, runKey } from './image.ts';
 import { repeatCollection, repeatRuns } from './salvaged-runs.ts';
 
 /** Makes an edit again, unless the replica has it. */
@@ -22,14 +22,14 @@ export type SalvagedEdit = (replica: Replica) => void;
  */
 export function readSalvagedEdits(changes: LaterChanges, former: readonly number[], writers: number): SalvagedEdit[] {
   const isOwn = ({ author }: Pick<Dot, 'author'>): boolean => former.includes(author);
-  const entries = recordsOf(changes, 'd/', (reader) => readEntry(reader, writers)).sort(compareDots);
+  const entries = recordsOf(changes, PREFIXES.entry, (reader) => readEntry(reader, writers)).sort(compareDots);
   // A reset is repeated like a value, because the share that it removed may have been replaced since.
   const own = entries.filter((entry) => isOwn(entry) && !isImportRecord(entry));
   // Further damage can hide that a share was replaced, so only its last version counts.
   const shares = new Map(own.filter(isWritableShare).map((share) => [slotOf(share), share]));
-  const receipts = recordsOf(changes, 'q/', (reader) => readStoredReceipt(reader, writers));
+  const receipts = recordsOf(changes, PREFIXES.receipt, (reader) => readStoredReceipt(reader, writers));
   const increments = Map.groupBy(receipts, ({ author, increment }) => `${author}/${increment?.origin}`);
-  const parts = recordsOf(changes, 'r/', (reader) => readOneRun(reader, writers));
+  const parts = recordsOf(changes, PREFIXES.run, (reader) => readOneRun(reader, writers));
 
   const edits: SalvagedEdit[] = [];
   for (const entry of own) if (!isWritableShare(entry)) edits.push((replica) => repeatEntry(replica, entry));

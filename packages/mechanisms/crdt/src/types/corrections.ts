@@ -2,6 +2,7 @@
 import { rangeOfDot } from '../delta.ts';
 import { removalOf, type Edit } from '../edit.ts';
 import type { Entry } from '../entry.ts';
+import { isEntry } from '../object-tree.ts';
 import type { StoredReceipt } from '../receipts.ts';
 import type { ReplicaState } from '../replica-state.ts';
 import {
@@ -28,13 +29,15 @@ export function planAbsorption(state: ReplicaState, resets: readonly Entry[]): E
   return withShares(removalOf(resets.map(rangeOfDot)), shares);
 }
 
-/** Takes back this member's writes that another member has also applied. */
+/**
+ * Takes back this member's writes that another member has also applied. An increment is voided within its share, unless
+ * a removal has observed the increment and so voided it already. Any other write is taken back by removing its dots.
+ */
 export function planCancellation(state: ReplicaState, self: number, duplicates: readonly StoredReceipt[]): Edit {
   const byOrigin = new Map<number, Entry>();
   for (const key of new Set(duplicates.flatMap(({ increment }) => increment?.key ?? []))) {
     for (const part of state.node(key)?.everything() ?? []) {
-      if ('payload' in part && isWritableShare(part) && part.author === self)
-        byOrigin.set(readShare(part).origin, part);
+      if (isEntry(part) && isWritableShare(part) && part.author === self) byOrigin.set(readShare(part).origin, part);
     }
   }
   const shares = new Map<Entry, Share>();
