@@ -7,6 +7,11 @@ import { delimitedTag, fieldBytes, varintBytes, varintTag, writeField } from '@h
 import { NO_BYTES } from './convert.ts';
 import type { PutRequest } from './generated/rpc_pb.ts';
 
+// The field numbers of rpc.proto, by message.
+const PUT_REQUEST = { key: 1, value: 2, lease: 3, prevKv: 4, ignoreValue: 5, ignoreLease: 6 } as const;
+const PUT_RESPONSE = { header: 1 } as const;
+const RESPONSE_HEADER = { revision: 3 } as const;
+
 export type PutFields = Pick<PutRequest, 'key' | 'value' | 'lease' | 'prevKv' | 'ignoreValue' | 'ignoreLease'>;
 
 /**
@@ -24,19 +29,19 @@ export function readPutRequest(frame: Uint8Array): PutFields {
   };
   for (const reader = new BinaryReader(frame); reader.pos < reader.len;) {
     const [field, type] = reader.tag();
-    if (field === 1) put.key = reader.bytes();
-    else if (field === 2) put.value = reader.bytes();
-    else if (field === 3) put.lease = BigInt(reader.int64());
-    else if (field === 4) put.prevKv = reader.bool();
-    else if (field === 5) put.ignoreValue = reader.bool();
-    else if (field === 6) put.ignoreLease = reader.bool();
+    if (field === PUT_REQUEST.key) put.key = reader.bytes();
+    else if (field === PUT_REQUEST.value) put.value = reader.bytes();
+    else if (field === PUT_REQUEST.lease) put.lease = BigInt(reader.int64());
+    else if (field === PUT_REQUEST.prevKv) put.prevKv = reader.bool();
+    else if (field === PUT_REQUEST.ignoreValue) put.ignoreValue = reader.bool();
+    else if (field === PUT_REQUEST.ignoreLease) put.ignoreLease = reader.bool();
     else reader.skip(type, field);
   }
   return put;
 }
 
-const HEADER_TAG = delimitedTag(1);
-const REVISION_TAG = varintTag(3);
+const HEADER_TAG = delimitedTag(PUT_RESPONSE.header);
+const REVISION_TAG = varintTag(RESPONSE_HEADER.revision);
 
 /**
  * Encodes a response that has only a header.

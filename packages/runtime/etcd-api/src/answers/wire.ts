@@ -49,11 +49,17 @@ export type WriteFields = (piece: Buffer, at: number) => number;
  */
 export type Chunk = Uint8Array | ValueChunk | WriteFields | null;
 
-const [KEY, CREATE_REVISION, MOD_REVISION, VERSION, VALUE, LEASE] = [1, 2, 3, 4, 5, 6];
-const [EVENT_TYPE, EVENT_ENTRY, EVENT_PREVIOUS] = [1, 2, 3];
-const DELETE_TYPE = Uint8Array.of(varintTag(EVENT_TYPE), 1);
+// The field numbers of rpc.proto, by message.
+const KEY_VALUE = { key: 1, createRevision: 2, modRevision: 3, version: 4, value: 5, lease: 6 } as const;
+const EVENT = { type: 1, kv: 2, prevKv: 3 } as const;
 
-const leaseField = (entry: Numbers): Uint8Array => int64Field(LEASE, etcdLeaseId(entry));
+const EVENT_TYPE_DELETE = 1;
+/** The encoded type of a deletion's event. The type of a put is the default, and is left out. */
+const DELETE_TYPE = Uint8Array.of(varintTag(EVENT.type), EVENT_TYPE_DELETE);
+
+const isDeletion = ({ size }: Entry | EntryView): boolean => size < 0;
+
+const leaseField = (entry: Numbers): Uint8Array => int64Field(KEY_VALUE.lease, etcdLeaseId(entry));
 
 const leaseBytes = (entry: Numbers): number =>
   entry.wideLease === undefined ? numberBytes(entry.lease) : leaseField(entry).length;
@@ -65,10 +71,10 @@ function keyValueBytes(entry: Numbers, keyLength: number, valueLength: number): 
 
 /** Writes what a `KeyValue` has between the bytes of its key and those of its value. */
 function writeMiddle(target: Uint8Array, start: number, entry: Numbers, valueLength: number): number {
-  let at = writeNumber(target, start, CREATE_REVISION, entry.createRevision);
-  at = writeNumber(target, at, MOD_REVISION, entry.modRevision);
-  at = writeNumber(target, at, VERSION, entry.version);
-  return valueLength <= 0 ? at : writeField(target, at, delimitedTag(VALUE), valueLength);
+  let at = writeNumber(target, start, KEY_VALUE.createRevision, entry.createRevision);
+  at = writeNumber(target, at, KEY_VALUE.modRevision, entry.modRevision);
+  at = writeNumber(target, at, KEY_VALUE.version, entry.version);
+  return valueLength <= 0 ? at : writeField(target, at, delimitedTag(KEY_VALUE.value), valueLength);
 }
 
 /** Returns the size of a `KeyValue`. */
@@ -88,7 +94,7 @@ export function* entryChunks(field: number, source: EntrySource, entry: Entry, k
   const lease = entry.lease === 0 ? null : leaseField(entry);
   const head = Buffer.allocUnsafe(fieldBytes(length) - size - (lease?.length ?? 0));
   let at = writeField(head, 0, delimitedTag(field), length);
-  at = writeField(head, at, delimitedTag(KEY), entry.key.length);
+  at = writeField(head, at, delimitedTag(KEY_VALUE.key), entry.key.length);
   at += head.write(entry.key, at, 'latin1');
   writeMiddle(head, at, entry, size);
   yield head;
@@ -102,11 +108,11 @@ export function writeEntry(target: Buffer, start: number, field: number, view: E
   const valueAt = keyAt + keyLength;
   const size = keysOnly ? 0 : view.size;
   let at = writeField(target, start, delimitedTag(field), viewBytes(view, keysOnly));
-  at = writeField(target, at, delimitedTag(KEY), keyLength);
+  at = writeField(target, at, delimitedTag(KEY_VALUE.key), keyLength);
   at += bytes.copy(target, at, keyAt, valueAt);
   at = writeMiddle(target, at, view, size);
   if (size > 0) at += bytes.copy(target, at, valueAt, valueAt + size);
-  if (view.wideLease === undefined) return writeNumber(target, at, LEASE, view.lease);
+  if (view.wideLease === undefined) return writeNumber(target, at, KEY_VALUE.lease, view.lease);
   const lease = leaseField(view);
   target.set(lease, at);
   return at + lease.length;
@@ -114,8 +120,8 @@ export function writeEntry(target: Buffer, start: number, field: number, view: E
 
 /** Returns the size of an `Event`. */
 export function eventBytes(entry: Entry, previous: Entry | null): number {
-  const type = entry.size < 0 ? DELETE_TYPE.length : 0;
-  return type + fieldBytes(entryBytes(entry)) + (previous === null ? 0 : fieldBytes(entryBytes(previous)));
+  const typeBytes = isDeletion(entry) ? DELETE_TYPE.length : 0;
+  return typeBytes + fieldBytes(entryBytes(entry)) + (previous === null ? 0 : fieldBytes(entryBytes(previous)));
 }
 
 /** Encodes a field that holds an `Event`. */
@@ -126,19 +132,19 @@ export function* eventChunks(
   previous: Entry | null,
 ): Generator<Chunk> {
   yield fieldPrefix(field, eventBytes(entry, previous));
-  if (entry.size < 0) yield DELETE_TYPE;
-  yield* entryChunks(EVENT_ENTRY, source, entry);
-  if (previous !== null) yield* entryChunks(EVENT_PREVIOUS, source, previous);
+  if (isDeletion(entry)) yield DELETE_TYPE;
+  yield* entryChunks(EVENT.kv, source, entry);
+  if (previous !== null) yield* entryChunks(EVENT.prevKv, source, previous);
 }
 
 /** Returns the same bytes as `eventChunks`, at once. */
 export function encodeEvent(field: number, entry: EntryView, previous: EntryView | null): Buffer {
-  const type = entry.size < 0 ? DELETE_TYPE.length : 0;
-  const length = type + fieldBytes(viewBytes(entry)) + (previous === null ? 0 : fieldBytes(viewBytes(previous)));
+  const typeBytes = isDeletion(entry) ? DELETE_TYPE.length : 0;
+  const length = typeBytes + fieldBytes(viewBytes(entry)) + (previous === null ? 0 : fieldBytes(viewBytes(previous)));
   const event = Buffer.allocUnsafe(fieldBytes(length));
   let at = writeField(event, 0, delimitedTag(field), length);
-  if (type > 0) event.set(DELETE_TYPE, at);
-  at = writeEntry(event, at + type, EVENT_ENTRY, entry);
-  if (previous !== null) writeEntry(event, at, EVENT_PREVIOUS, previous);
+  if (typeBytes > 0) event.set(DELETE_TYPE, at);
+  at = writeEntry(event, at + typeBytes, EVENT.kv, entry);
+  if (previous !== null) writeEntry(event, at, EVENT.prevKv, previous);
   return event;
 }

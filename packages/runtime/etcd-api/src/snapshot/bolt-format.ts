@@ -23,6 +23,9 @@ export const BUCKET_FLAG = 1;
 
 const MAGIC = 0xed0cdaed;
 const VERSION = 2;
+// The offsets of fields from the start of a page.
+const HEADER_AT = { id: 0, flags: 8 } as const;
+const META_AT = { magic: 16, version: 20, pageSize: 24, root: 32, freeList: 48, pages: 56, transaction: 64 } as const;
 const CHECKSUM_AT = META_BYTES - 8;
 
 /** A key and its value in a bucket. The value may itself be a bucket. */
@@ -52,29 +55,34 @@ export function writeUint64(bytes: Buffer, value: number, at: number): void {
 /** Encodes the meta page with this page ID. */
 export function encodeMeta(id: number, { pageSize, root, freeList, pages, transaction }: BoltMeta): Buffer {
   const page = Buffer.alloc(pageSize);
-  writeUint64(page, id, 0);
-  page.writeUInt16LE(PAGE_FLAGS.meta, 8);
-  page.writeUInt32LE(MAGIC, 16);
-  page.writeUInt32LE(VERSION, 20);
-  page.writeUInt32LE(pageSize, 24);
-  writeUint64(page, root, 32);
-  writeUint64(page, freeList, 48);
-  writeUint64(page, pages, 56);
-  writeUint64(page, transaction, 64);
+  writeUint64(page, id, HEADER_AT.id);
+  page.writeUInt16LE(PAGE_FLAGS.meta, HEADER_AT.flags);
+  page.writeUInt32LE(MAGIC, META_AT.magic);
+  page.writeUInt32LE(VERSION, META_AT.version);
+  page.writeUInt32LE(pageSize, META_AT.pageSize);
+  writeUint64(page, root, META_AT.root);
+  writeUint64(page, freeList, META_AT.freeList);
+  writeUint64(page, pages, META_AT.pages);
+  writeUint64(page, transaction, META_AT.transaction);
   page.writeBigUInt64LE(checksumOf(page), CHECKSUM_AT);
   return page;
 }
 
 /** Returns null unless the bytes start with an intact meta page. */
 export function decodeMeta(page: Buffer): BoltMeta | null {
-  if (page.length < META_BYTES || page.readUInt32LE(16) !== MAGIC || page.readUInt32LE(20) !== VERSION) return null;
+  if (
+    page.length < META_BYTES ||
+    page.readUInt32LE(META_AT.magic) !== MAGIC ||
+    page.readUInt32LE(META_AT.version) !== VERSION
+  )
+    return null;
   if (page.readBigUInt64LE(CHECKSUM_AT) !== checksumOf(page)) return null;
   return {
-    pageSize: page.readUInt32LE(24),
-    root: readUint64(page, 32),
-    freeList: readUint64(page, 48),
-    pages: readUint64(page, 56),
-    transaction: readUint64(page, 64),
+    pageSize: page.readUInt32LE(META_AT.pageSize),
+    root: readUint64(page, META_AT.root),
+    freeList: readUint64(page, META_AT.freeList),
+    pages: readUint64(page, META_AT.pages),
+    transaction: readUint64(page, META_AT.transaction),
   };
 }
 

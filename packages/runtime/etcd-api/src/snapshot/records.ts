@@ -18,7 +18,17 @@ export const CHECKSUM_BYTES = 32;
 /** The keys of the bucket `meta` that name a compaction, in their order. */
 export const COMPACTION_KEYS: readonly string[] = ['finishedCompactRev', 'scheduledCompactRev'];
 
-const REVISION_BYTES = 17;
+// The field numbers of etcd's messages.
+const KEY_VALUE = { key: 1, createRevision: 2, modRevision: 3, version: 4, value: 5, lease: 6 } as const;
+const LEASE = { id: 1, ttl: 2, remainingTtl: 3 } as const;
+/** The highest field number of either message. */
+const LAST_FIELD = KEY_VALUE.lease;
+
+const UINT64_BYTES = 8;
+/** A number is written to the low bytes of a u64, because `writeUIntBE` writes at most this many. */
+const WRITTEN_BYTES = 6;
+const SEPARATOR_AT = UINT64_BYTES;
+const REVISION_BYTES = 2 * UINT64_BYTES + 1;
 const SEPARATOR = '_'.charCodeAt(0);
 const TOMBSTONE = 't'.charCodeAt(0);
 const NO_BYTES = new Uint8Array();
@@ -44,9 +54,9 @@ export interface EtcdLease {
 /** Encodes a key of the bucket `key`. */
 export function encodeRevision(revision: number, position = 0): Buffer {
   const bytes = Buffer.alloc(REVISION_BYTES);
-  bytes.writeUIntBE(revision, 2, 6);
-  bytes[8] = SEPARATOR;
-  bytes.writeUIntBE(position, 11, 6);
+  bytes.writeUIntBE(revision, SEPARATOR_AT - WRITTEN_BYTES, WRITTEN_BYTES);
+  bytes[SEPARATOR_AT] = SEPARATOR;
+  bytes.writeUIntBE(position, REVISION_BYTES - WRITTEN_BYTES, WRITTEN_BYTES);
   return bytes;
 }
 
@@ -56,7 +66,7 @@ export const isTombstone = (bytes: Buffer): boolean =>
 
 /** Returns the revision in a key of the bucket `key`. */
 export function decodeRevision(bytes: Buffer): number {
-  if ((bytes.length !== REVISION_BYTES && !isTombstone(bytes)) || bytes[8] !== SEPARATOR)
+  if ((bytes.length !== REVISION_BYTES && !isTombstone(bytes)) || bytes[SEPARATOR_AT] !== SEPARATOR)
     throw new FormatError('has a damaged revision');
   return bytes.readUInt32BE(0) * 2 ** 32 + bytes.readUInt32BE(4);
 }
@@ -66,39 +76,46 @@ export function decodeKey(bytes: Uint8Array): EtcdKey {
   let key: Uint8Array = NO_BYTES;
   let value: Uint8Array = NO_BYTES;
   const numbers = readMessage(bytes, 'key', (field, content) => {
-    if (field === 1) key = content;
-    else if (field === 5) value = content;
+    if (field === KEY_VALUE.key) key = content;
+    else if (field === KEY_VALUE.value) value = content;
   });
-  const [, , created = 0n, modified = 0n, version = 0n, , lease = 0n] = numbers;
   return {
     key,
     value,
-    createRevision: Number(created),
-    modRevision: Number(modified),
-    version: Number(version),
-    lease,
+    createRevision: Number(numbers[KEY_VALUE.createRevision] ?? 0n),
+    modRevision: Number(numbers[KEY_VALUE.modRevision] ?? 0n),
+    version: Number(numbers[KEY_VALUE.version] ?? 0n),
+    lease: numbers[KEY_VALUE.lease] ?? 0n,
   };
 }
 
 export function encodeLease({ id, ttlSeconds }: Pick<EtcdLease, 'id' | 'ttlSeconds'>): BoltEntry {
-  const key = Buffer.alloc(8);
+  const key = Buffer.alloc(UINT64_BYTES);
   key.writeBigInt64BE(id);
-  const writer = new BinaryWriter().tag(1, WireType.Varint).int64(id).tag(2, WireType.Varint).int64(ttlSeconds);
+  const writer = new BinaryWriter()
+    .tag(LEASE.id, WireType.Varint)
+    .int64(id)
+    .tag(LEASE.ttl, WireType.Varint)
+    .int64(ttlSeconds);
   return { key, value: Buffer.from(writer.finish()) };
 }
 
 export function decodeLease({ key, value }: BoltEntry): EtcdLease {
-  const [, id = 0n, ttl = 0n, remaining = 0n] = readMessage(value, 'lease', () => {});
-  if (id === 0n || key.length !== 8 || key.readBigInt64BE() !== id) throw new FormatError('has a damaged lease');
-  return { id, ttlSeconds: Number(ttl), remainingSeconds: Number(remaining) };
+  const numbers = readMessage(value, 'lease', () => {});
+  const id = numbers[LEASE.id] ?? 0n;
+  if (id === 0n || key.length !== UINT64_BYTES || key.readBigInt64BE() !== id)
+    throw new FormatError('has a damaged lease');
+  return {
+    id,
+    ttlSeconds: Number(numbers[LEASE.ttl] ?? 0n),
+    remainingSeconds: Number(numbers[LEASE.remainingTtl] ?? 0n),
+  };
 }
-
-const LAST_FIELD = 6;
 
 /** Returns the integers of a protobuf message by field number, and passes on its byte strings. */
 function readMessage(
   bytes: Uint8Array,
-  what: string,
+  what: 'key' | 'lease',
   onBytes: (field: number, content: Uint8Array) => void,
 ): readonly (bigint | undefined)[] {
   const numbers: (bigint | undefined)[] = [];

@@ -36,6 +36,29 @@ export interface SpanBatch {
 
 const SCOPE = 'hypersync';
 
+// The field numbers of opentelemetry-proto, by message.
+const EXPORT_REQUEST = { resourceSpans: 1 } as const;
+const RESOURCE_SPANS = { resource: 1, scopeSpans: 2 } as const;
+const RESOURCE = { attributes: 1 } as const;
+const SCOPE_SPANS = { scope: 1, spans: 2 } as const;
+const INSTRUMENTATION_SCOPE = { name: 1 } as const;
+const SPAN = {
+  traceId: 1,
+  spanId: 2,
+  traceState: 3,
+  parentSpanId: 4,
+  name: 5,
+  kind: 6,
+  startTimeUnixNano: 7,
+  endTimeUnixNano: 8,
+  attributes: 9,
+  status: 15,
+  flags: 16,
+} as const;
+const STATUS = { message: 2, code: 3 } as const;
+const KEY_VALUE = { key: 1, value: 2 } as const;
+const ANY_VALUE = { stringValue: 1, intValue: 3 } as const;
+
 /** Encodes a batch as an `ExportTraceServiceRequest` in JSON. */
 export function encodeJson({ resource: attributes, spans }: SpanBatch): Buffer {
   const scopeSpans = [{ scope: { name: SCOPE }, spans }];
@@ -44,30 +67,42 @@ export function encodeJson({ resource: attributes, spans }: SpanBatch): Buffer {
 
 /** Encodes a batch as an `ExportTraceServiceRequest` in protobuf. */
 export function encodeProtobuf({ resource, spans }: SpanBatch): Buffer {
-  const attributes = resource.map((attribute) => delimitedField(1, attributeFields(attribute)));
-  const scopeSpans = [delimitedField(1, [text(1, SCOPE)]), ...spans.map((span) => delimitedField(2, spanFields(span)))];
-  return delimitedField(1, [delimitedField(1, attributes), delimitedField(2, scopeSpans)]);
+  const attributes = resource.map((attribute) => delimitedField(RESOURCE.attributes, attributeFields(attribute)));
+  const scopeSpans = [
+    delimitedField(SCOPE_SPANS.scope, [text(INSTRUMENTATION_SCOPE.name, SCOPE)]),
+    ...spans.map((span) => delimitedField(SCOPE_SPANS.spans, spanFields(span))),
+  ];
+  return delimitedField(EXPORT_REQUEST.resourceSpans, [
+    delimitedField(RESOURCE_SPANS.resource, attributes),
+    delimitedField(RESOURCE_SPANS.scopeSpans, scopeSpans),
+  ]);
 }
 
 function spanFields(span: Span): readonly Buffer[] {
   return [
-    id(1, span.traceId),
-    id(2, span.spanId),
-    text(3, span.traceState),
-    id(4, span.parentSpanId),
-    text(5, span.name),
-    varintField(6, span.kind),
-    fixed64Field(7, BigInt(span.startTimeUnixNano)),
-    fixed64Field(8, BigInt(span.endTimeUnixNano)),
-    ...span.attributes.map((attribute) => delimitedField(9, attributeFields(attribute))),
-    delimitedField(15, [text(2, span.status.message), varintField(3, span.status.code ?? 0)]),
-    fixed32Field(16, span.flags),
+    id(SPAN.traceId, span.traceId),
+    id(SPAN.spanId, span.spanId),
+    text(SPAN.traceState, span.traceState),
+    id(SPAN.parentSpanId, span.parentSpanId),
+    text(SPAN.name, span.name),
+    varintField(SPAN.kind, span.kind),
+    fixed64Field(SPAN.startTimeUnixNano, BigInt(span.startTimeUnixNano)),
+    fixed64Field(SPAN.endTimeUnixNano, BigInt(span.endTimeUnixNano)),
+    ...span.attributes.map((attribute) => delimitedField(SPAN.attributes, attributeFields(attribute))),
+    delimitedField(SPAN.status, [
+      text(STATUS.message, span.status.message),
+      varintField(STATUS.code, span.status.code ?? 0),
+    ]),
+    fixed32Field(SPAN.flags, span.flags),
   ];
 }
 
 function attributeFields({ key, value }: Attribute): readonly Buffer[] {
-  const field = 'stringValue' in value ? text(1, value.stringValue) : varintField(3, Number(value.intValue));
-  return [text(1, key), delimitedField(2, [field])];
+  const field =
+    'stringValue' in value
+      ? text(ANY_VALUE.stringValue, value.stringValue)
+      : varintField(ANY_VALUE.intValue, Number(value.intValue));
+  return [text(KEY_VALUE.key, key), delimitedField(KEY_VALUE.value, [field])];
 }
 
 const text = (field: number, value = ''): Buffer => delimitedField(field, [Buffer.from(value)]);

@@ -9,10 +9,26 @@ import type { CommittedAnswer, ProposeRequest, ReadRequest, ValuesAnswer } from 
 import { bytes, count, newWriter, text } from '../protobuf/fields.ts';
 import { writeSiblings } from './siblings.ts';
 
-const [fields, item] = [newWriter(), newWriter()];
+// The field numbers of client.proto, by message.
+const REQUEST = { propose: 2, read: 3 } as const;
+const PROPOSE = {
+  session: 1,
+  sequence: 2,
+  kind: 3,
+  key: 4,
+  value: 5,
+  expected: 6,
+  seen: 7,
+  repeats: 8,
+  after: 9,
+} as const;
+const READ = { key: 1, level: 2, after: 3 } as const;
+const ANSWER = { committed: 2, values: 3 } as const;
+const COMMITTED = { position: 1, result: 2, certificate: 3, node: 4, current: 5 } as const;
+const CURRENT = { value: 1 } as const;
+const VALUES = { position: 1, values: 2, node: 3, typed: 4 } as const;
 
-/** Field numbers, which are the same in `Request` and in the matching `Answer`. */
-const [PROPOSE, READ] = [2, 3];
+const [fields, item] = [newWriter(), newWriter()];
 
 /**
  * Encodes a proposal as a one-element `Requests`.
@@ -21,16 +37,16 @@ const [PROPOSE, READ] = [2, 3];
 export function encodeProposal(id: number, request: ProposeRequest): Uint8Array {
   const { session, kind, key, value, expected, seen, repeats = 0, after } = request;
   fields.reset();
-  count(fields, 1, session?.id ?? 0);
-  count(fields, 2, session?.sequence ?? 0);
-  if (kind !== undefined) text(fields, 3, kind);
-  if (key !== undefined) text(fields, 4, key);
-  if (value.length > 0) bytes(fields, 5, value);
-  if (expected !== undefined) bytes(fields, 6, expected);
-  if (seen !== undefined) text(fields, 7, JSON.stringify(seen));
-  count(fields, 8, repeats);
-  if (after !== undefined) text(fields, 9, JSON.stringify(after));
-  return listOfOne(id, PROPOSE, fields);
+  count(fields, PROPOSE.session, session?.id ?? 0);
+  count(fields, PROPOSE.sequence, session?.sequence ?? 0);
+  if (kind !== undefined) text(fields, PROPOSE.kind, kind);
+  if (key !== undefined) text(fields, PROPOSE.key, key);
+  if (value.length > 0) bytes(fields, PROPOSE.value, value);
+  if (expected !== undefined) bytes(fields, PROPOSE.expected, expected);
+  if (seen !== undefined) text(fields, PROPOSE.seen, JSON.stringify(seen));
+  count(fields, PROPOSE.repeats, repeats);
+  if (after !== undefined) text(fields, PROPOSE.after, JSON.stringify(after));
+  return listOfOne(id, REQUEST.propose, fields);
 }
 
 /** Encodes a commit reply as a one-element `Answers`. */
@@ -39,35 +55,35 @@ export function encodeCommitted(
   { position, result, certificate, node, current }: CommittedAnswer,
 ): Uint8Array {
   fields.reset();
-  text(fields, 1, positionAsJson(position));
-  if (result !== null) bytes(fields, 2, result);
-  if (certificate.length > 0) bytes(fields, 3, certificate);
-  text(fields, 4, node);
+  text(fields, COMMITTED.position, positionAsJson(position));
+  if (result !== null) bytes(fields, COMMITTED.result, result);
+  if (certificate.length > 0) bytes(fields, COMMITTED.certificate, certificate);
+  text(fields, COMMITTED.node, node);
   if (current !== undefined) {
     item.reset();
-    if (current !== null) bytes(item, 1, current);
-    bytes(fields, 5, item.written());
+    if (current !== null) bytes(item, CURRENT.value, current);
+    bytes(fields, COMMITTED.current, item.written());
   }
-  return listOfOne(id, PROPOSE, fields);
+  return listOfOne(id, ANSWER.committed, fields);
 }
 
 /** Encodes a read as a one-element `Requests`. Throws like `encodeProposal`. */
 export function encodeRead(id: number, { key, level = '', after }: ReadRequest): Uint8Array {
   fields.reset();
-  if (key !== '') text(fields, 1, key);
-  if (level !== '') text(fields, 2, level);
-  if (after !== undefined) text(fields, 3, JSON.stringify(after));
-  return listOfOne(id, READ, fields);
+  if (key !== '') text(fields, READ.key, key);
+  if (level !== '') text(fields, READ.level, level);
+  if (after !== undefined) text(fields, READ.after, JSON.stringify(after));
+  return listOfOne(id, REQUEST.read, fields);
 }
 
 /** Encodes the reply to a read as a one-element `Answers`. */
 export function encodeValues(id: number, { position, values, node, typed }: ValuesAnswer): Uint8Array {
   fields.reset();
-  text(fields, 1, positionAsJson(position));
-  for (const value of values) bytes(fields, 2, value);
-  text(fields, 3, node);
-  if (typed !== undefined) writeSiblings(fields, 4, typed);
-  return listOfOne(id, READ, fields);
+  text(fields, VALUES.position, positionAsJson(position));
+  for (const value of values) bytes(fields, VALUES.values, value);
+  text(fields, VALUES.node, node);
+  if (typed !== undefined) writeSiblings(fields, VALUES.typed, typed);
+  return listOfOne(id, ANSWER.values, fields);
 }
 
 function positionAsJson(position: Position): string {

@@ -1,32 +1,34 @@
 /**
  * @file Hand-written decoders for the most frequent messages of client.proto: a plain proposal, a put or a read of the
- * store, and their replies. They accept only the canonical encoding and return null for anything else, which is then
- * left to the protobuf library. A test compares the results with the library's.
+ * store, and their replies. They return null for any other message or field, and for a number or text that is not
+ * encoded canonically. The protobuf library then decodes the message. A test compares the results with the library's.
  */
 import { AbiReader } from '@hypersync/interface';
 import type { Answer, Committed, Propose, Request } from '../generated/client_pb.ts';
 import { readExecute, readExecuted } from './fast-store-decoder.ts';
-import { delimitedTag as delimited, varintTag as varint } from '../protobuf/fields.ts';
+import { delimitedTag, varintTag } from '../protobuf/fields.ts';
 
 const EMPTY = new Uint8Array();
 const LARGEST_ID = 0xffff_ffff;
 
-/** The tags of `id`, and of `propose` in a request or `committed` in an answer. */
-const [ID, BODY] = [varint(1), delimited(2)];
-/** The tags of `execute` in a request, and of `executed` in an answer. */
-const [EXECUTE, EXECUTED] = [delimited(8), delimited(7)];
-const [SESSION, SEQUENCE, KEY, VALUE] = [varint(1), varint(2), delimited(4), delimited(5)];
-const [POSITION, RESULT, CERTIFICATE, NODE] = [delimited(1), delimited(2), delimited(3), delimited(4)];
+// The field numbers of client.proto, by message.
+const REQUEST = { id: 1, propose: 2, execute: 8 } as const;
+const PROPOSE = { session: 1, sequence: 2, key: 4, value: 5 } as const;
+const ANSWER = { committed: 2, executed: 7 } as const;
+const COMMITTED = { position: 1, result: 2, certificate: 3, node: 4 } as const;
+
+/** An `Answer` has its ID in the same field as a `Request`. */
+const ID_TAG = varintTag(REQUEST.id);
 
 /** Decodes a `Request` that proposes a value, with at most a key and an operation ID, or that `readExecute` reads. */
 export function decodeFrequentRequest(bytes: Uint8Array): Request | null {
   return decode(bytes, (id, tag, reader): Request | null => {
     const $typeName = 'hypersync.client.v1.Request';
-    if (tag === BODY) {
+    if (tag === delimitedTag(REQUEST.propose)) {
       const value = readPropose(reader);
       return value && { $typeName, id, ask: { case: 'propose', value } };
     }
-    const value = tag === EXECUTE ? readExecute(reader) : null;
+    const value = tag === delimitedTag(REQUEST.execute) ? readExecute(reader) : null;
     return value && { $typeName, id, ask: { case: 'execute', value } };
   });
 }
@@ -35,25 +37,31 @@ export function decodeFrequentRequest(bytes: Uint8Array): Request | null {
 export function decodeFrequentAnswer(bytes: Uint8Array): Answer | null {
   return decode(bytes, (id, tag, reader): Answer | null => {
     const $typeName = 'hypersync.client.v1.Answer';
-    if (tag === BODY) {
+    if (tag === delimitedTag(ANSWER.committed)) {
       const value = readCommitted(reader);
       return value && { $typeName, id, outcome: { case: 'committed', value } };
     }
-    const value = tag === EXECUTED ? readExecuted(reader) : null;
+    const value = tag === delimitedTag(ANSWER.executed) ? readExecuted(reader) : null;
     return value && { $typeName, id, outcome: { case: 'executed', value } };
   });
 }
 
+const isFrequentBody = (tag: number): boolean =>
+  tag === delimitedTag(REQUEST.propose) ||
+  tag === delimitedTag(REQUEST.execute) ||
+  tag === delimitedTag(ANSWER.committed) ||
+  tag === delimitedTag(ANSWER.executed);
+
 /** Reads the ID and the length of the body, which must be the rest of the message, and leaves the body to `read`. */
 function decode<T>(bytes: Uint8Array, read: (id: number, tag: number, body: AbiReader) => T | null): T | null {
   try {
-    const reader = new AbiReader(bytes, false);
-    if (reader.byte() !== ID) return null;
+    const reader = new AbiReader(bytes, /* copy */ false);
+    if (reader.byte() !== ID_TAG) return null;
     const id = reader.uint();
     const tag = reader.byte();
-    if (id > LARGEST_ID || (tag !== BODY && tag !== EXECUTE && tag !== EXECUTED)) return null;
+    if (id > LARGEST_ID || !isFrequentBody(tag)) return null;
     const body = reader.bytes();
-    return reader.atEnd ? read(id, tag, new AbiReader(body, false)) : null;
+    return reader.atEnd ? read(id, tag, new AbiReader(body, /* copy */ false)) : null;
   } catch {
     // The protobuf library then decodes the message, and reports what is wrong with it.
     return null;
@@ -74,10 +82,10 @@ function readPropose(reader: AbiReader): Propose | null {
   };
   while (!reader.atEnd) {
     const tag = reader.byte();
-    if (tag === SESSION) message.session = BigInt(reader.uint());
-    else if (tag === SEQUENCE) message.sequence = BigInt(reader.uint());
-    else if (tag === KEY) message.key = reader.text();
-    else if (tag === VALUE) message.value = reader.bytes();
+    if (tag === varintTag(PROPOSE.session)) message.session = BigInt(reader.uint());
+    else if (tag === varintTag(PROPOSE.sequence)) message.sequence = BigInt(reader.uint());
+    else if (tag === delimitedTag(PROPOSE.key)) message.key = reader.text();
+    else if (tag === delimitedTag(PROPOSE.value)) message.value = reader.bytes();
     else return null;
   }
   return message;
@@ -87,10 +95,10 @@ function readCommitted(reader: AbiReader): Committed | null {
   const message: Committed = { $typeName: 'hypersync.client.v1.Committed', position: '', certificate: EMPTY, node: '' };
   while (!reader.atEnd) {
     const tag = reader.byte();
-    if (tag === POSITION) message.position = reader.text();
-    else if (tag === RESULT) message.result = reader.bytes();
-    else if (tag === CERTIFICATE) message.certificate = reader.bytes();
-    else if (tag === NODE) message.node = reader.text();
+    if (tag === delimitedTag(COMMITTED.position)) message.position = reader.text();
+    else if (tag === delimitedTag(COMMITTED.result)) message.result = reader.bytes();
+    else if (tag === delimitedTag(COMMITTED.certificate)) message.certificate = reader.bytes();
+    else if (tag === delimitedTag(COMMITTED.node)) message.node = reader.text();
     else return null;
   }
   return message;

@@ -12,14 +12,38 @@ import type { ExecuteOptions } from './messages.ts';
 import { bytes, count, flag, nested, newWriter, nonEmptyBytes, text, varintTag } from '../protobuf/fields.ts';
 import { writeSiblings } from './siblings.ts';
 
-/** The fields of `execute` in `Request`, and of `executed` in `Answer`. */
-const EXECUTE = 8;
-const EXECUTED = 7;
-/** Field numbers, which are the same in `Execute` and `Executed`. */
-const FIELDS = { range: 6, put: 7, delete: 8, txn: 9, 'keep-alive': 11 };
-/** Those in `KeyRequest` and `KeyResult`. */
-const TXN_FIELDS = { range: 1, put: 2, delete: 3, txn: 4 };
-const OPERAND_FIELDS = { value: 4, version: 5, createRevision: 6, modRevision: 7, lease: 8 };
+// The field numbers of client.proto, by message.
+const REQUEST = { execute: 8 } as const;
+const EXECUTE = { session: 1, sequence: 2, repeats: 3, level: 4, after: 5 } as const;
+const RANGE_REQUEST = { revision: 3, limit: 4, keysOnly: 5, count: 6 } as const;
+const PUT_REQUEST = { key: 1, value: 2, lease: 3, previous: 4, keepValue: 5, keepLease: 6 } as const;
+const DELETE_REQUEST = { limit: 3, previous: 4 } as const;
+const TXN_REQUEST = { compare: 1, success: 2, failure: 3 } as const;
+const COMPARISON = { operator: 3, value: 4, version: 5, createRevision: 6, modRevision: 7, lease: 8 } as const;
+const KEEP_ALIVE_REQUEST = { lease: 1 } as const;
+const ANSWER = { executed: 7 } as const;
+const EXECUTED = { revision: 1, position: 2 } as const;
+const RANGE_RESULT = { entries: 1, more: 2, count: 3 } as const;
+const PUT_RESULT = { previous: 1, truncated: 2 } as const;
+const DELETE_RESULT = { deleted: 1, more: 2, previous: 3 } as const;
+const TXN_RESULT = { succeeded: 1, results: 2 } as const;
+const RENEWAL_RESULT = { lease: 1, ttlSeconds: 2 } as const;
+const KEY_ENTRY = {
+  key: 1,
+  value: 2,
+  createRevision: 3,
+  modRevision: 4,
+  version: 5,
+  lease: 6,
+  type: 7,
+  siblings: 8,
+} as const;
+/** The first fields of `RangeRequest`, `DeleteRequest` and `Comparison`. */
+const KEY_RANGE = { key: 1, end: 2 } as const;
+/** The field for each type of request in `Execute`, and for its result in `Executed`. */
+const BODY_FIELDS = { range: 6, put: 7, delete: 8, txn: 9, 'keep-alive': 11 } as const;
+/** The field for each type of operation in `KeyRequest`, and for its result in `KeyResult`. */
+const OPERATION_FIELDS = { range: 1, put: 2, delete: 3, txn: 4 } as const;
 
 /** A writer for each level of nesting, from the outside in. */
 const envelope = newWriter();
@@ -28,8 +52,8 @@ const element = newWriter();
 const operation = newWriter();
 const entry = newWriter();
 
-type FrequentRequest = Extract<StoreRequest, { readonly type: keyof typeof FIELDS }>;
-type SmallResult = Extract<StoreResult, { readonly type: keyof typeof FIELDS }>;
+type FrequentRequest = Extract<StoreRequest, { readonly type: keyof typeof BODY_FIELDS }>;
+type SmallResult = Extract<StoreResult, { readonly type: keyof typeof BODY_FIELDS }>;
 
 /**
  * Encodes a store request as a one-element `Requests`.
@@ -39,30 +63,30 @@ export function encodeExecute(id: number, request: StoreRequest, options: Execut
   if (!isFrequent(request)) return null;
   const { session, repeats = 0, level = '', after } = options;
   resetWriters();
-  count(envelope, 1, session?.id ?? 0);
-  count(envelope, 2, session?.sequence ?? 0);
-  count(envelope, 3, repeats);
-  if (level !== '') text(envelope, 4, level);
-  if (after !== undefined) text(envelope, 5, JSON.stringify(after));
-  if (request.type === 'keep-alive') count(body, 1, request.lease);
+  count(envelope, EXECUTE.session, session?.id ?? 0);
+  count(envelope, EXECUTE.sequence, session?.sequence ?? 0);
+  count(envelope, EXECUTE.repeats, repeats);
+  if (level !== '') text(envelope, EXECUTE.level, level);
+  if (after !== undefined) text(envelope, EXECUTE.after, JSON.stringify(after));
+  if (request.type === 'keep-alive') count(body, KEEP_ALIVE_REQUEST.lease, request.lease);
   else writeKeyRequest(body, request);
-  nested(envelope, FIELDS[request.type], body);
-  return listOfOne(id, EXECUTE, envelope);
+  nested(envelope, BODY_FIELDS[request.type], body);
+  return listOfOne(id, REQUEST.execute, envelope);
 }
 
 /** Encodes a response as a one-element `Answers`. */
 export function encodeExecuted(id: number, response: StoreResponse): Uint8Array | null {
   resetWriters();
-  count(envelope, 1, response.revision);
-  if (response.position !== undefined) text(envelope, 2, JSON.stringify(response.position));
+  count(envelope, EXECUTED.revision, response.revision);
+  if (response.position !== undefined) text(envelope, EXECUTED.position, JSON.stringify(response.position));
   const result: StoreResult = response;
   if (!isSmall(result)) return null;
   if (result.type === 'keep-alive') {
-    count(body, 1, result.lease);
-    count(body, 2, result.ttlSeconds);
+    count(body, RENEWAL_RESULT.lease, result.lease);
+    count(body, RENEWAL_RESULT.ttlSeconds, result.ttlSeconds);
   } else writeKeyResult(body, result);
-  nested(envelope, FIELDS[result.type], body);
-  return listOfOne(id, EXECUTED, envelope);
+  nested(envelope, BODY_FIELDS[result.type], body);
+  return listOfOne(id, ANSWER.executed, envelope);
 }
 
 /** An earlier call may have left bytes behind, as its result or because it threw. */
@@ -91,57 +115,57 @@ function writeKeyRequest(writer: AbiWriter, request: KeyRequest): void {
   switch (request.type) {
     case 'range':
       writeRange(writer, request);
-      count(writer, 3, request.revision ?? 0);
-      count(writer, 4, request.limit ?? 0);
-      flag(writer, 5, request.keysOnly);
-      return flag(writer, 6, request.count);
+      count(writer, RANGE_REQUEST.revision, request.revision ?? 0);
+      count(writer, RANGE_REQUEST.limit, request.limit ?? 0);
+      flag(writer, RANGE_REQUEST.keysOnly, request.keysOnly);
+      return flag(writer, RANGE_REQUEST.count, request.count);
     case 'put': {
       const { key, value, lease = 0 } = request;
-      nonEmptyBytes(writer, 1, key);
-      if (value !== undefined) nonEmptyBytes(writer, 2, value);
-      if (lease !== 'keep') count(writer, 3, lease);
-      flag(writer, 4, request.previous);
-      flag(writer, 5, value === undefined);
-      return flag(writer, 6, lease === 'keep');
+      nonEmptyBytes(writer, PUT_REQUEST.key, key);
+      if (value !== undefined) nonEmptyBytes(writer, PUT_REQUEST.value, value);
+      if (lease !== 'keep') count(writer, PUT_REQUEST.lease, lease);
+      flag(writer, PUT_REQUEST.previous, request.previous);
+      flag(writer, PUT_REQUEST.keepValue, value === undefined);
+      return flag(writer, PUT_REQUEST.keepLease, lease === 'keep');
     }
     case 'delete':
       writeRange(writer, request);
-      count(writer, 3, request.limit ?? 0);
-      return flag(writer, 4, request.previous);
+      count(writer, DELETE_REQUEST.limit, request.limit ?? 0);
+      return flag(writer, DELETE_REQUEST.previous, request.previous);
     case 'txn':
       for (const comparison of request.compare) writeComparison(writer, comparison);
-      writeOperations(writer, 2, request.success, writeKeyRequest);
-      writeOperations(writer, 3, request.failure, writeKeyRequest);
+      writeOperations(writer, TXN_REQUEST.success, request.success, writeKeyRequest);
+      writeOperations(writer, TXN_REQUEST.failure, request.failure, writeKeyRequest);
   }
 }
 
 function writeComparison(writer: AbiWriter, comparison: Comparison): void {
-  const field = OPERAND_FIELDS[comparison.target];
+  const field = COMPARISON[comparison.target];
   writeRange(element, comparison);
-  count(element, 3, COMPARISON_OPERATORS.indexOf(comparison.operator));
+  count(element, COMPARISON.operator, COMPARISON_OPERATORS.indexOf(comparison.operator));
   if (comparison.target === 'value') bytes(element, field, comparison.operand);
   else writeNumber(element, field, comparison.operand);
-  nested(writer, 1, element);
+  nested(writer, TXN_REQUEST.compare, element);
 }
 
 function writeKeyResult(writer: AbiWriter, result: KeyResult): void {
   switch (result.type) {
     case 'range':
-      for (const one of result.entries) writeEntry(writer, 1, one);
-      flag(writer, 2, result.more);
-      if (result.count !== undefined) writeNumber(writer, 3, result.count);
+      for (const one of result.entries) writeEntry(writer, RANGE_RESULT.entries, one);
+      flag(writer, RANGE_RESULT.more, result.more);
+      if (result.count !== undefined) writeNumber(writer, RANGE_RESULT.count, result.count);
       return;
     case 'put':
-      if (result.previous !== undefined) writeEntry(writer, 1, result.previous);
-      return flag(writer, 2, result.truncated);
+      if (result.previous !== undefined) writeEntry(writer, PUT_RESULT.previous, result.previous);
+      return flag(writer, PUT_RESULT.truncated, result.truncated);
     case 'delete':
-      count(writer, 1, result.deleted);
-      flag(writer, 2, result.more);
-      for (const one of result.previous) writeEntry(writer, 3, one);
+      count(writer, DELETE_RESULT.deleted, result.deleted);
+      flag(writer, DELETE_RESULT.more, result.more);
+      for (const one of result.previous) writeEntry(writer, DELETE_RESULT.previous, one);
       return;
     case 'txn':
-      flag(writer, 1, result.succeeded);
-      writeOperations(writer, 2, result.results, writeKeyResult);
+      flag(writer, TXN_RESULT.succeeded, result.succeeded);
+      writeOperations(writer, TXN_RESULT.results, result.results, writeKeyResult);
   }
 }
 
@@ -154,27 +178,27 @@ function writeOperations<Operation extends KeyRequest | KeyResult>(
 ): void {
   for (const one of operations) {
     write(operation, one);
-    nested(element, TXN_FIELDS[one.type], operation);
+    nested(element, OPERATION_FIELDS[one.type], operation);
     nested(writer, field, element);
   }
 }
 
 /** Writes a `KeyEntry` message as a field. */
 export function writeEntry(writer: AbiWriter, field: number, written: KeyEntry): void {
-  nonEmptyBytes(entry, 1, written.key);
-  nonEmptyBytes(entry, 2, written.value);
-  count(entry, 3, written.createRevision);
-  count(entry, 4, written.modRevision);
-  count(entry, 5, written.version);
-  count(entry, 6, written.lease);
-  if (written.type !== undefined) text(entry, 7, written.type);
-  if (written.siblings !== undefined) writeSiblings(entry, 8, written.siblings);
+  nonEmptyBytes(entry, KEY_ENTRY.key, written.key);
+  nonEmptyBytes(entry, KEY_ENTRY.value, written.value);
+  count(entry, KEY_ENTRY.createRevision, written.createRevision);
+  count(entry, KEY_ENTRY.modRevision, written.modRevision);
+  count(entry, KEY_ENTRY.version, written.version);
+  count(entry, KEY_ENTRY.lease, written.lease);
+  if (written.type !== undefined) text(entry, KEY_ENTRY.type, written.type);
+  if (written.siblings !== undefined) writeSiblings(entry, KEY_ENTRY.siblings, written.siblings);
   nested(writer, field, entry);
 }
 
 function writeRange(writer: AbiWriter, { key, end }: KeyRange): void {
-  nonEmptyBytes(writer, 1, key);
-  if (end !== undefined) bytes(writer, 2, end);
+  nonEmptyBytes(writer, KEY_RANGE.key, key);
+  if (end !== undefined) bytes(writer, KEY_RANGE.end, end);
 }
 
 /** Writes a number whose presence matters, even if it is 0. */

@@ -7,11 +7,19 @@ import type * as pb from '../generated/client_pb.ts';
 import { delimitedTag, varintTag } from '../protobuf/fields.ts';
 
 const EMPTY = new Uint8Array();
-/** No field has this tag. */
+/** Stands in for the next tag after the last field. No field has this tag. */
 const END = -1;
-/** Field numbers, which are the same in `Execute` and `Executed`. */
-const RANGE = 6;
-const PUT = 7;
+/** Stands in for the next tag after a nested message was read only in part. No field has this tag either. */
+const INCOMPLETE = 0;
+
+// The field numbers of client.proto, by message.
+const EXECUTE = { session: 1, sequence: 2, range: 6, put: 7 } as const;
+const RANGE_REQUEST = { key: 1, end: 2, revision: 3, limit: 4, keysOnly: 5, count: 6 } as const;
+const PUT_REQUEST = { key: 1, value: 2, lease: 3, previous: 4, keepValue: 5, keepLease: 6 } as const;
+const EXECUTED = { revision: 1, range: 6, put: 7 } as const;
+const RANGE_RESULT = { entries: 1, more: 2 } as const;
+const PUT_RESULT = { previous: 1, truncated: 2 } as const;
+const KEY_ENTRY = { key: 1, value: 2, createRevision: 3, modRevision: 4, version: 5, lease: 6 } as const;
 
 /** Reads the fields of one message. A field that is not the next one has its default value. */
 class FieldReader {
@@ -42,11 +50,11 @@ class FieldReader {
   /** Decodes a nested message. Returns null if it is absent, or if `read` leaves a part of it. */
   message<T>(field: number, read: (fields: FieldReader) => T): T | null {
     if (this.#tag !== delimitedTag(field)) return null;
-    const inner = new FieldReader(new AbiReader(this.#reader.bytes(), false));
+    const inner = new FieldReader(new AbiReader(this.#reader.bytes(), /* copy */ false));
     const message = read(inner);
     if (inner.atEnd) return this.#took(message);
-    // No caller asks for this tag, so the outer message stays incomplete too.
-    this.#tag = 0;
+    // No further field can match, so the outer message never reaches its end either.
+    this.#tag = INCOMPLETE;
     return null;
   }
 
@@ -63,9 +71,9 @@ class FieldReader {
 /** Reads an `Execute` with a put or a range, and at most an operation ID. */
 export function readExecute(reader: AbiReader): pb.Execute | null {
   const fields = new FieldReader(reader);
-  const session = fields.uint64(1);
-  const sequence = fields.uint64(2);
-  const request = fields.message(RANGE, readRangeRequest) ?? fields.message(PUT, readPutRequest);
+  const session = fields.uint64(EXECUTE.session);
+  const sequence = fields.uint64(EXECUTE.sequence);
+  const request = fields.message(EXECUTE.range, readRangeRequest) ?? fields.message(EXECUTE.put, readPutRequest);
   if (request === null || !fields.atEnd) return null;
   return { $typeName: 'hypersync.client.v1.Execute', session, sequence, repeats: 0, level: '', after: '', request };
 }
@@ -73,8 +81,8 @@ export function readExecute(reader: AbiReader): pb.Execute | null {
 /** Reads an `Executed` with the result of a put, or that of a range with at most one entry. */
 export function readExecuted(reader: AbiReader): pb.Executed | null {
   const fields = new FieldReader(reader);
-  const revision = fields.uint64(1);
-  const result = fields.message(RANGE, readRangeResult) ?? fields.message(PUT, readPutResult);
+  const revision = fields.uint64(EXECUTED.revision);
+  const result = fields.message(EXECUTED.range, readRangeResult) ?? fields.message(EXECUTED.put, readPutResult);
   return result === null || !fields.atEnd
     ? null
     : { $typeName: 'hypersync.client.v1.Executed', revision, position: '', result };
@@ -83,12 +91,12 @@ export function readExecuted(reader: AbiReader): pb.Executed | null {
 function readRangeRequest(fields: FieldReader): pb.Execute['request'] {
   const value: pb.RangeRequest = {
     $typeName: 'hypersync.client.v1.RangeRequest',
-    key: fields.bytes(1) ?? EMPTY,
-    end: fields.bytes(2),
-    revision: fields.uint64(3),
-    limit: fields.uint64(4),
-    keysOnly: fields.flag(5),
-    count: fields.flag(6),
+    key: fields.bytes(RANGE_REQUEST.key) ?? EMPTY,
+    end: fields.bytes(RANGE_REQUEST.end),
+    revision: fields.uint64(RANGE_REQUEST.revision),
+    limit: fields.uint64(RANGE_REQUEST.limit),
+    keysOnly: fields.flag(RANGE_REQUEST.keysOnly),
+    count: fields.flag(RANGE_REQUEST.count),
   };
   return { case: 'range', value };
 }
@@ -96,36 +104,42 @@ function readRangeRequest(fields: FieldReader): pb.Execute['request'] {
 function readPutRequest(fields: FieldReader): pb.Execute['request'] {
   const value: pb.PutRequest = {
     $typeName: 'hypersync.client.v1.PutRequest',
-    key: fields.bytes(1) ?? EMPTY,
-    value: fields.bytes(2) ?? EMPTY,
-    lease: fields.uint64(3),
-    previous: fields.flag(4),
-    keepValue: fields.flag(5),
-    keepLease: fields.flag(6),
+    key: fields.bytes(PUT_REQUEST.key) ?? EMPTY,
+    value: fields.bytes(PUT_REQUEST.value) ?? EMPTY,
+    lease: fields.uint64(PUT_REQUEST.lease),
+    previous: fields.flag(PUT_REQUEST.previous),
+    keepValue: fields.flag(PUT_REQUEST.keepValue),
+    keepLease: fields.flag(PUT_REQUEST.keepLease),
   };
   return { case: 'put', value };
 }
 
 function readRangeResult(fields: FieldReader): pb.Executed['result'] {
-  const entry = fields.message(1, readEntry);
+  const entry = fields.message(RANGE_RESULT.entries, readEntry);
   const entries = entry === null ? [] : [entry];
-  return { case: 'range', value: { $typeName: 'hypersync.client.v1.RangeResult', entries, more: fields.flag(2) } };
+  return {
+    case: 'range',
+    value: { $typeName: 'hypersync.client.v1.RangeResult', entries, more: fields.flag(RANGE_RESULT.more) },
+  };
 }
 
 function readPutResult(fields: FieldReader): pb.Executed['result'] {
-  const previous = fields.message(1, readEntry) ?? undefined;
-  return { case: 'put', value: { $typeName: 'hypersync.client.v1.PutResult', previous, truncated: fields.flag(2) } };
+  const previous = fields.message(PUT_RESULT.previous, readEntry) ?? undefined;
+  return {
+    case: 'put',
+    value: { $typeName: 'hypersync.client.v1.PutResult', previous, truncated: fields.flag(PUT_RESULT.truncated) },
+  };
 }
 
 function readEntry(fields: FieldReader): pb.KeyEntry {
   return {
     $typeName: 'hypersync.client.v1.KeyEntry',
-    key: fields.bytes(1) ?? EMPTY,
-    value: fields.bytes(2) ?? EMPTY,
-    createRevision: fields.uint64(3),
-    modRevision: fields.uint64(4),
-    version: fields.uint64(5),
-    lease: fields.uint64(6),
+    key: fields.bytes(KEY_ENTRY.key) ?? EMPTY,
+    value: fields.bytes(KEY_ENTRY.value) ?? EMPTY,
+    createRevision: fields.uint64(KEY_ENTRY.createRevision),
+    modRevision: fields.uint64(KEY_ENTRY.modRevision),
+    version: fields.uint64(KEY_ENTRY.version),
+    lease: fields.uint64(KEY_ENTRY.lease),
     type: '',
     siblings: [],
   };

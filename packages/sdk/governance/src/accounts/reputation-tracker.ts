@@ -193,7 +193,8 @@ export class ReputationTracker {
   }
 
   /**
-   * Loads the records written through `takeWrites`.
+   * Loads the records written through `takeWrites`. The current epoch is not stored, so this advances only to the epoch
+   * of the newest record. Call `beginEpoch` afterwards.
    * @throws RangeError if a record is corrupt, because guessing a score would make this node disagree with its peers.
    */
   restore(image: DurableImage): void {

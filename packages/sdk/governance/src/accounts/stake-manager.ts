@@ -62,6 +62,8 @@ const VERSION = 1;
 const PREFIX = 'stake/';
 /** The exclusive end of the prefix's key range, because `0` follows `/` in ASCII. */
 const AFTER = 'stake0';
+/** The record of the current epoch. No account has this key, because a node ID is never empty. */
+const EPOCH_KEY = PREFIX;
 const CHANGES: readonly StakeChange[] = ['registered', 'deposited', 'unbonding', 'paid-out', 'slashed'];
 const MAX_UNBONDING = 256;
 const MAX_SLASHES = 256;
@@ -144,7 +146,8 @@ export class StakeManager {
    * Slashes a share of a member's bonded and unbonding stake, and returns the amount taken.
    * @param share In parts per million.
    * @param offence Identifies the offense, for example by kind, epoch and height, in 1 to 128 printable ASCII
-   * characters. Each offense is slashed once, even if it has several proofs.
+   * characters. Each offense is slashed once, even if it has several proofs, as long as it is among the last 256
+   * offenses of the account.
    */
   slash(nodeId: NodeId, share: number, offence: string): bigint {
     if (!Number.isInteger(share) || share < 0 || share > WHOLE)
@@ -238,7 +241,7 @@ export class StakeManager {
       return account === undefined ? { op: 'delete', key } : { op: 'put', key, value: encodeAccount(account) };
     });
     if (this.#epoch !== this.#writtenEpoch)
-      writes.unshift({ op: 'put', key: PREFIX, value: new ByteWriter(9).varint(this.#epoch).finish() });
+      writes.unshift({ op: 'put', key: EPOCH_KEY, value: new ByteWriter(9).varint(this.#epoch).finish() });
     this.#writtenEpoch = this.#epoch;
     this.#dirty.clear();
     return writes;
@@ -253,7 +256,7 @@ export class StakeManager {
     this.#dirty.clear();
     for (const [key, value] of image) {
       if (key < PREFIX || key >= AFTER) continue;
-      if (key === PREFIX) {
+      if (key === EPOCH_KEY) {
         const reader = new ByteReader(value);
         this.#epoch = reader.varint();
         if (!reader.done()) throw new RangeError(`Record "${key}" is damaged.`);

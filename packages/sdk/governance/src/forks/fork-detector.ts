@@ -3,7 +3,7 @@ import { ByteReader, ByteWriter, type StateWriter } from '@hypersync/consensus-k
 import { Durations, type Metric, type Stopwatch } from '../metrics.ts';
 import type { ForkInfo, Replay, Vertex } from './branch.ts';
 import { ForkTree, type ForkTreeLimits, type VertexRefusal } from './fork-tree.ts';
-import { isVertex } from './vertex-tree.ts';
+import { isVertex, MAX_AUTHOR_LENGTH, MAX_HASH_LENGTH } from './vertex-tree.ts';
 
 export interface ForkDetectorOptions {
   /**
@@ -31,6 +31,7 @@ export interface VertexOutcome {
 const DEFAULT_LIMITS = { maxVertices: 65_536, maxBranches: 16, finalMemory: 256, maxLanes: 4096 };
 const VERSION = 1;
 const MAX_FAILED = 256;
+/** The key of a chain's only tree. A DAG has a tree for each author, under the author's ID. */
 const CHAIN = '';
 
 /**
@@ -38,8 +39,9 @@ const CHAIN = '';
  * hash. It never overrides a finalized vertex.
  *
  * Use it as the fork choice rule of a protocol without finality. With a mechanism that has finality, use it only to
- * collect evidence. The caller verifies vertices. The same set of vertices gives the same result in any arrival order,
- * and memory use is bounded.
+ * collect evidence. The caller verifies vertices. The same set of vertices gives the same result in any order
+ * that puts parents first, unless a limit rejects a vertex. The limits bound memory use, and keep the vertices that
+ * arrived first. For example, a vertex can have only two children by the same author.
  */
 export class ForkDetector {
   readonly #options: ForkDetectorOptions;
@@ -236,7 +238,7 @@ export class ForkDetector {
     const trees = new Map<string, ForkTree>();
     let previous: string | null = null;
     reader.list(this.#limits.maxLanes, (r) => {
-      const key = r.string(64);
+      const key = r.string(MAX_AUTHOR_LENGTH);
       const tree = ForkTree.read(r, this.#limits);
       if (
         tree === null ||
@@ -248,7 +250,7 @@ export class ForkDetector {
       previous = key;
     });
     const failed = reader.list(MAX_FAILED, (r): ForkInfo => {
-      const [sequence, author, winner] = [r.varint(), r.string(64), r.string(128)];
+      const [sequence, author, winner] = [r.varint(), r.string(MAX_AUTHOR_LENGTH), r.string(MAX_HASH_LENGTH)];
       return { sequence, author, status: 'failed', branches: [], winner: winner === '' ? null : winner };
     });
     if (!reader.done() || (this.#options.layout === 'chain' && trees.size !== 1)) return false;

@@ -1,6 +1,6 @@
 import type { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import { compareBranches, type ChainBranch, type ForkStatus, type Replay, type Vertex } from './branch.ts';
-import { VertexTree, type TreeLimits, type TreeRefusal } from './vertex-tree.ts';
+import { MAX_HASH_LENGTH, VertexTree, type TreeLimits, type TreeRefusal } from './vertex-tree.ts';
 
 /** The reason why a vertex was rejected. */
 export type VertexRefusal = TreeRefusal | 'malformed' | 'too-old' | 'contradicts-final';
@@ -40,6 +40,7 @@ export class ForkTree {
   /** Finalized hashes before the root, by sequence number, oldest first. */
   readonly #final = new Map<number, string>();
   #head: string;
+  /** Counts the changes to vertices and weights, each of which may change a fork's winner. */
   #version = 0;
 
   constructor(root: Vertex, limits: ForkTreeLimits) {
@@ -71,6 +72,7 @@ export class ForkTree {
     return [...this.#forks.keys()].sort((a, b) => a - b);
   }
 
+  /** Returns null if there is no such fork. A `resolved` fork is `active` again once a vertex or weight is added. */
   statusOf(sequence: number): ForkStatus | null {
     const fork = this.#forks.get(sequence);
     if (fork === undefined) return null;
@@ -101,11 +103,11 @@ export class ForkTree {
       this.#canonical.set(vertex.sequence, vertex.hash);
       return 'extended';
     }
-    const left = this.#forkFor(vertex);
-    this.#forkByVertex.set(vertex.hash, left);
-    const fork = this.#forks.get(left);
+    const forkSequence = this.#forkFor(vertex);
+    this.#forkByVertex.set(vertex.hash, forkSequence);
+    const fork = this.#forks.get(forkSequence);
     if (fork !== undefined) fork.status = 'active';
-    else this.#forks.set(left, { status: 'active', point: vertex.parent, winner: null, version: 0 });
+    else this.#forks.set(forkSequence, { status: 'active', point: vertex.parent, winner: null, version: 0 });
     return 'forked';
   }
 
@@ -124,7 +126,8 @@ export class ForkTree {
   support(hash: string, weight: number): boolean {
     if (!this.#tree.support(hash, weight)) return false;
     this.#version++;
-    const fork = this.#forks.get(this.#forkByVertex.get(hash) ?? -1);
+    const sequence = this.forkOf(hash);
+    const fork = sequence === null ? undefined : this.#forks.get(sequence);
     if (fork !== undefined) fork.status = 'active';
     return true;
   }
@@ -257,7 +260,7 @@ export class ForkTree {
   /** Decodes a tree. Fails the reader and returns null if the input is malformed or exceeds the limits. */
   static read(reader: ByteReader, limits: ForkTreeLimits): ForkTree | null {
     const [root, ...rest] = VertexTree.readVertices(reader, limits);
-    const head = reader.string(128);
+    const head = reader.string(MAX_HASH_LENGTH);
     if (root === undefined) return null;
     const tree = new ForkTree(root, limits);
     for (const vertex of rest) {
@@ -274,7 +277,7 @@ export class ForkTree {
 
   #readForks(reader: ByteReader): void {
     const read = reader.list(this.#limits.maxVertices, (r) => {
-      return { sequence: r.varint(), status: STATUSES[r.u8()], winner: r.string(128) };
+      return { sequence: r.varint(), status: STATUSES[r.u8()], winner: r.string(MAX_HASH_LENGTH) };
     });
     const found = this.forks();
     if (read.length !== found.length) reader.fail();
@@ -295,7 +298,7 @@ export class ForkTree {
   #readFinal(reader: ByteReader): void {
     let previous = -1;
     reader.list(this.#limits.finalMemory, (r) => {
-      const [sequence, hash] = [r.varint(), r.string(128)];
+      const [sequence, hash] = [r.varint(), r.string(MAX_HASH_LENGTH)];
       if (sequence <= previous || sequence >= this.#rootSequence) r.fail();
       previous = sequence;
       this.#final.set(sequence, hash);
@@ -308,7 +311,7 @@ export class ForkTree {
     copy.#canonical.clear();
     for (const [sequence, hash] of this.#canonical) copy.#canonical.set(sequence, hash);
     for (const [sequence, fork] of this.#forks) copy.#forks.set(sequence, { ...fork });
-    for (const [hash, left] of this.#forkByVertex) copy.#forkByVertex.set(hash, left);
+    for (const [hash, forkSequence] of this.#forkByVertex) copy.#forkByVertex.set(hash, forkSequence);
     for (const [sequence, hash] of this.#final) copy.#final.set(sequence, hash);
     copy.#head = this.#head;
     copy.#version = this.#version;

@@ -21,6 +21,10 @@ export type TreeRefusal = 'unknown-parent' | 'bad-sequence' | 'too-many-branches
 /** Maximum children of one vertex by the same author. Two already prove equivocation. */
 const PER_AUTHOR = 2;
 const MAX_WEIGHT = 2 ** 32 - 1;
+/** @internal */
+export const MAX_HASH_LENGTH = 128;
+/** @internal */
+export const MAX_AUTHOR_LENGTH = 64;
 
 /** Most vertices have one child, so the first child is stored without allocating a list. */
 interface TreeNode {
@@ -124,7 +128,7 @@ export class VertexTree {
 
   /** Encodes the tree canonically, sorted by sequence number and hash, so that parents precede children. */
   write(writer: ByteWriter): void {
-    const nodes = [...this.#nodes.values()].sort((a, b) => inOrder(a.vertex, b.vertex));
+    const nodes = [...this.#nodes.values()].sort((a, b) => compareVertices(a.vertex, b.vertex));
     writer.list(nodes, (w, { vertex: { hash, parent, sequence, author }, weight }) => {
       w.string(hash).string(parent).varint(sequence).string(author).varint(weight);
     });
@@ -135,11 +139,11 @@ export class VertexTree {
    */
   static readVertices(reader: ByteReader, limits: TreeLimits): readonly Vertex[] {
     const vertices = reader.list(limits.maxVertices, (r): Vertex => {
-      const [hash, parent, sequence] = [r.string(128), r.string(128), r.varint()];
-      return { hash, parent, sequence, author: r.string(64), weight: r.varint(MAX_WEIGHT) };
+      const [hash, parent, sequence] = [r.string(MAX_HASH_LENGTH), r.string(MAX_HASH_LENGTH), r.varint()];
+      return { hash, parent, sequence, author: r.string(MAX_AUTHOR_LENGTH), weight: r.varint(MAX_WEIGHT) };
     });
     const [, ...rest] = vertices;
-    const isOrdered = rest.every((vertex, i) => isVertex(vertex) && inOrder(vertices[i]!, vertex) < 0);
+    const isOrdered = rest.every((vertex, i) => isVertex(vertex) && compareVertices(vertices[i]!, vertex) < 0);
     if (vertices.length === 0 || !isOrdered) reader.fail();
     return reader.ok ? vertices : [];
   }
@@ -154,14 +158,18 @@ export class VertexTree {
   }
 }
 
-function inOrder(a: Vertex, b: Vertex): number {
+function compareVertices(a: Vertex, b: Vertex): number {
   return a.sequence - b.sequence || (a.hash < b.hash ? -1 : 1);
 }
 
 /** Whether all fields of a vertex are within their limits. */
 export function isVertex({ hash, parent, sequence, author, weight }: Vertex): boolean {
-  const isNamed = hash.length > 0 && hash.length <= 128 && parent.length <= 128 && author.length <= 64;
-  return isNamed && Number.isSafeInteger(sequence) && sequence >= 0 && isWeight(weight);
+  const namesFit =
+    hash.length > 0 &&
+    hash.length <= MAX_HASH_LENGTH &&
+    parent.length <= MAX_HASH_LENGTH &&
+    author.length <= MAX_AUTHOR_LENGTH;
+  return namesFit && Number.isSafeInteger(sequence) && sequence >= 0 && isWeight(weight);
 }
 
 function isWeight(weight: number): boolean {

@@ -26,7 +26,8 @@ export interface AuditEntry {
 
 const VERSION = 1;
 const MAX_DETAIL = 128;
-const MAX_LINES = 1 << 20;
+const MAX_ENTRIES = 1 << 20;
+const MAX_ID = 64;
 const NO_PROOF = new Uint8Array(0);
 
 /**
@@ -37,40 +38,45 @@ export class AuditTrail {
   readonly #perMember: number;
   readonly #maxProof: number;
   #next = 1;
-  #lines = new Map<NodeId, AuditEntry[]>();
+  #byMember = new Map<NodeId, AuditEntry[]>();
 
   constructor(perMember: number, maxProof: number) {
     this.#perMember = perMember;
     this.#maxProof = maxProof;
   }
 
+  /**
+   * Records an event. An event without a proof is merged into the member's latest entry of the same kind and detail:
+   * always for a suspicion, and for other kinds only if no entry of that member follows. Beyond the member's limit, the
+   * oldest entry without a proof is evicted, or the oldest entry if all have proofs.
+   */
   note(now: Micros, member: NodeId, kind: AuditKind, detail: string, count = 1, proof: Uint8Array = NO_PROOF): void {
-    let lines = this.#lines.get(member);
-    if (lines === undefined) this.#lines.set(member, (lines = []));
-    const at = lines.findLastIndex((line) => line.kind === kind && line.detail === detail);
-    const known = lines[at];
-    if (known !== undefined && proof.length === 0 && (kind === 'suspected' || at === lines.length - 1)) {
-      lines[at] = { ...known, last: now, count: known.count + count };
+    let entries = this.#byMember.get(member);
+    if (entries === undefined) this.#byMember.set(member, (entries = []));
+    const at = entries.findLastIndex((entry) => entry.kind === kind && entry.detail === detail);
+    const known = entries[at];
+    if (known !== undefined && proof.length === 0 && (kind === 'suspected' || at === entries.length - 1)) {
+      entries[at] = { ...known, last: now, count: known.count + count };
       return;
     }
-    lines.push({ sequence: this.#next++, member, kind, detail, first: now, last: now, count, proof });
-    if (lines.length > this.#perMember) {
-      const weakest = lines.findIndex((line) => line.proof.length === 0);
-      lines.splice(Math.max(0, weakest), 1);
+    entries.push({ sequence: this.#next++, member, kind, detail, first: now, last: now, count, proof });
+    if (entries.length > this.#perMember) {
+      const oldestWithoutProof = entries.findIndex((entry) => entry.proof.length === 0);
+      entries.splice(Math.max(0, oldestWithoutProof), 1);
     }
   }
 
   /** Returns all entries, oldest first. */
   entries(): AuditEntry[] {
-    return [...this.#lines.values()].flat().sort((a, b) => a.sequence - b.sequence);
+    return [...this.#byMember.values()].flat().sort((a, b) => a.sequence - b.sequence);
   }
 
   encode(): Uint8Array {
     return new ByteWriter(1024)
       .u8(VERSION)
-      .list(this.entries(), (w, line) => {
-        w.varint(line.sequence).string(line.member).u8(KINDS.indexOf(line.kind)).string(line.detail);
-        w.varint(line.first).varint(line.last).varint(line.count).bytes(line.proof);
+      .list(this.entries(), (w, entry) => {
+        w.varint(entry.sequence).string(entry.member).u8(KINDS.indexOf(entry.kind)).string(entry.detail);
+        w.varint(entry.first).varint(entry.last).varint(entry.count).bytes(entry.proof);
       })
       .finish();
   }
@@ -79,18 +85,18 @@ export class AuditTrail {
   restore(bytes: Uint8Array): boolean {
     const reader = new ByteReader(bytes);
     if (reader.u8() !== VERSION) reader.fail();
-    const lines = new Map<NodeId, AuditEntry[]>();
+    const entries = new Map<NodeId, AuditEntry[]>();
     let last = 0;
-    const all = reader.list(MAX_LINES, (r) => readLine(r, this.#maxProof));
-    for (const line of all) {
-      const own = lines.get(line.member);
-      if (own === undefined) lines.set(line.member, [line]);
-      else own.push(line);
-      if (line.sequence <= last || (own?.length ?? 1) > this.#perMember) reader.fail();
-      last = line.sequence;
+    const all = reader.list(MAX_ENTRIES, (r) => readEntry(r, this.#maxProof));
+    for (const entry of all) {
+      const own = entries.get(entry.member);
+      if (own === undefined) entries.set(entry.member, [entry]);
+      else own.push(entry);
+      if (entry.sequence <= last || (own?.length ?? 1) > this.#perMember) reader.fail();
+      last = entry.sequence;
     }
     if (!reader.done()) return false;
-    this.#lines = lines;
+    this.#byMember = entries;
     this.#next = last + 1;
     return true;
   }
@@ -98,7 +104,7 @@ export class AuditTrail {
   clone(): AuditTrail {
     const copy = new AuditTrail(this.#perMember, this.#maxProof);
     copy.#next = this.#next;
-    for (const [member, lines] of this.#lines) copy.#lines.set(member, [...lines]);
+    for (const [member, entries] of this.#byMember) copy.#byMember.set(member, [...entries]);
     return copy;
   }
 
@@ -107,9 +113,9 @@ export class AuditTrail {
   }
 }
 
-function readLine(r: ByteReader, maxProof: number): AuditEntry {
+function readEntry(r: ByteReader, maxProof: number): AuditEntry {
   const sequence = r.varint();
-  const member = r.string(64);
+  const member = r.string(MAX_ID);
   const kind = KINDS[r.u8()];
   if (kind === undefined) r.fail();
   const detail = r.string(MAX_DETAIL);

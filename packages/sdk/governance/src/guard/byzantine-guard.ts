@@ -42,6 +42,8 @@ export interface Freshness {
 
 /** Maximum proofs kept per offender. More would add no information. */
 const PROOFS_PER_CULPRIT = 8;
+/** The room in encoded evidence for its version, the offender's ID and the length prefixes. */
+const EVIDENCE_OVERHEAD_BYTES = 128;
 
 /**
  * Detects and responds to misbehavior on behalf of one node. It keeps two kinds of state strictly apart:
@@ -84,7 +86,7 @@ export class ByzantineGuard {
   }
 
   get #maxEvidence(): number {
-    return 2 * (this.#options.maxPayload + MAX_SIGNATURE) + 128;
+    return 2 * (this.#options.maxPayload + MAX_SIGNATURE) + EVIDENCE_OVERHEAD_BYTES;
   }
 
   // ---- Local suspicion
@@ -99,6 +101,7 @@ export class ByzantineGuard {
     const status = this.#suspicion.charge(now, peer, what, count);
     if (status === null) return;
     this.#trail.note(now, peer, 'standing', status);
+    // `#prove` has already reported an equivocation, together with its proof.
     if (status === 'quarantined' && what !== 'equivocation')
       this.#reports.push({ culprit: peer, kind: `suspected-${what}`, provable: false, proof: new Uint8Array(0) });
   }

@@ -22,11 +22,12 @@ export const CHECKS_PER_PEER = 4;
 export class EvidenceChecks {
   #next = 1;
   readonly #pending = new Map<number, Pending>();
-  readonly #open = new Map<NodeId, number>();
+  /** The number of pending checks for each accuser, including the checks of its committed evidence. */
+  readonly #pendingCounts = new Map<NodeId, number>();
 
   /** Starts a check, or returns null if the peer has too many pending. */
   open(from: NodeId, bytes: Uint8Array, statements: readonly Signed[]): EvidenceCheck | null {
-    const count = this.#open.get(from) ?? 0;
+    const count = this.#pendingCounts.get(from) ?? 0;
     return count >= CHECKS_PER_PEER ? null : this.openDecided(from, bytes, statements);
   }
 
@@ -34,7 +35,7 @@ export class EvidenceChecks {
   openDecided(from: NodeId, bytes: Uint8Array, statements: readonly Signed[]): EvidenceCheck {
     const id = this.#next++;
     this.#pending.set(id, { from, bytes });
-    this.#open.set(from, (this.#open.get(from) ?? 0) + 1);
+    this.#pendingCounts.set(from, (this.#pendingCounts.get(from) ?? 0) + 1);
     return { id, statements };
   }
 
@@ -43,9 +44,9 @@ export class EvidenceChecks {
     const pending = this.#pending.get(id);
     if (pending === undefined) return null;
     this.#pending.delete(id);
-    const left = (this.#open.get(pending.from) ?? 1) - 1;
-    if (left === 0) this.#open.delete(pending.from);
-    else this.#open.set(pending.from, left);
+    const left = (this.#pendingCounts.get(pending.from) ?? 1) - 1;
+    if (left === 0) this.#pendingCounts.delete(pending.from);
+    else this.#pendingCounts.set(pending.from, left);
     return pending;
   }
 
@@ -53,7 +54,7 @@ export class EvidenceChecks {
     const copy = new EvidenceChecks();
     copy.#next = this.#next;
     for (const [id, pending] of this.#pending) copy.#pending.set(id, pending);
-    for (const [peer, count] of this.#open) copy.#open.set(peer, count);
+    for (const [peer, count] of this.#pendingCounts) copy.#pendingCounts.set(peer, count);
     return copy;
   }
 

@@ -34,6 +34,7 @@ export type Suspicion = keyof typeof SUSPICIONS;
 
 const MAX_POINTS = 10_000;
 const MAX_DOUBLINGS = 6;
+const NO_QUARANTINE: Micros = 0;
 const SECOND: Micros = 1_000_000;
 
 interface PeerRecord {
@@ -42,7 +43,7 @@ interface PeerRecord {
   network: number;
   /** When decay was last applied to the points. */
   since: Micros;
-  /** The end of the quarantine, or 0 if there is none. */
+  /** The end of the quarantine, or `NO_QUARANTINE`. An end in the past stays until the peer's next points. */
   quarantinedUntil: Micros;
   quarantines: number;
   /** The token bucket, in millionths of a message, and the time of its last refill. */
@@ -67,9 +68,9 @@ export class SuspicionTracker {
     const before = this.standingOf(now, peer);
     const record = this.#updateRecord(now, peer);
     const { points, network } = SUSPICIONS[what];
-    const mark = network ? 'network' : 'culpable';
-    record[mark] = Math.min(MAX_POINTS, record[mark] + points * count);
-    if (record.culpable >= this.#config.quarantineAt && record.quarantinedUntil === 0)
+    const kind = network ? 'network' : 'culpable';
+    record[kind] = Math.min(MAX_POINTS, record[kind] + points * count);
+    if (record.culpable >= this.#config.quarantineAt && record.quarantinedUntil === NO_QUARANTINE)
       this.#quarantine(now, peer, record);
     const after = this.standingOf(now, peer);
     return after === before ? null : after;
@@ -139,20 +140,21 @@ export class SuspicionTracker {
   }
 
   /**
-   * Returns the points after decay. A peer leaves quarantine with at most `slowAt` points, so further offenses soon
-   * quarantine it again, for longer.
+   * Returns one kind of points after decay. A peer leaves quarantine with at most `slowAt` culpable points, so further
+   * offenses soon quarantine it again, for longer. Its network points only decay.
    */
-  #decayedPoints(now: Micros, record: PeerRecord, mark: 'culpable' | 'network'): number {
+  #decayedPoints(now: Micros, record: PeerRecord, kind: 'culpable' | 'network'): number {
     const halfLife = this.#config.halfLifeMs * 1000;
-    const released = record.quarantinedUntil > 0 && now >= record.quarantinedUntil;
-    if (mark === 'network' || !released) return decayed(record[mark], Math.max(0, now - record.since), halfLife);
+    const released = record.quarantinedUntil > NO_QUARANTINE && now >= record.quarantinedUntil;
+    if (kind === 'network' || !released) return decayed(record[kind], Math.max(0, now - record.since), halfLife);
     return decayed(Math.min(record.culpable, this.#config.slowAt), now - record.quarantinedUntil, halfLife);
   }
 
+  /** Returns a peer's record, which is created if necessary, after applying decay and clearing an ended quarantine. */
   #updateRecord(now: Micros, peer: NodeId): PeerRecord {
     const known = this.#records.get(peer);
     if (known === undefined) {
-      const none = { culpable: 0, network: 0, quarantinedUntil: 0, quarantines: 0, allowance: 0 };
+      const none = { culpable: 0, network: 0, quarantinedUntil: NO_QUARANTINE, quarantines: 0, allowance: 0 };
       const record = { ...none, since: now, refilled: now };
       this.#records.set(peer, record);
       return record;
@@ -161,7 +163,7 @@ export class SuspicionTracker {
       this.#decayedPoints(now, known, 'culpable'),
       this.#decayedPoints(now, known, 'network'),
     ];
-    if (known.quarantinedUntil <= now) known.quarantinedUntil = 0;
+    if (known.quarantinedUntil <= now) known.quarantinedUntil = NO_QUARANTINE;
     known.culpable = culpable;
     known.network = network;
     known.since = now;

@@ -27,6 +27,7 @@ export class Collection {
     return this.#accepted.has(signer);
   }
 
+  /** Admits a sender's signature for verification. A sender may have one at a time, and none after an invalid one. */
   enter(from: NodeId): 'entered' | 'sender-rejected' | 'sender-busy' {
     if (this.#rejected.has(from)) return 'sender-rejected';
     if (this.#busy.has(from)) return 'sender-busy';

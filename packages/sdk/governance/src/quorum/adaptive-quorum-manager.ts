@@ -51,7 +51,10 @@ interface Detection {
 const VERSION = 1;
 const WHOLE = 1_000_000;
 const MAX_MEMBERS = 1 << 20;
-const MAX_VIOLATION = 64;
+const MAX_ID = 64;
+const MAX_VIOLATION_BYTES = 64;
+/** The most UTF-8 bytes that one UTF-16 code unit takes. */
+const MAX_BYTES_PER_UNIT = 3;
 
 /**
  * Adjusts the quorum threshold to recent evidence of misbehavior. Safety does not depend on it: every level requires
@@ -66,6 +69,7 @@ export class AdaptiveQuorumManager {
   readonly #detections = new Map<NodeId, Detection[]>();
   #epoch: Epoch = 0;
   #level: ThreatLevel = 'normal';
+  /** The epoch in which the current cooldown began, or null if none is running. */
   #calmSince: Epoch | null = null;
   #stability = WHOLE;
   #levelChanges = 0;
@@ -92,7 +96,7 @@ export class AdaptiveQuorumManager {
     if (!this.#table.has(nodeId)) return false;
     let known = this.#detections.get(nodeId);
     if (known === undefined) this.#detections.set(nodeId, (known = []));
-    known.push({ epoch: this.#epoch, violation: violation.slice(0, MAX_VIOLATION / 3) });
+    known.push({ epoch: this.#epoch, violation: violation.slice(0, MAX_VIOLATION_BYTES / MAX_BYTES_PER_UNIT) });
     if (known.length > this.#config.detectionsPerMember) known.shift();
     return true;
   }
@@ -117,10 +121,10 @@ export class AdaptiveQuorumManager {
   evaluateThreatLevel(epoch: Epoch): ThreatLevel {
     if (epoch < this.#epoch) throw new RangeError(`Epoch ${epoch} is before the current epoch, ${this.#epoch}.`);
     this.#epoch = epoch;
-    this.#forget(epoch - this.#config.windowEpochs);
-    const wanted = this.#wanted();
-    const [from, to] = [THREAT_LEVELS.indexOf(this.#level), THREAT_LEVELS.indexOf(wanted)];
-    if (to > from) this.#change(wanted);
+    this.#slideWindow(epoch - this.#config.windowEpochs);
+    const target = this.#levelForEvidence();
+    const [from, to] = [THREAT_LEVELS.indexOf(this.#level), THREAT_LEVELS.indexOf(target)];
+    if (to > from) this.#change(target);
     else if (to < from && this.#stability >= this.#config.stabilityFloor) this.#coolDown(epoch, from);
     else this.#calmSince = null;
     return this.#level;
@@ -139,10 +143,11 @@ export class AdaptiveQuorumManager {
     this.#calmSince = null;
   }
 
-  #forget(before: Epoch): void {
+  /** Discards the detections up to and including an epoch, and counts the members that still have one. */
+  #slideWindow(lastExpired: Epoch): void {
     this.#offenders = 0;
     for (const [nodeId, known] of this.#detections) {
-      const kept = known.findIndex(({ epoch }) => epoch > before); // the list is sorted by epoch
+      const kept = known.findIndex(({ epoch }) => epoch > lastExpired); // the list is sorted by epoch
       if (kept < 0) this.#detections.delete(nodeId);
       else {
         if (kept > 0) known.splice(0, kept);
@@ -151,7 +156,7 @@ export class AdaptiveQuorumManager {
     }
   }
 
-  #wanted(): ThreatLevel {
+  #levelForEvidence(): ThreatLevel {
     const { elevatedRate, highRate, highMembers } = this.#config;
     const reaches = (rate: number): boolean => this.#offenders * WHOLE >= rate * this.#table.size;
     if (reaches(highRate) && this.#offenders >= highMembers) return 'high';
@@ -243,10 +248,10 @@ export class AdaptiveQuorumManager {
     const detections = new Map<NodeId, Detection[]>();
     let previous = '';
     reader.list(MAX_MEMBERS, (r) => {
-      const nodeId = r.string(64);
+      const nodeId = r.string(MAX_ID);
       if (nodeId <= previous) r.fail();
       previous = nodeId;
-      const read = (v: ByteReader): Detection => ({ epoch: v.varint(epoch), violation: v.string(MAX_VIOLATION) });
+      const read = (v: ByteReader): Detection => ({ epoch: v.varint(epoch), violation: v.string(MAX_VIOLATION_BYTES) });
       const known = r.list(this.#config.detectionsPerMember, read);
       if (known.length === 0) r.fail();
       detections.set(nodeId, known);

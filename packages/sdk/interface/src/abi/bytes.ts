@@ -327,12 +327,13 @@ export class AbiReader {
     return this.#copy ? this.#bytes.slice(start) : this.#bytes.subarray(start);
   }
 
+  /** The same as `atEnd`. */
   get isAtEnd(): boolean {
-    return this.#offset === this.#bytes.length;
+    return this.atEnd;
   }
 
   end(): void {
-    if (!this.isAtEnd) throw new RangeError('unexpected trailing bytes');
+    if (!this.atEnd) throw new RangeError('unexpected trailing bytes');
   }
 
   #take(length: number): number {

@@ -117,7 +117,7 @@ export function encodeInput(writer: AbiWriter, input: Input): void {
 
 /** Decodes a batch of inputs. Byte strings are copied, so a mechanism may keep and modify them. */
 export function decodeInputs(bytes: Uint8Array): StepRequest {
-  const reader = new AbiReader(bytes, true);
+  const reader = new AbiReader(bytes, /* copy */ true);
   const now = reader.uint();
   const inputs: Input[] = [];
   while (!reader.atEnd) inputs.push(readInput(reader));
@@ -195,7 +195,8 @@ export function encodeInit(writer: AbiWriter, init: MechanismInit, image: Durabl
   writer.uint(init.applied);
   writeValue(writer, init.config);
   writeImage(writer, image);
-  // Recordings without these fields must still decode, so they are last and optional.
+  // Recordings without these fields must still decode, so they are last and optional. The decoder knows them
+  // only by their order, so a lineage can be decoded only if a feature version precedes it.
   if ((init.format ?? 1) > 1) for (const number of [FORMAT_MARK, init.format!]) writer.uint(number);
   if (init.featureVersion !== undefined) writer.uint(init.featureVersion);
   if (init.lineage !== undefined) writeLineage(writer, init.lineage);
@@ -213,14 +214,14 @@ export function writeImage(writer: AbiWriter, image: DurableImage): void {
 }
 
 export function decodeInit(bytes: Uint8Array): { readonly init: MechanismInit; readonly image: DurableImage } {
-  const reader = new AbiReader(bytes, true);
+  const reader = new AbiReader(bytes, /* copy */ true);
   const self = reader.text();
   const members = reader.list(() => readMember(reader));
   const [epoch, seed, now, applied] = [reader.uint(), reader.uint(), reader.uint(), reader.uint()];
   const config = readObject(reader);
   const image = new Map(reader.list(() => [reader.text(), reader.bytes()] as const));
   const versions = readVersions(reader);
-  const lineage = reader.isAtEnd ? {} : { lineage: readLineage(reader) };
+  const lineage = reader.atEnd ? {} : { lineage: readLineage(reader) };
   reader.end();
   return { init: { self, members, epoch, seed, now, applied, config, ...versions, ...lineage }, image };
 }
@@ -232,7 +233,7 @@ export function decodeInit(bytes: Uint8Array): { readonly init: MechanismInit; r
 const FORMAT_MARK = 0;
 
 function readVersions(reader: AbiReader): Pick<MechanismInit, 'featureVersion' | 'format'> {
-  const next = (): number | undefined => (reader.isAtEnd ? undefined : reader.uint());
+  const next = (): number | undefined => (reader.atEnd ? undefined : reader.uint());
   const first = next();
   const [format, featureVersion] = first === FORMAT_MARK ? [reader.uint(), next()] : [undefined, first];
   return { ...(featureVersion !== undefined && { featureVersion }), ...(format !== undefined && { format }) };
@@ -245,7 +246,7 @@ export function encodeConfig(writer: AbiWriter, config: Readonly<Record<string, 
 }
 
 export function decodeConfig(bytes: Uint8Array): { config: Readonly<Record<string, AbiValue>>; nodes: number } {
-  const reader = new AbiReader(bytes, true);
+  const reader = new AbiReader(bytes, /* copy */ true);
   const nodes = reader.uint();
   const config = readObject(reader);
   reader.end();
@@ -261,7 +262,7 @@ export function encodeProblems(writer: AbiWriter, problems: readonly ConfigProbl
 }
 
 export function decodeProblems(bytes: Uint8Array): readonly ConfigProblem[] {
-  const reader = new AbiReader(bytes, true);
+  const reader = new AbiReader(bytes, /* copy */ true);
   const problems = reader.list(() => ({ key: reader.text(), allowed: reader.text(), reason: reader.text() }));
   reader.end();
   return problems;
@@ -273,7 +274,7 @@ export function encodeValue(writer: AbiWriter, value: unknown): void {
 }
 
 export function decodeValue(bytes: Uint8Array): AbiValue {
-  const reader = new AbiReader(bytes, true);
+  const reader = new AbiReader(bytes, /* copy */ true);
   const value = readValue(reader);
   reader.end();
   return value;
@@ -284,7 +285,7 @@ export function encodeStatus(writer: AbiWriter, status: Status): void {
 }
 
 export function decodeStatus(bytes: Uint8Array): Status {
-  const reader = new AbiReader(bytes, true);
+  const reader = new AbiReader(bytes, /* copy */ true);
   const status = readStatus(reader);
   reader.end();
   return status;

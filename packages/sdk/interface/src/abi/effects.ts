@@ -110,7 +110,7 @@ const lengthOf = (value: unknown): number => (value instanceof Uint8Array ? valu
 
 /** Decodes a step's result. Byte strings are views of `bytes`, because the driver owns the whole buffer. */
 export function decodeEffects(bytes: Uint8Array): StepReply {
-  const reader = new AbiReader(bytes, false);
+  const reader = new AbiReader(bytes, /* copy */ false);
   const deadline = reader.flag() ? reader.uint() : null;
   const status = reader.flag() ? readStatus(reader) : null;
   const effects: Effects = {

@@ -19,7 +19,7 @@ export function encodeInherit(writer: AbiWriter, { inheritance, init }: InheritR
 }
 
 export function decodeInherit(bytes: Uint8Array): InheritRequest {
-  const reader = new AbiReader(bytes, true);
+  const reader = new AbiReader(bytes, /* copy */ true);
   const { init } = decodeInit(reader.bytes());
   const inheritance: Inheritance = reader.flag()
     ? { kind: 'own', state: reader.bytes() }
@@ -47,7 +47,7 @@ export function encodeImageReply(writer: AbiWriter, image: DurableImage | null):
 }
 
 export function decodeImageReply(bytes: Uint8Array): DurableImage | null {
-  const reader = new AbiReader(bytes, true);
+  const reader = new AbiReader(bytes, /* copy */ true);
   const image = reader.flag() ? new Map(reader.list(() => [reader.text(), reader.bytes()] as const)) : null;
   reader.end();
   return image;
@@ -59,7 +59,7 @@ export function encodeEntriesReply(writer: AbiWriter, entries: readonly KeyedVal
 }
 
 export function decodeEntriesReply(bytes: Uint8Array): readonly KeyedValues[] | null {
-  const reader = new AbiReader(bytes, true);
+  const reader = new AbiReader(bytes, /* copy */ true);
   const entries = reader.flag() ? readEntries(reader) : null;
   reader.end();
   return entries;
