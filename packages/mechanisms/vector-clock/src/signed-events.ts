@@ -44,12 +44,9 @@ function attestedBy({ key, sibling }: KeyedSibling, replica: Replica): Signed {
   return signedBy({ ...event, ...vectors, author, counter, key, value }, replica);
 }
 
-/**
- * Whether two events have the same signature or the same statement, which can have several valid signatures. If the
- * signatures are equal, the other fields are not compared.
- */
+/** Compares two events without their signatures, because one statement can have several valid signatures. */
 function isSame(a: CausalEvent, b: CausalEvent): boolean {
-  return sameBytes(a.signature, b.signature) || sameBytes(statementOf(a), statementOf(b));
+  return sameBytes(statementOf(a), statementOf(b));
 }
 
 /** Returns a proof of equivocation if the author signed two different events with the same dot. */

@@ -155,7 +155,11 @@ export class VectorClock extends MergingMember<G, Replica, Message, SalvagedWrit
     for (const event of events) {
       // Ignore events in this member's name, and events beyond the end-of-epoch cut, which no correct member sends.
       if (event.author === this.writers.self || event.counter > this.end.limits[event.author]!) continue;
-      const evidence = equivocation(this.broadcast.find(event.author, event.counter), event, this.writers.nodes);
+      const known = this.broadcast.find(event.author, event.counter);
+      // A copy of a pruned event has not been verified, so its vector must not count as the author's acknowledgement.
+      const isPruned = known === null && event.counter <= this.broadcast.delivered[event.author]!;
+      if (isPruned && this.replica.config.signs) continue;
+      const evidence = equivocation(known, event, this.writers.nodes);
       if (evidence !== null) this.replica.output.evidence(evidence);
       this.replica.receive(event);
     }

@@ -81,6 +81,23 @@ describe('signed events', () => {
     expect(shown(cluster, 'c', 'k')).toEqual(['kept for c']);
   });
 
+  it.for([
+    ['retained', 10_000],
+    ['pruned', 3_000_000],
+  ] as const)('do not let a relay acknowledge for an author by altering its %s event', ([, delay]) => {
+    const cluster = start();
+    // Until b has the event, a retains it.
+    cluster.passes = ({ to }) => delay > 10_000 || to === 'a';
+    cluster.propose('c', put('old', 'from c'));
+    cluster.run(delay);
+    const old = eventOnTheWire(cluster);
+    cluster.passes = ({ to }) => to !== 'c';
+    cluster.propose('a', put('k', 'kept for c'));
+    tell(cluster, 'b', 'a', { ...old, past: old.past.with(0, 1) }); // "c has a's event"
+    cluster.run(3_000_000);
+    expect(cluster.site('a').mechanism.status().detail['unstable']).toBe(1);
+  });
+
   it('are evidence against an author that uses one dot twice', () => {
     const cluster = start();
     cluster.passes = () => false;
