@@ -45,14 +45,16 @@ function beginRound(
   const keys = Math.min(MAX_PAGE_KEYS, Math.max(MIN_PAGE_KEYS, limit - earlier.entries.length + 1));
   const query = { type: 'range', boot: node.boot, id: node.nextOperation++, from, to, keys } as const;
   const deadline = node.now + node.settings.operationTimeout;
-  const scan = { ...earlier, query, deadline, resendAt: node.now, pages: new Map([[node.self, pageOf(node, query)]]) };
+  // A peer's page waits until it is durable. This member's page does not wait, so it has only the durable registers.
+  const pages = new Map([[node.self, pageOf(node, query, durableOf)]]);
+  const scan = { ...earlier, query, deadline, resendAt: node.now, pages };
   node.scans.set(query.id, scan);
   return scan;
 }
 
 export function onRange(node: QuorumNode, from: NodeId, query: RangeQuery): void {
   const { boot, id } = query;
-  send(node, from, { type: 'range-page', boot, id, ...pageOf(node, query) }, gateOfAll(node), 'bulk');
+  send(node, from, { type: 'range-page', boot, id, ...pageOf(node, query, registerOf) }, gateOfAll(node), 'bulk');
 }
 
 export function onRangePage(node: QuorumNode, from: NodeId, page: RangePage): void {
@@ -64,14 +66,14 @@ export function onRangePage(node: QuorumNode, from: NodeId, page: RangePage): vo
 }
 
 /** Returns the first registers of a range, with tombstones. It omits the transferred values, which all members have. */
-function pageOf(node: QuorumNode, { from, to, keys }: RangeQuery): Page {
+function pageOf(node: QuorumNode, { from, to, keys }: RangeQuery, read: typeof registerOf): Page {
   const most = Math.min(keys, node.settings.faultyStores === 0 ? MAX_PAGE_KEYS : SIGNED_PAGE);
   const registers: KeyedRegister[] = [];
   let bytes = 0;
   for (const key of node.keys.from(from)) {
     if (!isBelow(key, to)) break;
     if (registers.length >= most || bytes >= PAGE_BYTES) return { registers, next: key };
-    const held = registerOf(node, key);
+    const held = read(node, key);
     bytes += sizeOfRegister(key, held);
     registers.push({ key, register: isWritten(held) ? held : UNWRITTEN });
   }

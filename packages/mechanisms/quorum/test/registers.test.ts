@@ -208,6 +208,19 @@ describe('atomicity', () => {
     expect(read()).toBe('second');
   });
 
+  test('a list does not show a local value that is not durable', () => {
+    const cluster = start();
+    cluster.propose('a', write('x', 'first'));
+    cluster.run(20_000);
+    cluster.site('a').slowDisk = true;
+    writePartly(cluster, 'a', 'second', []);
+    const range = { from: '', to: null, limit: 10, maxBytes: 1000 };
+    const list = cluster.request('a', { type: 'scan', ...range, form: 'values', level: 'linearizable' });
+    cluster.run(20_000);
+    const values = [{ value: write('x', 'first').value }];
+    expect(cluster.outcome('a', list)).toMatchObject({ result: { entries: [{ key: 'x', values }] } });
+  });
+
   test('the local replica counts towards a quorum only once the value is durable', () => {
     const cluster = start();
     cluster.propose('a', write('x', 'first'));
