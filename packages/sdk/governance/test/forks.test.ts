@@ -365,6 +365,12 @@ describe('persistence and metrics', () => {
     );
   });
 
+  it('measures a hash in bytes, so that its saved state can be restored', () => {
+    const detector = chain();
+    detector.addVertex({ hash: 'é'.repeat(100), parent: 'root', sequence: 1, author: 'a', weight: 1 });
+    expect(chain().restore(detector.encode())).toBe(true);
+  });
+
   it('rejects corrupt state without throwing', () => {
     const detector = chain();
     grow(detector, 'root>y1', 'y1>y2', 'root>yy1');

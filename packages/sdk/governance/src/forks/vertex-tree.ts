@@ -1,4 +1,4 @@
-import type { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
+import { encodeUtf8, type ByteReader, type ByteWriter } from '@hypersync/consensus-kit';
 import type { Vertex } from './branch.ts';
 
 /** The memory limits of a `VertexTree`. */
@@ -162,13 +162,13 @@ function compareVertices(a: Vertex, b: Vertex): number {
   return a.sequence - b.sequence || (a.hash < b.hash ? -1 : 1);
 }
 
-/** Whether all fields of a vertex are within their limits. */
+/** Whether all fields of a vertex are within their limits. Names are measured in UTF-8, as they are saved. */
 export function isVertex({ hash, parent, sequence, author, weight }: Vertex): boolean {
   const namesFit =
     hash.length > 0 &&
-    hash.length <= MAX_HASH_LENGTH &&
-    parent.length <= MAX_HASH_LENGTH &&
-    author.length <= MAX_AUTHOR_LENGTH;
+    encodeUtf8(hash).length <= MAX_HASH_LENGTH &&
+    encodeUtf8(parent).length <= MAX_HASH_LENGTH &&
+    encodeUtf8(author).length <= MAX_AUTHOR_LENGTH;
   return namesFit && Number.isSafeInteger(sequence) && sequence >= 0 && isWeight(weight);
 }
 
