@@ -13,7 +13,7 @@ export const STOP_STATEMENT_BYTES = STOP_METADATA_BYTES + 32;
  * Agreement 0, which decides the end of the epoch. Each member that is asked to stop reliably broadcasts the stop sign.
  * The sign is decided once f + 1 members have broadcast it, so Byzantine members cannot end the epoch alone. Either all
  * correct members decide or none does. A member keeps the first sign that reaches this threshold, so correct members
- * are certain to decide the same sign only if no second sign reaches it.
+ * are certain to decide the same sign only if no second sign reaches it. The hosts vote on one sign afterwards.
  */
 export class StopAgreement implements AgreementProtocol {
   readonly #committee: Committee;
