@@ -19,8 +19,8 @@ import { contentBytes } from './sequence/content.ts';
 import type { Restored } from './storage/image.ts';
 import { ImageWriter } from './storage/image-writer.ts';
 import type { Stability } from './sequence/tombstone-tracker.ts';
-import { findResetShare, planAbsorption, planCancellation } from './types/corrections.ts';
-import { isWritableShare, readShare, resetOf } from './types/counter.ts';
+import { findResetShare, planAbsorption, planCancellation, planResets } from './types/corrections.ts';
+import { readShare } from './types/counter.ts';
 import type { Author } from './types/plan.ts';
 
 type G = 'convergent';
@@ -142,13 +142,11 @@ export class Replica {
     return this.#appliedAs(receipt);
   }
 
-  /** Appends a reset for each counter share of another writer that the edit removes. See `types/counter.ts`. */
+  /** Appends the resets that the edit's removals need. `planImportRecords` relies on their number and place. */
   #withResets(edit: Edit): Edit {
     if (!this.#hasReceipts) return edit;
-    const shares = this.#state
-      .entriesWithin(edit.remove.filter(({ author }) => author !== this.writers.self))
-      .filter(isWritableShare);
-    return shares.length === 0 ? edit : { ...edit, entries: [...edit.entries, ...shares.map(resetOf)] };
+    const resets = planResets(this.#state, edit.remove, this.writers.self);
+    return resets.length === 0 ? edit : { ...edit, entries: [...edit.entries, ...resets] };
   }
 
   /**

@@ -143,6 +143,25 @@ describe('concurrent imports', () => {
     }
   });
 
+  it.each([
+    ['one record', 0],
+    ['several records', 2_100],
+  ])("leave one copy of each text and list when they replace others' counter shares, with %s", (_, padding) => {
+    const saved = populated().export('a');
+    const padded = Array.from({ length: padding }, (__, i) => counter(`n${1_000 + i}`, i));
+    const entries = [...saved, ...padded].sort((x, y) => (x.key < y.key ? -1 : 1));
+    const app = new Application();
+    for (const id of ['a', 'b', 'c']) {
+      app.call(id, 'counter.add', { key: 'counter', amount: 1 });
+      app.call(id, 'counter.add', { key: 'map', path: ['nested'], amount: 1 });
+    }
+    app.settle();
+    app.partition();
+    for (const id of ['a', 'b']) app.ask(id, { type: 'import', entries });
+    app.settle();
+    expect(app.export('c')).toEqual(entries);
+  });
+
   it('keep the additions that followed each of them', () => {
     const entries = populated().export('a');
     const app = new Application(['a', 'b']);

@@ -10,6 +10,7 @@ import { compareDots, normalised, type DotRange } from '../dots.ts';
 import { IMPORT_FIELD, type Entry, type NewEntry } from '../entry.ts';
 import { pack, unpack } from '../packed.ts';
 import type { ReplicaState } from '../replica-state.ts';
+import { planResets } from '../types/corrections.ts';
 import type { Author } from '../types/plan.ts';
 import { readStamp } from '../types/registers.ts';
 
@@ -23,12 +24,22 @@ export interface ImportedKey {
   readonly elements: number;
 }
 
-/** Returns the records of the author's next edit, in which they must precede the entries of the keys. */
-export function planImportRecords(state: ReplicaState, keys: readonly ImportedKey[], author: Author): NewEntry[] {
+/**
+ * Returns the records of the author's next edit. Its dots must go, in this order, to the records, the entries of the
+ * keys, the resets that `Replica.commit` appends, and the sequence elements.
+ * @param remove The dots that the edit removes.
+ */
+export function planImportRecords(
+  state: ReplicaState,
+  keys: readonly ImportedKey[],
+  remove: readonly DotRange[],
+  author: Author,
+): NewEntry[] {
   // An import must outrank all that it has seen, however wrong their clocks were.
   const stamp = state.importRecords().reduce((least, record) => Math.max(least, readStamp(record) + 1), author.wall);
   let nextEntry = state.vector[author.self]! + 1 + Math.ceil(keys.length / KEYS_PER_RECORD);
-  let nextElement = keys.reduce((sum, { entries }) => sum + entries, nextEntry);
+  const resets = planResets(state, remove, author.self);
+  let nextElement = keys.reduce((sum, { entries }) => sum + entries, nextEntry) + resets.length;
   const records: NewEntry[] = [];
   for (let offset = 0; offset < keys.length; offset += KEYS_PER_RECORD) {
     const batch = keys.slice(offset, offset + KEYS_PER_RECORD);

@@ -37,12 +37,9 @@ export function planImport(
     const refusal = checkKey(key) ?? builder.addKey(key, values);
     if (refusal !== null) return refusal;
   }
-  const records = author.resetsCounters ? planImportRecords(state, builder.keys, author) : [];
-  return {
-    entries: [...records, ...builder.entries],
-    insertions: builder.insertions,
-    remove: replaced.flatMap((node) => dotsIn(node)),
-  };
+  const remove = replaced.flatMap((node) => dotsIn(node));
+  const records = author.resetsCounters ? planImportRecords(state, builder.keys, remove, author) : [];
+  return { entries: [...records, ...builder.entries], insertions: builder.insertions, remove };
 }
 
 function sequenceFootprint(address: Address, contents: readonly Content[]): number {

@@ -1,7 +1,8 @@
-/** @file The edits with which a member corrects its own earlier writes after a merge. */
+/** @file The resets of counters, and the edits with which a member corrects its own earlier writes after a merge. */
 import { rangeOfDot } from '../delta.ts';
+import type { DotRange } from '../dots.ts';
 import { removalOf, type Edit } from '../edit.ts';
-import type { Entry } from '../entry.ts';
+import type { Entry, NewEntry } from '../entry.ts';
 import { isEntry } from '../object-tree.ts';
 import type { StoredReceipt } from '../receipts.ts';
 import type { ReplicaState } from '../replica-state.ts';
@@ -10,10 +11,20 @@ import {
   isResetOf,
   isWritableShare,
   readShare,
+  resetOf,
   shareAfterResets,
   withVoid,
   type Share,
 } from './counter.ts';
+
+/**
+ * Returns a reset for each counter share of another writer among the dots that `self` removes. See `counter.ts`.
+ * @internal
+ */
+export function planResets(state: ReplicaState, remove: readonly DotRange[], self: number): NewEntry[] {
+  const ofOthers = remove.filter(({ author }) => author !== self);
+  return state.entriesWithin(ofOthers).filter(isWritableShare).map(resetOf);
+}
 
 /** Returns the live share to which a reset applies, if there is one. */
 export function findResetShare(state: ReplicaState, reset: Entry): Entry | undefined {
