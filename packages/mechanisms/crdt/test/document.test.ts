@@ -97,6 +97,14 @@ describe('a text', () => {
     expect(textOf(CrdtDocument.load(a.save(), 0, 2)!)).toBe(textOf(b));
   });
 
+  it.each(['text', 'list'] as const)('ignores a %s delete of length 0, even on an unused name', (type) => {
+    const [a, b] = pair();
+    const nothing: Mutation = { type, action: 'delete', index: 0, length: 0 };
+    for (const mutation of [nothing, at('f', nothing)]) expect(b.apply(a.mutate('t', mutation))).toBe('joined');
+    expect([a.names(), b.names()]).toEqual([[], []]);
+    expect(() => a.mutate('t', { type, action: 'delete', index: 1, length: 0 })).toThrow(RangeError);
+  });
+
   it('rejects positions out of range', () => {
     const [a] = pair();
     a.mutate('t', insert(0, 'abc'));

@@ -12,7 +12,7 @@ export function planSequence(sequence: Sequence | null, mutation: SequenceMutati
   if (mutation.action === 'clear') return { remove: length === 0 ? [] : sequence!.dotsAt(0, length) };
   if (mutation.action === 'delete') {
     if (mutation.index + mutation.length > length) return null;
-    return { remove: sequence!.dotsAt(mutation.index, mutation.length) };
+    return { remove: mutation.length === 0 ? [] : sequence!.dotsAt(mutation.index, mutation.length) };
   }
   if (mutation.index > length) return null;
   const point = sequence?.insertionPointAt(mutation.index) ?? { parent: null, left: false };
