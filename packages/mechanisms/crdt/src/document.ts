@@ -50,17 +50,20 @@ export class CrdtDocument {
   /**
    * Applies a mutation and returns the delta to send to the other replicas.
    * @param wall Wall clock in microseconds since 1970, for last-writer-wins timestamps; 0 if there is none.
-   * @throws RangeError if the object has another type, an index or number is out of range, or maps nest too deeply.
+   * @throws RangeError if the object has another type, an index or number is out of range, a name or value is too
+   * large, the name is not valid Unicode, or maps nest too deeply. The document is then unchanged.
    */
   mutate(name: string, mutation: Mutation, wall: number = 0): Uint8Array {
     const isOther = hasTypeConflict(this.#state, name, mutation);
     const delta = isOther ? null : deltaOf(this.#state, name, mutation, this.#self, wall);
-    if (delta === null)
+    const bytes = delta === null ? null : encodeDelta(delta);
+    // A delta that the decoder rejects would reach no other replica, and would make every later save unreadable.
+    if (delta === null || bytes === null || decodeDelta(bytes, this.#members) === null)
       throw new RangeError(
-        `Cannot apply ${mutation.type} "${mutation.action}" to object "${name}": type mismatch, value out of range or nesting too deep.`,
+        `Cannot apply ${mutation.type} "${mutation.action}" to object "${name}": type mismatch, invalid name, value out of range or nesting too deep.`,
       );
     this.#log.record(this.#state.join(delta)!, this.#state.vector);
-    return encodeDelta(delta);
+    return bytes;
   }
 
   /**

@@ -1,5 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { NAME_BYTES } from '../src/address.ts';
+import { PAYLOAD_BYTES } from '../src/entry.ts';
 import { CrdtDocument, type Mutation } from '../src/index.ts';
 
 const insert = (index: number, text: string): Mutation => ({ type: 'text', action: 'insert', index, text });
@@ -146,6 +148,52 @@ describe('nested maps', () => {
     const nested = (depth: number): Mutation => (depth === 0 ? add('e') : at('d', nested(depth - 1)));
     a.mutate('n', nested(16));
     expect(() => a.mutate('n', nested(17))).toThrow(RangeError);
+  });
+});
+
+describe('a mutation', () => {
+  const grow = (amount: number): Mutation => ({ type: 'g-counter', action: 'add', amount });
+  const tooLarge = new Uint8Array(2 * PAYLOAD_BYTES);
+
+  it.each<[string, string, Mutation]>([
+    ['a negative amount for a new g-counter', 'k', grow(-1)],
+    ['a negative amount for an existing g-counter', 'g', grow(-1)],
+    ['a negative amount for a nested g-counter', 'k', at('f', grow(-1))],
+    ['a name that is too long', 'k'.repeat(NAME_BYTES + 1), grow(1)],
+    ['a name with half of a surrogate pair', '\ud83d', grow(1)],
+    ['a field that is too long', 'k', at('é'.repeat(513), grow(1))],
+    ['an element that is too long', 'k', { type: 'or-set', action: 'add', element: 'é'.repeat(513) }],
+    ['a register value that is too large', 'k', { type: 'lww-register', action: 'set', value: tooLarge }],
+    ['a list value that is too large', 'k', { type: 'list', action: 'insert', index: 0, values: [tooLarge] }],
+    ['a negative index', 't', insert(-1, 'x')],
+    ['a fractional index', 't', insert(1.5, 'x')],
+    ['an index that is NaN', 't', cut(Number.NaN, 1)],
+    ['a negative length', 't', cut(1, -1)],
+    ['a fractional length', 't', cut(0, 1.5)],
+  ])('throws a RangeError and changes nothing if it has %s', (_, name, mutation) => {
+    const [a, b] = pair();
+    a.mutate('g', grow(5));
+    a.mutate('t', insert(0, 'abc'));
+    const before = a.save();
+    expect(() => a.mutate(name, mutation)).toThrow(RangeError);
+    expect(a.save()).toEqual(before);
+    meet(a, b);
+  });
+
+  it('leaves the values as they are if it inserts nothing', () => {
+    const [a, b] = pair();
+    b.apply(a.mutate('t', insert(0, 'abc')));
+    expect(b.apply(a.mutate('t', insert(1, '')))).toBe('joined');
+    expect(b.apply(a.mutate('k', insert(0, '')))).toBe('joined');
+    expect(b.apply(a.mutate('k', { type: 'list', action: 'insert', index: 0, values: [] }))).toBe('joined');
+    for (const document of [a, b, CrdtDocument.load(a.save(), 0, 2)!])
+      expect([document.names(), textOf(document)]).toEqual([['t'], 'abc']);
+    expect(() => a.mutate('t', insert(4, ''))).toThrow(RangeError);
+  });
+
+  it('may insert a text that is larger than a proposal', () => {
+    const [a, b] = pair();
+    expect(b.apply(a.mutate('t', insert(0, 'x'.repeat(PAYLOAD_BYTES + 1))))).toBe('joined');
   });
 });
 

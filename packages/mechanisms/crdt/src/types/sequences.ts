@@ -10,16 +10,20 @@ type SequenceMutation = MutationOf<'text'> | MutationOf<'list'>;
 export function planSequence(sequence: Sequence | null, mutation: SequenceMutation): Plan | null {
   const length = sequence?.length ?? 0;
   if (mutation.action === 'clear') return { remove: length === 0 ? [] : sequence!.dotsAt(0, length) };
+  if (!isUpTo(mutation.index, length)) return null;
   if (mutation.action === 'delete') {
-    if (mutation.index + mutation.length > length) return null;
+    if (!isUpTo(mutation.length, length - mutation.index)) return null;
     return { remove: mutation.length === 0 ? [] : sequence!.dotsAt(mutation.index, mutation.length) };
   }
-  if (mutation.index > length) return null;
+  const content = mutation.type === 'text' ? mutation.text : ValueList.of(mutation.values);
+  if (content.length === 0) return { remove: [] }; // an empty run has no valid encoding
   const point = sequence?.insertionPointAt(mutation.index) ?? { parent: null, left: false };
-  return {
-    insert: { point, content: mutation.type === 'text' ? mutation.text : ValueList.of(mutation.values) },
-    remove: [],
-  };
+  return { insert: { point, content }, remove: [] };
+}
+
+/** Whether the value is an integer from 0 to `max`. */
+function isUpTo(value: number, max: number): boolean {
+  return Number.isInteger(value) && value >= 0 && value <= max;
 }
 
 export function sequenceValue(sequence: Sequence): CrdtValue {
