@@ -8,16 +8,17 @@ import {
 } from '@hypersync/consensus-kit';
 import { LeaderlessMember } from '@hypersync/consensus-kit/leaderless';
 import { Salvage } from '@hypersync/consensus-kit/salvage';
-import type {
-  ConsensusMechanism,
-  DurableImage,
-  Effects,
-  Input,
-  Lane,
-  MechanismInit,
-  Micros,
-  NodeId,
-  Status,
+import {
+  NO_SESSION_ID,
+  type ConsensusMechanism,
+  type DurableImage,
+  type Effects,
+  type Input,
+  type Lane,
+  type MechanismInit,
+  type Micros,
+  type NodeId,
+  type Status,
 } from '@hypersync/interface';
 import type { GossipConfig } from './config.ts';
 import { DESCRIPTOR } from './descriptor.ts';
@@ -169,7 +170,7 @@ export class Gossip extends LeaderlessMember<G, Replica, Message, Rumour> implem
     const { frontier } = this.store;
     for (const { origin, counter, value, isPinned } of this.salvage.take(this.replica.output, frontier)) {
       if (counter <= frontier[origin]!) continue;
-      this.replica.publish({ session: 0, sequence: 0, value, ...(isPinned && { isPinned }) });
+      this.replica.publish({ session: NO_SESSION_ID, sequence: 0, value, ...(isPinned && { isPinned }) });
     }
     this.spreadOutgoing(now);
   }
@@ -180,7 +181,10 @@ export class Gossip extends LeaderlessMember<G, Replica, Message, Rumour> implem
     }
   }
 
-  /** A member that was declared lost can learn the final cut without ever freezing. */
+  /**
+   * Whether the epoch takes no more rumours from this member. Its limit is checked too, because a member that was
+   * declared lost can learn the final cut without ever freezing.
+   */
   private get isClosed(): boolean {
     return this.end.frozen || this.end.limits[this.writers.self] !== Number.POSITIVE_INFINITY;
   }
@@ -246,7 +250,10 @@ export class Gossip extends LeaderlessMember<G, Replica, Message, Rumour> implem
     }
   }
 
-  /** Digests are rare in a large cluster, so a peer is asked for an empty chunk, which carries its frontier. */
+  /**
+   * Reports the sender's frontier to the salvage, if the salvage is waiting for it. Digests are rare in a large
+   * cluster, so this member also asks for the empty chunk that ends the inherited state, which carries the frontier.
+   */
   private learnFrontier(sender: number, body: Body): void {
     if (!this.salvage.awaited.includes(sender)) return;
     if (body.type === 'chunk') this.salvage.noteReport(sender, body.frontier);
@@ -278,8 +285,9 @@ export class Gossip extends LeaderlessMember<G, Replica, Message, Rumour> implem
       }
     }
     // Request the next batch only after progress, so that a duplicated message cannot start a second exchange.
-    const isProgress = more && (this.store.count > before.count || this.store.frontier !== before.frontier);
-    if (isProgress) this.sendAll([this.pushPull.digest(sender, this.store, this.end.cut, { answered: true })]);
+    const hasProgressed = this.store.count > before.count || this.store.frontier !== before.frontier;
+    if (more && hasProgressed)
+      this.sendAll([this.pushPull.digest(sender, this.store, this.end.cut, { answered: true })]);
     this.pushPull.heard(now, sender, this.store.hasGaps);
   }
 

@@ -1,7 +1,7 @@
 import { encodeFinalState, readEntries, stateTransferHooks, type StateFormat } from '@hypersync/consensus-kit';
 import type { Replica } from './replica.ts';
 import { initialImage, readPastRumour } from './store/image.ts';
-import { UNKEYED, writeTransferredState, type TransferredState } from './store/transferred-state.ts';
+import { NO_ORIGIN, UNKEYED, writeTransferredState, type TransferredState } from './store/transferred-state.ts';
 import { recentEvents } from './views.ts';
 
 /** Maximum size of the state imported from another mechanism, which stays in memory for the whole epoch. */
@@ -24,7 +24,7 @@ const stateFormat: StateFormat<TransferredState> = {
     const bytes = all.flatMap(({ values }) => values).reduce((sum, { length }) => sum + length, 0);
     if (bytes > MAX_IMPORT_BYTES) return null;
     const unkeyed = all.find(({ key }) => key === UNKEYED)?.values ?? [];
-    const rumours = unkeyed.map((value) => ({ origin: '', value }));
+    const rumours = unkeyed.map((value) => ({ origin: NO_ORIGIN, value }));
     return { rumours, entries: all.filter(({ key }) => key !== UNKEYED) };
   },
   image: initialImage,

@@ -189,41 +189,47 @@ function readDigest(reader: ByteReader, members: number): Body {
   return { ...body, evicted };
 }
 
-/** Whether a message exists in a cluster with these features. */
+/**
+ * Whether a message is valid at the cluster's feature version. Pinned rumours need `pins`. Gaps, eviction reports and
+ * the messages of a joining member need `evicts`.
+ */
 export function isAllowed(body: Body, { evicts, pins }: Readonly<Record<'evicts' | 'pins', boolean>>): boolean {
   if (body.type === 'gossip' && !pins && body.rumours.some(({ isPinned }) => isPinned)) return false;
   return evicts || !('gaps' in body || 'evicted' in body || body.type === 'fetch' || body.type === 'chunk');
 }
 
-/** Writes each distinct row once, because most members share one of a few frontiers. Omits all-zero rows. */
+/**
+ * Writes a list of frontiers, and then each member's index in that list, because most members share one of a few
+ * frontiers. Rows share an entry if they are the same array, or equal and adjacent. All-zero rows are omitted.
+ */
 function writeMatrix(writer: ByteWriter, matrix: readonly Vector[]): void {
-  const points = new Map<Vector, number>();
-  const rows: { readonly member: number; readonly point: number }[] = [];
+  const frontiers = new Map<Vector, number>();
+  const rows: { readonly member: number; readonly index: number }[] = [];
   let last: Vector | null = null;
   for (const [member, row] of matrix.entries()) {
     const same: Vector = last !== null && equalVectors(last, row) ? last : row;
     last = same;
-    const known = points.get(same);
+    const known = frontiers.get(same);
     if (known === undefined && same.every((counter) => counter === 0)) continue;
-    const point = known ?? points.size;
-    points.set(same, point);
-    rows.push({ member, point });
+    const index = known ?? frontiers.size;
+    frontiers.set(same, index);
+    rows.push({ member, index });
   }
-  writer.list([...points.keys()], writeSparse);
-  writer.list(rows, (inner, { member, point }) => inner.varint(member).varint(point));
+  writer.list([...frontiers.keys()], writeSparse);
+  writer.list(rows, (inner, { member, index }) => inner.varint(member).varint(index));
 }
 
 function readMatrix(reader: ByteReader, members: number): readonly Vector[] {
-  const points = reader.list(members, () => readSparse(reader, members));
+  const frontiers = reader.list(members, () => readSparse(reader, members));
   const nothing = zeroVector(members);
   const matrix = nothing.map(() => nothing);
   const rows = reader.varint(members);
   let next = 0;
   for (let i = 0; i < rows && reader.ok; i++) {
     const member = reader.varint(members - 1);
-    const point = points[reader.varint(members - 1)];
-    if (member < next || point === undefined) reader.fail();
-    else matrix[member] = point;
+    const frontier = frontiers[reader.varint(members - 1)];
+    if (member < next || frontier === undefined) reader.fail();
+    else matrix[member] = frontier;
     next = member + 1;
   }
   return matrix;

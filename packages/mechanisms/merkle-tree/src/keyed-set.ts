@@ -14,7 +14,7 @@ import {
 import type { NodeId } from '@hypersync/interface';
 import { plausible } from './clock.ts';
 import { toHex } from './hex.ts';
-import { compareVersions, MAX_CLOCK, quotaBytes, shadowKey, type Row } from './row.ts';
+import { compareVersions, MAX_CLOCK, quotaBytes, shadowKey, TRANSFERRED, type Row } from './row.ts';
 import { find, put, remove, rootHash, rowsOf, treeOf, type Tree } from './search-tree.ts';
 import { isSameWrite, latestFirst, shadowOf, storedForm, versionIn } from './versions.ts';
 
@@ -139,7 +139,11 @@ export class KeyedSet {
     return find(this.#tree, key);
   }
 
-  /** Builds the next local write. Its version is not before `wall`, and later than the clock and the key's row. */
+  /**
+   * Builds the next local write. Its counter is at least `wall`, and exceeds both the clock and the counter of the
+   * key's row. A causal set ignores either of those two if it is too far ahead of `wall` (see `plausible`).
+   * @param wall The wall time in ticks, or 0 if it is unknown.
+   */
   next(self: number, key: string, kind: Row['kind'], value: Uint8Array, wall = 0): Row {
     const sequence = this.#vector[self]! + 1;
     const versions = this.versionsOf(key);
@@ -172,6 +176,7 @@ export class KeyedSet {
     return this.isCovered(row, this.#vector);
   }
 
+  /** Whether `vector` counts the row's write. Even an empty vector covers a transferred row. */
   isCovered({ author, sequence }: Row, vector: Vector = []): boolean {
     return sequence <= (vector[this.#members.indexOf(author)] ?? 0);
   }
@@ -228,7 +233,7 @@ export class KeyedSet {
       const current = find(this.#tree, row.key);
       // A row that the vector covers but the tree lacks was deleted and collected. The peer's tree may be older.
       const isOld =
-        current === undefined ? this.includes(row) : compareVersions(current, row) >= 0 || row.sequence === 0;
+        current === undefined ? this.includes(row) : compareVersions(current, row) >= 0 || row.sequence === TRANSFERRED;
       if (isOld) continue;
       this.#replace(current, row);
       written.set(row.key, row);

@@ -201,7 +201,10 @@ export class MerkleTree extends MergingMember<G, Replica, Message, Row> implemen
     if (this.early.count > 0) this.timer.gapSeen(now, sender);
   }
 
-  /** Applies a row and any buffered rows that it unblocks, or buffers it if it is out of order. */
+  /**
+   * Applies a row and any buffered rows that it unblocks, or buffers it if it is out of order. Without an argument,
+   * applies the buffered rows that are no longer blocked.
+   */
   private takeNext(row = this.early.takeNext(this.set)): void {
     if (row !== null && !this.set.isNext(row)) return this.early.hold(row);
     for (let next = row; next !== null; next = this.early.takeNext(this.set)) {

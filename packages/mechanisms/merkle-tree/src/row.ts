@@ -13,10 +13,14 @@ export const MAX_COUNTER = 2 ** 52;
 export const MAX_CLOCK = 2 ** 51;
 /** Key prefix of collect and shadow rows. Client keys must not start with it. */
 export const RESERVED = '\u0000';
+/** @internal The `sequence` of a row transferred from the previous epoch. Every version vector covers it. */
+export const TRANSFERRED = 0;
+/** @internal The size of a SHA-256 hash. */
+export const HASH_BYTES = 32;
 
 /**
  * The latest write of a key. Versions are ordered by (`counter`, `author`), where `counter` is a hybrid timestamp.
- * `sequence` numbers the author's writes from 1 without gaps; 0 marks a row transferred from the previous epoch.
+ * `sequence` numbers the author's writes from 1 without gaps, or is `TRANSFERRED`.
  */
 export interface Row {
   readonly key: string;
@@ -78,7 +82,8 @@ export function readRow(reader: ByteReader): Row {
   const sequence = reader.varint(MAX_COUNTER);
   const tag = reader.u8();
   const kind = KINDS[tag % HAS_REPLACES];
-  if (kind === undefined || counter < 1 || (sequence < 1 && kind !== 'value') || !key.isWellFormed()) reader.fail();
+  if (kind === undefined || counter < 1 || (sequence === TRANSFERRED && kind !== 'value') || !key.isWellFormed())
+    reader.fail();
   const value = reader.bytes(kind === 'shadow' ? SHADOW_BYTES : VALUE_BYTES);
   const signature = reader.bytes(MAX_SIGNATURE);
   const plain = { key, counter, author, sequence, kind: kind ?? 'value', value };

@@ -1,6 +1,6 @@
 import { ByteWriter, sha256 } from '@hypersync/consensus-kit';
 import { inOrder, type Keyed } from './key-order.ts';
-import { leafHash, levelOf, type Row } from './row.ts';
+import { HASH_BYTES, leafHash, levelOf, type Row } from './row.ts';
 
 /** A row and its hash. Partial trees in proofs hold headers instead of rows. */
 export interface Leaf<R extends Keyed = Row> {
@@ -27,7 +27,8 @@ export type Tree<R extends Keyed = Row> = Page<R> | null;
 /** An exclusive key bound; null is unbounded. */
 export type Bound = string | null;
 
-const UNPACKED = new Uint8Array(32);
+/** The buffer that `borrowHash` lends out for a hash that is cached as a string. */
+const UNPACKED = new Uint8Array(HASH_BYTES);
 const EMPTY_ROOT = sha256(new Uint8Array([0x03]));
 
 /**
@@ -214,7 +215,7 @@ export function remove<R extends Keyed>(page: Tree<R>, key: string): Tree<R> {
     return smaller === child ? page : replaceChild(page, at, smaller);
   }
   const joined = concatenate(page.children[at]!, page.children[at + 1]!);
-  return make(page.level, page.leaves.toSpliced(at, 1), page.children.toSpliced(at, 2, joined));
+  return pageOrChild(page.level, page.leaves.toSpliced(at, 1), page.children.toSpliced(at, 2, joined));
 }
 
 /** Returns the tree of the keys strictly between the bounds. It equals a tree built from those keys alone. */
@@ -227,17 +228,23 @@ function below<R extends Keyed>(page: Tree<R>, key: string): Tree<R> {
   if (page === null) return null;
   const at = indexOfKey(page, key);
   if (at === page.leaves.length && page.children[at] === null) return page;
-  return make(page.level, page.leaves.slice(0, at), [...page.children.slice(0, at), below(page.children[at]!, key)]);
+  return pageOrChild(page.level, page.leaves.slice(0, at), [
+    ...page.children.slice(0, at),
+    below(page.children[at]!, key),
+  ]);
 }
 
 function above<R extends Keyed>(page: Tree<R>, key: string): Tree<R> {
   if (page === null) return null;
   const at = indexOfKey(page, key);
   if (page.leaves[at]?.row.key === key) {
-    return make(page.level, page.leaves.slice(at + 1), page.children.slice(at + 1));
+    return pageOrChild(page.level, page.leaves.slice(at + 1), page.children.slice(at + 1));
   }
   if (at === 0 && page.children[0] === null) return page;
-  return make(page.level, page.leaves.slice(at), [above(page.children[at]!, key), ...page.children.slice(at + 1)]);
+  return pageOrChild(page.level, page.leaves.slice(at), [
+    above(page.children[at]!, key),
+    ...page.children.slice(at + 1),
+  ]);
 }
 
 /** Joins two trees. All keys of `a` must be less than all keys of `b`. */
@@ -263,7 +270,11 @@ export function pageOf<R extends Keyed>(
 }
 
 /** Builds a page, or returns its only child if it has no rows. */
-function make<R extends Keyed>(level: number, leaves: readonly Leaf<R>[], children: readonly Tree<R>[]): Tree<R> {
+function pageOrChild<R extends Keyed>(
+  level: number,
+  leaves: readonly Leaf<R>[],
+  children: readonly Tree<R>[],
+): Tree<R> {
   return leaves.length === 0 ? children[0]! : pageOf(level, leaves, children);
 }
 

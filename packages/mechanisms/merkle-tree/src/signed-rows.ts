@@ -1,7 +1,7 @@
 import { ByteWriter, sameBytes, type Signed, type Writers } from '@hypersync/consensus-kit';
 import type { Misbehaviour } from '@hypersync/interface';
 import type { KeyedSet } from './keyed-set.ts';
-import { compareVersions, leafHash, statementOf, writeRow, type Row } from './row.ts';
+import { compareVersions, leafHash, statementOf, TRANSFERRED, writeRow, type Row } from './row.ts';
 import { versionIn } from './versions.ts';
 import type { MessageOf } from './wire.ts';
 
@@ -9,7 +9,6 @@ import type { MessageOf } from './wire.ts';
  * A message that carries rows. With `authentication: signatures`, each row carries its author's signature, which every
  * member verifies before accepting it. A relay can withhold rows but cannot forge or alter them.
  */
-
 export type Delivery = MessageOf<'write' | 'answer'>;
 
 export function rowsIn(message: Delivery): readonly Row[] {
@@ -22,17 +21,17 @@ export function rowsIn(message: Delivery): readonly Row[] {
  * peer only while it joins.
  */
 export function isServable(row: Row): boolean {
-  return row.sequence === 0 || row.signature !== undefined;
+  return row.sequence === TRANSFERRED || row.signature !== undefined;
 }
 
-/** Returns the signatures to verify, skipping the rows that this member already has. */
+/** Returns the signatures to verify, skipping transferred rows and the rows that this member already has. */
 export function signaturesToVerify(message: Delivery, set: KeyedSet, { ids, nodes }: Writers): readonly Signed[] {
-  const isNew = (row: Row): boolean => {
+  const needsVerifying = (row: Row): boolean => {
     const known = set.find(row.key);
-    return row.sequence > 0 && (known === undefined || !isSame(known, row));
+    return row.sequence !== TRANSFERRED && (known === undefined || !isSame(known, row));
   };
   return rowsIn(message)
-    .filter(isNew)
+    .filter(needsVerifying)
     .map((row) => ({
       signer: nodes[ids.indexOf(row.author)]!,
       payload: statementOf(versionIn(row)!),
@@ -51,7 +50,7 @@ export function equivocationsIn(message: Delivery, set: KeyedSet, { ids, nodes }
     const known = row.signature === undefined ? undefined : set.find(row.key);
     if (known?.signature === undefined || compareVersions(known, row) !== 0 || isSame(known, row)) return [];
     // Two writes with different numbers can share a timestamp after their author's clock was set back.
-    if (set.isCausal && (known.sequence !== row.sequence || row.sequence === 0)) return [];
+    if (set.isCausal && (known.sequence !== row.sequence || row.sequence === TRANSFERRED)) return [];
     const proof = new ByteWriter().list([versionIn(known)!, versionIn(row)!], writeRow).finish();
     return [{ culprit: nodes[ids.indexOf(row.author)] ?? row.author, kind: 'equivocation', provable: true, proof }];
   });

@@ -15,6 +15,8 @@ export const MAX_TOMBSTONES = 16_384;
 /** The tombstones erased in one step, and the pause before the next. */
 const BATCH = 256;
 const PAUSE: Micros = 5_000;
+/** The most tombstones erased in one step when there are too many to wait for the other members. */
+const MAX_FORCED_BATCH = 8 * BATCH;
 
 /** A collection in progress: the stable vector at its start, and all writes that a member had then. */
 interface Stage {
@@ -86,7 +88,7 @@ export class TombstoneCollector {
     const horizon = this.settle(now, set, members, matrix);
     if (horizon !== null) this.#due = now + PAUSE;
     const excess = set.tombstoneCount - MAX_TOMBSTONES - rank * BATCH;
-    if (excess > 0) return set.tombstones.take(Math.min(excess + BATCH, 8 * BATCH)).toArray();
+    if (excess > 0) return set.tombstones.take(Math.min(excess + BATCH, MAX_FORCED_BATCH)).toArray();
     if (horizon === null) return [];
     const stable = set.tombstones.filter(({ author, sequence }) => sequence <= horizon[members.indexOf(author)]!);
     return stable.take(BATCH).toArray();

@@ -5,7 +5,7 @@ import type { Epoch, NodeId } from '@hypersync/interface';
 import { toHex } from './hex.ts';
 import type { Ask } from './repair/pull-session.ts';
 import type { Answer, Range, Summary } from './repair/range-diff.ts';
-import { AUTHOR_BYTES, MAX_COUNTER, readRow, writeRow, type Row } from './row.ts';
+import { AUTHOR_BYTES, HASH_BYTES, MAX_COUNTER, readRow, TRANSFERRED, writeRow, type Row } from './row.ts';
 import type { Bound } from './search-tree.ts';
 import { versionIn } from './versions.ts';
 
@@ -82,7 +82,7 @@ export function decodeMessage(bytes: Uint8Array, epoch: Epoch, members: readonly
 function readBody(reader: ByteReader, members: readonly NodeId[]): Message | null {
   const readMemberRow = (): Row => {
     const row = readRow(reader);
-    if (row.sequence > 0 && !members.includes(row.author)) reader.fail();
+    if (row.sequence !== TRANSFERRED && !members.includes(row.author)) reader.fail();
     if (versionIn(row) === null || (row.replaces?.length ?? 0) > members.length) reader.fail();
     return row;
   };
@@ -91,14 +91,14 @@ function readBody(reader: ByteReader, members: readonly NodeId[]): Message | nul
       return { type: 'write', rows: reader.list(MAX_ITEMS, readMemberRow) };
     case TAG.digest: {
       const answered = reader.bool();
-      const root = reader.raw(32);
+      const root = reader.raw(HASH_BYTES);
       const matrix: Vector[] = [];
       for (let i = 0; i < members.length && reader.ok; i++) matrix.push(readVector(reader, members.length));
       if (matrix.some((row) => row.some((counter) => counter > MAX_COUNTER))) reader.fail();
       return { type: 'digest', answered, root, matrix, cut: FrontierCut.read(reader, members.length) };
     }
     case TAG.ask: {
-      const root = reader.raw(32);
+      const root = reader.raw(HASH_BYTES);
       const number = reader.varint();
       const ranges = reader.list(MAX_ITEMS, () => readRange(reader));
       return {
@@ -108,7 +108,7 @@ function readBody(reader: ByteReader, members: readonly NodeId[]): Message | nul
       };
     }
     case TAG.answer: {
-      const root = reader.raw(32);
+      const root = reader.raw(HASH_BYTES);
       const number = reader.varint();
       const answers = reader.list(MAX_ITEMS, () => readAnswer(reader, readMemberRow));
       return { type: 'answer', root, number, answers, rows: reader.list(MAX_ITEMS, readMemberRow) };
@@ -116,7 +116,7 @@ function readBody(reader: ByteReader, members: readonly NodeId[]): Message | nul
     case TAG.join:
       return { type: 'join' };
     case TAG.gone:
-      return { type: 'gone', root: reader.raw(32) };
+      return { type: 'gone', root: reader.raw(HASH_BYTES) };
     default:
       return null;
   }
@@ -163,7 +163,7 @@ function readAnswer(reader: ByteReader, readMemberRow: () => Row): Answer {
   if (mode === 'rows') return { mode, low, high, upTo, rows: reader.list(MAX_ITEMS, readMemberRow) };
   const level = reader.u8();
   const summaries = reader.list(MAX_ITEMS, () => readSummary(reader));
-  const children = reader.list(MAX_ITEMS, () => (reader.bool() ? reader.raw(32) : null));
+  const children = reader.list(MAX_ITEMS, () => (reader.bool() ? reader.raw(HASH_BYTES) : null));
   if (children.length > summaries.length + 1) reader.fail();
   return { mode, low, high, level, upTo, summaries, children };
 }
@@ -173,7 +173,7 @@ function readSummary(reader: ByteReader): Summary {
     key: reader.string(KEY_BYTES),
     counter: reader.varint(),
     author: reader.string(AUTHOR_BYTES),
-    hash: reader.raw(32),
+    hash: reader.raw(HASH_BYTES),
   };
 }
 
@@ -199,5 +199,5 @@ function describeBody(reader: ByteReader, tag: number): string {
 }
 
 function shortRoot(reader: ByteReader): string {
-  return toHex(reader.raw(32).subarray(0, 6));
+  return toHex(reader.raw(HASH_BYTES).subarray(0, 6));
 }

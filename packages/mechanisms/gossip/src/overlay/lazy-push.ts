@@ -48,9 +48,9 @@ export class LazyPush {
 
   /** The rumours to advertise, as spans sorted by origin and counter. */
   get advertisedSpans(): readonly Span[] {
-    const names = this.#windows.flat().sort((a, b) => a.origin - b.origin || a.counter - b.counter);
+    const ids = this.#windows.flat().sort((a, b) => a.origin - b.origin || a.counter - b.counter);
     const spans: Span[] = [];
-    for (const { origin, counter } of names) {
+    for (const { origin, counter } of ids) {
       const last = spans.at(-1);
       if (last?.origin === origin && last.to === counter - 1) spans[spans.length - 1] = { ...last, to: counter };
       else if (last?.origin !== origin || last.to < counter) spans.push({ origin, from: counter, to: counter });
@@ -63,9 +63,9 @@ export class LazyPush {
     this.#windows = [[], ...this.#windows.slice(0, WINDOWS - 1)];
     this.#adverts.clear();
     const broken: number[] = [];
-    for (const [name, { from, until }] of this.#promises) {
+    for (const [id, { from, until }] of this.#promises) {
       if (now < until) continue;
-      this.#promises.delete(name);
+      this.#promises.delete(id);
       broken.push(from);
     }
     return broken;
@@ -85,13 +85,13 @@ export class LazyPush {
     for (const span of spans) {
       const { origin } = span;
       for (const counter of lacking(span)) {
-        const name = idOf(origin, counter);
-        if (this.#promises.has(name) || this.#promises.size >= MAX_PROMISES) continue;
+        const id = idOf(origin, counter);
+        if (this.#promises.has(id) || this.#promises.size >= MAX_PROMISES) continue;
         const last = wanted.at(-1);
         if (last?.origin === origin && last.to === counter - 1) wanted[wanted.length - 1] = { ...last, to: counter };
         else if (wanted.length < MAX_SPANS) wanted.push({ origin, from: counter, to: counter });
         else continue;
-        this.#promises.set(name, { from, until: now + this.#promiseTimeout });
+        this.#promises.set(id, { from, until: now + this.#promiseTimeout });
       }
     }
     return wanted;

@@ -69,7 +69,8 @@ export class Overlay {
 
   /**
    * Queues a new rumour for the mesh links, except for `holders` (the sender, followed by its other recipients). A
-   * member without links picks random peers instead (GossipSub's fan-out).
+   * member without links picks random peers instead (GossipSub's fan-out). Also records the rumour for advertising,
+   * and credits the sender with a first delivery. `holders` is empty for a local rumour.
    */
   spread(rumour: Rumour, holders: readonly number[], isAlive: (member: number) => boolean, prng: Prng): void {
     const [sender] = holders;
@@ -92,14 +93,8 @@ export class Overlay {
       case 'graft': {
         if (this.#mesh.isBackingOff(now, from)) this.#scores.misbehaved(from);
         // The sender is evidently alive, whatever the view says.
-        if (
-          this.#mesh.grafted(
-            now,
-            from,
-            this.#peerInfo(() => true),
-          )
-        )
-          return [];
+        const assumingAlive = this.#peerInfo(() => true);
+        if (this.#mesh.grafted(now, from, assumingAlive)) return [];
         return [{ to: from, body: { type: 'prune', backoffMs: this.#config.pruneBackoffMs } }];
       }
       case 'prune':

@@ -61,13 +61,13 @@ export class PushQueues {
     const queue = this.#queues.get(to);
     if (queue === undefined) return taken;
     let bytes = 0;
-    for (const [name, rumour] of queue.waiting) {
-      const isWanted = !isKnown(rumour);
-      if (isWanted && taken.length > 0 && bytes + messageCost(rumour) > budget) break;
-      queue.waiting.delete(name);
+    for (const [id, rumour] of queue.waiting) {
+      const isMissing = !isKnown(rumour);
+      if (isMissing && taken.length > 0 && bytes + messageCost(rumour) > budget) break;
+      queue.waiting.delete(id);
       queue.bytes -= rumourBytes(rumour);
       this.#size--;
-      if (!isWanted) continue;
+      if (!isMissing) continue;
       bytes += messageCost(rumour);
       taken.push(rumour);
     }

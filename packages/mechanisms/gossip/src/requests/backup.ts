@@ -19,7 +19,7 @@ import type { Replica } from '../replica.ts';
 import { VALUE_BYTES } from '../rumour.ts';
 import { Archive } from '../store/archive.ts';
 import { batchAt, encodeBatch, isEvent, type GossipEvent, type Item } from '../store/items.ts';
-import { ORIGIN_BYTES, UNKEYED, type PastRumour } from '../store/transferred-state.ts';
+import { NO_ORIGIN, ORIGIN_BYTES, UNKEYED, type PastRumour } from '../store/transferred-state.ts';
 import { retainedEvents } from '../views.ts';
 import type { Refusal } from './refusals.ts';
 
@@ -90,7 +90,8 @@ function changedValues({ archive }: Replica, key: string, values: readonly Typed
  */
 function missingEvents(replica: Replica, values: readonly TypedValue[]): readonly Item[] {
   const hasOrigins = replica.pins && values.some(({ saved }) => saved !== undefined);
-  const contentOf = ({ origin, value }: PastRumour): string => `${hasOrigins ? origin : ''}:${checksumOf(value)}`;
+  const contentOf = ({ origin, value }: PastRumour): string =>
+    `${hasOrigins ? origin : NO_ORIGIN}:${checksumOf(value)}`;
 
   const missing = new Map<string, GossipEvent>();
   const idsByContent = new Map<string, string[]>();
@@ -104,6 +105,7 @@ function missingEvents(replica: Replica, values: readonly TypedValue[]): readonl
     missing.set(id, { id, origin: event.origin, value: event.value });
   }
 
+  // Match first by ID (an earlier import has restored the event), then by content, and last by value alone.
   const held = retainedEvents(replica);
   const unmatched = held.filter(({ id }) => !missing.has(id));
   for (const { id } of held) missing.delete(id);
@@ -113,7 +115,7 @@ function missingEvents(replica: Replica, values: readonly TypedValue[]): readonl
     let id = ids.pop();
     while (id !== undefined && !missing.has(id)) id = ids.pop();
     if (id !== undefined) missing.delete(id);
-    else if (event.origin === '') inherited.push(event);
+    else if (event.origin === NO_ORIGIN) inherited.push(event);
   }
   return withoutValuesOf([...missing.values()], inherited);
 }
@@ -134,7 +136,8 @@ function checksumOf(value: Uint8Array): string {
 }
 
 function originOf({ type, saved }: TypedValue): string {
-  return type === EVENT && saved !== undefined && saved.length <= ORIGIN_BYTES ? (decodeUtf8(saved) ?? '') : '';
+  if (type !== EVENT || saved === undefined || saved.length > ORIGIN_BYTES) return NO_ORIGIN;
+  return decodeUtf8(saved) ?? NO_ORIGIN;
 }
 
 /** Publishes restored items as pinned rumours, which are never evicted. */

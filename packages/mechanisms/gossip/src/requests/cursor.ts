@@ -3,12 +3,15 @@ import type { Epoch } from '@hypersync/interface';
 import { statementOf, type Rumour } from '../rumour.ts';
 
 const FORMAT = 1;
+/** A tag covers only this many leading bytes of a rumour's value. */
 const TAGGED_BYTES = 64;
+/** @internal The tag of a mark whose rumour is not available. */
+export const UNKNOWN_TAG = 0;
 
 /** The last rumour of an origin that a subscriber has read. */
 export interface Mark {
   readonly counter: number;
-  /** A checksum that tells the rumour from another with the same counter in a rebuilt cluster. It is 0 if unknown. */
+  /** A checksum that tells the rumour from another with the same counter in a rebuilt cluster, or `UNKNOWN_TAG`. */
   readonly tag: number;
 }
 
@@ -22,7 +25,7 @@ export interface Cursor {
   readonly marks: readonly Mark[];
 }
 
-export const UNREAD: Mark = { counter: 0, tag: 0 };
+export const UNREAD: Mark = { counter: 0, tag: UNKNOWN_TAG };
 
 export function markOf(rumour: Rumour): Mark {
   const statement = statementOf({ ...rumour, value: rumour.value.subarray(0, TAGGED_BYTES) });

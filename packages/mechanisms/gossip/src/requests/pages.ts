@@ -5,7 +5,7 @@ import type { Replica } from '../replica.ts';
 import type { Rumour } from '../rumour.ts';
 import { batchAt, type GossipEvent } from '../store/items.ts';
 import { eventOf } from '../views.ts';
-import { encodeCursor, markOf, UNREAD, type Cursor, type Mark } from './cursor.ts';
+import { encodeCursor, markOf, UNKNOWN_TAG, UNREAD, type Cursor, type Mark } from './cursor.ts';
 
 /** A page ends with the rumour that reaches this size. */
 const PAGE_BYTES = 256 * 1024;
@@ -16,6 +16,9 @@ interface Gap {
   readonly origin: string | null;
   readonly count: number | null;
 }
+
+/** Reported when a cursor had to be replaced, so that nobody can tell which events the subscriber has missed. */
+const UNKNOWN_GAP: Gap = { origin: null, count: null };
 
 interface Page {
   readonly events: readonly GossipEvent[];
@@ -33,7 +36,7 @@ export function cursorAtStart({ writers }: Replica): Cursor {
 export function cursorAtEnd({ writers, archive, store }: Replica): Cursor {
   const marks = store.frontier.map((counter, origin) => {
     const last = store.find(origin, counter);
-    return last === null ? { counter, tag: 0 } : markOf(last);
+    return last === null ? { counter, tag: UNKNOWN_TAG } : markOf(last);
   });
   return { since: writers.since, inherited: archive.inheritedEvents.length, marks };
 }
@@ -42,7 +45,7 @@ export function cursorAtEnd({ writers, archive, store }: Replica): Cursor {
 export function readPage(replica: Replica, given: Cursor): Page {
   const { writers, archive, store } = replica;
   const cursor = adopt(replica, given);
-  const gaps: Gap[] = cursor === given ? [] : [{ origin: null, count: null }];
+  const gaps: Gap[] = cursor === given ? [] : [UNKNOWN_GAP];
   const events = [...batchAt(archive.inheritedEvents, cursor.inherited)];
   const inherited = cursor.inherited + events.length;
   let bytes = sizeOf(events);
@@ -54,7 +57,7 @@ export function readPage(replica: Replica, given: Cursor): Page {
     const count = counter - marks[origin]!.counter;
     if (count <= 0) return;
     gaps.push({ origin: writers.nodes[origin]!, count });
-    marks[origin] = { counter, tag: 0 };
+    marks[origin] = { counter, tag: UNKNOWN_TAG };
   };
   for (const rumour of inTurns(writers.ids.map((_, origin) => store.after(origin, marks[origin]!.counter)))) {
     const next = rumour.isPinned ? archive.eventsIn(rumour) : [eventOf(replica, rumour)];
@@ -75,9 +78,11 @@ function adopt({ writers, archive, store }: Replica, cursor: Cursor): Cursor {
   if (cursor.since !== since) return { since, inherited: archive.inheritedEvents.length, marks: [] };
 
   const isAhead = ({ counter }: Mark, origin: number): boolean => counter > (store.frontier[origin] ?? 0);
+  // A mark comes from another cluster if its tag differs from that of the stored rumour, or if it counts more rumours
+  // of this member than were published. A mark that is ahead for another origin may only mean that this member lags.
   const isForeign = (mark: Mark, origin: number): boolean => {
     if (isAhead(mark, origin)) return origin === self;
-    const rumour = mark.tag === 0 || origin >= writers.count ? null : store.find(origin, mark.counter);
+    const rumour = mark.tag === UNKNOWN_TAG || origin >= writers.count ? null : store.find(origin, mark.counter);
     return rumour !== null && markOf(rumour).tag !== mark.tag;
   };
   if (!cursor.marks.some(isForeign)) return cursor;

@@ -61,9 +61,10 @@ export class Retention {
   /** Adds the next event of its origin. */
   append(event: Rumour, kept: Kept): void {
     const { origin } = event;
-    const least = this.isBounded ? 1 : 0;
+    // With eviction, the byte limit never removes the newest event from the read history.
+    const minCount = this.isBounded ? 1 : 0;
     let history = extended(this.#history[origin]!, event);
-    while (history.count > this.#historyLength || (history.bytes > HISTORY_BYTES && history.count > least)) {
+    while (history.count > this.#historyLength || (history.bytes > HISTORY_BYTES && history.count > minCount)) {
       history = shortened(history, kept[origin]!);
     }
     this.#history[origin] = history;
@@ -113,7 +114,10 @@ export class Retention {
     if (this.historyStart(origin) < counter) this.#history[origin] = this.#retained[origin]!;
   }
 
-  /** The newest event always stays, because a peer skips a gap only up to a rumour that it receives. */
+  /**
+   * Whether the oldest retained event has left the read history and is not the only one. The newest event always stays,
+   * because a peer skips a gap only up to a rumour that it receives.
+   */
   #canEvict(origin: number): boolean {
     const { start, count } = this.#retained[origin]!;
     return count > 1 && start < this.historyStart(origin);

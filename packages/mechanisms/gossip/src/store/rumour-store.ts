@@ -110,7 +110,10 @@ export class RumourStore {
     return this.#kept[origin]!.get(counter) ?? null;
   }
 
-  /** Local rumours that have no signature yet. They may be those of this node's previous writer. */
+  /**
+   * The stored rumours of any origin that have no signature. If the cluster signs, a peer's rumour arrives signed, so
+   * these are local rumours, of this node's current or previous writer.
+   */
   get unsigned(): readonly Rumour[] {
     return this.#kept
       .flatMap((_, origin) => [...this.after(origin, 0)])
@@ -223,7 +226,10 @@ export class RumourStore {
     return origin !== this.#self && from <= next && next <= to && to < this.#limits[origin]!;
   }
 
-  /** Moves the frontier past a gap. Removes and returns the events before its end. */
+  /**
+   * Moves the frontier past a gap, and drops the origin's rumours up to the end of the gap. Returns the rumours to
+   * delete from disk: all that were dropped, except the pinned ones that the frontier had already reached.
+   */
   skip({ origin, to }: Span): readonly Rumour[] {
     const reached = this.#frontier[origin]!;
     const older = [...this.#kept[origin]!.values()].filter(({ counter }) => counter <= to);
@@ -276,8 +282,9 @@ export class RumourStore {
   /** Yields the stored rumours of an origin above `floor` and up to the frontier, in order. */
   *after(origin: number, floor: number): Generator<Rumour> {
     const pruned = this.#pruned[origin]!;
-    const isWanted = (old: Rumour): boolean => old.origin === origin && old.counter > floor && old.counter <= pruned;
-    if (floor < pruned) yield* this.#pinned.filter(isWanted);
+    // Up to the pruned counter, only pinned rumours remain.
+    const isInRange = (old: Rumour): boolean => old.origin === origin && old.counter > floor && old.counter <= pruned;
+    if (floor < pruned) yield* this.#pinned.filter(isInRange);
     for (let counter = Math.max(floor, pruned) + 1; counter <= this.#frontier[origin]!; counter++) {
       yield this.#kept[origin]!.get(counter)!;
     }
@@ -378,7 +385,10 @@ export class RumourStore {
     return [...this.after(origin, this.#retention.historyStart(origin))];
   }
 
-  /** Loads the durable state. Returns false if a rumour is missing, which means that the state is corrupt. */
+  /**
+   * Loads the durable state. The pruned counters are not stored: each is the highest counter up to the frontier that
+   * has no rumour. Only pinned rumours may lie below it. Returns false if an event does, which means corruption.
+   */
   restore({ frontier, rumours }: Pick<Restored, 'frontier' | 'rumours'>): boolean {
     this.#frontier = frontier;
     for (const rumour of rumours) this.#keep(rumour);

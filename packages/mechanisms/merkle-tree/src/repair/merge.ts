@@ -56,6 +56,10 @@ export class Merge {
     return true;
   }
 
+  /**
+   * Plans the versions that result from the peer's row under `key`. In a causal set, `key` may be that of a shadow row,
+   * so the plan is recorded under the key of the version that the row stands for.
+   */
   #plan(set: KeyedSet, key: string): void {
     const row = this.#theirs.get(key) ?? null;
     if (!set.isCausal) return void this.#planned.set(key, row === null ? [] : [row]);
@@ -63,7 +67,7 @@ export class Merge {
 
     const current = set.find(key);
     const own = current === undefined ? null : versionIn(current);
-    if (own !== null && set.isCovered(own, this.#vector) && !this.#isHeld(own)) {
+    if (own !== null && set.isCovered(own, this.#vector) && !this.#peerHolds(own)) {
       const kept = versionsOf(own).filter((version) => !isSameWrite(version, own));
       this.#planned.set(own.key, kept);
     }
@@ -73,7 +77,7 @@ export class Merge {
     this.#planned.set(added.key, versionsOf(added).concat([added]));
   }
 
-  #isHeld(version: Row): boolean {
+  #peerHolds(version: Row): boolean {
     return [version.key, shadowKey(version)].some((key) => isSameWrite(this.#theirs.get(key), version));
   }
 

@@ -144,7 +144,10 @@ export class PullSession {
     return this.#ranges.length + this.#keys.length + ranges.length + keys.length === 0;
   }
 
-  /** Ends a complete repair. `tree` is the local tree, which may have changed since it was compared. */
+  /**
+   * Ends a complete repair, and returns the peer's rows wherever they may differ from the local `tree`. That tree may
+   * have changed since `#base` was taken. At a changed key that was not staged, the peer has what `#base` has.
+   */
   finish(tree: Tree): PeerRows {
     const undone = this.#base === null ? [] : changesBetween(tree, this.#base.tree);
     for (const { key, row } of undone) if (!this.#staged.has(key)) this.#staged.set(key, row);

@@ -127,7 +127,10 @@ interface PartialAnswer {
   readonly rows: readonly Row[];
 }
 
-/** A range of rows is verified in one step. Below a page of this level, it has about 4,000. */
+/**
+ * The highest level of a page whose children may be fetched in mode `rows`. Such a range is verified in one step, so it
+ * must stay small: a child of a page of this level holds about 4,000 rows.
+ */
 const MAX_BULK_LEVEL = 3;
 const NO_PARTS: PartialAnswer = { level: 0, leaves: [], children: [], rows: [] };
 
@@ -156,7 +159,8 @@ export interface Differences {
 
 /**
  * Compares an answer with the local tree and returns the differing children and the rows that are newer at the peer.
- * Returns null if the complete answer does not match its hash, or if it has a different row for a known version.
+ * Returns null if the complete answer does not match its hash, or if its parts disagree about the level. Unless
+ * `isExact` is set, also returns null if the answer has a different row for a known version.
  * @param isExact Whether to report all differences, including rows that are older or missing at the peer.
  */
 export function compareAnswer(tree: Tree, wanted: Wanted, answer: Answer, isExact: boolean): Differences | null {

@@ -82,6 +82,7 @@ function write(
 
   const wasAbsent = reply === 'delete' && writes.keys().every((key) => set.find(key)?.kind !== 'value');
   const refused = isClosed ? 'sealed' : rejectionOf(writes, set, replica.config.maxStateBytes);
+  // A delete that finds no value succeeds even if there is no room for its tombstone. It then writes nothing.
   if (refused === 'full' && wasAbsent) return output.resolve(ticket, outcomeOf(reply, replica.position, wasAbsent));
   if (refused !== null) return output.reject(ticket, refused);
   for (const [key, value] of writes)

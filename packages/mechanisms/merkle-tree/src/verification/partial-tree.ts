@@ -1,6 +1,6 @@
 import { LIMITS } from '@hypersync/base';
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
-import { headerHash, headerOf, readHeader, writeHeader, type Header } from '../row.ts';
+import { HASH_BYTES, headerHash, headerOf, readHeader, writeHeader, type Header } from '../row.ts';
 import { pageHash, pageOf, type Bound, type Leaf, type Page, type Tree } from '../search-tree.ts';
 
 /**
@@ -10,9 +10,10 @@ import { pageHash, pageOf, type Bound, type Leaf, type Page, type Tree } from '.
 export type PartialTree = Tree<Header>;
 
 const TAG = { none: 0, closed: 1, shown: 2 } as const;
-/** The number of hex digits in a hash. */
+/** Bounds the depth of a decoded tree. `levelOf` returns at most 8. */
 const MAX_LEVEL = 64;
 const MAX_LEAVES = 65_536;
+/** The `level` that marks a page of which only the hash is known. */
 const CLOSED = -1;
 
 /** Thrown on access to the contents of a page of which only the hash is known. */
@@ -60,7 +61,7 @@ export function decodePartial(bytes: Uint8Array): PartialTree | undefined {
 /** Reads a subtree whose keys must exceed `last.key`. Levels must decrease, which bounds the recursion. */
 function readTree(reader: ByteReader, above: number, last: { key: Bound }): PartialTree {
   const tag = reader.u8();
-  if (tag === TAG.closed) return closedPage(reader.raw(32));
+  if (tag === TAG.closed) return closedPage(reader.raw(HASH_BYTES));
   if (tag !== TAG.shown) {
     if (tag !== TAG.none) reader.fail();
     return null;

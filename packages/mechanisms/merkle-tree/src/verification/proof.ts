@@ -1,6 +1,6 @@
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import { toHex } from '../hex.ts';
-import { leafHash, type Row } from '../row.ts';
+import { HASH_BYTES, leafHash, type Row } from '../row.ts';
 import { borrowHash, hashOfPage, pageHash, indexOfKey, type Page, type Tree } from '../search-tree.ts';
 
 /** One page on the path to the root. `at` is the index of the row in the first step, and of the child in the others. */
@@ -106,9 +106,9 @@ export function decodeProof(bytes: Uint8Array): InclusionProof | null {
   const proof = reader.list(MAX_STEPS, () => {
     const level = reader.u8();
     const at = reader.varint();
-    const leaves = reader.list(MAX_LEAVES, () => reader.raw(32));
+    const leaves = reader.list(MAX_LEAVES, () => reader.raw(HASH_BYTES));
     const children: (Uint8Array | null)[] = [];
-    for (let i = 0; i <= leaves.length && reader.ok; i++) children.push(reader.bool() ? reader.raw(32) : null);
+    for (let i = 0; i <= leaves.length && reader.ok; i++) children.push(reader.bool() ? reader.raw(HASH_BYTES) : null);
     return { level, at, leaves, children };
   });
   return reader.done() ? proof : null;
