@@ -18,6 +18,10 @@ const MIB = 1024 * 1024;
 const ANSWER_BYTES = 2.5 * MIB;
 /** Limit on the QC signatures in a reply, each of which the receiver verifies. */
 const ANSWER_VOTES = 2048;
+/** Size of a block's or a bundle's ID. */
+const ID_BYTES = 32;
+/** Estimated size of one encoded vote in a QC. */
+const VOTE_BYTES = 96;
 
 function reply(s: State, peer: NodeId, message: Message): void {
   s.served.answer(s.fx, peer, s.now, () => encodeMessage(message, s.setup.table));
@@ -57,7 +61,7 @@ export function fetchMissing(s: State): void {
   const peers = trustedFirst(s, [...voters, ...ids]);
   const peer = peers[(attempt + ids.indexOf(s.setup.self)) % peers.length];
   if (peer === undefined) return;
-  const id = Uint8Array.from({ length: 32 }, (_, i) => Number.parseInt(key.slice(2 * i, 2 * i + 2), 16));
+  const id = Uint8Array.from({ length: ID_BYTES }, (_, i) => Number.parseInt(key.slice(2 * i, 2 * i + 2), 16));
   s.fx.send(peer, encodeMessage({ t: 'fetch', height: s.tree.tip.height, id }, s.setup.table));
 }
 
@@ -67,15 +71,16 @@ export function fetchMissing(s: State): void {
  */
 export function onFetch(s: State, from: NodeId, { height, id }: Of<'fetch'>): void {
   if (s.served.isSpent(from, s.now) || snapshots.serve(s, from, height)) return;
-  const [key, open] = [hashKey(id), openChain(s)];
-  const low = [
+  const [key, uncommitted] = [hashKey(id), uncommittedChain(s)];
+  const upToPeerTip = [
     ...s.tree.log.slice(0, s.tree.firstAbove(height)),
-    ...open.filter(({ block }) => block.height <= height),
+    ...uncommitted.filter(({ block }) => block.height <= height),
   ];
-  const aside = open.some(({ block }) => block.key === key) ? undefined : s.tree.get(key);
-  const alone = aside ?? low.find(({ block }) => block.key === key);
-  if (alone !== undefined) return reply(s, from, { t: 'blocks', blocks: [alone], qc: null });
-  sendChain(s, from, [...committedAbove(s, height), ...open.filter(({ block }) => block.height > height)], s.highQc);
+  const offChain = uncommitted.some(({ block }) => block.key === key) ? undefined : s.tree.get(key);
+  const single = offChain ?? upToPeerTip.find(({ block }) => block.key === key);
+  if (single !== undefined) return reply(s, from, { t: 'blocks', blocks: [single], qc: null });
+  const abovePeerTip = uncommitted.filter(({ block }) => block.height > height);
+  sendChain(s, from, [...committedAbove(s, height), ...abovePeerTip], s.highQc);
 }
 
 /**
@@ -87,6 +92,7 @@ export function sendCommitted(s: State, peer: NodeId, height: number): void {
   sendChain(s, peer, [...committedAbove(s, height), ...above], qc);
 }
 
+/** Sends the prefix of `chain` that fits, with the QC of its last block. `top` is the QC for the end of `chain`. */
 function sendChain(s: State, peer: NodeId, chain: readonly FullBlock[], top: QuorumCertificate): void {
   const blocks = prefixOf(chain);
   const last = blocks.at(-1)?.block;
@@ -101,7 +107,7 @@ function committedAbove(s: State, height: number): readonly FullBlock[] {
 }
 
 /** Returns the uncommitted blocks leading to our highest QC. */
-function openChain(s: State): readonly FullBlock[] {
+function uncommittedChain(s: State): readonly FullBlock[] {
   if (s.highQc.round <= s.tree.tip.round) return [];
   const way = s.tree.pathTo(s.highQc);
   return way === 'conflict' || 'missing' in way ? [] : way.path;
@@ -112,8 +118,8 @@ function prefixOf(chain: readonly FullBlock[]): readonly FullBlock[] {
   let [bytes, votes] = [0, 0];
   const end = chain.findIndex(({ block, bundles }, i) => {
     votes += block.qc.signatures.length;
-    bytes +=
-      payloadBytes(bundles) + block.header.length + 32 * block.bundleIds.length + 96 * block.qc.signatures.length;
+    bytes += payloadBytes(bundles) + block.header.length;
+    bytes += ID_BYTES * block.bundleIds.length + VOTE_BYTES * block.qc.signatures.length;
     return i > 0 && (i >= MAX_BLOCKS || bytes > ANSWER_BYTES || votes > ANSWER_VOTES);
   });
   return chain.slice(0, end < 0 ? chain.length : end);

@@ -5,6 +5,7 @@ import { type ByteReader, ByteWriter, type StateWriter, type WeightTable } from 
 interface Reputation {
   /** Number of windows in which it failed since its last success, up to `MAX_STRIKES`. */
   readonly strikes: number;
+  /** The last window in which it failed. */
   readonly lastStrike: number;
   /** The last window in which it is excluded from leading. */
   readonly outUntil: number;
@@ -104,6 +105,10 @@ export class LeaderSchedule {
     }
   }
 
+  /**
+   * Gives a leader a strike, at most one per window. It is excluded until 2^(strikes - 1) windows after the next one,
+   * whose leaders may already be fixed.
+   */
   #failed(leader: NodeId, window: number): void {
     const { strikes, lastStrike } = this.#reputations.get(leader) ?? GOOD;
     if (lastStrike === window) return;
@@ -111,6 +116,10 @@ export class LeaderSchedule {
     this.#reputations.set(leader, { strikes: next, lastStrike: window, outUntil: window + 1 + (1 << (next - 1)) });
   }
 
+  /**
+   * Returns the members that may lead in a window. Convicted members are excluded first, then those with the most
+   * strikes. A member stays in if its exclusion would bring the excluded weight to 1/3.
+   */
   #leadersIn(window: number): readonly NodeId[] {
     const out = new Set<NodeId>();
     const failing = [...this.#reputations].filter(([, { outUntil }]) => outUntil >= window);

@@ -40,7 +40,7 @@ export interface SignedVote {
   readonly signature: Uint8Array;
 }
 
-/** A HotStuff message. All but status messages and fetch requests carry their own signatures. */
+/** A HotStuff message. All but `status`, `read` and the requests for missing data carry their own signatures. */
 export type Message =
   /** Payload, sent separately from the blocks that refer to it. */
   | { readonly t: 'batch'; readonly bundles: readonly SignedBatch[] }

@@ -12,6 +12,9 @@ import { recordVote, sign } from './voting.ts';
 
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 
+/** Maximum number of pending bundles that are forwarded or retransmitted in one message. */
+const MAX_RESENT_BUNDLES = 256;
+
 /**
  * Runs the DiemBFT pacemaker. A round starts with a QC or TC of the previous round, and times out if it lasts too long
  * or its leader is unreachable. An idle member neither proposes nor times out, and sends only heartbeats.
@@ -53,7 +56,7 @@ function forwardToLeader(s: State): void {
 }
 
 function sendBundles(s: State, to: NodeId, whose: 'own' | 'all'): void {
-  const most = { bytes: s.setup.config.maxBlockBytes, count: 256 };
+  const most = { bytes: s.setup.config.maxBlockBytes, count: MAX_RESENT_BUNDLES };
   const bundles = s.pool
     .select(most, s.tree.bundlesBelow(s.highQc.key), s.round)
     .filter(({ origin }) => whose === 'all' || origin === s.setup.self);
@@ -66,7 +69,8 @@ export function timeOutRound(s: State): void {
   if (s.isHalted || s.timedOutRound >= s.round) return;
   s.timedOutRound = s.round;
   const leader = s.leaderOf(s.round);
-  // A failed leader's turns pass so quickly that it would still be quarantined when it returns.
+  // An unreachable leader is not blamed. Its rounds end at once, so suspicion would build up quickly, and the leader
+  // would still be quarantined when it returns.
   if (!s.proposals.has(s.round) && !s.unreachable.has(leader)) s.guard.suspect(s.now, leader, 'silence');
   s.repeatAt = s.now + s.setup.base;
   const record = s.safety.timeOut(s.round);
@@ -91,7 +95,10 @@ function sendTimeout(s: State, { round, highQc, signature, token }: OwnTimeout):
   s.fx.send('all', bytes, { after: token });
 }
 
-/** Retransmits our timeout and pending bundles. Members that lack the bundles are idle and would never time out. */
+/**
+ * Retransmits our timeout and pending bundles: the first time only our own bundles, and then those of every origin.
+ * Members that lack the bundles are idle and would never time out.
+ */
 function retransmit(s: State): void {
   s.repeats++;
   s.repeatAt = s.now + s.setup.base;
@@ -112,7 +119,11 @@ export function recordTimeout(s: State, round: number, share: TimeoutShare): voi
   else if (s.votes.hasHonestTimeout(s.round)) timeOutRound(s);
 }
 
-/** Handles a peer's timeout with verified signatures. */
+/**
+ * Handles a peer's timeout with verified signatures. A peer that is behind gets our certificates, and one that is ahead
+ * gets our status. A timeout of the previous round shows that the peer is behind only once this round is half a base
+ * timeout old.
+ */
 export function onTimeout(s: State, from: NodeId, { round, highQc, signature, vote }: Of<'timeout'>): void {
   learnQc(s, highQc);
   if (vote !== null) recordVote(s, from, vote);

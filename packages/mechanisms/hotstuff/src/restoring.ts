@@ -1,11 +1,15 @@
 import { hashKey } from '@hypersync/consensus-kit';
 import { verifyPendingEvidence } from '@hypersync/governance';
+import type { Token } from '@hypersync/interface';
 import type { QuorumCertificate } from './chain/certificate.ts';
 import { snapshots } from './checkpointing.ts';
 import { commitBy } from './committing.ts';
 import { onFork } from './faults/forensics.ts';
 import type { State } from './state.ts';
 import { sign } from './voting.ts';
+
+/** The token for a statement that an earlier run persisted, so there is no write to wait for. */
+const ALREADY_DURABLE: Token = 0;
 
 /** Restores the persistent state in the first step after a start, and resends a vote that may not have been sent. */
 export function restore(s: State): void {
@@ -52,5 +56,5 @@ function resendVote(s: State): void {
   const full = s.tree.get(hashKey(lastVote.id));
   if (full === undefined) return;
   for (const bundle of full.bundles) s.pool.add(bundle, s.ledger); // verified before we voted
-  sign(s, { kind: 'vote', ...lastVote }, 0);
+  sign(s, { kind: 'vote', ...lastVote }, ALREADY_DURABLE);
 }

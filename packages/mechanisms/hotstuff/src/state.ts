@@ -71,6 +71,7 @@ export interface Savepoint {
   readonly ledger: Ledger;
   readonly tip: Tip;
   readonly schedule: LeaderSchedule;
+  /** The committed accusations, as `ByzantineGuard.encodeDecided` returns them. */
   readonly decided: Uint8Array;
 }
 
@@ -102,14 +103,18 @@ export class State extends QuorumState<Setup, InboxEntry> {
   /** Number of times that this round's timeout was retransmitted. `repeatAt` is the next time. */
   repeats = 0;
   repeatAt: Micros | null = null;
+  /** Whether this round's step of forwarding our pending bundles to a silent leader is done. */
   forwarded = false;
   /** The leader's first proposal in each recent round. */
   proposals = new Map<number, Proposal>();
   /** Bundles that a proposal lists but that the pool did not accept. */
   fetched = new Map<string, SignedBatch>();
   pendingStatements = new Map<string, PendingStatement>();
+  /** Number of heartbeat messages sent, which selects the next peer. */
   heartbeats = 0;
+  /** The request for the missing block `key`. It is repeated at `until`. */
   fetch: { readonly key: string; readonly attempt: number; readonly until: Micros } | null = null;
+  /** The request for the missing bundles of the proposed block `key`. The next attempt is at `until`. */
   want: { readonly key: string; readonly attempt: number; readonly until: Micros } | null = null;
   /**
    * The chain and QC that committed the tip, kept for lagging peers. Null at genesis and after installing a snapshot.
@@ -153,7 +158,8 @@ export class State extends QuorumState<Setup, InboxEntry> {
 
   /**
    * The last vote of a commit chain commits the chain's first block. In a three-chain, that block is then our lock.
-   * In a two-chain, it is the parent of the block that we voted for, and no later vote can have a lower parent.
+   * In a two-chain, it is the parent of the block that we voted for. A vote that follows a TC may have a lower parent
+   * than an earlier vote, but not one below a committed block.
    */
   get readProgress(): ReadProgress {
     const { lastVote, preferredRound } = this.safety.record;

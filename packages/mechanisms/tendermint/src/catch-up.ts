@@ -16,6 +16,9 @@ type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 /** Limits for one reply, which keep it below the maximum message size and the receiver's verification queue. */
 const ANSWER_BYTES = 2.5 * 1024 * 1024;
 const ANSWER_SIGNATURES = 1024;
+/** Estimated size of an encoded commit: a fixed part, and a part for each vote. */
+const COMMIT_BYTES = 128;
+const VOTE_BYTES = 80;
 /** Approximate number of peers that answer a broadcast status. */
 const RESPONDERS = 8;
 
@@ -23,10 +26,13 @@ function reply(s: State, peer: NodeId, message: Message): void {
   s.served.answer(s.fx, peer, s.now, () => encodeMessage(message, s.setup.table));
 }
 
-/** Handles a peer's status: sends the votes or blocks it lacks, or our own status if it is ahead. */
+/**
+ * Handles a peer's status: sends the votes or blocks it lacks, or our own status if it is ahead. A peer that decided a
+ * different block gets our commit for that height, which shows it the fork.
+ */
 export function onStatus(s: State, from: NodeId, status: Of<'status'>): void {
   const { height, id } = status;
-  if (contradicts(s, height, id))
+  if (hasDecidedOtherBlock(s, height, id))
     return reply(s, from, { t: 'certificates', certificates: [s.log.at(height)!.commit] });
   if (height > s.chain.height) return replyWithStatus(s, from);
   if (height === s.chain.height) return sendMissingVotes(s, from, status);
@@ -61,7 +67,7 @@ function takeTurn(s: State): boolean {
   return (ids.indexOf(s.setup.self) + s.turn) % Math.ceil(ids.length / RESPONDERS) === 0;
 }
 
-function contradicts(s: State, height: number, id: Uint8Array): boolean {
+function hasDecidedOtherBlock(s: State, height: number, id: Uint8Array): boolean {
   const ours = s.log.at(height);
   return ours !== undefined && ours.block.key !== hashKey(id);
 }
@@ -79,7 +85,7 @@ function decidedFrom(s: State, first: number): Decided[] {
   for (let height = first; blocks.length < MAX_DECIDED; height++) {
     const entry = s.log.at(height);
     if (entry === undefined) break;
-    bytes += entry.block.size + entry.commit.votes.length * 80 + 128;
+    bytes += entry.block.size + entry.commit.votes.length * VOTE_BYTES + COMMIT_BYTES;
     signatures += entry.commit.votes.length;
     if (blocks.length > 0 && (bytes > ANSWER_BYTES || signatures > ANSWER_SIGNATURES)) break;
     blocks.push({ block: entry.block, commit: entry.commit });
@@ -108,7 +114,7 @@ export function onDecided(s: State, from: NodeId, { blocks }: Of<'decided'>): vo
  * turn.
  */
 export function fetchMissing(s: State): void {
-  const wanted = missing(s);
+  const wanted = missingBlock(s);
   if (wanted === null) {
     s.fetch = null;
     return;
@@ -130,7 +136,7 @@ interface Missing {
   readonly holders: NodeId[];
 }
 
-function missing(s: State): Missing | null {
+function missingBlock(s: State): Missing | null {
   if (s.ledger.sealed !== null || s.broken) return null;
   const { instance: i } = s;
   for (const certificate of [i.votes.commit, i.votes.pol(i.round)]) {
@@ -159,7 +165,8 @@ export function onCertificate(s: State, certificate: Certificate): void {
   for (const found of votes?.learn(certificate, certificate.round) ?? []) report(s, found);
   const decided = s.log.at(certificate.height);
   if (decided === undefined || certificate.type !== 'precommit' || decided.commit.key === certificate.key) return;
-  // Old validator sets are not kept, but over 2/3 of all members is a quorum in any of them.
+  // Old validator sets are not kept, so all members are weighed instead. Over 2/3 of them need not be a quorum of that
+  // height, but they share a correct validator with each of its quorums, as only proven offenders leave the set.
   const table = votes?.validators.table ?? s.setup.table;
   if (table.hasByzantineQuorum(signersOf(certificate))) onFork(s, decided, certificate);
 }

@@ -18,7 +18,10 @@ export function recordProof(s: State, proof: Uint8Array): void {
   if (evidence !== null) recordEvidence(s, { culprit: evidence.culprit, kind: evidence.kind, provable: true, proof });
 }
 
-/** Records evidence. Returns false if it is a duplicate or too large. */
+/**
+ * Reports evidence to the driver and queues it for a block, at most one proof per culprit. Stops signing once at least
+ * 1/3 of the weight is proven faulty. Returns false if the evidence is a duplicate or too large.
+ */
 function recordEvidence(s: State, found: Misbehaviour): boolean {
   const charge = `${found.culprit}/${found.kind}`;
   if (s.reported.has(charge) || found.proof.length > MAX_EVIDENCE_BYTES) return false;

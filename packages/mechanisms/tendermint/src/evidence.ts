@@ -131,7 +131,7 @@ export function readEvidence(proof: Uint8Array): Evidence | null {
   if (!reader.done() || kind === undefined) return null;
   const holds = isPair(kind)
     ? signed.length === 2 && attachments.length === 0 && contradicts(kind, signed)
-    : signed.length === 1 && refutes(kind, culprit, signed[0]!.payload, attachments);
+    : signed.length === 1 && provesHeaderOffence(kind, culprit, signed[0]!.payload, attachments);
   return holds ? { kind, culprit, statements: signed } : null;
 }
 
@@ -143,7 +143,11 @@ function contradicts(kind: Offence, [first, second]: readonly Signed[]): boolean
   return offenceOf(readStatement(first!.payload), readStatement(second!.payload)) === kind;
 }
 
-function refutes(
+/**
+ * Checks an offense that takes one statement. The first attachment is the header that the statement names. The second
+ * is the parent header for `lunatic`, where it is optional, and the header's validator set for `phantom`.
+ */
+function provesHeaderOffence(
   kind: 'lunatic' | 'phantom',
   culprit: NodeId,
   payload: Uint8Array,
@@ -159,6 +163,10 @@ function refutes(
   return validators !== null && validators.key === hashKey(header.validatorsHash) && !validators.has(culprit);
 }
 
+/**
+ * Returns whether no correct validator signs this header at `height`: it has another height, or it contradicts the
+ * parent that it names. Any other header passed as the parent proves nothing.
+ */
 function isLunatic(height: number, header: Header, parentBytes: Uint8Array | null): boolean {
   if (header.height !== height) return true;
   const parent = parentBytes === null ? null : decodeHeader(parentBytes);

@@ -4,6 +4,7 @@ import type { Block, Outline } from './chain/block.ts';
 import type { ChainState } from './chain/chain-state.ts';
 import { HeightVotes } from './rounds/height-votes.ts';
 import type { Proposers } from './chain/validators.ts';
+import { NO_ROUND } from './chain/vote.ts';
 import type { Interval } from './wall-clock.ts';
 
 /** The paper's steps, plus `new-height` for an idle height before StartRound(0). */
@@ -24,13 +25,13 @@ export interface Proposal {
   readonly arrival: Interval | null;
 }
 
-/** A locked or valid value and its round. Round -1 means none. */
+/** A locked or valid value and its round. `NO_ROUND` means none. */
 export interface Chosen {
   readonly round: number;
   readonly key: string;
 }
 
-const NONE: Chosen = { round: -1, key: '' };
+const NONE: Chosen = { round: NO_ROUND, key: '' };
 /** Proposed values are kept for this many past rounds. Locked, valid and certified values are always kept. */
 const VALUES_BEHIND = 4;
 
@@ -44,8 +45,8 @@ export class Instance {
   step: Step = 'new-height';
   /** lockedValue and lockedRound. */
   locked: Chosen = NONE;
-  /** The last round in which a value other than the currently locked one was locked; -1 if none. */
-  leftRound = -1;
+  /** The last round in which a value other than the currently locked one was locked; `NO_ROUND` if none. */
+  leftRound = NO_ROUND;
   /** validValue and validRound. */
   valid: Chosen = NONE;
   /** The first verified proposal of each round. */

@@ -47,13 +47,13 @@ export interface Decided {
   readonly commit: Certificate;
 }
 
-/** A Tendermint message. All but `status` and `fetch` carry their own signatures. */
+/** A Tendermint message. All but `status`, `read` and the requests for missing data carry their own signatures. */
 export type Message =
   | { readonly t: 'bundles'; readonly bundles: readonly SignedBatch[] }
   | {
       readonly t: 'proposal';
       readonly round: number;
-      /** The paper's validRound; -1 for a value that was never locked. */
+      /** The paper's validRound; -1 if the proposer knows no proof of lock for the value. */
       readonly polRound: number;
       readonly outline: Outline;
       readonly signature: Uint8Array;

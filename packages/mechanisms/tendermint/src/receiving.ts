@@ -11,7 +11,7 @@ import { decodeMessage, type Message } from './messages.ts';
 import { onProposal } from './rounds/proposal-handling.ts';
 import type { State } from './state.ts';
 import { timeoutVote } from './rounds/timeouts.ts';
-import { certificateStatements, proposalStatement, voteStatement, type Certificate } from './chain/vote.ts';
+import { certificateStatements, NIL_KEY, proposalStatement, voteStatement, type Certificate } from './chain/vote.ts';
 
 /** Proposals are accepted for this many rounds before and after the current one, one per round. */
 const PROPOSALS_BEHIND = 2;
@@ -100,7 +100,7 @@ function isProposalWanted(s: State, { outline, round, polRound, pol }: Extract<M
 /** Returns whether a certificate is new for this height or conflicts with a decided block. */
 function isNewCertificate(s: State, certificate: Certificate): boolean {
   const { type, height, round, key } = certificate;
-  if (key === '') return false;
+  if (key === NIL_KEY) return false;
   const { votes } = s.instance;
   if (height === s.instance.height) return type === 'precommit' ? votes.commit === null : votes.pol(round) === null;
   const decided = s.log.at(height);
@@ -127,7 +127,7 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
       return [
         { signer, payload: proposalStatement(head), signature },
         ...(pol === null ? [] : certificateStatements(pol)),
-        ...outline.evidence.flatMap(accusations),
+        ...outline.evidence.flatMap(evidenceStatements),
       ];
     }
     case 'votes':
@@ -139,11 +139,11 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
     case 'certificates':
       return message.certificates.flatMap(certificateStatements);
     case 'block':
-      return contents(s, message.block);
+      return blockStatements(s, message.block);
     case 'decided':
       return message.blocks.flatMap(({ commit }) => certificateStatements(commit));
     case 'evidence':
-      return message.proofs.flatMap(accusations);
+      return message.proofs.flatMap(evidenceStatements);
     case 'compaction':
       return s.compaction.statements(from, message.message);
     case 'status':
@@ -154,11 +154,11 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
 }
 
 /** Returns the signed statements inside a block. We may propose it again, so all of them must be valid. */
-function contents(s: State, block: Block): Signed[] {
-  return [...s.pool.unverified(block.bundles), ...block.evidence.flatMap(accusations)];
+function blockStatements(s: State, block: Block): Signed[] {
+  return [...s.pool.unverified(block.bundles), ...block.evidence.flatMap(evidenceStatements)];
 }
 
-function accusations(proof: Uint8Array): readonly Signed[] {
+function evidenceStatements(proof: Uint8Array): readonly Signed[] {
   return readEvidence(proof)?.statements ?? [];
 }
 

@@ -1,4 +1,5 @@
 import { hashKey } from '@hypersync/consensus-kit';
+import type { Token } from '@hypersync/interface';
 import type { Block } from './chain/block.ts';
 import { keyOf, proposalStatement, voteStatement, type Certificate, type Statement } from './chain/vote.ts';
 import { snapshots } from './checkpointing.ts';
@@ -11,6 +12,9 @@ import { timeoutPropose, timeoutVote } from './rounds/timeouts.ts';
 import { sendStatus } from './rounds/timers.ts';
 import { signStatement } from './rounds/voting.ts';
 import type { State } from './state.ts';
+
+/** The token for a statement that an earlier run persisted, so there is no write to wait for. */
+const ALREADY_DURABLE: Token = 0;
 
 /**
  * Restores the persistent state in the first step after a start, and resends statements that may not have been sent.
@@ -67,7 +71,8 @@ function restoreInstance(s: State, { signed, blocks, pols }: Restored): void {
   if (last === undefined) return;
   resume(s, last);
   if (s.broken) return;
-  // A third of the weight can end rounds by itself, but cannot make the others skip them. They need its earlier votes.
+  // Earlier rounds are resent too. Exactly 1/3 of the weight can end a round with its nil votes, but is too little to
+  // make the other validators skip ahead, so they need its votes for each round in order to follow.
   for (const { statement } of here) signAgain(s, statement);
 }
 
@@ -113,6 +118,7 @@ function resume(s: State, last: StoredStatement): void {
 
 /** Signs a stored statement again, for peers that may still need it. It is identical, so this cannot equivocate. */
 function signAgain(s: State, statement: Statement): void {
-  if (statement.kind === 'vote') signStatement(s, voteStatement(statement.vote), 0);
-  else if (s.instance.values.has(hashKey(statement.head.id))) signStatement(s, proposalStatement(statement.head), 0);
+  if (statement.kind === 'vote') signStatement(s, voteStatement(statement.vote), ALREADY_DURABLE);
+  else if (s.instance.values.has(hashKey(statement.head.id)))
+    signStatement(s, proposalStatement(statement.head), ALREADY_DURABLE);
 }

@@ -68,8 +68,8 @@
     faults: { loss: 0.3, crash: 20 }
 - id: lock-not-written
   file: src/rounds/algorithm.ts
-  anchor: "castVote(s, 'precommit', pol.id, -1, writes);"
-  replacement: "castVote(s, 'precommit', pol.id, -1);"
+  anchor: "castVote(s, 'precommit', pol.id, NO_ROUND, writes);"
+  replacement: "castVote(s, 'precommit', pol.id, NO_ROUND);"
   story: >-
     A precommit is stored without its block and proof of lock, so a restarted node is locked on a value that it lacks.
 - id: decide-on-prevotes

@@ -90,7 +90,10 @@ export class BlockTree {
     return [full];
   }
 
-  /** Returns whether a block is the tip or a block above it that is known to be certified. */
+  /**
+   * Returns whether a block is the tip or a block above it that is known to be certified. Blocks are matched by key.
+   * The round only selects between those two cases, and is not compared with the block's own round.
+   */
   isCertified(qc: Pick<QuorumCertificate, 'round' | 'key'>): boolean {
     return qc.round <= this.tip.round ? qc.key === this.tip.key : this.#certified.has(qc.key);
   }
@@ -158,17 +161,18 @@ export class BlockTree {
     this.#log.push({ ...full, endIndex });
     this.#remove(full.block.key);
     this.tip = tipOf(full.block);
-    return this.#forget();
+    return this.#prune();
   }
 
-  #forget(): FullBlock[] {
+  /** Removes and returns the blocks that can no longer be committed, because they do not descend from the tip. */
+  #prune(): FullBlock[] {
     for (const [key, round] of this.#certified) if (round <= this.tip.round) this.#certified.delete(key);
     const dead = new Set<string>();
     const rising = [...this.#blocks.values()].sort((a, b) => a.block.height - b.block.height);
     for (const { block } of rising) {
-      const low = block.round <= this.tip.round || block.height <= this.tip.height;
-      const aside = block.qc.round <= this.tip.round && block.qc.key !== this.tip.key;
-      if (low || aside || dead.has(block.qc.key)) dead.add(block.key);
+      const isPassed = block.round <= this.tip.round || block.height <= this.tip.height;
+      const forksOff = block.qc.round <= this.tip.round && block.qc.key !== this.tip.key;
+      if (isPassed || forksOff || dead.has(block.qc.key)) dead.add(block.key);
     }
     return [...dead].flatMap((key) => this.#remove(key));
   }
@@ -178,7 +182,7 @@ export class BlockTree {
     invariant(tip.round >= this.tip.round, 'the committed round never falls', { from: this.tip.round, to: tip.round });
     this.tip = tip;
     this.#log = [];
-    return this.#forget();
+    return this.#prune();
   }
 
   /** Discards the log entries up to and including `height`. */

@@ -16,9 +16,9 @@ export interface Vote {
   /** Round of the block's QC. Signing it proves that the voter has seen that QC. */
   readonly parentRound: number;
   /**
-   * Three-chain only: the voter's lock. It will vote for no block whose QC is from a lower round. Signing the lock
-   * makes a violation provable ("HotStuff-view" in Sheng et al., CCS 2021). It is 0 in two-chain, where timeouts serve
-   * this purpose.
+   * Three-chain only: the lock that this vote sets, which is the round of the block's grandparent. The voter will vote
+   * for no later block whose QC is from a lower round. Signing the lock makes a violation provable ("HotStuff-view" in
+   * Sheng et al., CCS 2021). It is 0 in two-chain, where timeouts serve this purpose.
    */
   readonly lockRound: number;
 }

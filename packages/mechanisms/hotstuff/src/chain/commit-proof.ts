@@ -1,5 +1,5 @@
 import { ByteReader, ByteWriter, hashKey, sha256, type Signed, type WeightTable } from '@hypersync/consensus-kit';
-import { readHeader, type FullBlock } from './block.ts';
+import { MAX_BUNDLES, readHeader, type FullBlock } from './block.ts';
 import { endsCommitChain, type Committed } from './block-tree.ts';
 import { qcStatements, readQc, writeQc, type QuorumCertificate } from './certificate.ts';
 import { isCommitChain, type ChainLength } from '../safety.ts';
@@ -16,9 +16,10 @@ export interface CommitProof {
   readonly qc: QuorumCertificate;
 }
 
-const MAX_BUNDLES = 1024;
 const MAX_HEADERS = 4096;
 const MAX_HEADER = 256;
+/** Stands in for the genesis ID. No header hashes to it, so the genesis QC, which has no votes, proves nothing. */
+const NO_GENESIS = new Uint8Array(32);
 
 /** Returns the shortest proof for each block of the path. */
 export function proofsOf({ path, above, qc }: Committed, chainLength: ChainLength): CommitProof[] {
@@ -52,12 +53,13 @@ export function readCommitProof(
   const reader = new ByteReader(bytes);
   const bundleIds = reader.list(MAX_BUNDLES, (r) => r.raw(32));
   const headers = reader.list(MAX_HEADERS, (r) => r.bytes(MAX_HEADER));
-  const qc = readQc(reader, table, new Uint8Array(32));
+  const qc = readQc(reader, table, NO_GENESIS);
   const proof = { bundleIds, headers, qc };
   if (!reader.done() || !isValidProof(proof, chainLength)) return null;
   return { proof, statements: qcStatements(qc) };
 }
 
+/** Checks that the headers form a hash chain from the bundles up to the QC, and end in a commit chain. */
 function isValidProof({ bundleIds, headers, qc }: CommitProof, chainLength: ChainLength): boolean {
   const chain = headers.map((header) => readHeader(new ByteReader(header)));
   const last = headers.at(-1);

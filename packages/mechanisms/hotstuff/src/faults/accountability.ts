@@ -40,10 +40,12 @@ export function witnessProposals(s: State, first: Proposal, second: Proposal): v
   }
 }
 
+/** Returns whether a timeout reports a highest QC below one that its signer had already seen, as its vote shows. */
 function hidesQc({ vote }: SignedVote, { round, highRound }: SignedTimeout): boolean {
   return vote.round <= round && vote.parentRound > highRound;
 }
 
+/** Returns whether `later` is a later vote for a block whose QC is below the lock that `vote` set. */
 function violatesLock(vote: Vote, later: Vote): boolean {
   return vote.round < later.round && vote.lockRound > later.parentRound;
 }

@@ -1,8 +1,3 @@
-import type { QuorumCertificate, TimeoutCertificate } from '../chain/certificate.ts';
-import { encodeMessage, MAX_TESTIMONY_CERTIFICATES, type Message } from '../messages.ts';
-import type { State } from '../state.ts';
-import { accuse, exceedsFaultBound, timeoutOf, voteOf } from './accountability.ts';
-
 /**
  * @file Identifies the faulty members after a fork (Sheng et al., "BFT Protocol Forensics", CCS 2021).
  *
@@ -16,11 +11,20 @@ import { accuse, exceedsFaultBound, timeoutOf, voteOf } from './accountability.t
  * fork point on, in `testimony` messages. If less than 2/3 of the weight is Byzantine, an honest member voted for each
  * block and holds the evidence.
  */
+import type { NodeId } from '@hypersync/interface';
+import type { QuorumCertificate, TimeoutCertificate } from '../chain/certificate.ts';
+import { encodeMessage, MAX_TESTIMONY_CERTIFICATES, type Message } from '../messages.ts';
+import type { State } from '../state.ts';
+import { accuse, exceedsFaultBound, timeoutOf, voteOf } from './accountability.ts';
+
 type Testimony = Extract<Message, { t: 'testimony' }>;
 
 /** Limits for one testimony. The receiver verifies every signature in it. */
 const MAX_TESTIMONY_SIGNATURES = 2048;
 const MAX_TESTIMONY_BYTES = 1024 * 1024;
+/** Estimated bytes that a certificate takes in addition to its signatures: once, and for each signer. */
+const CERTIFICATE_OVERHEAD = 64;
+const SIGNER_OVERHEAD = 16;
 /** Maximum number of peers' QCs, and of their TCs, kept for comparison with later certificates. */
 const MAX_PEER_CERTIFICATES = 1024;
 /** Number of times that the testimony is resent to each peer, in case of message loss. */
@@ -58,17 +62,16 @@ function commitChain(s: State): QuorumCertificate[] {
  */
 function testimonyFrom(s: State, from: number): Testimony {
   let [signatures, bytes] = [0, 0];
-  const fits = ({ length }: readonly unknown[], size: number): boolean => {
-    signatures += length;
-    bytes += size;
+  // A certificate is counted even if it does not fit, so no later one fits either.
+  const reserve = (signers: readonly { readonly signature: Uint8Array }[]): boolean => {
+    signatures += signers.length;
+    bytes += signers.reduce((sum, { signature }) => sum + signature.length + SIGNER_OVERHEAD, CERTIFICATE_OVERHEAD);
     return signatures <= MAX_TESTIMONY_SIGNATURES && bytes <= MAX_TESTIMONY_BYTES;
   };
   const rising = [...knownQcs(s).values()].filter(({ round }) => round >= from).sort((a, b) => a.round - b.round);
   const qcs = new Map<string, QuorumCertificate>();
   const tcs: TimeoutCertificate[] = [];
-  const weigh = (list: readonly { readonly signature: Uint8Array }[]): number =>
-    list.reduce((sum, { signature }) => sum + signature.length + 16, 64);
-  for (const qc of commitChain(s)) if (fits(qc.signatures, weigh(qc.signatures))) qcs.set(qc.key, qc);
+  for (const qc of commitChain(s)) if (reserve(qc.signatures)) qcs.set(qc.key, qc);
   const justified = [...s.justifications.values()].filter(({ round }) => round >= from);
   for (
     let i = 0;
@@ -76,8 +79,8 @@ function testimonyFrom(s: State, from: number): Testimony {
     i++
   ) {
     const [qc, tc] = [rising[i], justified[i]];
-    if (qc !== undefined && !qcs.has(qc.key) && fits(qc.signatures, weigh(qc.signatures))) qcs.set(qc.key, qc);
-    if (tc !== undefined && fits(tc.shares, weigh(tc.shares))) tcs.push(tc);
+    if (qc !== undefined && !qcs.has(qc.key) && reserve(qc.signatures)) qcs.set(qc.key, qc);
+    if (tc !== undefined && reserve(tc.shares)) tcs.push(tc);
   }
   return { t: 'testimony', qcs: [...qcs.values()], tcs };
 }
@@ -106,7 +109,7 @@ export function forkRoundOf(s: State, qc: QuorumCertificate): number {
 }
 
 /** Resends our testimony to a peer, a limited number of times. */
-export function resendTestimony(s: State, peer: string): void {
+export function resendTestimony(s: State, peer: NodeId): void {
   if (!s.broken || s.disputedFrom === null || s.testified >= REPETITIONS * (s.setup.table.size - 1)) return;
   s.testified++;
   s.fx.send(peer, encodeMessage(testimonyFrom(s, s.disputedFrom), s.setup.table), { lane: 'bulk' });
@@ -116,9 +119,9 @@ export function resendTestimony(s: State, peer: string): void {
 export function newIn(s: State, { qcs, tcs }: Testimony): Testimony | null {
   if (s.broken && exceedsFaultBound(s)) return null; // Over 1/3 of the weight is already proven faulty.
   const known = knownQcs(s);
-  const fresh = qcs.filter(({ key, round }) => round > 0 && !known.has(key) && !s.peerCertificates.qcs.has(key));
-  const claims = tcs.filter((tc) => !s.peerCertificates.tcs.has(keyOf(tc)) && !isOwn(s, tc));
-  return fresh.length + claims.length === 0 ? null : { t: 'testimony', qcs: fresh, tcs: claims };
+  const newQcs = qcs.filter(({ key, round }) => round > 0 && !known.has(key) && !s.peerCertificates.qcs.has(key));
+  const newTcs = tcs.filter((tc) => !s.peerCertificates.tcs.has(keyOf(tc)) && !isOwn(s, tc));
+  return newQcs.length + newTcs.length === 0 ? null : { t: 'testimony', qcs: newQcs, tcs: newTcs };
 }
 
 function isOwn(s: State, tc: TimeoutCertificate): boolean {

@@ -161,8 +161,8 @@ const NOTHING = makeBlock(
 /** Settings that must be equal on all nodes of a chain. The genesis ID commits to them. */
 export interface ChainRules {
   /**
-   * Number of heights between validator set changes. A proven offender is removed at the next height of the form k *
-   * `validatorPeriod` + 1.
+   * Number of heights between validator set changes. If evidence is decided at height h, the offender is removed at the
+   * first height from h + 2 on that has the form `k * validatorPeriod + 1`.
    */
   readonly validatorPeriod: number;
 }

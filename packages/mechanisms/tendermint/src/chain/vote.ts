@@ -52,9 +52,15 @@ export const MAX_STATEMENT = 96;
 /** The block ID in a vote for no value, which the paper calls nil. */
 export const NIL = new Uint8Array(0);
 export const NIL_KEY = '';
+/**
+ * The paper's round -1: there is no lock, valid value or proof of lock. It compares below every real round.
+ * @internal
+ */
+export const NO_ROUND = -1;
 /** Upper bound on rounds. The timeouts keep a cluster below it for more than a century. */
 export const MAX_ROUND = 2 ** 32;
 
+/** Writes a vote. Here and in a proposal, `polRound` is written plus one, so that `NO_ROUND` fits in a varint. */
 export function writeVote(writer: ByteWriter, { type, height, round, id, polRound }: Vote): void {
   writer.u8(TYPES.indexOf(type)).varint(height).varint(round).bytes(id);
   if (type === 'prevote') writer.varint(polRound + 1);
@@ -65,8 +71,8 @@ export function readVote(reader: ByteReader): Vote {
   if (type === undefined) reader.fail();
   const { height, round } = readPlace(reader);
   const id = readId(reader);
-  const polRound = type === 'prevote' ? reader.varint(round) - 1 : -1;
-  if (id.length === 0 && polRound !== -1) reader.fail();
+  const polRound = type === 'prevote' ? reader.varint(round) - 1 : NO_ROUND;
+  if (id.length === 0 && polRound !== NO_ROUND) reader.fail();
   return { type: type ?? 'prevote', height, round, id, polRound };
 }
 

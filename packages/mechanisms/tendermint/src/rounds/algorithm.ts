@@ -4,7 +4,7 @@ import { decide } from './deciding.ts';
 import { assemble } from './proposal-handling.ts';
 import type { State } from '../state.ts';
 import { timeoutPropose, timeoutVote } from './timeouts.ts';
-import { NIL } from '../chain/vote.ts';
+import { NIL, NO_ROUND } from '../chain/vote.ts';
 import { isTimely } from '../wall-clock.ts';
 
 /**
@@ -83,11 +83,11 @@ function prevoteProposal(s: State): boolean {
   const value = i.values.get(head.key);
   if (value === undefined) return false;
   const { polRound } = head;
-  if (polRound >= 0 && i.votes.pol(polRound)?.key !== head.key) return false; // line 28 waits for 2f+1 prevotes
-  const needed = i.locked.key === head.key ? i.leftRound : i.locked.round;
-  const accepts = polRound >= needed && isAcceptable(s, value, polRound);
+  if (polRound !== NO_ROUND && i.votes.pol(polRound)?.key !== head.key) return false; // line 28 waits for the POL
+  const oldestAllowedPol = i.locked.key === head.key ? i.leftRound : i.locked.round;
+  const accepts = polRound >= oldestAllowedPol && isAcceptable(s, value, polRound);
   if (accepts) castVote(s, 'prevote', value.id, polRound);
-  else castVote(s, 'prevote', NIL, -1);
+  else castVote(s, 'prevote', NIL, NO_ROUND);
   return true;
 }
 
@@ -97,7 +97,7 @@ function prevoteProposal(s: State): boolean {
 function prevoteWithoutProposer(s: State): boolean {
   const { instance: i } = s;
   if (i.step !== 'propose' || !s.unreachable.has(i.proposer(i.round))) return false;
-  castVote(s, 'prevote', NIL, -1);
+  castVote(s, 'prevote', NIL, NO_ROUND);
   return true;
 }
 
@@ -110,7 +110,7 @@ function isAcceptable(s: State, value: Block, polRound: number): boolean {
     precision: setup.config.precisionMs * 1000,
     messageDelay: setup.config.messageDelayMs * 1000,
   };
-  return polRound >= 0 || isTimely(value.header.time, i.round, arrival, limits);
+  return polRound !== NO_ROUND || isTimely(value.header.time, i.round, arrival, limits);
 }
 
 /**
@@ -129,7 +129,7 @@ function lockOrFollow(s: State): boolean {
   i.relayPolAt = s.now + timeoutVote(setup.config, i.round) / 4;
   if (i.step === 'prevote') {
     i.lock(chosen);
-    castVote(s, 'precommit', pol.id, -1, writes);
+    castVote(s, 'precommit', pol.id, NO_ROUND, writes);
   } else s.fx.persist(writes, false);
   return true;
 }
@@ -139,7 +139,7 @@ function precommitNil(s: State): boolean {
   const { instance: i } = s;
   if (i.step !== 'prevote') return false;
   if (!i.votes.hasNil('prevote', i.round) && i.votes.isOpen('prevote', i.round)) return false;
-  castVote(s, 'precommit', NIL, -1);
+  castVote(s, 'precommit', NIL, NO_ROUND);
   return true;
 }
 
@@ -172,8 +172,8 @@ function endUndecidableRound(s: State): boolean {
 export function expireTimeouts(s: State): void {
   const { instance: i } = s;
   if (s.ledger.sealed !== null || s.broken) return;
-  if (i.step === 'propose' && due(s, i.timeoutPropose)) castVote(s, 'prevote', NIL, -1);
-  if (i.step === 'prevote' && due(s, i.timeoutPrevote)) castVote(s, 'precommit', NIL, -1);
+  if (i.step === 'propose' && due(s, i.timeoutPropose)) castVote(s, 'prevote', NIL, NO_ROUND);
+  if (i.step === 'prevote' && due(s, i.timeoutPrevote)) castVote(s, 'precommit', NIL, NO_ROUND);
   if (i.step !== 'new-height' && due(s, i.timeoutPrecommit)) startRound(s, i.round + 1);
 }
 

@@ -28,7 +28,10 @@ export function decide(s: State, decided: Decided): void {
   s.pool.prune(s.ledger);
 }
 
-/** Starts the height after `chain`. Proven offenders are convicted at the end of the epoch as well as of a period. */
+/**
+ * Starts the height after `chain`. Convicts each proven offender that has left the validator set, and every proven
+ * offender if the epoch has ended.
+ */
 export function moveTo(s: State, chain: State['chain']): void {
   invariant(chain.height >= s.chain.height, 'the decided height never falls', {
     from: s.chain.height,
@@ -42,7 +45,10 @@ export function moveTo(s: State, chain: State['chain']): void {
   for (const [culprit, proof] of s.evidence) if (!chain.isNewEvidence(proof)) s.evidence.delete(culprit);
 }
 
-/** A third party knows only the initial validators. Where those do not suffice, the hosts attest the decision. */
+/**
+ * Returns a decision's certificate. A third party knows only the initial validator set, so the certificate is empty if
+ * the commit is not a quorum of that set. The hosts then attest the decision instead.
+ */
 function proofOf({ setup: { table } }: State, decided: Decided): Uint8Array {
   return table.hasByzantineQuorum(signersOf(decided.commit)) ? encodeDecisionProof(decided, table) : new Uint8Array(0);
 }

@@ -24,6 +24,7 @@ class Tally {
   readonly casts = new Map<NodeId, StoredVote>();
   /** Total weight by `choiceOf` the vote. */
   readonly weights = new Map<string, number>();
+  /** Total weight of all votes, including those for nil. */
   any = 0;
 
   clone(): Tally {

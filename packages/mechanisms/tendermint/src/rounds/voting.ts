@@ -7,7 +7,15 @@ import { report } from '../evidence-pool.ts';
 import type { SignedStep } from '../sign-state.ts';
 import type { State } from '../state.ts';
 import { encodeMembers } from '../chain/validators.ts';
-import { keyOf, readStatement, voteStatement, type Certificate, type Vote, type VoteType } from '../chain/vote.ts';
+import {
+  keyOf,
+  NO_ROUND,
+  readStatement,
+  voteStatement,
+  type Certificate,
+  type Vote,
+  type VoteType,
+} from '../chain/vote.ts';
 
 /**
  * Persists a vote for the current round and requests its signature. It is sent and counted once both are done. The step
@@ -21,7 +29,7 @@ export function castVote(
   writes: readonly StoreOp[] = [],
 ): void {
   const { instance: i } = s;
-  const vote: Vote = { type, height: i.height, round: i.round, id, polRound: type === 'prevote' ? polRound : -1 };
+  const vote: Vote = { type, height: i.height, round: i.round, id, polRound: type === 'prevote' ? polRound : NO_ROUND };
   i.step = type;
   const isSigning = signOnce(s, vote, type, voteStatement(vote), writes);
   if (!isSigning && writes.length > 0) s.fx.persist(writes, false);
