@@ -58,6 +58,11 @@ describe('an inclusion proof', () => {
     expect(verifyInclusion(root, row('k7'), fake)).toBe(false);
   });
 
+  it.for([Number.NaN, 0.5])('rejects a proof with the level %d', (level) => {
+    const proof = proveInclusion(tree, 'k7')!.map((step) => ({ ...step, level }));
+    expect(verifyInclusion(root, row('k7'), proof)).toBe(false);
+  });
+
   it('never throws on untrusted bytes', () => {
     const good = encodeProof(proveInclusion(tree, 'k7')!);
     fc.assert(

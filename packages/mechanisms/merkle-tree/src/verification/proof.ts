@@ -46,14 +46,15 @@ function stepOf(page: Page, at: number): Step {
 }
 
 /**
- * Checks that the tree with this root contains exactly this row. Never throws.
+ * Checks that the tree with this root contains exactly this row. A malformed proof gives false.
  * @param root The root hash from a trusted source, as 64 hex digits (the format of a position's `root`).
+ * @throws RangeError if a number in the row is negative or not an integer.
  */
 export function verifyInclusion(root: string, row: Row, proof: InclusionProof): boolean {
   if (!ROOT_HEX.test(root) || proof.length === 0 || proof.length > MAX_STEPS) return false;
   let hash = leafHash(row);
   for (const [i, { level, at, leaves, children }] of proof.entries()) {
-    if (level < 0 || level > 255 || children.length !== leaves.length + 1) return false;
+    if (!Number.isInteger(level) || level < 0 || level > 255 || children.length !== leaves.length + 1) return false;
     // Substitute the computed hash at index `at`, so that a proof for anything else yields a different root.
     const size = i === 0 ? leaves.length : children.length;
     if (!Number.isInteger(at) || at < 0 || at >= size) return false;

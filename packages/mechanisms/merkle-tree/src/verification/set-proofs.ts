@@ -34,7 +34,7 @@ export function proveRange(tree: Tree, from: string, to: string): Uint8Array {
 }
 
 /**
- * Checks that `rows`, sorted by key, are all the rows with keys in [from, to]. Never throws.
+ * Checks that `rows`, sorted by key, are all the rows with keys in [from, to]. A malformed proof gives false.
  * @param root The root hash from a trusted source, as 64 hex digits.
  */
 export function verifyRange(root: string, from: string, to: string, rows: readonly Row[], proof: Uint8Array): boolean {
