@@ -2,7 +2,13 @@ import type { NodeId } from '@hypersync/interface';
 import { batchSignature, sameBytes, type Signed } from '@hypersync/consensus-kit';
 import type { CheckedMessage } from '@hypersync/consensus-kit/replica';
 import { evidenceStatements } from './faults/accountability.ts';
-import { encodeStatement, qcStatements, tcStatements, type QuorumCertificate } from './chain/certificate.ts';
+import {
+  encodeStatement,
+  isSameVote,
+  qcStatements,
+  tcStatements,
+  type QuorumCertificate,
+} from './chain/certificate.ts';
 import { onBlocks, onFetch, onWant } from './catch-up.ts';
 import { isCompactionWanted, snapshots } from './checkpointing.ts';
 import { newIn, onTestimony } from './faults/forensics.ts';
@@ -69,7 +75,6 @@ function drop(s: State, from: NodeId): null {
 }
 
 function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
-  const newQc = (qc: QuorumCertificate | null): Signed[] => (qc !== null && isNewQc(s, qc) ? qcStatements(qc) : []);
   switch (message.t) {
     case 'batch':
       return message.bundles.map(batchSignature);
@@ -86,13 +91,14 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
       const { round, highQc, signature, vote } = message;
       const payload = encodeStatement({ kind: 'timeout', round, highRound: highQc.round });
       const votes = vote === null ? [] : [voteSigned(from, vote)];
-      return [{ signer: from, payload, signature }, ...votes, ...newQc(highQc)];
+      return [{ signer: from, payload, signature }, ...votes, ...votesIn(s, highQc)];
     }
     case 'sync':
-      return [...newQc(message.highQc), ...(message.tc === null ? [] : tcStatements(message.tc))];
+      return [...votesIn(s, message.highQc), ...(message.tc === null ? [] : tcStatements(message.tc))];
     case 'blocks': {
       const offered = message.blocks.filter(({ block }) => block.round > s.tree.tip.round);
-      return [...newQc(message.qc), ...offered.flatMap(({ block }) => votesIn(s, block.qc))];
+      const qcs = [...(message.qc === null ? [] : [message.qc]), ...offered.map(({ block }) => block.qc)];
+      return qcs.flatMap((qc) => votesIn(s, qc));
     }
     case 'compaction':
       return s.compaction.statements(from, message.message);
@@ -107,13 +113,15 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
 }
 
 /**
- * Returns the signatures to verify in a block's QC. They are needed even if the parent is known to be certified,
- * because the block ID does not cover them and we may relay them or use them as evidence.
+ * Returns the signatures to verify in a QC, which are none only if we have verified exactly this QC. It is not enough
+ * that its block is known to be certified, because we act on the QC's rounds, and may relay its signatures or use them
+ * as evidence.
  */
 function votesIn(s: State, qc: QuorumCertificate): Signed[] {
   const known = s.recentQcs.get(qc.round);
   const isSame =
-    known?.key === qc.key &&
+    known !== undefined &&
+    isSameVote(known, qc) &&
     known.signatures.length === qc.signatures.length &&
     known.signatures.every(({ signer, signature }, i) => {
       const other = qc.signatures[i]!;

@@ -96,8 +96,8 @@
   run: { attackers: [equivocating] }
 - id: certificates-not-checked
   file: src/receiving.ts
-  anchor: '(qc !== null && isNewQc(s, qc) ? qcStatements(qc) : []);'
-  replacement: '(qc !== null && isNewQc(s, qc) ? [] : []);'
+  anchor: 'return isSame ? [] : qcStatements(qc);'
+  replacement: 'return isSame ? [] : [];'
   story: >-
     The signatures in a QC are not verified, so one Byzantine member can certify any block.
   run: { attackers: [mutating] }
