@@ -15,8 +15,8 @@ export function minimise(
   box: readonly { readonly low: bigint; readonly high: bigint }[],
   halfSpaces: readonly HalfSpace[],
 ): RationalPoint | null {
-  const constraints = [...box.flatMap(({ low, high }, i) => sides(box.length, i, low, high)), ...halfSpaces];
-  const wanted = objective.map((value) => -value);
+  const constraints = [...box.flatMap(({ low, high }, i) => boxSides(box.length, i, low, high)), ...halfSpaces];
+  const descent = objective.map((value) => -value);
   // Start at the optimal corner of the box. It is dual feasible: its multipliers are the objective's magnitudes.
   let basis = objective.map((value, i) => (value >= 0n ? 2 * i : 2 * i + 1));
   for (;;) {
@@ -29,13 +29,14 @@ export function minimise(
       ({ normal, bound }) => dot(normal, vertex.numerators) > bound * vertex.denominator,
     );
     if (violated < 0) return vertex;
-    const leaving = leavingIndex(rows, basis, constraints[violated]!.normal, wanted);
+    const leaving = leavingIndex(rows, basis, constraints[violated]!.normal, descent);
     if (leaving === null) return null;
     basis = basis.map((index, place) => (place === leaving ? violated : index));
   }
 }
 
-function sides(dimension: number, axis: number, low: bigint, high: bigint): HalfSpace[] {
+/** Returns the lower and then the upper bound of an axis. They become constraints `2 * axis` and `2 * axis + 1`. */
+function boxSides(dimension: number, axis: number, low: bigint, high: bigint): HalfSpace[] {
   const unit = (sign: bigint): IntegerRow => Array.from({ length: dimension }, (_, i) => (i === axis ? sign : 0n));
   return [
     { normal: unit(-1n), bound: -low },
@@ -48,11 +49,11 @@ function leavingIndex(
   rows: readonly HalfSpace[],
   basis: readonly number[],
   entering: IntegerRow,
-  wanted: IntegerRow,
+  descent: IntegerRow,
 ): number | null {
-  const columns = wanted.map((_, axis) => rows.map(({ normal }) => normal[axis]!));
+  const columns = descent.map((_, axis) => rows.map(({ normal }) => normal[axis]!));
   const shares = solve(columns, entering)!.numerators;
-  const multipliers = solve(columns, wanted)!.numerators;
+  const multipliers = solve(columns, descent)!.numerators;
   let best: number | null = null;
   for (const [place, share] of shares.entries()) {
     if (share <= 0n) continue;

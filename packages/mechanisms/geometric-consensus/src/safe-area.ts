@@ -13,6 +13,7 @@ import { minimise, type HalfSpace } from './linear-program.ts';
 export function safeMidpoint(points: readonly GridPoint[], f: number, axis: number): GridPoint | null {
   const base = points[0]!;
   const moved = points.map((point) => point.map((value, i) => BigInt(value - base[i]!)));
+  // Work in the affine hull of the points, where they have full dimension even if they are collinear or coplanar.
   const flat = reduce(moved);
   if (flat.columns.length === 0) return base;
   const inFlat = moved.map((point) => flat.columns.map((column) => point[column]!));
@@ -30,6 +31,7 @@ export function safeMidpoint(points: readonly GridPoint[], f: number, axis: numb
   });
 }
 
+/** The affine hull of the points: `rows` span it, and the pivot `columns` serve as its coordinates. */
 type Flat = ReturnType<typeof reduce>;
 
 /** Expresses coordinate `axis` as a linear function on the affine hull of the points, up to a positive factor. */

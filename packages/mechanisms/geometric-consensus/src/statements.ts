@@ -8,7 +8,11 @@ import {
 } from '@hypersync/consensus-kit';
 import type { Grid, GridPoint } from './grid.ts';
 
-const REPORT = FIRST_FREE_TAG;
+/**
+ * The tag in a report's first byte.
+ * @internal
+ */
+export const REPORT = FIRST_FREE_TAG;
 const DONE = FIRST_FREE_TAG + 1;
 
 /** A member's value in a round. If `final` is true, it is also its value in all later rounds. */

@@ -58,7 +58,9 @@ export class VectorAgreement implements AgreementProtocol {
     this.#values = new RoundValues(committee.n, maxRounds);
     this.#broadcast = new ReliableBroadcast(committee, (maxRounds + 1) * committee.n, (slot, payload) => {
       const value = decodeValue(grid, payload);
-      return value !== null && !(value.final && slot < committee.n);
+      // Round 0 carries the readings, which a correct member never marks as final.
+      const isFirstRound = slot < committee.n;
+      return value !== null && !(value.final && isFirstRound);
     });
   }
 

@@ -9,7 +9,10 @@ import { encodeStatement, makeCertificate, type StableCheckpoint } from './wire/
 
 type CheckpointMessage = Extract<Message, { t: 'CHECKPOINT' }>;
 
-/** Takes a checkpoint. Called every `checkpointInterval` batches, after large ones and at the end of the epoch. */
+/**
+ * Votes for a checkpoint or, if it is already the stable one, compares it with our log. Called every
+ * `checkpointInterval` batches, at the end of the epoch, and at a snapshot if the log has grown large.
+ */
 export function takeCheckpoint(s: State, number: number, chain: Uint8Array): void {
   if (number > s.slots.low && s.maySign) s.outbox.push({ t: 'CHECKPOINT', number, digest: chain });
   else if (number === s.stable.statement.number) checkAgainstStable(s);

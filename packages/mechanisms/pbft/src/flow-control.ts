@@ -8,6 +8,13 @@ const SMOOTHING = 8;
 const MIN_ADMITTED = 64;
 /** The admission limit is the number of operations executed in this many target latencies at the current throughput. */
 const QUEUE_DEPTH = 16;
+/** The pipeline depth is kept in this many steps per batch, so that it can grow by less than a batch. */
+const STEPS_PER_BATCH = 8;
+/** The pipeline depth at the start, in batches. */
+const INITIAL_DEPTH = 4;
+const SECOND: Micros = 1_000_000;
+/** The shortest window over which throughput is measured. */
+const MIN_RATE_WINDOW: Micros = 100_000;
 
 /**
  * Adapts a replica's batch size, pipeline depth and admission limit. The depth follows additive increase,
@@ -17,7 +24,7 @@ const QUEUE_DEPTH = 16;
  */
 export class FlowControl {
   readonly #config: Config;
-  /** Pipeline depth in eighths of a batch, so that it can grow in fractional steps. */
+  /** Pipeline depth in steps; see `STEPS_PER_BATCH`. */
   #depth: number;
   #batch = 1;
   #latency = 0;
@@ -31,12 +38,12 @@ export class FlowControl {
 
   constructor(config: Config) {
     this.#config = config;
-    this.#depth = 8 * Math.min(4, config.maxPipeline);
+    this.#depth = STEPS_PER_BATCH * Math.min(INITIAL_DEPTH, config.maxPipeline);
   }
 
   /** Number of batches that may be in flight. */
   get depth(): number {
-    return Math.max(1, this.#depth >> 3);
+    return Math.max(1, Math.floor(this.#depth / STEPS_PER_BATCH));
   }
 
   /**
@@ -64,7 +71,9 @@ export class FlowControl {
   }
 
   /**
-   * Records the execution of a sequence number.
+   * Records the execution of a sequence number that this replica proposed. Within the target latency, a backlog
+   * deepens the pipeline by one step, and batches shrink if there is none. Above the target, the depth falls by a
+   * quarter and the batch size doubles, at most once per average latency.
    * @param backlog Number of requests still waiting to be proposed.
    */
   executed(number: number, now: Micros, backlog: number): void {
@@ -76,22 +85,25 @@ export class FlowControl {
     const { targetLatencyMs, maxPipeline, maxBatch } = this.#config;
     const target = targetLatencyMs * 1000;
     if (this.#latency <= target) {
-      if (backlog > 0) this.#depth = Math.min(8 * maxPipeline, this.#depth + 1);
+      if (backlog > 0) this.#depth = Math.min(STEPS_PER_BATCH * maxPipeline, this.#depth + 1);
       else this.#batch = Math.max(1, this.#batch - 1);
     } else if (now - this.#lastCut > this.#latency) {
       this.#lastCut = now;
-      this.#depth = Math.max(8, this.#depth - (this.#depth >> 2));
+      this.#depth = Math.max(STEPS_PER_BATCH, this.#depth - (this.#depth >> 2));
       this.#batch = Math.min(maxBatch, this.#batch * 2);
     }
   }
 
-  /** Records executed operations of local clients. Throughput is measured over windows of at least 100 ms. */
+  /**
+   * Records executed operations of local clients. Each window moves the average throughput halfway to its own rate. A
+   * window of over a second replaces the average.
+   */
   served(count: number, now: Micros): void {
     this.#windowCount += count;
     const elapsed = now - this.#windowStart;
-    if (elapsed < 100_000) return;
-    const rate = Math.floor((this.#windowCount * 1_000_000) / elapsed);
-    this.#rate += elapsed > 1_000_000 ? rate - this.#rate : Math.trunc((rate - this.#rate) / 2);
+    if (elapsed < MIN_RATE_WINDOW) return;
+    const rate = Math.floor((this.#windowCount * SECOND) / elapsed);
+    this.#rate += elapsed > SECOND ? rate - this.#rate : Math.trunc((rate - this.#rate) / 2);
     this.#windowStart = now;
     this.#windowCount = 0;
   }

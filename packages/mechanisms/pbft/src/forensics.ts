@@ -1,9 +1,3 @@
-import type { NodeId } from '@hypersync/interface';
-import type { State } from './state.ts';
-import { sizeOf, viewChangeStatement, type NewView, type ViewChange } from './views/view-change.ts';
-import { ACCOUNT, encodeMessage, type Message } from './wire/messages.ts';
-import { certificateStatements, encodeStatement, type Certificate } from './wire/statements.ts';
-
 /**
  * @file Identifies the faulty replicas after a safety violation, which requires over 1/3 of the weight to be Byzantine
  * (Sheng, Wang, Nayak, Kannan and Viswanath, "BFT Protocol Forensics", CCS 2021).
@@ -12,9 +6,16 @@ import { certificateStatements, encodeStatement, type Certificate } from './wire
  * a later VIEW-CHANGE. Each side of the fork holds half of the proof, so the two sides exchange their certificates in
  * ACCOUNT messages.
  */
+import type { NodeId } from '@hypersync/interface';
+import type { State } from './state.ts';
+import { sizeOf, viewChangeStatement, type NewView, type ViewChange } from './views/view-change.ts';
+import { ACCOUNT, encodeMessage, type Message } from './wire/messages.ts';
+import { certificateStatements, encodeStatement, type Certificate } from './wire/statements.ts';
+
 export type Account = Extract<Message, { t: 'ACCOUNT' }>;
 
-const MIB = 1024 * 1024;
+/** Larger NEW-VIEWs are left out of an ACCOUNT, so that it fits in one message. */
+const MAX_INCLUDED_NEW_VIEW_BYTES = 512 * 1024;
 /** Initial backoff between ACCOUNT messages to one peer, in units of `retransmitMs`. It doubles with each message. */
 const INITIAL_BACKOFF = 4;
 const MAX_DOUBLINGS = 10;
@@ -31,7 +32,8 @@ export function sendAccount(s: State, peer: NodeId): void {
 
 function accountOf(s: State): Account {
   const proofs = s.log.proofs.slice(-ACCOUNT.proofs);
-  const isSmall = ({ changes }: NewView): boolean => changes.reduce((sum, change) => sum + sizeOf(change), 0) < MIB / 2;
+  const isSmall = ({ changes }: NewView): boolean =>
+    changes.reduce((sum, change) => sum + sizeOf(change), 0) < MAX_INCLUDED_NEW_VIEW_BYTES;
   const newViews = s.newViews.filter(isSmall).slice(-ACCOUNT.newViews);
   return { t: 'ACCOUNT', proofs, commits: ownCommits(s).slice(-ACCOUNT.commits), newViews };
 }
@@ -49,9 +51,9 @@ export function admitAccount(s: State, from: NodeId): boolean {
     sendAccount(s, from);
     return false;
   }
-  const wanted = s.now - (s.accountReceivedAt.get(from) ?? -Infinity) >= s.setup.config.retransmitMs * 1000;
-  if (wanted) s.accountReceivedAt.set(from, s.now);
-  return wanted;
+  const isDue = s.now - (s.accountReceivedAt.get(from) ?? -Infinity) >= s.setup.config.retransmitMs * 1000;
+  if (isDue) s.accountReceivedAt.set(from, s.now);
+  return isDue;
 }
 
 /** Compares a peer's verified certificates with ours, reports the conflicts and replies with our own ACCOUNT. */

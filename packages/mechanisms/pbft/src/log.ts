@@ -83,13 +83,16 @@ export class ExecutedLog {
     this.#proofs.push(proof);
   }
 
-  /** Returns the highest stable checkpoint in (`number`, `number + reach`], or null. */
+  /** Returns the highest stable checkpoint in (`number`, `number + reach`] whose entry is in the log, or null. */
   proofAbove(number: number, reach: number): StableCheckpoint | null {
     const open = this.#proofs.filter(({ statement }) => statement.number > number);
     return open.findLast(({ statement }) => statement.number <= number + reach && this.at(statement.number)) ?? null;
   }
 
-  /** Returns the lowest sequence number such that the entries after it, up to `last`, have at most `maxBytes`. */
+  /**
+   * Returns the lowest sequence number such that the entries after it, up to `last`, have at most `maxBytes`. If all
+   * entries up to `last` fit, returns 0 and not the floor.
+   */
   reachBack(last: number, maxBytes: number): number {
     let bytes = 0;
     for (let number = last; number > this.#floor.number; number--) {

@@ -4,9 +4,9 @@ import { reportContradiction, suspectContradiction } from './evidence.ts';
 import { executeReady, keepBody } from './executing.ts';
 import { tallyVotes, type Accepted, type Slot, type Vote } from './slots.ts';
 import type { State } from './state.ts';
-import { makeBatch, type Batch } from './wire/batch.ts';
+import { makeBatch, NULL_BATCH, type Batch } from './wire/batch.ts';
 import { encodeMessage, type Message, type VoteMessage } from './wire/messages.ts';
-import { encodeStatement, makeCertificate, type Certificate, type Commit } from './wire/statements.ts';
+import { encodeStatement, makeCertificate, NO_SIGNATURE, type Certificate, type Commit } from './wire/statements.ts';
 
 type PrePrepare = Extract<Message, { t: 'PRE-PREPARE' }>;
 
@@ -34,18 +34,19 @@ export function propose(s: State): void {
   }
 }
 
+/** Proposes the bundles at the next sequence number, or the null request if that slot's Q has no room for them. */
 function assign(s: State, bundles: readonly SignedBatch[]): void {
   const number = ++s.assigned;
   const slot = s.slots.ensure(number)!;
-  const wanted = makeBatch(bundles);
-  const batch = slot.admits(wanted.key) ? wanted : makeBatch([]);
+  const candidate = makeBatch(bundles);
+  const batch = slot.admits(candidate.key) ? candidate : NULL_BATCH;
   const { digest, key } = batch;
   accept(s, slot, {
     view: s.view,
     digest,
     key,
     ids: batch.bundles.map(({ id }) => id),
-    signature: new Uint8Array(0),
+    signature: NO_SIGNATURE,
   });
   s.flow.proposed(number, s.now);
   s.outbox.push({ t: 'PRE-PREPARE', view: s.view, number, digest });
@@ -123,7 +124,10 @@ export function retryIncompleteBatches(s: State): void {
   }
 }
 
-/** Marks a slot pre-prepared: persists its Q entry and batch, and on a backup sends PREPARE. */
+/**
+ * Marks a slot pre-prepared: persists its Q entry and batch, and on a backup sends PREPARE. An oversized batch is
+ * ignored. A PRE-PREPARE lists only IDs, so the size is not known before all requests have arrived.
+ */
 function prePrepare(s: State, slot: Slot, batch: Batch): void {
   s.awaiting.delete(slot.number);
   if (batch.size > s.setup.config.maxBatchBytes) return;
@@ -135,7 +139,8 @@ function prePrepare(s: State, slot: Slot, batch: Batch): void {
   if (!s.isPrimary && s.maySign) {
     const { view, digest, key } = slot.accepted!;
     s.outbox.push({ t: 'PREPARE', view, number: slot.number, digest });
-    slot.prepares.set(s.setup.self, { view, digest, key, signature: new Uint8Array(0), state: 'good' });
+    // Our PREPARE counts at once, because the COMMIT that it leads to waits for the same write or a later one.
+    slot.prepares.set(s.setup.self, { view, digest, key, signature: NO_SIGNATURE, state: 'good' });
   }
   progress(s, slot);
   // The COMMITs may have arrived before the batch did.
@@ -201,13 +206,16 @@ export function voteVerified(s: State, voter: NodeId, message: VoteMessage, vali
 
 /**
  * Advances a slot to prepared, committed and executed, as far as its votes allow.
- * @param hint The vote that triggered the check, if any.
+ * @param hint The vote that triggered the check, if any. A COMMIT selects the view and digest whose COMMITs are
+ * counted, which may differ from those of the accepted PRE-PREPARE.
  */
 export function progress(s: State, slot: Slot, hint?: VoteMessage): void {
   if (!slot.prepared && slot.accepted !== null && s.active) becomePrepared(s, slot, slot.accepted);
   if (slot.committed !== null) return;
-  const view = hint?.t === 'COMMIT' ? hint : slot.accepted;
-  if (view !== null) becomeCommitted(s, slot, { view: view.view, digest: view.digest, key: hashKey(view.digest) });
+  const candidate = hint?.t === 'COMMIT' ? hint : slot.accepted;
+  if (candidate === null) return;
+  const { view, digest } = candidate;
+  becomeCommitted(s, slot, { view, digest, key: hashKey(digest) });
 }
 
 /** Sends COMMIT once the PRE-PREPARE and the matching PREPAREs represent over 2/3 of the weight. */

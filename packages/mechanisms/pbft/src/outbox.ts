@@ -6,9 +6,12 @@ import { sendGated, sendOwnVote } from './sending.ts';
 import type { OwnStatement } from './slots.ts';
 import type { OutgoingStatement, State } from './state.ts';
 import { broadcastNewView, enterOffered, recordChange } from './views/view-change-handlers.ts';
-import { encodeStatement, type Phase } from './wire/statements.ts';
+import { encodeStatement, NO_SIGNATURE, type Phase } from './wire/statements.ts';
 
 type PhaseStatement = Extract<OutgoingStatement, { t: Phase }>;
+
+/** The token of a step that writes nothing. A message with this token does not wait for the disk. */
+const NO_WRITE: Token = 0;
 
 /**
  * Ends a step: persists its writes as one batch and requests signatures for its statements. A statement is sent only
@@ -19,12 +22,13 @@ export function flushStep(s: State): void {
   if (outbox.length === 0 && writes.length === 0) return;
   s.outbox = [];
   s.writes = [];
-  const token = writes.length === 0 ? 0 : s.fx.persist(writes, outbox.length > 0 || s.viewChanged);
+  const mustSync = outbox.length > 0 || s.viewChanged;
+  const token = writes.length === 0 ? NO_WRITE : s.fx.persist(writes, mustSync);
   if (s.viewChanged) s.viewToken = token;
   s.viewChanged = false;
   if (s.mustBroadcastNewView) broadcastNewView(s);
   for (const statement of outbox) {
-    if (isPhase(statement) && !s.signs) finish(s, statement, token, new Uint8Array(0));
+    if (isPhase(statement) && !s.signs) finish(s, statement, token, NO_SIGNATURE);
     else {
       const payload = payloadOf(statement);
       s.beingSigned.set(hashKey(payload), { statement, token });
@@ -93,7 +97,7 @@ export function countDurable(s: State): void {
 
 function countOwnCommit(s: State, number: number, view: number): void {
   const own = s.slots.peek(number)?.own.COMMIT;
-  if (own?.signature == null || own.view !== view) return;
+  if (own?.view !== view) return;
   const { digest, signature } = own;
   countVote(s, s.setup.self, { t: 'COMMIT', view, number, digest, signature }, 'good');
 }

@@ -5,7 +5,10 @@ import type { State } from './state.ts';
 /** Pseudo-origin whose timer covers batches that are accepted but not yet executed. */
 export const IN_FLIGHT = '';
 
-/** Resets the timers of the origins whose requests were just executed. They restart at the end of this step. */
+/**
+ * Resets the `IN_FLIGHT` timer, and the timers of the origins whose requests were just executed. They restart at the
+ * end of this step.
+ */
 export function restartTimers(s: State, requests: readonly SignedBatch[]): void {
   stopTimer(s, IN_FLIGHT);
   for (const { origin } of requests) {

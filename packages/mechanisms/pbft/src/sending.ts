@@ -7,7 +7,7 @@ import type { Phase } from './wire/statements.ts';
 export function sendOwnVote(s: State, t: Phase, number: number, to: NodeId): void {
   const slot = s.slots.peek(number);
   const own = slot?.own[t];
-  if (slot === undefined || own?.signature == null || own.view !== s.view) return;
+  if (slot === undefined || own?.view !== s.view) return;
   const { view, digest, signature, token } = own;
   if (t !== 'PRE-PREPARE') return sendGated(s, to, { t, view, number, digest, signature }, token);
   const ids = slot.accepted?.ids;

@@ -23,7 +23,10 @@ export interface Accepted {
   readonly key: string;
   /** The request IDs; null if the slot came from a NEW-VIEW, which gives only the digest. */
   readonly ids: readonly Uint8Array[] | null;
-  /** The primary's signature; empty if the slot came from a NEW-VIEW or with channel authentication. */
+  /**
+   * The primary's signature, kept as evidence. It is empty on the primary itself, with channel authentication, and if
+   * the slot came from a NEW-VIEW or from disk.
+   */
   readonly signature: Uint8Array;
 }
 
@@ -31,10 +34,10 @@ export interface Accepted {
 export interface OwnStatement {
   readonly view: number;
   readonly digest: Uint8Array;
-  /** The write that must be durable before it is sent; 0 if it was persisted before this start. */
+  /** The write that must be durable before it is sent; 0 if there is none to wait for. */
   readonly token: Token;
-  /** Null while it is being signed. */
-  readonly signature: Uint8Array | null;
+  /** Empty with channel authentication. */
+  readonly signature: Uint8Array;
 }
 
 /** The batch for which a slot has a quorum of COMMITs. */
@@ -76,6 +79,7 @@ export class Slot {
 
   /**
    * Returns whether a digest may be pre-prepared without exceeding the bound on Q. Known and null digests always may.
+   * The last place in Q is reserved for the null digest.
    */
   admits(key: string): boolean {
     if (key === NULL_KEY || this.prePreparedClaims.has(key)) return true;

@@ -121,7 +121,7 @@ export class State extends QuorumState<Setup, InboxEntry> {
   attempts = 0;
   /** Set while this replica wants to leave its view and waits for enough others to agree. */
   complaint: { readonly reason: ComplaintReason; readonly since: Micros } | null = null;
-  /** The last view about which this replica has complained since it started. */
+  /** The last view about which this replica has complained since it started, other than as `unreachable`. */
   complainedInView: number | null = null;
   /** The complaint in each peer's last STATUS. */
   peerComplaints = new Map<NodeId, { readonly view: number; readonly expiresAt: Micros }>();
@@ -155,7 +155,7 @@ export class State extends QuorumState<Setup, InboxEntry> {
   mustBroadcastNewView = false;
   /** Sequence numbers up to this one were fixed by the NEW-VIEW, so the primary may not assign them. */
   newViewHigh = 0;
-  /** The highest sequence number with a PRE-PREPARE in this view. */
+  /** The highest sequence number in use in this view: pre-prepared, fixed by the NEW-VIEW or stable. */
   assigned = 0;
   /** The highest sequence number that this replica has prepared in any view, and so may have sent a COMMIT for. */
   highestPrepared = 0;
@@ -239,6 +239,7 @@ export class State extends QuorumState<Setup, InboxEntry> {
     return !this.broken;
   }
 
+  /** Whether PRE-PREPARE, PREPARE and COMMIT are signed. The other statements always are. */
   get signs(): boolean {
     return this.setup.config.authentication === 'signatures';
   }

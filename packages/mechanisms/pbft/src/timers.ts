@@ -16,11 +16,12 @@ import { encodeMessage } from './wire/messages.ts';
 export function runTimers(s: State): void {
   noteWaiting(s);
   runPreVote(s);
-  const lost = !s.active || s.complaint !== null || s.executed < s.slots.low;
-  if (!lost && s.requestTimers.size === 0) s.resendAt = null;
+  // A replica that changes views, complains or lags keeps retransmitting, even if no request is pending.
+  const needsPeers = !s.active || s.complaint !== null || s.executed < s.slots.low;
+  if (!needsPeers && s.requestTimers.size === 0) s.resendAt = null;
   else if (s.resendAt === null) s.resendAt = s.now + retransmitTime(s);
   else if (s.now >= s.resendAt) {
-    const due = lost ? s.now : Math.min(...s.requestTimers.values()) + retransmitTime(s);
+    const due = needsPeers ? s.now : Math.min(...s.requestTimers.values()) + retransmitTime(s);
     if (due <= s.now) resend(s);
     else {
       // Requests are being executed, so only forward those that the primary may have missed.

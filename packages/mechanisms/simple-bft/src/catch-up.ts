@@ -15,6 +15,8 @@ type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 const MIB = 1024 * 1024;
 /** Size limit for the blocks in a reply. It leaves space for certificates within the maximum message size. */
 const ANSWER_BYTES = 2.5 * MIB;
+/** Leaves two places in a message, for the finalization and the highest notarization. */
+const MAX_LOWEST_NOTARIZATIONS = MAX_CERTIFICATES - 2;
 
 function reply(s: State, peer: NodeId, message: Message): void {
   s.served.answer(s.fx, peer, s.now, () => encodeMessage(message, s.setup.table));
@@ -31,15 +33,19 @@ export function onStatus(s: State, from: NodeId, status: Of<'status'>): void {
   sendStatus(s, from);
 }
 
+/**
+ * Returns the certificates that a peer lacks: our highest finalization, and the notarizations after its first gap. If
+ * they do not all fit, it gets the lowest ones and the highest, which takes it to our iteration.
+ */
 function certificatesFor(s: State, { finalized, complete }: Of<'status'>): Certificate[] {
   const found: Certificate[] = [];
   const final = s.chain.finalization ?? s.chain.log.findLast((entry) => entry.finalization !== null)?.finalization;
   if (final && final.height > finalized) found.push(final);
   if (complete < s.iteration - 1) {
     const above = s.chain.certificatesAbove(Math.max(complete, finalized));
-    found.push(...above.slice(0, MAX_CERTIFICATES - 2));
+    found.push(...above.slice(0, MAX_LOWEST_NOTARIZATIONS));
     const last = above.at(-1);
-    if (above.length > MAX_CERTIFICATES - 2 && last !== undefined) found.push(last);
+    if (above.length > MAX_LOWEST_NOTARIZATIONS && last !== undefined) found.push(last);
   }
   return found;
 }
@@ -57,6 +63,7 @@ export function fetchMissing(s: State): void {
   const peers = s.setup.table.ids.filter((id) => id !== s.setup.self);
   const signers =
     s.chain.finalization?.signatures.map(({ signer }) => signer).filter((id) => id !== s.setup.self) ?? [];
+  // Rotate through the signers and then all peers. Each member starts at its own index, which spreads the load.
   const peer = [...signers, ...peers][
     (attempt + s.setup.table.ids.indexOf(s.setup.self)) % (signers.length + peers.length)
   ];
@@ -84,6 +91,7 @@ export function onFetch(s: State, from: NodeId, { finalized, hash }: Of<'fetch'>
     reply(s, from, { t: 'blocks', blocks: withAncestors(s, block, finalized), certificates: [] });
 }
 
+/** Returns the longest run of blocks above `finalized` that fits in a reply and ends in a finalization, or null. */
 function finalizedSegment(s: State, finalized: number): { blocks: Block[]; certificates: Certificate[] } | null {
   const { log } = s.chain;
   const start = s.chain.firstAbove(finalized);

@@ -3,6 +3,7 @@ import { Snapshots } from '@hypersync/consensus-kit/replica';
 import { verifyPendingEvidence } from '@hypersync/governance';
 import { tipOf } from './block.ts';
 import { finalizeChain } from './finalizing.ts';
+import { WITHOUT_SYNC } from './journal.ts';
 import { encodeMessage } from './messages.ts';
 import { makeGuard, type Savepoint, type State } from './state.ts';
 
@@ -51,7 +52,7 @@ class SimplexSnapshots extends Snapshots<State, Savepoint> {
 
   protected truncate(s: State, { tip }: Savepoint, encoded: Uint8Array): void {
     s.chain.trim(tip.height);
-    s.fx.persist(s.setup.journal.checkpoint(tip.height, encoded), false);
+    s.fx.persist(s.setup.journal.checkpoint(tip.height, encoded), WITHOUT_SYNC);
   }
 
   protected onInstalled(s: State, { tip: { height } }: Savepoint): void {

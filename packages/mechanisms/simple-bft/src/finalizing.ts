@@ -2,6 +2,7 @@ import { decideAccusation } from '@hypersync/governance';
 import type { Block } from './block.ts';
 import { EVIDENCE_DEPTH } from './evidence.ts';
 import { encodeFinalityProof } from './finality-proof.ts';
+import { WITHOUT_SYNC } from './journal.ts';
 import type { State } from './state.ts';
 import type { Certificate } from './vote.ts';
 
@@ -21,7 +22,7 @@ export function finalizeChain(s: State, finalization: Certificate | null = s.cha
     s.savepoints.reached(s.ledger, () => s.savepoint());
     writes.push(...s.setup.journal.finalized(block, own, lost));
   }
-  s.fx.persist(writes, false);
+  s.fx.persist(writes, WITHOUT_SYNC);
   s.ballots.forgetUpTo(s.chain.tip.height);
   s.votes.forgetUpTo(s.chain.tip.height - EVIDENCE_DEPTH);
   s.unverified.forgetUpTo(s.chain.tip.height - EVIDENCE_DEPTH);

@@ -17,6 +17,13 @@ import type { Shape } from './messages.ts';
 import { readCertificate, writeCertificate, type Certificate } from './vote.ts';
 
 const CHECKPOINT = 'checkpoint';
+const MAX_FINALIZATION_BYTES = 1 << 24;
+
+/**
+ * The `sync` argument of `persist` for a write that no message waits for.
+ * @internal
+ */
+export const WITHOUT_SYNC = false;
 
 /** The decoded persistent state. Lists are sorted by height. */
 export interface Restored {
@@ -104,7 +111,7 @@ export class Journal {
       certificates: stored.all('cert/', certificate),
       finals: stored.all('final/', (reader, key) => {
         const block = reader.string(64);
-        const proof = reader.bytes(1 << 24);
+        const proof = reader.bytes(MAX_FINALIZATION_BYTES);
         return { key: block, finalization: proof.length === 0 ? null : stored.decode(key, proof, certificate) };
       }),
     };

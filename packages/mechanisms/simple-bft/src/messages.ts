@@ -24,7 +24,7 @@ import {
   type Vote,
 } from './vote.ts';
 
-/** A Simplex message. All but status messages and fetch requests carry their own signatures. */
+/** A Simplex message. Bundles, proposals, votes and certificates carry their own signatures. */
 export type Message =
   | { readonly t: 'bundles'; readonly bundles: readonly SignedBatch[] }
   | {

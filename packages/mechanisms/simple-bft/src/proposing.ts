@@ -2,6 +2,7 @@ import { hashKey, type Signed } from '@hypersync/consensus-kit';
 import type { SignedStatement } from '@hypersync/governance';
 import type { NodeId, Token } from '@hypersync/interface';
 import { HEADER_BYTES, makeBlock, MAX_BUNDLES, type Block } from './block.ts';
+import { WITHOUT_SYNC } from './journal.ts';
 import { encodeMessage, MAX_CERTIFICATES } from './messages.ts';
 import type { Proposal, State } from './state.ts';
 import { proposalStatement, readStatement, type Vote } from './vote.ts';
@@ -78,11 +79,11 @@ function signedProposal({ block, signature }: Proposal): SignedStatement {
   return { payload: proposalStatement(block.height, block.hash), signature };
 }
 
-/** Stores a block that arrived after its notarization. */
+/** Stores a block that arrived after its notarization, or that a finalization covers. */
 export function keepNotarized(s: State, block: Block): void {
   if (s.chain.block(block.key) !== undefined) return;
   s.chain.addBlock(block);
-  s.fx.persist([s.setup.journal.block(block)], false);
+  s.fx.persist([s.setup.journal.block(block)], WITHOUT_SYNC);
 }
 
 /** Returns whether a proposed block is new, within the size limit, and for a height that is open and near. */

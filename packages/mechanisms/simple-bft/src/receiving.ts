@@ -63,12 +63,12 @@ function filterMessage(s: State, from: NodeId, message: Message): Message | null
     }
     case 'proposal': {
       if (!isProposalWanted(s, message.block)) return null;
-      return { ...message, certificates: unknown(s, message.certificates) };
+      return { ...message, certificates: newCertificates(s, message.certificates) };
     }
     case 'vote':
       return isWithinReach(s, message.vote.height) && !s.votes.has(from, message.vote) ? message : null;
     case 'certificates': {
-      const certificates = unknown(s, message.certificates);
+      const certificates = newCertificates(s, message.certificates);
       return certificates.length === 0 ? null : { ...message, certificates };
     }
     case 'blocks':
@@ -83,7 +83,7 @@ function filterMessage(s: State, from: NodeId, message: Message): Message | null
   }
 }
 
-function unknown(s: State, certificates: readonly Certificate[]): Certificate[] {
+function newCertificates(s: State, certificates: readonly Certificate[]): Certificate[] {
   return certificates.filter((certificate) => !isCertified(s, certificate));
 }
 

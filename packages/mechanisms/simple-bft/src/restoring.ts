@@ -1,4 +1,5 @@
 import { verifyPendingEvidence } from '@hypersync/governance';
+import type { Token } from '@hypersync/interface';
 import { snapshots } from './checkpointing.ts';
 import type { Block } from './block.ts';
 import { encodeFinalityProof } from './finality-proof.ts';
@@ -8,6 +9,9 @@ import { sendStatus } from './timers.ts';
 import type { State } from './state.ts';
 import { signStatement } from './voting.ts';
 import { NO_HASH, proposalStatement, voteStatement, type Vote } from './vote.ts';
+
+/** The token of the state that was already durable at startup. */
+const ALREADY_DURABLE: Token = 0;
 
 /**
  * Restores the persistent state in the first step after a start, and resends statements that may not have been sent.
@@ -65,13 +69,14 @@ function resendStatements(s: State): void {
   for (const height of s.ballots.heights) {
     const ballot = s.ballots.at(height);
     const block = s.chain.block(ballot.proposed);
-    if (block !== undefined && height === s.iteration) signStatement(s, proposalStatement(height, block.hash), 0);
+    if (block !== undefined && height === s.iteration)
+      signStatement(s, proposalStatement(height, block.hash), ALREADY_DURABLE);
     const votes: Vote[] = [];
     const notarized = s.chain.block(ballot.notarized);
     if (notarized !== undefined) votes.push({ kind: 'notarize', height, hash: notarized.hash });
     if (ballot.dummy) votes.push({ kind: 'dummy', height, hash: NO_HASH });
     const finalized = s.chain.notarization(height);
     if (finalized?.key === ballot.finalized) votes.push({ kind: 'finalize', height, hash: finalized.hash });
-    for (const vote of votes) signStatement(s, voteStatement(vote), 0);
+    for (const vote of votes) signStatement(s, voteStatement(vote), ALREADY_DURABLE);
   }
 }

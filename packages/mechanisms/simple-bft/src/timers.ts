@@ -69,14 +69,15 @@ function forwardToLeader(s: State): void {
   if (bundles.length > 0) s.fx.send(leader, encodeMessage({ t: 'bundles', bundles }, s.setup.table), { lane: 'bulk' });
 }
 
+/** Retransmits our votes and status. A leader also resends its proposal to the members that voted for no block. */
 function resend(s: State): void {
   s.resendAt = s.now + 2 * s.setup.delta;
   resendVotes(s);
   const own = s.proposals.get(s.iteration);
   if (own !== undefined && s.ballots.at(s.iteration).proposed === own.block.key) {
-    const waiting = [...s.pendingStatements.values()].reduce((latest, { token }) => Math.max(latest, token), 0);
+    const latestWrite = [...s.pendingStatements.values()].reduce((latest, { token }) => Math.max(latest, token), 0);
     for (const id of s.setup.table.ids)
-      if (!s.votes.hasCast(id, s.iteration, 'notarize')) sendProposal(s, own, waiting, id);
+      if (!s.votes.hasCast(id, s.iteration, 'notarize')) sendProposal(s, own, latestWrite, id);
   }
   sendStatus(s);
 }

@@ -1,7 +1,8 @@
 import { hashKey, type Signed } from '@hypersync/consensus-kit';
-import type { NodeId, StoreOp } from '@hypersync/interface';
+import type { NodeId, StoreOp, Token } from '@hypersync/interface';
 import { EVIDENCE_DEPTH } from './evidence.ts';
 import { finalizeChain } from './finalizing.ts';
+import { WITHOUT_SYNC } from './journal.ts';
 import { encodeMessage } from './messages.ts';
 import type { State } from './state.ts';
 import { VOTE_HORIZON } from './vote-set.ts';
@@ -23,7 +24,7 @@ export function castVote(s: State, vote: Vote, writes: readonly StoreOp[] = []):
 }
 
 /** Requests a signature for a vote or proposal, which may be sent once `token` is durable. */
-export function signStatement(s: State, payload: Uint8Array, token: number): void {
+export function signStatement(s: State, payload: Uint8Array, token: Token): void {
   s.pendingStatements.set(hashKey(payload), { payload, token, signature: null });
   s.authenticator.sign(s.fx, payload);
 }
@@ -77,7 +78,7 @@ export function isCertified(s: State, vote: Vote): boolean {
 export function onCertificate(s: State, certificate: Certificate): void {
   if (isCertified(s, certificate)) return;
   if (certificate.kind === 'finalize') s.chain.finalization = certificate;
-  else if (s.chain.addCertificate(certificate)) s.fx.persist([s.setup.journal.certificate(certificate)], false);
+  else if (s.chain.addCertificate(certificate)) s.fx.persist([s.setup.journal.certificate(certificate)], WITHOUT_SYNC);
   else s.stopSigning(); // Two blocks are notarized at one height.
   for (const { signer, signature } of certificate.signatures) {
     if (!s.votes.has(signer, certificate)) recordVote(s, signer, certificate, signature);
@@ -93,7 +94,7 @@ function onNotarized(s: State, certificate: Certificate): void {
   const proposal = s.proposals.get(height);
   if (proposal?.block.key === key && s.chain.block(key) === undefined) {
     s.chain.addBlock(proposal.block);
-    s.fx.persist([s.setup.journal.block(proposal.block)], false);
+    s.fx.persist([s.setup.journal.block(proposal.block)], WITHOUT_SYNC);
   }
   const vote: Vote = { kind: 'finalize', height, hash };
   if (s.ballots.allows(vote)) castVote(s, vote);

@@ -49,8 +49,8 @@
     A notarized block is treated as final, although other nodes may skip its height.
 - id: leader-proposes-again-after-restart
   file: src/restoring.ts
-  anchor: "if (block !== undefined && height === s.iteration) signStatement(s, proposalStatement(height, block.hash), 0);"
-  replacement: "if (block !== undefined && height === s.iteration) s.ballots.restore(height, { ...ballot, proposed: '' });"
+  anchor: "signStatement(s, proposalStatement(height, block.hash), ALREADY_DURABLE);"
+  replacement: "s.ballots.restore(height, { ...ballot, proposed: '' });"
   story: "A leader that restarts in its iteration makes a new proposal instead of repeating its own: it is found to equivocate."
   run: { faults: { crash: 40 } }
 - id: votes-not-retransmitted

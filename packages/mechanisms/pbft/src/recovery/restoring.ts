@@ -8,6 +8,10 @@ import { sendStatus } from './status.ts';
 import { announceChange, startOf } from '../views/view-change-handlers.ts';
 import { decideNewView } from '../views/view-change.ts';
 import { extendChain, NULL_BATCH, NULL_KEY, type Batch } from '../wire/batch.ts';
+import { NO_SIGNATURE } from '../wire/statements.ts';
+
+/** A replayed decision has no certificate, because COMMITs are not stored. */
+const NO_CERTIFICATE = new Uint8Array(0);
 
 /**
  * Restores the persistent state in the first step after a start, and resends statements that may not have been sent.
@@ -42,7 +46,7 @@ function replay(s: State, { executed }: Restored, bodyAt: (number: number, key: 
     const batch = bodyAt(number, key);
     if (number !== s.executed + 1 || batch === null)
       throw new RangeError(`pbft: the stored log is missing sequence number ${number}`);
-    deliver(s, batch, new Uint8Array(0));
+    deliver(s, batch, NO_CERTIFICATE);
     s.batches.hold(batch);
     const chain = extendChain(s.log.chain, batch.digest);
     s.log.append({ number, batch, chain, endIndex: s.ledger.index, commit: null });
@@ -105,7 +109,7 @@ function resendSlot(s: State, number: number, bodyAt: (number: number, key: stri
   const { view, digest, key } = claim;
   const batch = bodyAt(number, key);
   const ids = batch === null || number <= s.newViewHigh ? null : batch.bundles.map(({ id }) => id);
-  slot.accepted = { view, digest, key, ids, signature: new Uint8Array(0) };
+  slot.accepted = { view, digest, key, ids, signature: NO_SIGNATURE };
   slot.batch = batch;
   s.assigned = Math.max(s.assigned, number);
   if (number > s.executed) for (const bundle of batch?.bundles ?? []) s.inFlight.add(bundle.key);
@@ -117,7 +121,7 @@ function resendSlot(s: State, number: number, bodyAt: (number: number, key: stri
       view,
       digest,
       key: hashKey(digest),
-      signature: new Uint8Array(0),
+      signature: NO_SIGNATURE,
       state: 'good',
     });
   }

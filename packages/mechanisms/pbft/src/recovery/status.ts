@@ -93,8 +93,8 @@ function retransmitVotes(s: State, from: NodeId, report: StatusReport): void {
   for (let number = report.executed + 1; number <= end; number++) {
     const flags = report.slots[number - report.executed - 1] ?? 0;
     if ((flags & SLOT.committed) > 0) continue;
-    const wanted = ['COMMIT' as const];
-    const phases = sameView ? [...missingPhases(flags), ...wanted] : wanted;
+    // A peer counts COMMITs of any view, but the earlier phases only in the view that it is in.
+    const phases = [...(sameView ? missingPhases(flags) : []), 'COMMIT' as const];
     for (const phase of phases) {
       sendOwnVote(s, phase, number, from);
     }

@@ -24,12 +24,16 @@ function reply(s: State, peer: NodeId, message: Message): void {
   s.served.answer(s.fx, peer, s.now, () => encodeMessage(message, s.setup.shape));
 }
 
-/** Sends a lagging peer the digests after sequence number `executed`, or offers the snapshot if they are truncated. */
+/**
+ * Sends a lagging peer a stable checkpoint and the digests after sequence number `executed`. The digests end at a
+ * checkpoint if one is within reach, so that the peer can verify them. If they are truncated, the snapshot is offered.
+ */
 export function sendMetaData(s: State, peer: NodeId, executed: number): void {
-  if (executed < s.log.floor) snapshots.offer(s, peer, executed);
-  const near = executed < s.log.floor ? null : s.log.proofAbove(executed, MAX_DIGESTS);
+  const isTruncated = executed < s.log.floor;
+  if (isTruncated) snapshots.offer(s, peer, executed);
+  const near = isTruncated ? null : s.log.proofAbove(executed, MAX_DIGESTS);
   const proof = near ?? s.stable;
-  const reach = executed < s.log.floor ? executed : (near?.statement.number ?? s.executed);
+  const reach = isTruncated ? executed : (near?.statement.number ?? s.executed);
   const end = Math.min(reach, executed + MAX_DIGESTS);
   const digests: Uint8Array[] = [];
   for (let number = executed + 1; number <= end; number++) digests.push(s.log.at(number)!.batch.digest);
@@ -54,7 +58,7 @@ export function onMetaData(s: State, from: NodeId, { proof, first, digests }: Of
   const chain = hashKey(digests.reduce(extendChain, start));
   const { number, digest } = proof.statement;
   if (end === number && chain !== hashKey(digest)) return sendAccount(s, from);
-  if (end !== number && !isReached(s, end, chain)) return;
+  if (end !== number && !isExecutedByHonestPeer(s, end, chain)) return;
   s.plan = { first, digests };
   executeReady(s);
 }
@@ -62,13 +66,13 @@ export function onMetaData(s: State, from: NodeId, { proof, first, digests }: Of
 /**
  * Returns whether over 1/3 of the weight, and therefore an honest replica, reports having executed exactly this log.
  */
-function isReached(s: State, number: number, chain: string): boolean {
-  const there = [...s.peerProgress].filter(([, claim]) => claim.executed === number && hashKey(claim.chain) === chain);
-  return s.setup.table.hasOneThird(there.map(([id]) => id));
+function isExecutedByHonestPeer(s: State, number: number, chain: string): boolean {
+  const matching = [...s.peerProgress].filter(([, peer]) => peer.executed === number && hashKey(peer.chain) === chain);
+  return s.setup.table.hasOneThird(matching.map(([id]) => id));
 }
 
 /** Returns the keys of the batches that this replica needs, most urgent first. */
-function missing(s: State): string[] {
+function missingBatchKeys(s: State): string[] {
   const keys: string[] = [];
   const need = (key: string): void => {
     if (!hasBatch(s, key)) keys.push(key);
@@ -110,7 +114,7 @@ export function fetchMissing(s: State): void {
     s.fetch = null;
     return;
   }
-  const keys = missing(s);
+  const keys = missingBatchKeys(s);
   const [key] = keys;
   if (key === undefined) {
     s.fetch = null;
@@ -123,7 +127,7 @@ export function fetchMissing(s: State): void {
   const peer = sourceOf(s, attempt);
   if (peer === null) return;
   s.fetch = { key, peer, asked: s.now, attempt, patience };
-  const digests = keys.map(bytesOf);
+  const digests = keys.map(digestOfKey);
   s.fx.send(peer, encodeMessage({ t: 'FETCH', digests }, s.setup.shape));
 }
 
@@ -144,7 +148,7 @@ function sourceOf(s: State, attempt: number): NodeId | null {
   return peers[attempt % Math.max(1, peers.length)] ?? null;
 }
 
-function bytesOf(key: string): Uint8Array {
+function digestOfKey(key: string): Uint8Array {
   return Uint8Array.from({ length: 32 }, (_, i) => Number.parseInt(key.slice(2 * i, 2 * i + 2), 16));
 }
 
@@ -166,7 +170,7 @@ export function onFetch(s: State, from: NodeId, { digests }: Of<'FETCH'>): void 
 /** Keeps only the batches that we requested from this peer, so that no peer can make us verify or store others. */
 export function filterData(s: State, from: NodeId, { batches }: Of<'DATA'>): Of<'DATA'> | null {
   if (s.checking || s.fetch?.peer !== from) return null;
-  const wanted = new Set(missing(s));
+  const wanted = new Set(missingBatchKeys(s));
   const useful = batches.filter(({ key }) => wanted.has(key));
   return useful.length === 0 ? null : { t: 'DATA', batches: useful };
 }
@@ -187,7 +191,7 @@ function adaptFetchTimeout(s: State, answer: readonly Batch[]): void {
 /** Stores the fetched batches that are still missing, and continues with whatever waited for them. */
 export function onData(s: State, { batches }: Of<'DATA'>): void {
   adaptFetchTimeout(s, batches);
-  const wanted = new Set(missing(s));
+  const wanted = new Set(missingBatchKeys(s));
   for (const batch of batches) {
     if (!wanted.has(batch.key)) continue;
     s.fetched.set(batch.key, batch);

@@ -1,6 +1,7 @@
 import { hashKey } from '@hypersync/consensus-kit';
 import { accept } from '../normal-case.ts';
 import type { State } from '../state.ts';
+import { NO_SIGNATURE } from '../wire/statements.ts';
 
 /**
  * Accepts the NEW-VIEW's batches that some replica in this view has yet to execute, and so starts the votes on them.
@@ -21,6 +22,6 @@ export function acceptNewViewSlots(s: State): void {
     const number = viewStart.stable + 1 + i;
     const slot = number > deferredUpTo ? s.slots.ensure(number) : null;
     if (slot === null || slot.accepted !== null) continue;
-    accept(s, slot, { view, digest, key: hashKey(digest), ids: null, signature: new Uint8Array(0) });
+    accept(s, slot, { view, digest, key: hashKey(digest), ids: null, signature: NO_SIGNATURE });
   }
 }

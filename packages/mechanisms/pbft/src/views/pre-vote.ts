@@ -1,7 +1,8 @@
 /**
  * @file Decides when a replica leaves its view. A VIEW-CHANGE cannot be withdrawn, so a replica that sent one alone
  * could not vote until the others follow. As in Raft's pre-vote, it therefore first asks them: it sets a flag in its
- * STATUS, which is called a complaint, and keeps voting until over 1/3 of the weight wants to leave.
+ * STATUS, which is called a complaint, and keeps voting until over 1/3 of the weight wants to leave. If it only
+ * finds the primary unreachable, it waits for over 2/3.
  */
 import type { Micros, NodeId } from '@hypersync/interface';
 import type { ComplaintReason, State } from '../state.ts';
@@ -11,6 +12,8 @@ import type { ViewChange } from './view-change.ts';
 
 /** Number of timeouts after which latency samples are discarded if too few replicas find the primary slow. */
 const SLOW_COMPLAINT_TIMEOUTS = 8;
+/** A peer's complaint lasts for this many intervals of `retransmitMs`, or for one timeout if that is longer. */
+const COMPLAINT_RETRANSMISSIONS = 2;
 
 /** Raises or withdraws this replica's complaint, and starts a view change if enough replicas share it. */
 export function runPreVote(s: State): void {
@@ -28,7 +31,7 @@ export function runPreVote(s: State): void {
 /** Records or clears a peer's complaint. It expires unless repeated, because its withdrawal may be lost. */
 export function recordComplaint(s: State, from: NodeId, { view, complains }: StatusReport): void {
   if (!complains) return void s.peerComplaints.delete(from);
-  const lifetime = Math.max(baseTimeout(s), 2000 * s.setup.config.retransmitMs);
+  const lifetime = Math.max(baseTimeout(s), COMPLAINT_RETRANSMISSIONS * s.setup.config.retransmitMs * 1000);
   s.peerComplaints.set(from, { view, expiresAt: s.now + lifetime });
 }
 
@@ -89,6 +92,7 @@ function wantingToLeave(s: State): Set<NodeId> {
   return members;
 }
 
+/** Only an overdue or slow primary counts as a failed view, which doubles the timeout. */
 function leave(s: State, reason: ComplaintReason): void {
   if (reason === 'timeout' && s.active) s.guard.suspect(s.now, s.primaryOf(s.view), 'silence');
   startViewChange(s, s.view + 1, reason === 'timeout' || reason === 'slow' ? 'failure' : 'handover');

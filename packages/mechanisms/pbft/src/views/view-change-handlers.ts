@@ -83,6 +83,7 @@ export function isChangeWanted(s: State, change: ViewChange): boolean {
   return true;
 }
 
+/** A member may send two VIEW-CHANGEs for one view. The one with the higher stable checkpoint is then the newer. */
 function isNewer(change: ViewChange, known: ViewChange): boolean {
   if (change.view !== known.view) return change.view > known.view;
   return change.stable.statement.number > known.stable.statement.number;

@@ -150,7 +150,8 @@ export interface NewViewPlan {
 /**
  * The primary's decision procedure (TOCS 2002, figure 4), which every backup repeats. It is a pure function of
  * `changes` and starts from their highest stable checkpoint. Returns null if they do not determine a request for every
- * sequence number.
+ * sequence number. Where nothing can have been committed, the plan has the null request. Such numbers at the end are
+ * left out, so the new primary may assign them.
  */
 export function decideNewView(changes: readonly ViewChange[], table: WeightTable): NewViewPlan | null {
   if (!table.hasByzantineQuorum(changes.map(({ sender }) => sender))) return null;
@@ -161,19 +162,19 @@ export function decideNewView(changes: readonly ViewChange[], table: WeightTable
   const indexes = changes.map((change) => indexClaims(change, low));
   const high = Math.max(low, ...indexes.map((index) => index.high));
   const digests: Uint8Array[] = [];
-  let needed = 0;
+  let nonBlankLength = 0;
   for (let number = low + 1; number <= high; number++) {
     const decided = decideNumber(indexes, number, table);
     if (decided === null) return null;
     digests.push(decided === 'blank' ? NULL_DIGEST : decided);
-    if (decided !== 'blank') needed = digests.length;
+    if (decided !== 'blank') nonBlankLength = digests.length;
   }
-  return { stable, digests: digests.slice(0, needed) };
+  return { stable, digests: digests.slice(0, nonBlankLength) };
 }
 
 /**
  * Selects the VIEW-CHANGEs for a NEW-VIEW: as few as suffice, smallest first. Otherwise Byzantine replicas could pad
- * theirs until the NEW-VIEW exceeds the message limit. Returns null if more are needed.
+ * theirs until the NEW-VIEW exceeds the message limit. Returns null if more are nonBlankLength.
  */
 export function chooseChanges(
   changes: readonly ViewChange[],
@@ -237,7 +238,9 @@ function indexClaims({ sender, prepared, prePrepared }: ViewChange, low: number)
 function decideNumber(indexes: readonly ClaimIndex[], number: number, table: WeightTable): Uint8Array | 'blank' | null {
   const claims = indexes.flatMap((index) => index.prepared.get(number) ?? []);
   claims.sort((a, b) => b.view - a.view || (a.key < b.key ? -1 : 1));
-  const chosen = claims.find((claim) => isUncontested(indexes, claim, table) && isKnown(indexes, claim, table));
+  const chosen = claims.find(
+    (claim) => isUncontested(indexes, claim, table) && isPrePreparedByHonestReplica(indexes, claim, table),
+  );
   if (chosen !== undefined) return chosen.digest;
   const blank = indexes.filter((index) => !index.prepared.has(number)).map(({ sender }) => sender);
   return table.hasByzantineQuorum(blank) ? 'blank' : null;
@@ -255,7 +258,11 @@ function isUncontested(indexes: readonly ClaimIndex[], { number, view, key }: Cl
 /**
  * Condition A2: over 1/3 of the weight, and therefore an honest replica, pre-prepared it in that view or a later one.
  */
-function isKnown(indexes: readonly ClaimIndex[], { number, view, key }: Claim, table: WeightTable): boolean {
+function isPrePreparedByHonestReplica(
+  indexes: readonly ClaimIndex[],
+  { number, view, key }: Claim,
+  table: WeightTable,
+): boolean {
   const knowing = indexes.filter((index) =>
     (index.prePrepared.get(number) ?? []).some((claim) => claim.key === key && claim.view >= view),
   );

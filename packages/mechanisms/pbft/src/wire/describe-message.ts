@@ -7,7 +7,7 @@ import { MESSAGE_NAMES } from './messages.ts';
 export function describeMessage(bytes: Uint8Array): string {
   const reader = new ByteReader(bytes);
   const name = MESSAGE_NAMES[reader.u8()];
-  reader.varint();
+  reader.varint(); // Skip the epoch.
   if (name === undefined || !reader.ok) return `garbage of ${bytes.length} bytes`;
   if (name === 'PRE-PREPARE' || name === 'PREPARE' || name === 'COMMIT') {
     const [view, number] = [reader.varint(), reader.varint()];

@@ -41,6 +41,11 @@ export type Phase = 'PRE-PREPARE' | 'PREPARE' | 'COMMIT';
 const TAGS = ['PRE-PREPARE', 'PREPARE', 'COMMIT', 'CHECKPOINT', 'VIEW-CHANGE', 'NEW-VIEW'] as const;
 /** Maximum size of a signature, in bytes. It fits every supported scheme. */
 export const MAX_SIGNATURE = 8192;
+/**
+ * Stands for a signature that does not exist or that this replica does not keep.
+ * @internal
+ */
+export const NO_SIGNATURE = new Uint8Array(0);
 /** Maximum size in bytes of any statement except VIEW-CHANGE: a tag, two integers and a digest. */
 export const MAX_STATEMENT = 64;
 /** Maximum size of an encoded claim. */
@@ -119,7 +124,10 @@ export function writeCertificate(writer: ByteWriter, certificate: Certificate, t
   writeSignatures(writer, certificate.signatures, table);
 }
 
-/** Reads a certificate. Fails on unknown or repeated signers or insufficient weight, but does not verify signatures. */
+/**
+ * Reads a certificate. Fails on unknown or repeated signers or insufficient weight, but does not verify signatures.
+ * Checkpoint 0 is accepted without signers.
+ */
 export function readCertificate<T extends Statement['t']>(
   reader: ByteReader,
   t: T,
@@ -127,8 +135,9 @@ export function readCertificate<T extends Statement['t']>(
 ): Certificate<Extract<Statement, { t: T }>> {
   const statement = readStatement(reader.bytes(MAX_STATEMENT));
   const signatures = readSignatures(reader, table);
-  const start = statement?.t === 'CHECKPOINT' && statement.number === 0 && signatures.size === 0;
-  if (statement?.t !== t || !(start || table.hasByzantineQuorum(signatures.keys()))) reader.fail();
-  const none = { t, view: 0, number: 0, digest: new Uint8Array(32) } as Statement;
-  return makeCertificate((reader.ok ? statement! : none) as Extract<Statement, { t: T }>, signatures);
+  const isGenesis = statement?.t === 'CHECKPOINT' && statement.number === 0 && signatures.size === 0;
+  if (statement?.t !== t || !(isGenesis || table.hasByzantineQuorum(signatures.keys()))) reader.fail();
+  // The caller discards the result of a failed reader, so any statement of the right type will do.
+  const placeholder = { t, view: 0, number: 0, digest: new Uint8Array(32) } as Statement;
+  return makeCertificate((reader.ok ? statement! : placeholder) as Extract<Statement, { t: T }>, signatures);
 }
