@@ -29,8 +29,9 @@ export function adopt(node: PaxosNode, leading: LeaderState): void {
 }
 
 /**
- * Starts synchronizing an acceptor from the index up to which its log is known to match: its end if it was accepted in
- * this ballot or the adopted one, otherwise its decided index.
+ * Starts synchronizing an acceptor from the index up to which its log is known to match. A log accepted in this
+ * ballot matches to its end. A log accepted in the same ballot as the adopted log matches as far as both reach. Any
+ * other log matches only up to its decided index.
  */
 export function startSync(node: PaxosNode, peer: NodeId, progress: AcceptorProgress, promise: PromiseMessage): void {
   const { ballot, adopted } = node.leading!;

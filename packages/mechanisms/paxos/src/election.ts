@@ -73,6 +73,7 @@ function setAbsent(node: PaxosNode, peer: NodeId, isAbsent: boolean): void {
   if (election.replies.size >= election.enough) election.endsAt = node.now;
 }
 
+/** Acts on the replies of a round that polled all peers, and stops following a leader that did not reply. */
 function evaluate(node: PaxosNode): void {
   const { election } = node;
   election.connected = formsQuorum(node, election.replies.size);
@@ -88,6 +89,10 @@ export function isCandidate({ connected, fit, ahead, candidates }: Election): bo
   return connected && fit && !ahead.some((peer) => candidates.includes(peer));
 }
 
+/**
+ * Compares the highest ballot among this round's candidates with the elected one. If it is lower, the leader did
+ * not reply or no longer stands for election. If it is higher, it is elected.
+ */
 function checkLeader(node: PaxosNode): void {
   const { election } = node;
   let highest = isCandidate(election) ? election.ballot : NO_BALLOT;
@@ -153,6 +158,7 @@ function raiseAbove(election: Election, ballot: Ballot): void {
   election.ballot = { n: ballot.n + 1, pid: election.ballot.pid };
 }
 
+/** Records the elected ballot. If it is this node's own but not above its promise, the node leads a higher one. */
 function elect(node: PaxosNode, ballot: Ballot): void {
   const { election } = node;
   election.leader = ballot;

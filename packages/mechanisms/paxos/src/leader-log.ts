@@ -26,8 +26,9 @@ export function trackEntry(leading: LeaderState, entry: Entry): void {
 }
 
 /**
- * Returns whether the operation is already in the leader's log, in which case a retry is not appended. Leaders only
- * adopt whole logs and extend them, so no log contains an operation twice, and the log index equals the decision index.
+ * Returns whether the operation is among the leader's undelivered entries or the recent decisions that `sessions`
+ * remembers, in which case a retry is not appended. Leaders only adopt whole logs and extend them, so delivery need not
+ * check for retries again, and the log index equals the decision index.
  */
 export function hasOperation(node: PaxosNode, leading: LeaderState, { session, sequence }: OperationId): boolean {
   if (session === NO_SESSION_ID) return false;

@@ -73,6 +73,10 @@ export function onAccepted(node: PaxosNode, from: NodeId, m: AcceptedMessage): v
   if (m.gap && m.length === progress.acked) rewind(node, progress);
 }
 
+/**
+ * Resends from the acknowledged length after a gap. Every batch behind a lost one reports the same gap, so the leader
+ * returns to the same length at most once per election timeout.
+ */
 function rewind({ now, settings }: PaxosNode, progress: AcceptorProgress): void {
   const { acked, rewound } = progress;
   if (rewound !== null && rewound.length === acked && now - rewound.at < settings.electionTimeout) return;
@@ -81,7 +85,10 @@ function rewind({ now, settings }: PaxosNode, progress: AcceptorProgress): void 
   progress.inflightBytes = 0;
 }
 
-/** Decides the longest prefix that a write quorum has durably accepted in this ballot. */
+/**
+ * Decides the longest prefix that a write quorum has durably accepted in this ballot, and marks the ballot as `opened`
+ * once that prefix covers the initial log.
+ */
 export function advanceDecided(node: PaxosNode): void {
   const { leading } = node;
   if (leading === null || leading.phase !== 'accept') return;

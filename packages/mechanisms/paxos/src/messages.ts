@@ -8,6 +8,7 @@ export type Message = ElectionMessage | BallotMessage;
 
 export type ElectionMessage =
   | { readonly type: 'heartbeat'; readonly round: number }
+  /** `connected` says that the sender stands for election (`isCandidate`), which takes more than reaching a quorum. */
   | { readonly type: 'heartbeat-reply'; readonly round: number; readonly ballot: Ballot; readonly connected: boolean };
 
 export type BallotMessage =
@@ -29,6 +30,7 @@ export type BallotMessage =
       readonly ballot: Ballot;
       readonly boot: number;
       readonly serial: number;
+      /** Null if the leader accepted the proposal. */
       readonly reason: RejectReason | null;
     }
   | { readonly type: 'confirm'; readonly ballot: Ballot; readonly round: number }
@@ -39,6 +41,7 @@ export type BallotMessage =
       readonly ballot: Ballot;
       readonly boot: number;
       readonly id: number;
+      /** The read index; null if the epoch is sealed. */
       readonly index: number | null;
     };
 
@@ -96,8 +99,8 @@ export interface DecideMessage {
 }
 
 /**
- * The sender has promised the higher ballot `promised`. With `raise`, it has elected the receiver and asks it to exceed
- * that.
+ * The sender has promised the higher ballot `promised`. With `raise`, the sender has elected the receiver, and asks it
+ * to lead a ballot above `promised`.
  */
 export interface NackMessage {
   readonly type: 'nack';
@@ -161,6 +164,7 @@ const TYPES = [
 const REASONS: readonly (RejectReason | null)[] = [null, 'overloaded', 'sealed'];
 const VERSION = 1;
 const MAX_ENTRIES = 65_536;
+const MAX_CHUNK_BYTES = 4 * MAX_VALUE;
 /** Upper bound on indexes from peers. It is far below 2^53, so arithmetic on them stays exact. */
 const MAX_COUNT = 2 ** 48;
 
@@ -322,7 +326,7 @@ function readSnapshotPart(r: ByteReader, ballot: Ballot): SnapshotPart {
     index: r.varint(MAX_COUNT),
     total: r.varint(MAX_COUNT),
     offset: r.varint(MAX_COUNT),
-    bytes: r.bytes(4 * MAX_VALUE),
+    bytes: r.bytes(MAX_CHUNK_BYTES),
   } as const;
   if (part.offset + part.bytes.length > part.total || part.index === 0) r.fail();
   return part;

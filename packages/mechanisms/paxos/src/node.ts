@@ -54,7 +54,10 @@ export interface PaxosNode {
   sealedAt: number;
   /** Whether the application must install `snapshot` before the next decision. */
   installWanted: boolean;
-  /** The election round in which the current promise was made. */
+  /**
+   * The election round in which the current promise was made. The first full round after the promise has ended once
+   * `election.round` is 2 higher.
+   */
   promisedInRound: number;
   /** A ballot whose initial log is known to be accepted by a write quorum, and the length of that log. */
   opened: { readonly ballot: Ballot; readonly initial: number } | null;

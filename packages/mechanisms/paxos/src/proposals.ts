@@ -10,6 +10,8 @@ import { send, type PaxosNode } from './node.ts';
 const MAX_STOP_METADATA = 65_536;
 /** A larger value is forwarded on the bulk lane. */
 const MAX_CONTROL_VALUE = 1024;
+/** The leader remembers its answers to each peer up to this multiple of `maxPending`. */
+const ANSWERS_PER_PENDING = 4;
 
 export function onPropose(node: PaxosNode, input: Extract<Input<'total-order'>, { t: 'propose' }>): void {
   const { ticket, op, session, sequence } = input;
@@ -26,7 +28,7 @@ export function onStop(node: PaxosNode, input: Extract<Input<'total-order'>, { t
   if (!isCount(sign.nextEpoch) || sign.nextEpoch <= node.epoch) return node.fx.reject(ticket, 'invalid');
   if (sign.metadata.length > MAX_STOP_METADATA) return node.fx.reject(ticket, 'too-large');
   const value = encodeStopSign(sign);
-  enqueue(node, { ticket, kind: 'stop', session: 0, sequence: 0, value });
+  enqueue(node, { ticket, kind: 'stop', session: NO_SESSION_ID, sequence: 0, value });
 }
 
 function isCount(value: number): boolean {
@@ -140,9 +142,13 @@ export function onForward(node: PaxosNode, from: NodeId, m: ForwardMessage): voi
   send(node, from, { type: 'forward-reply', ballot: leading.ballot, boot, serial, reason }, 'none');
 }
 
+/**
+ * Records the answer to a forwarded proposal. A full table loses its older half, and `floor` rises to cover the
+ * evicted serial numbers, so that a late copy of such a proposal is ignored and not appended again.
+ */
 function remember(node: PaxosNode, seen: SeenForwards, serial: number, reason: RejectReason | null): void {
   seen.answers.set(serial, reason);
-  if (seen.answers.size <= 4 * node.settings.maxPending) return;
+  if (seen.answers.size <= ANSWERS_PER_PENDING * node.settings.maxPending) return;
   const serials = [...seen.answers.keys()].sort((a, b) => a - b);
   seen.floor = serials[serials.length >>> 1]!;
   for (const old of serials) if (old <= seen.floor) seen.answers.delete(old);

@@ -119,15 +119,16 @@ export function resendRound(node: PaxosNode): void {
 }
 
 function reply(node: PaxosNode, { ballot }: LeaderState, { origin, boot, id }: LeaderRead, index: number | null): void {
-  if (origin === node.self) confirmed(node, id, index);
+  if (origin === node.self) recordReadIndex(node, id, index);
   else send(node, origin, { type: 'read-reply', ballot, boot, id, index }, 'none');
 }
 
 export function onReadReply(node: PaxosNode, m: Extract<Message, { type: 'read-reply' }>): void {
-  if (m.boot === node.boot) confirmed(node, m.id, m.index);
+  if (m.boot === node.boot) recordReadIndex(node, m.id, m.index);
 }
 
-function confirmed(node: PaxosNode, id: number, index: number | null): void {
+/** Records the leader's answer to a local read. A null index means that the epoch is sealed. */
+function recordReadIndex(node: PaxosNode, id: number, index: number | null): void {
   const read = node.reads.get(id);
   if (read === undefined || read.index !== null) return;
   if (index !== null) {

@@ -114,7 +114,10 @@ function pinSnapshot(node: PaxosNode, asked: FetchMessage): Snapshot {
   return node.served!.snapshot;
 }
 
-/** A new download shares the snapshot of one that is under way, if the log still continues from that snapshot. */
+/**
+ * Whether to answer a fetch from the pinned snapshot. A download that has begun with that snapshot continues with it. A
+ * new download shares it only while another one is under way and the log still continues from the snapshot.
+ */
 function isWorthServing({ log, now }: PaxosNode, served: ServedSnapshot, asked: FetchMessage): boolean {
   const { index } = served.snapshot;
   if (index <= asked.from) return false;

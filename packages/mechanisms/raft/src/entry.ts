@@ -42,7 +42,7 @@ export type EntryFields = Omit<Entry, 'term' | 'earliest' | 'latest' | 'encoded'
 export const MAX_VALUE = LIMITS.proposalBytes;
 /** Upper bound on timestamps. The sum of two is still an exact integer. */
 const MAX_TIME = 2 ** 52;
-/** Per-entry overhead in bytes: the maximum on the wire, and the measured size in memory before packing. */
+/** Per-entry overhead in bytes: an estimate for the wire, and the measured size in memory before packing. */
 const WIRE_OVERHEAD = 64;
 const MEMORY_OVERHEAD = 360;
 

@@ -18,8 +18,8 @@ export function acceptLeader(node: RaftNode, from: NodeId, term: number): boolea
     send(node, from, { type: 'append-reply', term: node.term, ok: false, index: 0, hint: 0, hintTerm: 0 }, 'hard');
     return false;
   }
-  const other = term === node.term && node.leader !== null && node.leader !== from;
-  if (other) {
+  const hasOtherLeader = term === node.term && node.leader !== null && node.leader !== from;
+  if (hasOtherLeader) {
     node.dropped++;
     return false;
   }
@@ -44,15 +44,15 @@ export function onAppend(node: RaftNode, from: NodeId, m: AppendMessage): void {
     return;
   }
   let index = m.prevIndex + 1;
-  let fresh = 0;
-  while (fresh < m.entries.length && log.termAt(index) === m.entries[fresh]!.term) {
+  let alreadyHeld = 0;
+  while (alreadyHeld < m.entries.length && log.termAt(index) === m.entries[alreadyHeld]!.term) {
     index++;
-    fresh++;
+    alreadyHeld++;
   }
-  if (fresh < m.entries.length) {
+  if (alreadyHeld < m.entries.length) {
     invariant(index > node.commit, 'a committed entry is never replaced', { index, commit: node.commit });
     if (index <= log.lastIndex) log.truncateFrom(index);
-    log.append(fresh === 0 ? m.entries : m.entries.slice(fresh));
+    log.append(alreadyHeld === 0 ? m.entries : m.entries.slice(alreadyHeld));
   }
   const last = m.prevIndex + m.entries.length;
   learnCommit(node, Math.min(m.commit, last));

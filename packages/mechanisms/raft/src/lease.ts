@@ -1,4 +1,18 @@
-import type { Micros } from '@hypersync/interface';
+/**
+ * @file Log-based leader leases (LeaseGuard: Davis, Demirbas et al., SIGMOD 2026).
+ *
+ * Every entry carries its creation time. A new leader commits nothing until the last entry it inherited is definitely
+ * older than the lease duration. So while the newest committed entry is definitely younger than that, no other leader
+ * can have committed anything. The `clock` input supplies wall-clock time with an error bound. A node without a clock
+ * holds no lease, and as a new leader it waits on its monotonic timer instead.
+ *
+ * In a leadership transfer, the old leader permanently releases its lease on all entries then in its log (`released`),
+ * and the successor skips the wait if its own log ends at that index. This is safe however late TimeoutNow arrives and
+ * even if the transfer is aborted, because the old leader regains a lease only by committing a later entry of its term.
+ * Any leader elected after that commit has the entry (leader completeness) and waits. If the successor is elected
+ * first, without the entry, the entry can no longer be committed.
+ */
+import { NO_SESSION_ID, type Micros } from '@hypersync/interface';
 import type { Entry } from './entry.ts';
 import type { RaftNode } from './node.ts';
 
@@ -66,7 +80,7 @@ export const NOOP = {
   proposer: '',
   boot: 0,
   serial: 0,
-  session: 0,
+  session: NO_SESSION_ID,
   sequence: 0,
   value: new Uint8Array(0),
 } as const;

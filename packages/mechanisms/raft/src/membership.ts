@@ -1,4 +1,4 @@
-import type { Input, NodeId } from '@hypersync/interface';
+import { NO_SESSION_ID, type Input, type NodeId } from '@hypersync/interface';
 import {
   allMembers,
   decodeConfiguration,
@@ -17,7 +17,7 @@ import type { Entry } from './entry.ts';
 import type { Change, Proposal } from './node-types.ts';
 import { send, type RaftNode } from './node.ts';
 import { newProgress } from './progress.ts';
-import { enqueue, resolveCommitted } from './proposals.ts';
+import { CERTAIN_TO_COMMIT, enqueue, resolveCommitted } from './proposals.ts';
 import { appendOwn } from './replication.ts';
 import { beginTransfer, successor } from './transfer.ts';
 
@@ -27,7 +27,7 @@ export function onReconfigure(node: RaftNode, input: Extract<Input<'total-order'
   node.fx.open(ticket);
   const target = fromMembership(input.membership);
   if (target === null) return node.fx.reject(ticket, 'invalid');
-  enqueue(node, { ticket, kind: 'config', session: 0, sequence: 0, value: encodeConfiguration(target) });
+  enqueue(node, { ticket, kind: 'config', session: NO_SESSION_ID, sequence: 0, value: encodeConfiguration(target) });
 }
 
 /**
@@ -82,7 +82,7 @@ type Requester = Pick<Entry, 'proposer' | 'boot' | 'serial'>;
 function appendConfiguration(node: RaftNode, configuration: Configuration, requester: Requester | null): void {
   const { proposer, boot, serial } = requester ?? { proposer: '', boot: 0, serial: 0 };
   const value = encodeConfiguration(configuration);
-  appendOwn(node, { kind: 'config', proposer, boot, serial, session: 0, sequence: 0, value });
+  appendOwn(node, { kind: 'config', proposer, boot, serial, session: NO_SESSION_ID, sequence: 0, value });
   trackNewMembers(node);
 }
 
@@ -116,7 +116,7 @@ function keepWaiting(node: RaftNode, entry: Entry): void {
   if (entry.proposer !== node.self || entry.boot !== node.boot) return;
   const proposal: Proposal | undefined = node.proposals.get(entry.serial);
   if (proposal === undefined) return;
-  proposal.term = Number.MAX_SAFE_INTEGER;
+  proposal.term = CERTAIN_TO_COMMIT;
   node.unacked.delete(proposal.serial);
 }
 

@@ -11,7 +11,10 @@ import {
   type EntryKind,
 } from './entry.ts';
 
-/** A Raft message. Each carries the sender's term. The transport authenticates the sender. */
+/**
+ * A Raft message. Each carries the sender's term, except that a pre-vote and the reply that grants it carry the term in
+ * which the candidate would campaign. The transport authenticates the sender.
+ */
 export type Message =
   | {
       readonly type: 'vote';
@@ -37,6 +40,7 @@ export type Message =
       readonly term: number;
       readonly boot: number;
       readonly serial: number;
+      /** Null if the leader accepted the proposal. */
       readonly reason: RejectReason | null;
     }
   | {
@@ -56,6 +60,7 @@ export type Message =
       readonly term: number;
       readonly boot: number;
       readonly id: number;
+      /** The read index; null if the epoch is sealed. */
       readonly index: number | null;
     };
 
@@ -122,6 +127,7 @@ const TYPES = [
 
 const REASONS: readonly (RejectReason | null)[] = [null, 'overloaded', 'sealed'];
 const MAX_ENTRIES = 65_536;
+const MAX_CHUNK_BYTES = 4 * MAX_VALUE;
 /** Upper bound on terms and indexes from peers. It is far below 2^53, so arithmetic on them stays exact. */
 const MAX_COUNT = 2 ** 48;
 
@@ -255,7 +261,7 @@ function readChunk(r: ByteReader, term: number): SnapshotChunk {
     decision: r.varint(MAX_COUNT),
     total: r.varint(),
     offset: r.varint(),
-    bytes: r.bytes(4 * MAX_VALUE),
+    bytes: r.bytes(MAX_CHUNK_BYTES),
   } as const;
   if (chunk.offset + chunk.bytes.length > chunk.total || chunk.index === 0) r.fail();
   return chunk;

@@ -12,10 +12,7 @@ export interface Proposal {
   readonly sequence: number;
   readonly value: Uint8Array;
   readonly deadline: Micros;
-  /**
-   * Term in which it was submitted to a leader: 0 if not yet submitted, `MAX_SAFE_INTEGER` once it is certain to
-   * commit.
-   */
+  /** Term in which it was submitted to a leader, or `NOT_SUBMITTED` or `CERTAIN_TO_COMMIT` (see proposals.ts). */
   term: number;
   /** When it was last forwarded to that leader. */
   sentAt: Micros;
@@ -60,21 +57,6 @@ export interface Change {
   /** Log index that every new member must reach; null until they are added as learners. */
   goal: number | null;
 }
-
-/**
- * @file Log-based leader leases (LeaseGuard: Davis, Demirbas et al., SIGMOD 2026).
- *
- * Every entry carries its creation time. A new leader commits nothing until the last entry it inherited is definitely
- * older than the lease duration. So while the newest committed entry is definitely younger than that, no other leader
- * can have committed anything. The `clock` input supplies wall-clock time with an error bound. A node without a clock
- * holds no lease, and as a new leader it waits on its monotonic timer instead.
- *
- * In a leadership transfer, the old leader permanently releases its lease on all entries then in its log (`released`),
- * and the successor skips the wait if its own log ends at that index. This is safe however late TimeoutNow arrives and
- * even if the transfer is aborted, because the old leader regains a lease only by committing a later entry of its term.
- * Any leader elected after that commit has the entry (leader completeness) and waits. If the successor is elected
- * first, without the entry, the entry can no longer be committed.
- */
 
 /** Describes the previous lease, which must expire before a new leader commits. */
 export interface LeaseGuard {

@@ -1,5 +1,5 @@
 /** @file Client proposals, from their arrival at any node until they commit, are rejected or time out. */
-import type { Input, Lane, NodeId, RejectReason } from '@hypersync/interface';
+import { NO_SESSION_ID, type Input, type Lane, type NodeId, type RejectReason } from '@hypersync/interface';
 import { decodeConfiguration, isJoint } from './configuration.ts';
 import { decodeStopSign, encodeStopSign, MAX_VALUE, type Entry, type EntryFields } from './entry.ts';
 import type { ForwardMessage, Message } from './messages.ts';
@@ -10,6 +10,16 @@ import { appendOwn } from './replication.ts';
 const MAX_STOP_METADATA = 65_536;
 /** A larger value is forwarded on the bulk lane. */
 const MAX_CONTROL_VALUE = 1024;
+/** The leader remembers its answers to each peer up to this multiple of `maxPending`. */
+const ANSWERS_PER_PENDING = 4;
+
+/** The `term` of a proposal that waits for a leader. */
+const NOT_SUBMITTED = 0;
+/**
+ * @internal The `term` of a membership change whose joint configuration has committed. It is above every real term, so
+ * the change is never submitted again.
+ */
+export const CERTAIN_TO_COMMIT = Number.MAX_SAFE_INTEGER;
 
 export function onPropose(node: RaftNode, input: Extract<Input<'total-order'>, { t: 'propose' }>): void {
   const { ticket, op, session, sequence } = input;
@@ -26,7 +36,7 @@ export function onStop(node: RaftNode, input: Extract<Input<'total-order'>, { t:
   if (!isCount(sign.nextEpoch) || sign.nextEpoch <= node.epoch) return node.fx.reject(ticket, 'invalid');
   if (sign.metadata.length > MAX_STOP_METADATA) return node.fx.reject(ticket, 'too-large');
   const value = encodeStopSign(sign.nextEpoch, sign.metadata);
-  enqueue(node, { ticket, kind: 'stop', session: 0, sequence: 0, value });
+  enqueue(node, { ticket, kind: 'stop', session: NO_SESSION_ID, sequence: 0, value });
 }
 
 function isCount(value: number): boolean {
@@ -42,12 +52,25 @@ export function enqueue(node: RaftNode, request: ClientRequest): void {
   const serial = node.nextSerial++;
   const deadline = node.now + node.settings.proposalTimeout;
   const { ticket, kind, session, sequence, value } = request;
-  const proposal: Proposal = { ticket, kind, session, sequence, value, serial, deadline, term: 0, sentAt: 0 };
+  const proposal: Proposal = {
+    ticket,
+    kind,
+    session,
+    sequence,
+    value,
+    serial,
+    deadline,
+    term: NOT_SUBMITTED,
+    sentAt: 0,
+  };
   node.proposals.set(serial, proposal);
   submit(node, proposal);
 }
 
-/** Appends a proposal if this node leads, forwards it if a leader is known, and otherwise leaves it queued. */
+/**
+ * Appends a proposal if this node leads, or forwards it to the leader. The proposal stays queued while no leader is
+ * known, or while this node transfers its leadership.
+ */
 function submit(node: RaftNode, proposal: Proposal): void {
   if (node.role === 'leader') {
     if (node.transfer !== null) return;
@@ -83,7 +106,7 @@ function forward(node: RaftNode, proposal: Proposal): void {
 
 /** Submits the queued proposals. Called when a leader becomes available. */
 export function submitQueued(node: RaftNode): void {
-  for (const proposal of node.proposals.values()) if (proposal.term === 0) submit(node, proposal);
+  for (const proposal of node.proposals.values()) if (proposal.term === NOT_SUBMITTED) submit(node, proposal);
 }
 
 /** Forwards the proposals again that the leader has not acknowledged. */
@@ -145,9 +168,13 @@ function isWellFormed({ kind, value }: ForwardMessage): boolean {
   return kind !== 'config' || decodeConfiguration(value)?.outgoing.length === 0;
 }
 
+/**
+ * Records the answer to a forwarded proposal. A full table loses its older half, and `floor` rises to cover the
+ * evicted serial numbers, so that a late copy of such a proposal is ignored and not appended again.
+ */
 function remember(node: RaftNode, seen: SeenForwards, serial: number, reason: RejectReason | null): void {
   seen.answers.set(serial, reason);
-  if (seen.answers.size <= 4 * node.settings.maxPending) return;
+  if (seen.answers.size <= ANSWERS_PER_PENDING * node.settings.maxPending) return;
   const serials = [...seen.answers.keys()].sort((a, b) => a - b);
   seen.floor = serials[serials.length >>> 1]!;
   for (const old of serials) if (old <= seen.floor) seen.answers.delete(old);
@@ -186,8 +213,8 @@ export function resolveCommitted(node: RaftNode, entry: Entry, index: number): v
  */
 export function requeueSuperseded(node: RaftNode, committedTerm: number): void {
   for (const proposal of node.proposals.values()) {
-    if (proposal.term > 0 && proposal.term < committedTerm) {
-      proposal.term = 0;
+    if (proposal.term !== NOT_SUBMITTED && proposal.term < committedTerm) {
+      proposal.term = NOT_SUBMITTED;
       node.unacked.delete(proposal.serial);
       submit(node, proposal);
     }
@@ -197,7 +224,7 @@ export function requeueSuperseded(node: RaftNode, committedTerm: number): void {
 /** Resolves as `unknown` the proposals that an installed snapshot may or may not include. */
 export function forgetCovered(node: RaftNode, term: number): void {
   for (const proposal of node.proposals.values()) {
-    if (proposal.term === 0 || proposal.term > term) continue;
+    if (proposal.term === NOT_SUBMITTED || proposal.term > term) continue;
     forget(node, proposal);
     node.fx.resolve(proposal.ticket, { kind: 'unknown' });
   }
@@ -206,7 +233,7 @@ export function forgetCovered(node: RaftNode, term: number): void {
 /** Rejects pending proposals at the end of the epoch, when they can no longer be decided. */
 export function rejectSealed(node: RaftNode): void {
   for (const proposal of node.proposals.values()) {
-    if (proposal.term < Number.MAX_SAFE_INTEGER) end(node, proposal, 'sealed');
+    if (proposal.term !== CERTAIN_TO_COMMIT) end(node, proposal, 'sealed');
   }
 }
 
@@ -214,7 +241,7 @@ export function rejectSealed(node: RaftNode): void {
 export function expireProposals(node: RaftNode): void {
   for (const proposal of node.proposals.values()) {
     if (proposal.deadline > node.now) return;
-    if (proposal.term === 0) {
+    if (proposal.term === NOT_SUBMITTED) {
       end(node, proposal, 'no-quorum');
     } else {
       forget(node, proposal);

@@ -197,6 +197,11 @@ function handle(node: RaftNode, input: Input<'total-order'>): void {
   }
 }
 
+/**
+ * Dispatches a message. Vote messages and messages from a leader check the term in their handlers. Any other message
+ * of an earlier term is ignored, unless it is a read or a read reply: the leader confirms a read after it has arrived,
+ * and a confirmed read index stays valid in later terms.
+ */
 function onMessage(node: RaftNode, from: NodeId, bytes: Uint8Array): void {
   // Accept any sender that the transport admits, because a lagging node may not know about new members yet.
   const message = from === node.self ? null : decodeMessage(node.epoch, bytes);

@@ -157,16 +157,17 @@ function confirmedRound(node: RaftNode, origin: NodeId): number {
 }
 
 function reply(node: RaftNode, { origin, boot, id }: LeaderRead, index: number | null): void {
-  if (origin === node.self) return confirmed(node, id, index);
+  if (origin === node.self) return recordReadIndex(node, id, index);
   if (index !== null) awaitCommit(node, origin, index);
   send(node, origin, { type: 'read-reply', term: node.term, boot, id, index }, 'none');
 }
 
 export function onReadReply(node: RaftNode, m: Extract<Message, { type: 'read-reply' }>): void {
-  if (m.boot === node.boot) confirmed(node, m.id, m.index);
+  if (m.boot === node.boot) recordReadIndex(node, m.id, m.index);
 }
 
-function confirmed(node: RaftNode, id: number, index: number | null): void {
+/** Records the leader's answer to a local read. A null index means that the epoch is sealed. */
+function recordReadIndex(node: RaftNode, id: number, index: number | null): void {
   const read = node.reads.get(id);
   if (read === undefined || read.index !== null) return;
   if (index !== null) {

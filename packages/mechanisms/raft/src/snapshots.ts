@@ -53,17 +53,17 @@ function keepLogFor({ log, snapshot }: RaftNode, p: Progress): number {
 const INSTALLS_TO_FULL_BACKLOG = 4;
 
 /**
- * Doubles the backlog of a follower that has installed a snapshot.
+ * Doubles the backlog limit of a follower that has installed a snapshot.
  *
  * A snapshot can be the descriptor of a checkpoint, whose gigabytes the follower's host fetches before it acknowledges.
  * No affordable log would cover that time. The next checkpoint costs only what has changed meanwhile, so the fetches
  * become shorter while the limit grows, and the leader keeps little more than the last one needs.
  */
 export function onSnapshotInstalled(node: RaftNode, p: Progress): void {
-  p.backlogLimit = Math.max(p.backlogLimit, backlogAfter(node, ++p.installs));
+  p.backlogLimit = Math.max(p.backlogLimit, backlogLimitAfter(node, ++p.installs));
 }
 
-function backlogAfter({ settings }: RaftNode, installs: number): number {
+function backlogLimitAfter({ settings }: RaftNode, installs: number): number {
   return Math.ceil(settings.maxSnapshotBytes / 2 ** Math.max(0, INSTALLS_TO_FULL_BACKLOG - installs));
 }
 
@@ -122,6 +122,6 @@ export function onSnapshotReply(node: RaftNode, from: NodeId, m: Extract<Message
   if (transfer === null || m.index !== transfer.snapshot.point.index) return;
   if (m.received === transfer.acked || m.received > transfer.snapshot.payload.length) return;
   transfer.acked = m.received;
-  p.backlogLimit = Math.max(p.backlogLimit, backlogAfter(node, p.installs + 1));
+  p.backlogLimit = Math.max(p.backlogLimit, backlogLimitAfter(node, p.installs + 1));
   sendChunk(node, p);
 }

@@ -61,6 +61,7 @@ export class Ball {
 
   /** Rounds and encodes an output, so that comparisons do not depend on the last bits. */
   quantise(point: Point): Uint8Array {
+    // Adding 0 turns -0 into 0, which has a different encoding.
     return this.encode(point.map((value) => Math.round(value * this.#scale) / this.#scale + 0));
   }
 }

@@ -32,6 +32,7 @@ interface Round {
  * 2. A coordinator suggests one of the remaining bits.
  * 3. Each member sends the bits that it supports in an `aux` message.
  * 4. A bit that n - f members support exclusively becomes the estimate, and is decided if it equals the round's parity.
+ *    If no bit has such support, the parity becomes the estimate.
  *
  * After deciding, a member takes part in two more rounds, so that the others can decide too.
  */
@@ -41,6 +42,7 @@ export class BinaryConsensus {
   /** Rotates the coordinator, so that concurrent instances have different ones. */
   readonly #offset: number;
   readonly #rounds = new Map<number, Round>();
+  /** The current round, from 1. It is 0 until this member proposes, and above `#lastRound` once it has finished. */
   #round = 0;
   #decision: Bit | null = null;
   #lastRound = MAX_BINARY_ROUNDS;
@@ -189,18 +191,19 @@ export class BinaryConsensus {
     this.#outbox.push({ kind: 'aux', round, bits: follows ? [coordinated] : usable });
   }
 
+  /** Step 4. Ends the round once n - f `aux` messages carry only usable bits, and returns whether it has ended. */
   #conclude(state: Round, usable: readonly Bit[]): boolean {
     const { n, f } = this.#committee;
-    const named = [...state.aux.values()].filter((bits) => bits.every((bit) => usable.includes(bit)));
-    const alone = ([0, 1] as const).find((bit) => count(named, [bit]) >= n - f);
-    if (alone === undefined && named.length < n - f) return false;
-    const turn = (this.#round % 2) as Bit;
-    if (alone === turn && this.#decision === null) {
-      invariant(usable.includes(turn), 'a decided bit was estimated by a quorum', { round: this.#round });
-      this.#decision = turn;
+    const usableAux = [...state.aux.values()].filter((bits) => bits.every((bit) => usable.includes(bit)));
+    const exclusive = ([0, 1] as const).find((bit) => count(usableAux, [bit]) >= n - f);
+    if (exclusive === undefined && usableAux.length < n - f) return false;
+    const parity = (this.#round % 2) as Bit;
+    if (exclusive === parity && this.#decision === null) {
+      invariant(usable.includes(parity), 'a decided bit was estimated by a quorum', { round: this.#round });
+      this.#decision = parity;
       this.#lastRound = this.#round + 2;
     }
-    if (this.#round < this.#lastRound) this.#enter(this.#round + 1, alone ?? turn);
+    if (this.#round < this.#lastRound) this.#enter(this.#round + 1, exclusive ?? parity);
     else this.#round++;
     return true;
   }
@@ -235,6 +238,6 @@ export class BinaryConsensus {
 }
 
 /** Counts the `aux` messages that carry exactly these bits. */
-function count(named: readonly (readonly Bit[])[], bits: readonly Bit[]): number {
-  return named.filter((one) => one.length === bits.length && one.every((bit, i) => bit === bits[i])).length;
+function count(messages: readonly (readonly Bit[])[], bits: readonly Bit[]): number {
+  return messages.filter((one) => one.length === bits.length && one.every((bit, i) => bit === bits[i])).length;
 }

@@ -123,7 +123,10 @@ interface Descent {
 
 type Walk = (velocity: Tangent) => Descent;
 
-/** Takes one descent step. Returns null if no step lowers the cost. */
+/**
+ * Takes one step along the negative gradient (`downhill`). For a median away from the input points, it takes the Newton
+ * step instead if that lowers the cost more. Returns null if `here` is optimal or every step raises the cost.
+ */
 function descend(
   manifold: Manifold,
   points: readonly Point[],
@@ -139,22 +142,22 @@ function descend(
     const nextCost = isWithinReach ? costAt(manifold, points, next, search) : Number.POSITIVE_INFINITY;
     return { here: next, cost: nextCost, length: euclideanNorm(velocity) };
   };
-  let pull: Tangent = scaledBy(velocities[0]!, 0);
-  let [bend, same] = [0, 0];
+  let downhill: Tangent = scaledBy(velocities[0]!, 0);
+  let [curvatureBound, coinciding] = [0, 0];
   for (const velocity of velocities) {
     const distance = euclideanNorm(velocity);
     const weight = weightOf(distance, search);
-    pull = sumOf(pull, scaledBy(velocity, weight));
-    bend += weight * hessianBound(manifold.curvatureScale, distance);
-    if (distance <= search.resolution) same++;
+    downhill = sumOf(downhill, scaledBy(velocity, weight));
+    curvatureBound += weight * hessianBound(manifold.curvatureScale, distance);
+    if (distance <= search.resolution) coinciding++;
   }
   // At k coinciding inputs, the median is optimal if the gradient's norm is at most k (Kuhn 1973; Vardi, Zhang 2000).
-  const force = euclideanNorm(pull);
-  const held = search.kind === 'median' ? same : 0;
-  if (force <= held || bend === 0) return null;
-  const provable = lineSearch(scaledBy(pull, (1 - held / force) / bend), cost, walk);
-  if (search.kind !== 'median' || same > 0) return provable;
-  const newton = walk(newtonStep(velocities, pull));
+  const slope = euclideanNorm(downhill);
+  const slack = search.kind === 'median' ? coinciding : 0;
+  if (slope <= slack || curvatureBound === 0) return null;
+  const provable = lineSearch(scaledBy(downhill, (1 - slack / slope) / curvatureBound), cost, walk);
+  if (search.kind !== 'median' || coinciding > 0) return provable;
+  const newton = walk(newtonStep(velocities, downhill));
   return newton.cost < (provable?.cost ?? cost) ? newton : provable;
 }
 
@@ -180,7 +183,7 @@ function lineSearch(velocity: Tangent, cost: number, walk: Walk): Descent | null
  * Returns the Newton step for the sum of distances, by conjugate gradients on the flat-space Hessian. Each point
  * contributes 1 / distance orthogonally to its direction, and nothing along it.
  */
-function newtonStep(velocities: readonly Tangent[], pull: Tangent): Tangent {
+function newtonStep(velocities: readonly Tangent[], downhill: Tangent): Tangent {
   const applyHessian = (x: Tangent): Tangent =>
     velocities.reduce(
       (sum: Tangent, velocity) => {
@@ -190,15 +193,15 @@ function newtonStep(velocities: readonly Tangent[], pull: Tangent): Tangent {
       },
       scaledBy(x, 0),
     );
-  let step = scaledBy(pull, 0);
-  let [rest, way] = [pull, pull];
-  for (let i = 0; i < pull.length; i++) {
-    const resisted = applyHessian(way);
-    const [square, bend] = [innerProduct(rest, rest), innerProduct(way, resisted)];
-    if (!(bend > FLAT * innerProduct(way, way))) break;
-    step = sumOf(step, scaledBy(way, square / bend));
-    rest = differenceOf(rest, scaledBy(resisted, square / bend));
-    way = sumOf(rest, scaledBy(way, innerProduct(rest, rest) / square));
+  let step = scaledBy(downhill, 0);
+  let [residual, direction] = [downhill, downhill];
+  for (let i = 0; i < downhill.length; i++) {
+    const product = applyHessian(direction);
+    const [residualSquared, curvature] = [innerProduct(residual, residual), innerProduct(direction, product)];
+    if (!(curvature > FLAT * innerProduct(direction, direction))) break;
+    step = sumOf(step, scaledBy(direction, residualSquared / curvature));
+    residual = differenceOf(residual, scaledBy(product, residualSquared / curvature));
+    direction = sumOf(residual, scaledBy(direction, innerProduct(residual, residual) / residualSquared));
   }
   return step;
 }

@@ -142,6 +142,7 @@ export function mergeConfig(config: Raw, nodes: number, featureVersion = 0): Con
   const mode = choice<'agree' | 'iterate'>('mode', 'agree');
   const manifold = MANIFOLDS[manifoldId].make(dimensionOf(config, manifoldId));
   const isWhole = manifoldId === 'rotations' && featureVersion >= MECHANISM_FEATURES.anyRotation;
+  // The centre search ends at an eighth of the quantization step.
   let tolerance = 0.125;
   for (let i = 0; i < quantizationBits; i++) tolerance /= 2;
   return {

@@ -26,6 +26,7 @@ function create(init: MechanismInit, image: DurableImage): AgreementSeries {
   const committee = { n: ids.length, f, self: ids.indexOf(init.self) };
   // Statements per agreement. Mode `agree`: a reading, an echo and a ready per member, and per member and round two
   // estimates, a coordinator message and an aux. Mode `iterate`: one point per step.
+  // `limits` adds one for the `done` statement.
   const maxStatements = mode === 'agree' ? 2 * ids.length + 1 + ids.length * MAX_BINARY_ROUNDS * 4 : maxRounds + 1;
   return new AgreementSeries(
     {

@@ -12,6 +12,10 @@ import type { Config } from './config.ts';
 import type { Point } from './manifolds/manifold.ts';
 import { decodeStatement, encodeStatement, type Statement } from './statements.ts';
 
+/** The bits of the binary consensus on whether a member's reading is in the core set. */
+const INCLUDE: Bit = 1;
+const EXCLUDE: Bit = 0;
+
 /**
  * Exact Byzantine agreement on a centre:
  * 1. Every member reliably broadcasts its reading.
@@ -73,7 +77,7 @@ export class SetAgreement implements AgreementProtocol {
 
   /** Whether each member's reading is in the core set, or null while undecided, for invariant checks. */
   get members(): readonly (boolean | null)[] {
-    return this.#instances.map(({ decision }) => (decision === null ? null : decision === 1));
+    return this.#instances.map(({ decision }) => (decision === null ? null : decision === INCLUDE));
   }
 
   /** The round 1 estimates sent for each member's reading, for invariant checks. */
@@ -150,12 +154,12 @@ export class SetAgreement implements AgreementProtocol {
     const { n, f } = this.#committee;
     const present = this.#readings.filter((reading) => reading !== null).length;
     for (const [member, instance] of this.#instances.entries())
-      if (this.#readings[member] !== null) instance.propose(now, 1);
+      if (this.#readings[member] !== null) instance.propose(now, INCLUDE);
     // Once n - f readings are accepted, wait `delta` for slower ones, and then vote against the rest.
-    const accepted = this.#instances.filter(({ decision }) => decision === 1).length;
+    const accepted = this.#instances.filter(({ decision }) => decision === INCLUDE).length;
     if (accepted >= n - f && present < n) this.#excludeAt ??= now + this.#config.delta;
     if (this.#excludeAt !== null && now >= this.#excludeAt)
-      for (const instance of this.#instances) instance.propose(now, 0);
+      for (const instance of this.#instances) instance.propose(now, EXCLUDE);
     this.#flushStatements();
     if (this.#joined) this.#conclude();
   }
@@ -176,8 +180,8 @@ export class SetAgreement implements AgreementProtocol {
     const points: Point[] = [];
     for (const [member, { decision }] of this.#instances.entries()) {
       const reading = this.#readings[member] ?? null;
-      if (decision === null || (decision === 1 && reading === null)) return;
-      if (decision === 1) points.push(reading!);
+      if (decision === null || (decision === INCLUDE && reading === null)) return;
+      if (decision === INCLUDE) points.push(reading!);
     }
     if (points.length === 0) return; // only with more than f faults
     const { ball, centre } = this.#config;

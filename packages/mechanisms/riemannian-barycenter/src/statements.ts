@@ -16,6 +16,8 @@ const STEP = FIRST_FREE_TAG + 4;
 
 /** Sets of bits, by their encoding. */
 const BIT_SETS: readonly (readonly Bit[])[] = [[0], [1], [0, 1]];
+/** The encoding of [0, 1]. A single bit is its own encoding. */
+const BOTH_BITS = 2;
 
 /** A message of the protocol. A member persists each statement before it sends it. */
 export type Statement =
@@ -46,7 +48,7 @@ function encodeBinary(member: number, statement: BinaryStatement): Uint8Array {
   writer.u8({ estimate: ESTIMATE, coordinate: COORDINATE, aux: AUX }[statement.kind]);
   writer.varint(member).varint(statement.round);
   const bits = statement.kind === 'aux' ? statement.bits : [statement.bit];
-  return writer.u8(bits.length === 2 ? 2 : bits[0]!).finish();
+  return writer.u8(bits.length === 2 ? BOTH_BITS : bits[0]!).finish();
 }
 
 /** Decodes a statement, or returns null if it is malformed. `pointBytes` is the encoded size of a point. */

@@ -15,11 +15,11 @@
 - id: step-twice-the-bound
   file: src/centre.ts
   anchor: |-
-    const provable = lineSearch(scaledBy(pull, (1 - held / force) / bend), cost, walk);
-      if (search.kind !== 'median' || same > 0) return provable;
-      const newton = walk(newtonStep(velocities, pull));
+    const provable = lineSearch(scaledBy(downhill, (1 - slack / slope) / curvatureBound), cost, walk);
+      if (search.kind !== 'median' || coinciding > 0) return provable;
+      const newton = walk(newtonStep(velocities, downhill));
       return newton.cost < (provable?.cost ?? cost) ? newton : provable;
-  replacement: "return walk(scaledBy(pull, (2 * (1 - held / force)) / bend));"
+  replacement: "return walk(scaledBy(downhill, (2 * (1 - slack / slope)) / curvatureBound));"
   story: >-
     Steps are twice the proven size and the cost is not checked, so the search oscillates around the centre.
 
@@ -33,8 +33,8 @@
 
 - id: median-search-stops-on-a-reading
   file: src/centre.ts
-  anchor: "if (force <= held || bend === 0) return null;"
-  replacement: "if (held > 0 || bend === 0) return null;"
+  anchor: "if (slope <= slack || curvatureBound === 0) return null;"
+  replacement: "if (slack > 0 || curvatureBound === 0) return null;"
   story: >-
     A median search that lands on a reading stops there regardless of the gradient (the flaw in Weiszfeld's algorithm;
     Kuhn 1973).
@@ -48,7 +48,7 @@
 
 - id: skips-set-agreement
   file: src/set-agreement.ts
-  anchor: "if (decision === null || (decision === 1 && reading === null)) return;"
+  anchor: "if (decision === null || (decision === INCLUDE && reading === null)) return;"
   replacement: "if (this.#readings.filter((one) => one !== null).length < this.#committee.n - this.#committee.f) return;"
   story: >-
     Each member uses the first n - f readings that it receives, without agreeing on the set.
@@ -62,8 +62,8 @@
 
 - id: decides-unsupported-parity-bit
   file: src/binary-consensus.ts
-  anchor: "if (alone === turn && this.#decision === null) {"
-  replacement: "if (alone !== undefined && this.#decision === null) {"
+  anchor: "if (exclusive === parity && this.#decision === null) {"
+  replacement: "if (exclusive !== undefined && this.#decision === null) {"
   story: >-
     A member decides the round's parity bit whenever n - f members support one bit, even the other one.
 
@@ -77,8 +77,8 @@
 
 - id: quorum-of-a-third
   file: src/binary-consensus.ts
-  anchor: "const alone = ([0, 1] as const).find((bit) => count(named, [bit]) >= n - f);"
-  replacement: "const alone = ([0, 1] as const).find((bit) => count(named, [bit]) > f);"
+  anchor: "const exclusive = ([0, 1] as const).find((bit) => count(usableAux, [bit]) >= n - f);"
+  replacement: "const exclusive = ([0, 1] as const).find((bit) => count(usableAux, [bit]) > f);"
   story: >-
     f + 1 aux messages count as a quorum, so two members can keep different bits.
   run: { nodes: 4, config: { ballRadius: 0.001, quantizationBits: 8 }, faults: { delay: 0.2, reorder: 0.2 } }

@@ -40,8 +40,11 @@ export interface Manifold {
 /** How far coordinates may be off the manifold. */
 export const TOLERANCE = 1e-6;
 
+/** Coordinates of this magnitude count as infinite. A product of two smaller ones cannot overflow. */
+const MAX_COORDINATE = 1e100;
+
 export function isFiniteVector(values: readonly number[], length: number): boolean {
-  return values.length === length && values.every((value) => Math.abs(value) < 1e100);
+  return values.length === length && values.every((value) => Math.abs(value) < MAX_COORDINATE);
 }
 
 export function scaledBy(vector: readonly number[], factor: number): number[] {
