@@ -117,10 +117,15 @@ describe("HyperSync's JSON gateway and that of real etcd", () => {
   it('stream the same chunks for watches, renewals and elections, and lock alike', async () => {
     await compare('/v3/lease/grant', '{"ID":77,"TTL":600}');
     await compareChunks('/v3/lease/keepalive', '{"ID":77}\n{"ID":"78"}', 2);
-    const { key } = await compare('/v3/lock/lock', '{"name":"bA==","lease":77}');
-    const { header } = await compare('/v3/lock/unlock', JSON.stringify({ key }));
-    const watch = { create_request: { key, start_revision: Number(header.revision) - 1, prev_kv: true } };
-    await compareChunks('/v3/watch', JSON.stringify(watch), 2);
+    const locked = await compare('/v3/lock/lock', '{"name":"bA==","lease":77}');
+    const { key } = locked;
+    // Each watch covers one revision, because a server may split several revisions into responses as it likes.
+    const compareEvent = ({ header }: Message): Promise<void> => {
+      const watch = { create_request: { key, start_revision: header.revision, prev_kv: true } };
+      return compareChunks('/v3/watch', JSON.stringify(watch), 2);
+    };
+    await compareEvent(locked);
+    await compareEvent(await compare('/v3/lock/unlock', JSON.stringify({ key })));
     await compare('/v3/election/leader', '{"name":"ZQ=="}');
     const { leader } = await compare('/v3/election/campaign', '{"name":"ZQ==","lease":77,"value":"MQ=="}');
     await compare('/v3/election/proclaim', JSON.stringify({ leader, value: 'Mg==' }));
