@@ -30,7 +30,7 @@ export function renderChart({ root }: Checkout): Objects {
 
 /** Runs one step of a checkout's rollout, which changes `objects`. */
 export async function runRolloutStep({ root }: Checkout, objects: Objects): Promise<Step> {
-  // In a copy of the program, the files of the service account and the function that sends requests are replaced.
+  // In a copy of the program, the service account, the API's address and the function that sends requests are replaced.
   // Release 0.4.0 has the sources in the chart.
   const sources = ['packages/services/rollout/src', 'deployment/helm/files'].map((folder) => join(root, folder));
   using copy = new Scratch(sources.find((folder) => existsSync(folder)));
@@ -38,7 +38,9 @@ export async function runRolloutStep({ root }: Checkout, objects: Objects): Prom
   symlinkSync(join(root, 'node_modules'), path('node_modules'));
   writeFileSync(path('package.json'), '{ "type": "module" }');
   for (const name of ['namespace', 'token', 'ca.crt']) writeFileSync(path(name), 'default');
-  writeFileSync(path('kubernetes.ts'), readFileSync(path('kubernetes.ts'), 'utf8').replace(ACCOUNT, copy.path));
+  const inPod = `({ KUBERNETES_SERVICE_HOST: 'api.invalid', KUBERNETES_SERVICE_PORT: '443' })`;
+  const client = readFileSync(path('kubernetes.ts'), 'utf8');
+  writeFileSync(path('kubernetes.ts'), client.replace(ACCOUNT, copy.path).replace('= process.env;', `= ${inPod};`));
   copyFileSync(path('https.ts'), path('errors.ts'));
   const replacement = 'export let requestJson; export const connect = (server) => { requestJson = server; };';
   writeFileSync(path('https.ts'), `export * from './errors.ts'; ${replacement}`);
