@@ -115,8 +115,7 @@ describe.for(RELEASES.filter(isSince040))('the files that init and join of $vers
   it.for(['h1', 'h2'])('the current runtime reads the configuration and the cluster file of %s', async (name) => {
     const node = nodeOf(name);
     const { found } = await openClusterFile(join(stored, name, node.clusterFile), true);
-    const { incarnation: storageId, ...others } = readJson(stored, name, node.clusterFile) as Record<string, unknown>;
-    expect(found).toEqual({ ...others, storageId });
+    expect(found).toEqual(readJson(stored, name, node.clusterFile));
     expect(found!.members).toContainEqual(
       expect.objectContaining({ id: name, publicKey: publicKeyOf(node.read('signing.key')) }),
     );

@@ -105,8 +105,7 @@ describe.for(RELEASES.filter(isSince040))('the additions of feature version 4 th
     const directory = join(await fixture(release, 'operations'), 'rejoined');
     const { clusterId } = readJson(directory, 'output.json') as Run['json'];
     for (const file of ['n1/n1.cluster.json', '../moved/n1/n1.cluster.json']) {
-      const { incarnation: storageId, ...others } = readJson(directory, file) as Record<string, unknown>;
-      expect((await openClusterFile(join(directory, file), true)).found).toEqual({ ...others, storageId });
+      expect((await openClusterFile(join(directory, file), true)).found).toEqual(readJson(directory, file));
     }
     expect(await openClusterFile(join(directory, 'forgotten.cluster.json'), true)).toMatchObject({
       found: null,

@@ -59,7 +59,7 @@ export async function releases(context: Context, release: string | null): Promis
   }
 }
 
-function rowOf({ index, releaseLines }: TierReleases, { number, name, issued, state }: ReleaseEntry): Row {
+function rowOf({ index, lineage: releaseLines }: TierReleases, { number, name, issued, state }: ReleaseEntry): Row {
   const all = Object.entries(index.channels);
   const channels = all.filter(([, { release }]) => release === number).map(([channel]) => channel);
   const rollouts = all.flatMap(([channel, { rollout }]) =>

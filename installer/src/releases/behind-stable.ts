@@ -14,7 +14,7 @@ export async function describeLag(
   releases: TierReleases,
   channel: string,
 ): Promise<readonly string[]> {
-  const { index, releaseLines = SINGLE_RELEASE_LINE } = releases;
+  const { index, lineage: releaseLines = SINGLE_RELEASE_LINE } = releases;
   const own = Object.hasOwn(index.channels, channel) ? index.channels[channel]?.release : undefined;
   const stable = index.current.find(({ number }) => number === index.channels[STABLE]?.release);
   if (own === undefined || stable === undefined || ancestorsOf(releaseLines, own).has(stable.number)) return [];

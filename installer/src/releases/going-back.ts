@@ -57,8 +57,8 @@ export async function describeReturn(
     if (left === null || manifest === null) return warnings;
     // The last refresh lacks the tier's role if it was for another tier.
     const releaseLines =
-      (await unlessAbsent(catalog?.releaseLines?.(left.tier))) ??
-      (await (await openGenerationCatalog(context, left)).catalog.releaseLines?.(left.tier)) ??
+      (await unlessAbsent(catalog?.lineage?.(left.tier))) ??
+      (await (await openGenerationCatalog(context, left)).catalog.lineage?.(left.tier)) ??
       SINGLE_RELEASE_LINE;
     return [...warnings, ...(await describeUndoneSteps(context, { releaseLines, releases: null }, left, manifest))];
   } catch (thrown) {

@@ -83,7 +83,7 @@ export async function selectRelease(context: Context, request: SelectionRequest)
     context,
     choice,
     declined: isForThisHost ? await declinedReleases(context, releases, tier) : [],
-    releaseLines: releases?.releaseLines ?? (await catalog.releaseLines?.(tier)) ?? SINGLE_RELEASE_LINE,
+    releaseLines: releases?.lineage ?? (await catalog.lineage?.(tier)) ?? SINGLE_RELEASE_LINE,
     lock: isForThisHost ? findLock(context) : null,
     start: isForThisHost ? (findLock(context, wanted.running) ?? lastIntactLock(context)) : null,
   };

@@ -124,7 +124,7 @@ test('--from corrects a release that only pinned hosts have, and a published ver
 
 test('a required release follows recalls and hotfixes, and cannot be retired', async () => {
   await using world = await World.create();
-  const steps = async () => (await (await world.vendor.client()).releases!('core'))!.releaseLines!.steps;
+  const steps = async () => (await (await world.vendor.client()).releases!('core'))!.lineage!.steps;
   await world.vendor.build('1.1.0', ['gossip']);
   await world.release('raft', '2.0.0', '--required');
   await world.release('raft', '3.0.0');

@@ -56,7 +56,7 @@ export interface TrustedCatalog {
    */
   releases?(tier: TierId, options?: { readonly floor?: number }): Promise<TierReleases | null>;
   /** Returns the release lines in a tier's role. A source can withhold the release index, but not the role. */
-  releaseLines?(tier: TierId): Promise<ReleaseLines>;
+  lineage?(tier: TierId): Promise<ReleaseLines>;
   /**
    * Fetches and verifies `evidence.json`, and returns what a tier demands beyond its manifest. Returns undefined if the
    * vendor has never published the file, or if a stored catalog does not include it.
@@ -199,7 +199,7 @@ async function catalogOf(deps: CatalogDeps): Promise<TrustedCatalog> {
     tiers: TIERS.filter((tier) => Object.hasOwn(roles, `tier-${tier}`)),
     tierManifest: (tier, options) => loadTierManifest(deps, tier, options?.floor ?? 0),
     releases: (tier, options) => loadReleases(deps, tier, options?.floor ?? 0),
-    releaseLines: async (tier) => releaseLinesIn(await loadTierRole(deps, tier)),
+    lineage: async (tier) => releaseLinesIn(await loadTierRole(deps, tier)),
     additionalRules: (tier, options) => deps.additionalRules(top, tier, options?.weaker ?? 'refuse'),
     target: async (name, maxBytes) =>
       top.has(name) ? loadTarget(targets, name, name, maxBytes, { ...fetcher, keep: async () => {} }, new Map()) : null,

@@ -156,6 +156,6 @@ export { startUpgrades } from './node/start-upgrades.ts';
 export { checkDataDirectory, hasAdoptedSecurity } from './node/check-data.ts';
 export { LOSS_KINDS, type DataLoss } from './migration/data/losses.ts';
 export { wipeNode, type WipeOptions } from './recovery/wipe-node.ts';
-export { forgetCluster, openClusterFile, readClusterFile } from './datadir/cluster-file.ts';
+export { forgetCluster, openExportedClusterFile as openClusterFile, readClusterFile } from './datadir/cluster-file.ts';
 export type { IdentityStatus } from './node/identity-status.ts';
 export type { TransferProgress } from './transfer/progress.ts';

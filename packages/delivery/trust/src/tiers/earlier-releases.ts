@@ -66,7 +66,7 @@ export async function loadSkippedNotes(
   installed: number,
   target: ReleaseEntry,
 ): Promise<SkippedNotes> {
-  const skipped = new Set(skippedReleases(releases.releaseLines ?? SINGLE_RELEASE_LINE, installed, target.number));
+  const skipped = new Set(skippedReleases(releases.lineage ?? SINGLE_RELEASE_LINE, installed, target.number));
   const all = skipped.size === 0 ? null : await unlessAbsent(releases.all());
   if (all === null) return { notes: [], unavailable: [...skipped], omitted: [] };
 
@@ -112,7 +112,7 @@ export async function fetchEarlierReleases(releases: TierReleases, target: numbe
   if (entry !== null) await loadSkippedNotes(releases, NO_RELEASE, entry);
   for (const number of rolloutHistory(releases, target)) await findContents(releases, number);
   const steps: number[] = [];
-  for (const { release, install } of requiredSteps(releases.releaseLines ?? SINGLE_RELEASE_LINE, NO_RELEASE, target)) {
+  for (const { release, install } of requiredSteps(releases.lineage ?? SINGLE_RELEASE_LINE, NO_RELEASE, target)) {
     if ((await releases.find(install)) === null) continue;
     for (const number of new Set([release, install])) await findContents(releases, number);
     steps.push(install);
@@ -125,7 +125,7 @@ export async function fetchEarlierReleases(releases: TierReleases, target: numbe
  * `target` makes.
  */
 function rolloutHistory(
-  { index, releaseLines = SINGLE_RELEASE_LINE }: TierReleases,
+  { index, lineage: releaseLines = SINGLE_RELEASE_LINE }: TierReleases,
   target: number,
 ): ReadonlySet<number> {
   const numbers = Object.values(index.channels).flatMap(({ release: base, rollout }) => {

@@ -37,8 +37,8 @@ import {
 /** The verified channels and releases of one tier. */
 export interface TierReleases {
   readonly index: ReleaseIndex;
-  /** The parents of each release, and the required steps. */
-  readonly releaseLines?: ReleaseLines;
+  /** The release lines: the parents of each release, and the required steps. */
+  readonly lineage?: ReleaseLines;
   /** Finds a release by its number or name. A name stands for the newest release that has it. */
   find(release: number | string): Promise<ReleaseEntry | null>;
   /** Lists all releases, oldest first. */
@@ -72,7 +72,7 @@ export async function loadReleases(deps: TierDeps, tier: TierId, floor: number):
   const loaded = { deps, role, index };
   return {
     index,
-    releaseLines: releaseLinesIn(role),
+    lineage: releaseLinesIn(role),
     find: (release) => find(loaded, release),
     all: async () => {
       const entries: ReleaseEntry[] = [];

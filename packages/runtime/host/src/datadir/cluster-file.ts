@@ -50,7 +50,7 @@ const EMPTY: Content = { found: null, forgotten: null };
 /** Stands in for the file of a node that is configured without one. */
 export const NO_CLUSTER_FILE: ClusterFile = { ...EMPTY, isWritable: false, write: async () => {} };
 
-/** The JSON form of a cluster in the file, which calls the storage ID `incarnation`. */
+/** @internal The JSON form of a cluster in the file, which calls the storage ID `incarnation`. */
 type StoredCluster = Omit<RememberedCluster, 'storageId'> & { readonly incarnation: string };
 
 const isStoredCluster = record<StoredCluster>({
@@ -88,6 +88,25 @@ export async function openClusterFile(path: string | undefined, isNeeded: boolea
     ...content,
     isWritable: writing.status === 'fulfilled',
     write: (found) => write(path, { ...content, found }),
+  };
+}
+
+/** @internal An open cluster file as the package exports it. Like the file, it calls the storage ID `incarnation`. */
+export interface ExportedClusterFile extends Omit<ClusterFile, 'found' | 'write'> {
+  readonly found: StoredCluster | null;
+  write(cluster: StoredCluster | null): Promise<void>;
+}
+
+/** @internal Like {@link openClusterFile}, under whose name the package exports it. */
+export async function openExportedClusterFile(
+  path: string | undefined,
+  isNeeded: boolean,
+): Promise<ExportedClusterFile> {
+  const file = await openClusterFile(path, isNeeded);
+  return {
+    ...file,
+    found: file.found && toStored(file.found),
+    write: (cluster) => file.write(cluster && fromStored(cluster)),
   };
 }
 
