@@ -45,8 +45,8 @@ export interface PositionedYaml {
 }
 
 /**
- * Parses one untrusted YAML 1.2 document (core schema) into JSON values. Rejects duplicate keys, tags, `__proto__` and
- * aliases, which can expand a few lines into gigabytes.
+ * Parses one untrusted YAML 1.2 document (core schema) into JSON values. Rejects duplicate keys, tags from outside
+ * that schema, `__proto__`, and aliases, which can expand a few lines into gigabytes.
  * @throws HS-1104 for malformed input, or HS-1008 if it exceeds the size or depth limit.
  */
 export function parseYaml(bytes: Uint8Array, limits: YamlLimits): JsonValue {
@@ -92,6 +92,8 @@ export function parsePositionedYaml(bytes: Uint8Array, limits: YamlLimits, secti
 const STRICT = {
   version: '1.2',
   schema: 'core',
+  // Tags such as `!!set` and `!!binary` would give values that are not JSON.
+  resolveKnownTags: false,
   uniqueKeys: true,
   strict: true,
   stringKeys: true,

@@ -42,6 +42,10 @@ test.each([
   ['a key that is not a string', '? [a]\n: 1\n'],
   ['bytes that are not UTF-8', '\uD800'],
   ['a custom tag', 'a: !secret x\n'],
+  ['binary data', 'a: !!binary eA==\n'],
+  ['a set', 'a: !!set { x }\n'],
+  ['an ordered map', 'a: !!omap [x: 1]\n'],
+  ['a timestamp', 'a: !!timestamp 2020-01-01\n'],
 ])('refuses %s', (name, text) => {
   const bytes = name.startsWith('bytes') ? Uint8Array.of(0xff, 0xfe, 0x41) : toUtf8(text);
   expect(() => parseYaml(bytes, limits)).toThrow(expect.objectContaining({ code: 'HS-1104' }));
