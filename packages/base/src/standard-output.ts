@@ -11,8 +11,10 @@ export function reportLostOutput(program: string, failureStatus: number): void {
   const { stdout, stderr } = process;
   // There is no other place to report a failure of standard error.
   stderr.on('error', () => {});
-  // Node.js ignores a short write to a file. `writeFileSync` writes the rest, and so gets the error.
-  if (fstatSync(stdout.fd).isFile()) stdout._write = writeCompletely;
+  // Node.js ignores a short write to a file, and a full device refuses even an empty write. `writeFileSync` writes
+  // until no bytes are left, so it fails exactly if bytes are lost.
+  const target = fstatSync(stdout.fd);
+  if (target.isFile() || (target.isCharacterDevice() && !stdout.isTTY)) stdout._write = writeCompletely;
 
   let failure: Error | undefined;
   stdout.on('error', (error: Error) => {
