@@ -127,7 +127,7 @@ export const NODE_ERRORS = {
   'HS-2092': {
     title: 'Too few members received the request',
     cause:
-      'Under a Byzantine mechanism, members do not trust a relayed request. Members with more than a third of the weight must each receive it from the operator.',
+      'Under a Byzantine mechanism, members do not trust a relayed request. The operator must send it to members that together hold more than a third of the weight.',
     hint: 'Name enough members with --api URL1,URL2, or run the same command with --partial on each of their hosts within 30 s.',
     exit: 75,
     http: 409,

@@ -140,12 +140,10 @@ function dataLines(data: readonly DataLoss[]): readonly string[] {
 }
 
 function byzantineHint(askers: number): readonly string[] {
-  const why = 'Byzantine members do not trust relayed migration requests';
-  return askers === 1
-    ? []
-    : [
-        `${why}. The command must reach at least ${askers} of them: those on this host, or those in --api, separated by commas.`,
-      ];
+  if (askers === 1) return [];
+  return [
+    `Under a Byzantine mechanism, the command must reach at least ${askers} members directly. It contacts the members on this host, or the comma-separated addresses in --api.`,
+  ];
 }
 
 function targetOf(mechanism: string, { protocolConfig: config }: MigrateFlags): MigrationTarget {

@@ -1,5 +1,5 @@
 /**
- * @file Finds the members that must each receive a request to change the cluster. Byzantine members do not trust a
+ * @file Finds the members that must each receive a request to change the cluster. Byzantine mechanisms do not trust a
  * relayed request, so one member's API is not enough.
  */
 import type { CurrentMechanism } from '@hypersync/api/rest';

@@ -99,11 +99,12 @@ esac
 export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-1}" MALLOC_MMAP_THRESHOLD_="\${MALLOC_MMAP_THRESHOLD_:-$mapped}"
 # Collecting a young generation this small takes less time than waking helper threads.
 young='--no-parallel-scavenge --no-concurrent-array-buffer-sweeping'
-# V8 derives from this after how many new buffers it collects. By default, only a full collection would free them.
+# This flag also sets how much new buffer memory starts a minor collection. By default, only a full one would free it.
 young="$young --scavenger-max-new-space-capacity-mb=$buffers"
-# Code that runs only at the start then gets neither type feedback nor machine code.
+# With a higher threshold, code that runs only at the start gets neither type feedback nor machine code.
 compiler='--invocation-count-for-feedback-allocation=64'
-# By default, V8 discards the code that six full collections have seen unused. Large values cause as many in seconds.
+# By default, V8 discards code that was unused for six full collections. A node that stores large values can run six
+# within seconds, so V8 should go by the time instead.
 compiler="$compiler --flush-code-based-on-time"
 flags="$heap $young $compiler --heap-growing-percent=50 --v8-pool-size=2"
 ${KEEP_KNOWN_FLAGS}

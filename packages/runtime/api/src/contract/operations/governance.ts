@@ -51,7 +51,7 @@ export const GOVERNANCE = {
     tag: 'cluster',
     summary: 'End the epoch to change governance settings or stakes, or to recompute the voting weights',
     description:
-      'Like a migration, the request must reach members with more than a third of the voting weight. Responds when this node has entered the next epoch.',
+      'Like a migration, the request must reach members that together hold more than a third of the voting weight. Responds when this node has entered the next epoch.',
     role: 'admin',
     action: 'cluster:admin',
     body: { schema: 'GovernanceChange', example: { fromEpoch: 1, stakes: { n1: 5000 } } },

@@ -21,7 +21,7 @@ export const LEADER = {
     tag: 'cluster',
     summary: 'Move the leadership to another member',
     description:
-      'Responds once the target leads. Under a Byzantine mechanism, send the same request to members with more than a third of the weight within 30 s.',
+      'Responds once the target leads. Under a Byzantine mechanism, send the same request to members that together hold more than a third of the weight within 30 s.',
     role: 'admin',
     action: 'cluster:admin',
     body: { schema: 'LeaderTarget', example: {} },

@@ -4,7 +4,7 @@ import type { Operation } from '../operation.ts';
 const UNAVAILABLE = [codes.nodeNotReady, codes.nodeNotRunning, codes.upgradeNotPossible] as const;
 const NOT_A_MEMBER = [codes.clusterStopped, codes.nodeNotInCluster] as const;
 const BYZANTINE =
-  'Under a Byzantine mechanism, send the same request to members with more than a third of the weight within 30 s.';
+  'Under a Byzantine mechanism, send the same request to members that together hold more than a third of the weight within 30 s.';
 
 /** Operations that upgrade the cluster to another release. Any member answers them. */
 export const UPGRADE = {

@@ -258,7 +258,7 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
     ['joining'],
   ),
   EpochCertificate: object(
-    'Certificate of the initial record and state of the current epoch, signed by members with more than two thirds of the voting weight.',
+    'Certificate of the initial record and state of the current epoch, signed by members that together hold more than two thirds of the voting weight.',
     {
       epoch: count('Current epoch.'),
       mechanism: text('Current mechanism.'),

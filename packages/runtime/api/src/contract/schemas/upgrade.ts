@@ -141,7 +141,7 @@ export const UPGRADE_SCHEMAS: Readonly<Record<string, Schema>> = {
           action: choice(['start', 'abort'], 'What the request asks for.'),
           by: text('Who asked.'),
         }),
-        'Present only if members with more than a third of the weight must each receive a request.',
+        'Present only if a request must reach members that together hold over a third of the weight.',
       ),
     },
     ['licenses', 'requests'],
