@@ -52,10 +52,16 @@ export async function checkConfig(
 const MAX_PENDING = 8;
 
 interface Queue {
-  open: number;
+  /** The validations that are running or waiting. */
+  pending: number;
+  /** Resolves when the newest validation has ended. */
   last: Promise<unknown>;
 }
 
+/**
+ * The queue of each host. `Host` is a released interface that any object may implement, so it has no field for the
+ * queue. The map is weak so that a queue does not keep its host, with the bytes of all plugins, in memory.
+ */
 const queues = new WeakMap<Host, Queue>();
 
 /**
@@ -79,7 +85,7 @@ export async function validateMechanismConfig(
   return inTemporaryRealm(host, plugin, (realm) => configProblems(realm, complete, nodes));
 }
 
-/** @internal Runs `work` with a sandbox of its own. Throws the errors of `validateMechanismConfig`. */
+/** @internal Runs `work` with a sandbox of its own. Rejects as `validateMechanismConfig` does. */
 export function inTemporaryRealm<T>(
   host: Host,
   plugin: AdmittedPlugin,
@@ -97,12 +103,14 @@ export function inTemporaryRealm<T>(
 
 /** Runs validations one at a time, because each needs a worker thread with enough memory for a whole mechanism. */
 function enqueue<T>(host: Host, task: () => Promise<T>): Promise<T> {
-  const queue = queues.get(host) ?? { open: 0, last: Promise.resolve() };
+  const queue = queues.get(host) ?? { pending: 0, last: Promise.resolve() };
   queues.set(host, queue);
-  if (queue.open === MAX_PENDING)
-    throw new HyperSyncError(codes.rateLimited, `Too many configuration checks are pending (limit: ${MAX_PENDING}).`);
-  queue.open++;
-  const answer = queue.last.then(task).finally(() => queue.open--);
+  if (queue.pending === MAX_PENDING) {
+    const message = `Too many configuration checks are pending (limit: ${MAX_PENDING}).`;
+    return Promise.reject(new HyperSyncError(codes.rateLimited, message));
+  }
+  queue.pending++;
+  const answer = queue.last.then(task).finally(() => queue.pending--);
   // The caller gets the error through `answer`. The next task only needs to wait for this one.
   queue.last = answer.catch(() => {});
   return answer;

@@ -40,7 +40,9 @@ export function followLicense(
   const reload = async (): Promise<void> => {
     const saved = readSaved();
     const catalog = await (saved === token ? newerCatalog() : newestCatalog(installation));
-    if (saved === token && catalog === null && (limits.nextRefusal ?? null) === null) return;
+    const isUnchanged = saved === token && catalog === null;
+    // A refusal is judged again at every poll, because it also depends on the tier of the current generation.
+    if (isUnchanged && (limits.nextRefusal ?? null) === null) return;
     [token, licenseKeys] = [saved, catalog?.licenseKeys ?? licenseKeys];
     const { latestSignedTime } = initial;
     const next = await readNodeLimits({ manifest, license: saved, licenseKeys, latestSignedTime });

@@ -99,6 +99,10 @@ function requireRecoverable(descriptor: Descriptor): void {
   });
 }
 
+/**
+ * Reads the state through the plugin. If the plugin fails or is unavailable, it takes the epoch's latest checkpoint, or
+ * else the state with which the epoch began, and describes the missing writes in `gap`.
+ */
 async function readState(
   entry: EpochEntry,
   storage: NodeStorage,
@@ -119,11 +123,11 @@ async function readState(
 
   const why = `Mechanism "${mechanism}" cannot read this member's writes (${cause.code}: ${cause.message})`;
   const { latest } = await CheckpointLog.open(storage.blobs);
-  const isLater = latest?.epoch === number;
-  const stored: TransferredState = isLater ? { kind: 'checkpoint', checkpoint: latest } : genesis.transferred;
+  const isOfThisEpoch = latest?.epoch === number;
+  const stored: TransferredState = isOfThisEpoch ? { kind: 'checkpoint', checkpoint: latest } : genesis.transferred;
   if (stored.kind !== 'checkpoint' && stored.kind !== 'application' && stored.kind !== 'keyed')
     return { transferred: { kind: 'nothing' }, gap: `${why}, so the recovered state is empty.` };
-  const since = isLater ? "this member's last checkpoint" : `epoch ${number} began`;
+  const since = isOfThisEpoch ? "this member's last checkpoint" : `epoch ${number} began`;
   const gap = `${why}, so the recovered state lacks those since ${since}.`;
   if (stored.kind !== 'checkpoint' || !kindOf(deps.host.plugin(next.epoch.mechanism).descriptor).hasLog)
     return { transferred: stored, gap };

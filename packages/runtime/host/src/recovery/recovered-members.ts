@@ -38,6 +38,8 @@ export function recoveredMembers(
     const member = candidates.find((one) => one.id === id);
     if (member === undefined) throw unknownMember(id, recorded, hasStalePeers);
     const { address = '', hasMoved } = recorded.find((one) => one.id === id) ?? {};
+    // The configured address wins, unless the member has moved, or `peers` is stale, was not chosen, and the epoch has
+    // an address.
     if (hasMoved === true) return { ...member, address, hasMoved };
     if (hasStalePeers && !usesPeers && address !== '') return { ...member, address };
     return { ...member, address: peers.find((peer) => peer.id === id)?.address ?? address };

@@ -101,6 +101,7 @@ export async function salvageWith<T>(
     throw new HyperSyncError(codes.invalidEpoch, `The data directory ${dataDir} contains no epoch to recover.`);
   await claimForMachine(dataDir, machine, { isNew: false });
   const { clusterId, lostIn, replacedIdIn } = storage.storageIds.identity;
+  // A node that has taken a new storage ID in order to rejoin, and has not learned its cluster's ID, is still blank.
   const hasReplacedId = replacedIdIn === lostIn;
   if (entry.genesis.epoch.number === 1 && hasReplacedId && clusterId === null)
     throw new HyperSyncError(codes.invalidEpoch, `The data directory ${dataDir} has none of the cluster's data.`, {
@@ -206,6 +207,7 @@ export async function commitWholeLog(
     let isOver = false;
     const last = node.propose(new Uint8Array(), { timeoutMs: DECIDE_MS }).finally(() => (isOver = true));
     // If the log ends with a stop sign, the majority was lost during a migration, and the proposal will never commit.
+    // Nor will it if the member waits for a checkpoint and has no blobs, because simulated members serve none.
     const isDone = (): boolean => isOver || node.member.sealed || (hasNoBlobs && node.member.state.isLoading);
     // A failure of the last proposal is thrown further down, unless the epoch turns out to be sealed.
     await Promise.race([failure, last.catch(() => {}), node.until(() => isDone() || node.fault !== null, DECIDE_MS)]);
@@ -232,6 +234,7 @@ async function skipLostRevisions({ member: { state, snapshots } }: Node): Promis
   snapshots.invalidateLast();
 }
 
+/** Returns the other members, in the epoch's order, that the survivor needs in order to form a quorum. */
 function missingForQuorum(descriptor: Descriptor, epoch: Epoch, self: NodeId): readonly NodeId[] {
   const { members } = epoch;
   const here = members.filter(({ id }) => id === self);

@@ -24,7 +24,10 @@ export interface RecordHead {
   readonly module: string;
 }
 
-/** A `create` or `step` call, or its result. Calls are numbered from 0, which is `create`. */
+/** @internal The number of a run's first call, which is `create`. All later calls are `step`. */
+export const CREATE_CALL = 0;
+
+/** A `create` or `step` call, or its result. */
 export type RecordEntry =
   | { readonly t: 'asked'; readonly call: number; readonly request: Uint8Array }
   /** Only a reply's length and checksum are stored, because a replay reproduces the reply. */

@@ -23,6 +23,9 @@ const BATCH_MS = 50;
 const BATCH_BYTES = 256 * 1024;
 /** Limit on the bytes queued for a slow disk. */
 const MAX_QUEUED_BYTES = 16 * 1024 * 1024;
+/** The shares of the recording's size limit at which a batch is written, and above which a request is dropped. */
+const BATCH_SHARE = 1 / 32;
+const MAX_REQUEST_SHARE = 1 / 4;
 
 /**
  * Wraps a realm to record its `create` and `step` requests, with a checksum of each reply. The recording keeps the
@@ -63,8 +66,8 @@ export async function recordRealm(realm: Realm, plugin: AdmittedPlugin, options:
 }
 
 /**
- * Writes entries in the background. Entries that the disk cannot keep up with are dropped, which leaves a gap in the
- * call numbers.
+ * Writes entries in the background. It drops requests that are too large for the recording, and entries that the disk
+ * cannot keep up with. That leaves a gap in the call numbers.
  */
 class Recorder {
   readonly #ring: RecordRing;
@@ -80,12 +83,13 @@ class Recorder {
   constructor(ring: RecordRing, onFailure: (error: HyperSyncError) => void) {
     this.#ring = ring;
     this.#onFailure = onFailure;
-    this.#batchBytes = Math.min(BATCH_BYTES, ring.maxBytes / 32);
+    this.#batchBytes = Math.min(BATCH_BYTES, ring.maxBytes * BATCH_SHARE);
   }
 
   add(entry: RecordEntry): void {
     const bytes = entry.t === 'asked' ? entry.request.length : 0;
-    if (this.#failed || bytes > this.#ring.maxBytes / 4 || bytes + this.#waitingBytes > MAX_QUEUED_BYTES) return;
+    const isTooLarge = bytes > this.#ring.maxBytes * MAX_REQUEST_SHARE;
+    if (this.#failed || isTooLarge || bytes + this.#waitingBytes > MAX_QUEUED_BYTES) return;
     writeEntry(this.#batch, entry);
     if (this.#batch.length >= this.#batchBytes) this.#write();
     else this.#timer ??= setTimeout(() => this.#write(), BATCH_MS).unref();

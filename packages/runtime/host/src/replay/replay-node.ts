@@ -9,7 +9,7 @@ import type { Host } from '../plugins/host.ts';
 import { kindOf } from '../epoch-kinds/kind-of.ts';
 import { readRecord, type RecordedCall } from './read-record.ts';
 import { nodeRecordFiles, partsIn, type EpochRecord } from './record-files.ts';
-import type { RecordHead } from './record-format.ts';
+import { CREATE_CALL, type RecordHead } from './record-format.ts';
 import { recordRealm } from './recorder.ts';
 import { replayRecord, type ReplayedCall, type ReplayOptions } from './replay.ts';
 
@@ -70,10 +70,10 @@ export async function* replayNode(
   }
 }
 
-/** Returns the state for which the recorded sandbox had room. */
+/** Returns the bytes of state for which the recorded sandbox had room, or 0 if the `create` call is missing. */
 async function recordedCapacity(descriptor: Descriptor, calls: AsyncIterable<RecordedCall>): Promise<number> {
   for await (const { call, request } of calls)
-    return call === 0 ? kindOf(descriptor).capacity(descriptor, decodeInit(request).init, request.length) : 0;
+    return call === CREATE_CALL ? kindOf(descriptor).capacity(descriptor, decodeInit(request).init, request.length) : 0;
   return 0;
 }
 

@@ -15,6 +15,7 @@ import { describeInput, describeReply, type DescribeMessage } from './execution-
 import { InvariantChecker, type Decided } from './invariants.ts';
 import { readRecord, type RecordedCall } from './read-record.ts';
 import { nodeRecordFiles, type RecordReader } from './record-files.ts';
+import { CREATE_CALL } from './record-format.ts';
 
 export interface ReplayOptions {
   /** The directory that contains the recording. */
@@ -65,7 +66,8 @@ export async function* replayRecord(options: ReplayOptions): AsyncGenerator<Repl
     const realm = await worker.open(head.plugin, module);
     // Describe messages in a separate realm, so that doing so cannot affect the replay.
     const describe = describer(await worker.open(head.plugin, module));
-    let expected: number | null = 0;
+    // Null after a missing or unconfirmed call, because the plugin's state may then differ from the recorded one.
+    let expected: number | null = CREATE_CALL;
     let invariants: InvariantChecker | null = null;
     for await (const recorded of calls) {
       const { inputs, initial, ...given } = await readRequest(recorded, describe);
@@ -93,7 +95,7 @@ interface Request extends Pick<ReplayedCall, 'call' | 'now' | 'story'> {
 }
 
 async function readRequest({ call, request }: RecordedCall, describe: DescribeMessage): Promise<Request> {
-  if (call === 0) {
+  if (call === CREATE_CALL) {
     const { init, image } = decodeInit(request);
     const members = init.members.map(({ id }) => id).join(', ');
     const story = [
@@ -121,7 +123,7 @@ async function replayCall(realm: Realm, { call, request, end }: RecordedCall): P
   };
   let reply: Uint8Array;
   try {
-    reply = await realm.call(call === 0 ? 'create' : 'step', request);
+    reply = await realm.call(call === CREATE_CALL ? 'create' : 'step', request);
   } catch (thrown) {
     const { code, message } = errorFrom(thrown);
     return {

@@ -2,6 +2,7 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import {
   afterIn,
+  NO_SESSION_ID,
   type NodeId,
   type Op,
   type Outcome,
@@ -221,17 +222,27 @@ export class ProposeCall implements RetryableRequest {
 
   submit(member: EpochMember, listener: OutcomeListener): void {
     const after = causalDependencies(member, this.after);
-    if (after === null) return listener.resolve(BEHIND);
-    const { stateMemory, capacities } = this.#context;
-    const bound = capacities().stateBytes;
-    if (isDelete(this.#proposal)) stateMemory.noteDelete();
-    else if (!stateMemory.admit(member, this.bytes, bound)) return listener.resolve(UNMEASURED);
+    if (after === 'behind') return listener.resolve(BEHIND);
+    const bound = this.#context.capacities().stateBytes;
+    if (!this.#admitToMemory(member, bound)) return listener.resolve(UNMEASURED);
     const request = asDeleteRequest(member, this.#proposal);
     if (request !== null) {
       const { id: session, sequence } = this.session;
       return member.driver.request(listener, { request, session, sequence, ...(after && { after }) });
     }
+    this.#dispatch(member, listener, this.#checkedOp(member, bound), after);
+  }
 
+  /** Counts the write against the members' memory. Returns false if it must wait for a measurement of the state. */
+  #admitToMemory(member: EpochMember, bound: MemberCapacity): boolean {
+    const { stateMemory } = this.#context;
+    if (!isDelete(this.#proposal)) return stateMemory.admit(member, this.bytes, bound);
+    stateMemory.noteDelete();
+    return true;
+  }
+
+  /** Converts the proposal to an operation of the mechanism. Throws if it is invalid, or exceeds the state's quota. */
+  #checkedOp(member: EpochMember, bound: MemberCapacity): Op {
     const hasStore = member.state.machine instanceof Store;
     const op = toOp(member.descriptor, this.#proposal, hasStore ? LIMITS.storeKeyBytes : LIMITS.keyBytes);
     if (hasStore && op.kind === 'append' && isCommand(op.value) && !(op instanceof CommandOp))
@@ -239,6 +250,11 @@ export class ProposeCall implements RetryableRequest {
     // A refusal would be wrong if the write may already have taken effect.
     const hasQuota = member.state.machine.outgrows !== undefined;
     if (hasQuota && !this.#wasSubmitted && !wasDecided(member.state, this.session)) checkStateQuota(member, op, bound);
+    return op;
+  }
+
+  /** Gives the operation to the mechanism, and records what a retry and the answer need to know about this attempt. */
+  #dispatch(member: EpochMember, listener: OutcomeListener, op: Op, after: VersionVector | undefined): void {
     this.#wasSubmitted = true;
     const needsCertificate = promisesCertificates(member) && !(this.#proposal instanceof CommandOp);
     this.#toCertify = needsCertificate && op.kind === 'append' ? op.value : null;
@@ -320,7 +336,7 @@ export class ReadCall implements RetryableRequest {
 
   submit(member: EpochMember, listener: OutcomeListener): void {
     const after = causalDependencies(member, this.after);
-    if (after === null) return listener.resolve(BEHIND);
+    if (after === 'behind') return listener.resolve(BEHIND);
     member.kind.read(member.driver, listener, toLevel(member.descriptor, this.#options.level), this.#key, after);
   }
 
@@ -346,7 +362,9 @@ export class ReadCall implements RetryableRequest {
     };
     const request = { type: 'get', key: this.#key, level: toLevel(member.descriptor, this.#options.level) } as const;
     const outcomeOfGet = new Promise<Outcome>((settle) =>
-      queueMicrotask(() => member.driver.request({ resolve: settle }, { request, session: 0, sequence: 0 })),
+      queueMicrotask(() =>
+        member.driver.request({ resolve: settle }, { request, session: NO_SESSION_ID, sequence: 0 }),
+      ),
     );
     void withDeadline(outcomeOfGet, this.until - performance.now(), (): Outcome => ({ kind: 'unknown' })).then(resolve);
   }
@@ -368,7 +386,12 @@ function needsTranslation(
 ): boolean {
   if (!descriptor.operations.includes('mutate') || !isKeyed(deps.plugin)) return false;
   const bytes = encoded.reduce((sum, value) => sum + value.length, 0);
-  return bytes <= LIMITS.proposalBytes && decoded.some((value, i) => value === encoded[i]);
+  return bytes <= LIMITS.proposalBytes && decoded.some((value, i) => isTypedValue(encoded[i]!, value));
+}
+
+/** Whether a value is of a replicated data type other than a plain register, which alone `readable` can decode. */
+function isTypedValue(encoded: Uint8Array, decoded: Uint8Array): boolean {
+  return Buffer.compare(encoded, decoded) === 0;
 }
 
 /** Returns the request for a proposal that deletes a key, if the mechanism takes deletes only in that form. */
@@ -402,18 +425,18 @@ function comparedKey(proposal: Proposal): string | null {
 }
 
 /**
- * Returns the writes that the member must have seen first. That is undefined without causal consistency or a token, and
- * null if the token is from a later epoch.
+ * Returns the writes that the member must have seen first, if the mechanism has causal sessions and there is a token.
+ * Returns `behind` if the token is from a later epoch, which this node must enter before it can serve the request.
  */
 export function causalDependencies(
   member: EpochMember,
   after: SessionToken | undefined,
-): VersionVector | undefined | null {
+): VersionVector | 'behind' | undefined {
   if (after === undefined || !member.kind.hasSessions) return undefined;
   const { epoch, transferred } = member.genesis;
   // Only a seal ensures that every member has the writes of an earlier epoch.
   const isUnsealed = transferred.kind === 'continued' && after.epoch >= transferred.lineage.since;
-  return isUnsealed && after.epoch <= epoch.number ? after.seen : afterIn(after, epoch.number);
+  return isUnsealed && after.epoch <= epoch.number ? after.seen : (afterIn(after, epoch.number) ?? 'behind');
 }
 
 /** Returns the error for a mechanism whose answer does not match the type of the request. */
@@ -455,9 +478,9 @@ export function checkStateQuota(
     throw stateExceedsMemory(bound);
 }
 
-/** Whether the options name a session. A session ID of 0 means none. */
+/** Whether the options name a session. */
 export function isSession(session: ProposeOptions['session']): session is ProposeCall['session'] {
-  return session !== undefined && session.id !== 0;
+  return session !== undefined && session.id !== NO_SESSION_ID;
 }
 
 /** Passes the result of a promise to a caller. */

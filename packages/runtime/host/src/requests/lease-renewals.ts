@@ -55,6 +55,10 @@ export class LeaseRenewals {
     }
   }
 
+  /**
+   * Proposes one command for these renewals. If a later epoch denies some of them before a retry, the command is
+   * withdrawn, because it names their leases. The renewals that are still allowed then join the next command.
+   */
   async #decide(owner: string | undefined, renewals: readonly Renewal[]): Promise<void> {
     let allowed = renewals;
     const reauthorize = (): void => {

@@ -14,6 +14,8 @@ const MAX_ACTIVE = 1024;
 const MAX_PROBLEM_LENGTH = 300;
 /** The start of the reply to a call with an unknown topic. Every release sends and expects exactly these words. */
 const UNKNOWN_TOPIC = 'It is starting, or is not configured for';
+/** The `problem` of a successful reply. */
+const NO_PROBLEM = '';
 const EMPTY = new Uint8Array();
 
 /** Answers a call. If it throws, the caller receives the error's message, unless the error is unexpected. */
@@ -65,6 +67,7 @@ export class PeerCalls {
     const { promise, resolve, reject } = Promise.withResolvers<Reply>();
     const congestion = this.#deps.congestion?.();
     const [began, congestedMs] = [performance.now(), congestion?.totalMs ?? 0];
+    // A connected peer gets longer by the time for which links have been congested since the call began.
     const expire = (): void => {
       const extension = this.#deps.isConnected(to) ? (congestion?.extensionSince(congestedMs) ?? 0) : 0;
       if (extension > 0 && performance.now() - began < TIMEOUT_MS + extension) timer.refresh();
@@ -76,7 +79,7 @@ export class PeerCalls {
       if (!this.#deps.isConnected(to) || !this.#deps.send(to, { t: 'call', id, topic, bytes }, lane))
         throw failure('It is not connected.');
       const reply = await promise;
-      if (reply.problem !== '') throw errorFromReply(reply);
+      if (reply.problem !== NO_PROBLEM) throw errorFromReply(reply);
       return reply.bytes;
     } finally {
       clearTimeout(timer);
@@ -89,7 +92,7 @@ export class PeerCalls {
     const reply = (problem: string, bytes: Uint8Array): void =>
       void this.#deps.send(from, { t: 'reply', id: message.id, problem, bytes }, 'bulk');
     this.#handle(from, message.topic, message.bytes).then(
-      (bytes) => reply('', bytes),
+      (bytes) => reply(NO_PROBLEM, bytes),
       (thrown: unknown) => reply(this.#errorForPeer(thrown).message, EMPTY),
     );
   }
@@ -109,7 +112,7 @@ export class PeerCalls {
   }
 }
 
-/** Creates the calls of a node, which use the bulk lane. */
+/** Creates the calls of a node. */
 export function peerCallsOf(
   node: { readonly isMember: boolean; readonly epoch: Epoch; readonly peers: readonly PeerState[] },
   links: () => Links,

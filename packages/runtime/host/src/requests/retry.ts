@@ -1,5 +1,5 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
-import type { Descriptor, Outcome, SessionToken } from '@hypersync/interface';
+import { NO_SESSION_ID, type Descriptor, type Outcome, type SessionToken } from '@hypersync/interface';
 import { CONTEXT_IS_AHEAD } from '@hypersync/interface/lost-writes';
 import { Deadline, type Waiter } from '@hypersync/network';
 import type { OutcomeListener } from '../driver/outcome-listener.ts';
@@ -120,14 +120,14 @@ class RetryLoop {
   /** Whether the request has its result, which an earlier attempt can deliver at any time. */
   #isSettled = false;
   /** When the first attempt that may have taken effect was made; null if there is none. */
-  #since: number | null;
+  #inDoubtSince: number | null;
   readonly #congestion: Congestion | undefined;
   readonly #congestedMs: number;
 
   constructor(request: RetryableRequest, target: RequestTarget) {
     this.#request = request;
     this.#target = target;
-    this.#since = request.repeats === undefined ? null : performance.now() - request.repeats - TRANSIT_MS;
+    this.#inDoubtSince = request.repeats === undefined ? null : performance.now() - request.repeats - TRANSIT_MS;
     this.#congestion = target.congestion?.();
     this.#congestedMs = this.#congestion?.totalMs ?? 0;
   }
@@ -173,7 +173,7 @@ class RetryLoop {
       const left = this.#until - began;
       if (left <= 0) throw this.#timeoutError();
       this.#attempts++;
-      const member = this.#member(this.#since !== null);
+      const member = this.#inDoubtSince === null ? this.#target.member() : this.#memberAfterAttempt();
       if (this.#attempts === 1 && request.what === 'propose') this.#target.admitWrite?.();
       this.#admittedBy ??= member;
       this.#target.window?.fit(member);
@@ -183,7 +183,7 @@ class RetryLoop {
       }
       request.prepare?.(member);
       const isRepeatable = this.#isRepeatable(member);
-      const since = request.what === 'propose' ? this.#since : null;
+      const since = request.what === 'propose' ? this.#inDoubtSince : null;
       if (since !== null && !(isRepeatable && canDeduplicate(member, since, request))) throw outcomeUnknown(member);
       if (member !== this.#admittedBy) request.reauthorize?.(member);
       this.#admittedBy = member;
@@ -213,7 +213,7 @@ class RetryLoop {
         if (!outcome.retryable) throw this.#rejected(member, outcome);
       } else {
         if (!this.#isRepeatable(member)) throw outcome === null ? this.#timeoutError() : outcomeUnknown(member);
-        this.#since ??= began;
+        this.#inDoubtSince ??= began;
         if (this.#mayBeInTransit(attempt)) return this.#awaitTransit(attempt);
       }
       const check = this.#checkForLostWrites(member, outcome);
@@ -260,6 +260,10 @@ class RetryLoop {
     return until > this.#request.until && !this.#isRepeatable(member) ? until - performance.now() : 0;
   }
 
+  /**
+   * Whether a large write may still be crossing a congested link, where a retry would only queue behind it. That is
+   * assumed while the epoch, the run of the mechanism and the term of the attempt last, and until the deadline.
+   */
   #mayBeInTransit({ member, term }: Attempt): boolean {
     if (this.#request.isCostlyToRepeat !== true || this.#congestion?.isActive !== true) return false;
     const { driver, sealed } = member;
@@ -270,7 +274,7 @@ class RetryLoop {
   #awaitTransit(attempt: Attempt): void {
     if (this.#isSettled) return;
     const { state, genesis } = attempt.member;
-    const { id = 0, sequence = 0 } = this.#request.session ?? {};
+    const { id = NO_SESSION_ID, sequence = 0 } = this.#request.session ?? {};
     const position = { class: 'total-order', epoch: genesis.epoch.number, index: state.logIndex } as const;
     if (state.indexOf(id, sequence) > 0) this.onOutcome(attempt, { kind: 'committed', position });
     else if (this.#mayBeInTransit(attempt)) setTimeout(() => this.#awaitTransit(attempt), RETRY_MS);
@@ -301,7 +305,7 @@ class RetryLoop {
       await notifier.next(this.#until - performance.now());
     if (isApplied()) return this.#request.answered(member, answer, this.#attempts);
 
-    const { self } = this.#member(true);
+    const { self } = this.#memberAfterAttempt();
     throw new HyperSyncError(codes.requestTimeout, `Node "${self}" did not apply decision ${index} in time.`);
   }
 
@@ -317,14 +321,15 @@ class RetryLoop {
     return this.#request.what === 'read' || kind.hasLog;
   }
 
-  #member(mayHaveEffect: boolean): EpochMember {
+  /** Returns the current member when an attempt may already have taken effect. */
+  #memberAfterAttempt(): EpochMember {
     const { member } = this.#target;
-    return mayHaveEffect && this.#request.what === 'propose' ? memberForRetry(member) : member();
+    return this.#request.what === 'propose' ? memberForRetry(member) : member();
   }
 
   #rejected({ self }: EpochMember, rejection: Rejection): HyperSyncError {
     const { what } = this.#request;
-    if (this.#since !== null && what === 'propose') return retryRejected(rejection.reason);
+    if (this.#inDoubtSince !== null && what === 'propose') return retryRejected(rejection.reason);
     return rejectionError(self, what, rejection);
   }
 
@@ -334,7 +339,7 @@ class RetryLoop {
     const detail = last?.kind === 'rejected' ? detailOf(last) : '';
     const message = `The ${what} request timed out after ${timeoutMs} ms${why}.${detail}`;
     return new HyperSyncError(codes.requestTimeout, message, {
-      details: { mechanism: this.#member(true).descriptor.id, last },
+      details: { mechanism: this.#memberAfterAttempt().descriptor.id, last },
     });
   }
 }

@@ -1,5 +1,11 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { Position, SessionToken, StateRequest, StateResult } from '@hypersync/interface';
+import {
+  NO_SESSION_ID,
+  type Position,
+  type SessionToken,
+  type StateRequest,
+  type StateResult,
+} from '@hypersync/interface';
 import type { OperationId } from '@hypersync/state';
 import type { OutcomeListener } from '../driver/outcome-listener.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
@@ -34,7 +40,7 @@ export interface StateCallOptions extends ProposeOptions {
   readonly cannotGrow?: boolean;
 }
 
-const NO_SESSION: OperationId = { id: 0, sequence: 0 };
+const NO_SESSION: OperationId = { id: NO_SESSION_ID, sequence: 0 };
 
 /** A request to a mechanism that holds its own state. */
 export class StateCall implements RetryableRequest {
@@ -84,7 +90,7 @@ export class StateCall implements RetryableRequest {
   submit(member: EpochMember, listener: OutcomeListener): void {
     if (member.descriptor.id !== this.#options.mechanism) throw new MigratedError(member);
     const after = causalDependencies(member, this.after);
-    if (after === null) return listener.resolve(BEHIND);
+    if (after === 'behind') return listener.resolve(BEHIND);
     const { stateMemory, capacities } = this.#context;
     const { bytes } = this;
     const { type } = this.#request;

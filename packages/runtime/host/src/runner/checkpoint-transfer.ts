@@ -123,8 +123,9 @@ export class CheckpointTransfer {
   }
 
   /**
-   * Returns the newest other checkpoint that is not before the target. Where members list different checkpoints for one
-   * position, only the one that most of them list counts, so that this node does not copy a diverged state.
+   * Returns the newest other checkpoint of the epoch that is not before the target, and that at least one honest member
+   * has listed. If several such checkpoints have one position, only one that more members list than any other counts,
+   * so that this node does not copy a diverged state.
    */
   #laterThan(target: Checkpoint, epoch: TransferEpoch): Checkpoint | undefined {
     const listers = (checkpoint: Checkpoint): NodeId[] =>

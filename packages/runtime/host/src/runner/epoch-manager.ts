@@ -164,6 +164,7 @@ export class EpochManager {
     await notifier.until(() => !holdsMechanism(this.lifecycle), Number.POSITIVE_INFINITY);
     if (member === null || member.isRetired || this.lifecycle.phase.kind === 'stopped') return;
     const cancelled = (): boolean => member !== this.#member || this.ended !== null;
+    // Adding 1 avoids `NO_SESSION_ID`, under which the offer would not be deduplicated.
     const options = { session: this.#randomSeed() + 1, notifier, cancelled };
     // Offer this member's state even if the start fails. The mechanism will be restarted, and no other member may have
     // a state to offer.
@@ -591,9 +592,9 @@ export class EpochManager {
   }
 
   #dropPrevious(): void {
-    const isConnected = this.#previous.member !== null;
+    const hadPrevious = this.#previous.member !== null;
     if (this.#member !== null) this.#previous.drop(this.#member).catch(this.failures.report);
-    if (isConnected) this.#connections.update();
+    if (hadPrevious) this.#connections.update();
   }
 
   readonly #randomSeed = (): number => new DataView(this.#deps.random.bytes(4).buffer).getUint32(0);

@@ -7,6 +7,9 @@ import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import type { LifecycleRunner } from './lifecycle-runner.ts';
 import type { Supervisor } from './supervisor.ts';
 
+/** The part of a node that has broken an invariant. */
+type FaultSource = 'mechanism' | 'store' | 'lifecycle';
+
 interface FailingNode {
   readonly runner: Pick<LifecycleRunner, 'dispatch'>;
   readonly supervisor: Supervisor;
@@ -98,7 +101,7 @@ export class Failures {
     this.#stopped.resolve(fatal);
   }
 
-  #describe(failed: EpochMember | null, cause: HyperSyncError, source: string): HyperSyncError {
+  #describe(failed: EpochMember | null, cause: HyperSyncError, source: FaultSource): HyperSyncError {
     const { self: node, bootstrap } = this.#deps;
     const { number: epoch, mechanism } = (failed?.genesis ?? bootstrap).epoch;
     const who = `Node "${node}", running ${mechanism} in epoch ${epoch},`;
@@ -112,6 +115,6 @@ export class Failures {
   }
 }
 
-function sourceOf(cause: HyperSyncError): string {
+function sourceOf(cause: HyperSyncError): FaultSource {
   return 'plugin' in cause.details ? 'mechanism' : 'store';
 }

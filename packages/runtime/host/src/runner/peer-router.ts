@@ -15,6 +15,8 @@ import { genesisPart, type GenesisDownload } from '../transfer/genesis-download.
 import type { EpochReports } from './epoch-reports.ts';
 import type { LifecycleRunner } from './lifecycle-runner.ts';
 
+const FOUNDING_EPOCH = 1;
+
 /** The recipients of incoming messages. Those that change with the epoch are looked up for each message. */
 export interface PeerRoutes {
   /** This node's member in the current epoch. */
@@ -62,7 +64,7 @@ export class PeerRouter {
     this.#routes = routes;
   }
 
-  /** Call when the node has entered an epoch. Delivers the messages for that epoch that arrived early. */
+  /** Call when the node has entered an epoch or starts to vote. Delivers the messages that arrived early. */
   epochEntered(): void {
     this.#enteredAt = this.#routes.now();
     for (const message of this.#early.take()) this.receive(...message);
@@ -96,8 +98,9 @@ export class PeerRouter {
     const current = this.#routes.current();
     const previous = this.#routes.previous();
     const epoch = current?.genesis.epoch.number ?? 0;
+    // A founder that does not vote yet gets the first epoch's messages when it starts to vote.
     if (!votes(runner.state) && current !== null)
-      return channel === 1 ? this.#early.keep(from, channel, bytes, lane) : undefined;
+      return channel === FOUNDING_EPOCH ? this.#early.keep(from, channel, bytes, lane) : undefined;
     const member = [current, previous].find((one) => one?.genesis.epoch.number === channel);
     member?.receive(from, bytes, lane);
     if (channel === epoch) return;

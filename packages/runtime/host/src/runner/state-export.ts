@@ -1,5 +1,12 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { DurableImage, Position, ScanRequest, Sealed, StateEntry } from '@hypersync/interface';
+import {
+  NO_SESSION_ID,
+  type DurableImage,
+  type Position,
+  type ScanRequest,
+  type Sealed,
+  type StateEntry,
+} from '@hypersync/interface';
 import { limitsForState } from '@hypersync/sandbox';
 import { KeyValue, ReplicatedState } from '@hypersync/state';
 import { MemoryDisk } from '@hypersync/storage';
@@ -80,7 +87,7 @@ export function scanStored(
     const all = { from: '', to: null, limit: Number.MAX_SAFE_INTEGER, maxBytes: Number.MAX_SAFE_INTEGER };
     const request = { type: 'scan', ...all, form, level } as const;
     const outcome = await outcomeOf((listener) =>
-      replica.driver.request(listener, { request, session: 0, sequence: 0 }),
+      replica.driver.request(listener, { request, session: NO_SESSION_ID, sequence: 0 }),
     );
     if (outcome.kind !== 'result' || outcome.result.type !== 'scan' || outcome.result.more)
       throw replica.driver.ended ?? cannotRead(stored.self);
