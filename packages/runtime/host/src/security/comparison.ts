@@ -41,7 +41,7 @@ export function describeSettings(names: readonly SettingName[]): string {
 
 /**
  * Exchanges summaries with the other members while files decide, and objects to a new member whose summary differs. A
- * member that does not answer, such as one of an older release, is not reported.
+ * member that has never answered, such as one of an older release, is not reported.
  */
 export class SettingsComparison implements Disposable {
   readonly #node: ComparedNode;
@@ -61,7 +61,7 @@ export class SettingsComparison implements Disposable {
     this.#opened.defer(node.epochChecks.add((next, coordinator) => this.#checkNewMembers(next, coordinator)));
     this.#opened.use(
       repeatForPeers(
-        () => this.#others().length,
+        () => this.#comparedPeers().length,
         INTERVAL_MS,
         () => this.refreshSoon(),
       ),
@@ -70,14 +70,14 @@ export class SettingsComparison implements Disposable {
 
   /** The differences from what each member last reported. */
   get differences(): readonly SettingsDifference[] {
-    return this.#others()
+    return this.#comparedPeers()
       .map((member) => ({ member, settings: this.#differing(this.#summaries.get(member) ?? null) }))
       .filter(({ settings }) => settings.length > 0);
   }
 
   /** Exchanges summaries with every other member, and returns those that did not answer. */
   async refresh(): Promise<readonly NodeId[]> {
-    const others = this.#others();
+    const others = this.#comparedPeers();
     for (const id of this.#summaries.keys()) if (!others.includes(id)) this.#summaries.delete(id);
     const summaries = await Promise.all(others.map((id) => this.#ask(id)));
     return others.filter((_, i) => summaries[i] === null);
@@ -86,21 +86,22 @@ export class SettingsComparison implements Disposable {
   /** @param peer Limits the exchange to one member. */
   refreshSoon(peer?: NodeId): void {
     if (peer === undefined) this.refresh().catch(this.#onFailure);
-    else if (this.#others().includes(peer)) this.#ask(peer).catch(this.#onFailure);
+    else if (this.#comparedPeers().includes(peer)) this.#ask(peer).catch(this.#onFailure);
   }
 
   [Symbol.dispose](): void {
     this.#opened.dispose();
   }
 
-  #others(): readonly NodeId[] {
+  /** Returns the other members, or none if this node is no running member or the epoch record decides the settings. */
+  #comparedPeers(): readonly NodeId[] {
     const node = this.#node;
     if (!node.isMember || node.ended !== null || node.epoch.security !== undefined) return [];
     return node.epoch.members.map(({ id }) => id).filter((id) => id !== node.id);
   }
 
   #remember(member: NodeId, summary: SettingsSummary | null): void {
-    if (summary !== null && this.#others().includes(member)) this.#summaries.set(member, summary);
+    if (summary !== null && this.#comparedPeers().includes(member)) this.#summaries.set(member, summary);
   }
 
   /** Returns null if the call to the member fails. */

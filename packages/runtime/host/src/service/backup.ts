@@ -20,6 +20,8 @@ const MIN_PAGE_KEYS = 4;
 const MAX_PAGE_KEYS = 256;
 /** How long reading a page should take. A value that the system has not cached takes a hundred times as long. */
 const PAGE_MS = 2;
+/** A resumed backup does not know how much of its hold is left, so it renews the hold after its first page. */
+const RENEW_AT_ONCE_MS = 0;
 const NO_BOUND = new Uint8Array();
 /**
  * A backup reads these two ranges and the reserved keys between them separately, because a single range would skip the
@@ -55,7 +57,7 @@ export async function startBackup(
   // Nothing is awaited from here on, so the position, the revision and the leases belong together.
   const { keyspace, leases } = localState(node);
   const { revision } = keyspace.state;
-  const saved = [...leases.values()].filter(({ holds, keys }) => holds === 0 || keys > 0);
+  const saved = [...leases.values()].filter((lease) => !isHold(lease));
   const owners = idsByOwner(saved);
   const wide = saved.flatMap(({ id, wideId }) => (wideId === undefined ? [] : [[id, wideId] as const]));
   const head: SnapshotHead = {
@@ -88,11 +90,14 @@ export function securityToSave({ epoch, security }: Node): SecuritySettings | un
  */
 export async function resumeBackup(node: Node, cursor: BackupCursor): Promise<AsyncIterable<string>> {
   await node.store.execute({ type: 'range', key: NO_BOUND, revision: cursor.revision, keysOnly: true });
+  const lease = cursor.hold === undefined ? undefined : localState(node).leases.find(cursor.hold);
   // The lease is revoked at the end, so it must not be one of an application.
-  // No lease has the ID 0.
-  const lease = localState(node).leases.find(cursor.hold ?? 0);
-  const isHold = lease !== undefined && lease.holds !== 0 && lease.keys === 0;
-  return textOf(node, null, { ...cursor, hold: isHold ? lease.id : undefined });
+  return textOf(node, null, { ...cursor, hold: lease !== undefined && isHold(lease) ? lease.id : undefined });
+}
+
+/** Whether a lease only defers compaction: it holds a revision (0 means none), and has no keys. */
+function isHold({ holds, keys }: { readonly holds: number; readonly keys: number }): boolean {
+  return holds !== 0 && keys === 0;
 }
 
 /** The store at one revision, as its clients see it. Disposing it lets compaction go on. */
@@ -119,7 +124,7 @@ export async function holdRevision(node: Node): Promise<HeldRevision> {
     epoch: node.epoch.number,
     revision,
     leases: [...leases.values()]
-      .filter(({ holds, owner, keys }) => (holds === 0 && owner !== CLUSTER_OWNER) || keys > 0)
+      .filter((lease) => !isHold(lease) && (lease.owner !== CLUSTER_OWNER || lease.keys > 0))
       .map(({ id, wideId, ttlSeconds }) => ({ lease: id, wideLease: wideId, ttlSeconds })),
     async *pages() {
       for await (const entries of pagesOf(node, revision, [BEFORE_RESERVED, AFTER_RESERVED])) {
@@ -171,9 +176,10 @@ class Hold {
   }
 }
 
+/** Yields the snapshot file, without a header if `head` is null. Only a finished backup revokes its hold. */
 async function* textOf(node: Node, head: SnapshotHead | null, cursor: BackupCursor): AsyncGenerator<string> {
   const { revision, skip } = cursor;
-  const hold = new Hold(node, cursor.hold, head === null ? 0 : RENEW_MS);
+  const hold = new Hold(node, cursor.hold, head === null ? RENEW_AT_ONCE_MS : RENEW_MS);
   const writer = new SnapshotWriter();
   if (head !== null) yield writer.header(head);
   for await (const entries of pagesOf(node, revision, [BEFORE_RESERVED, RESERVED_KEYS, AFTER_RESERVED])) {

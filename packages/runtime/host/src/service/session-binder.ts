@@ -122,14 +122,16 @@ class BoundOperation extends ClientOperation {
   }
 }
 
+/** Returns `FIRST_BOUND` plus 51 bits of a hash, which is at most `Number.MAX_SAFE_INTEGER`. */
 function boundSessionId(client: string, session: number, range: number): number {
   const digest = hash('sha256', JSON.stringify([client, session, range]), 'buffer');
   return FIRST_BOUND + (digest[6]! & 0x07) * 2 ** 48 + digest.readUIntBE(0, 6);
 }
 
 /**
- * Finds out whether members of older releases are present. A member without reports runs release 0.1.0, unless the
- * cluster is in-process and so sends no reports at all.
+ * Finds out whether members of older releases are present. A member that is up and has sent no report runs release
+ * 0.1.0. If such a member is not up, its release is unknown, and the result is at least `possible`. An in-process
+ * cluster sends no reports at all, and has no older members.
  */
 function findOlderMembers(node: BindingNode): OlderMembers {
   if (node.supportOf(node.id) === null) return 'absent';

@@ -71,7 +71,10 @@ class DeferredWatch implements NodeWatch {
     return (await this.#reader)?.return() ?? { done: true, value: undefined };
   }
 
-  /** Waits until the node has reached `from`. Returns null if the watch or the node ends first. */
+  /**
+   * Opens the reader once the node has reached `from`, or has caught up with the cluster without reaching it. Returns
+   * null if the watch or the node ends first.
+   */
   async #open(node: Node, from: ResumePosition): Promise<WatchReader | null> {
     while (!this.#isCancelled && node.ended === null) {
       if (!isAhead(node, from) || (await catchUp(node))) return openReader(node, from);

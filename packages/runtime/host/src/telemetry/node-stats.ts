@@ -29,7 +29,8 @@ export interface Traffic {
 export type ProposalEnd = 'committed' | 'rejected' | 'unanswered' | 'failed';
 
 const KEPT_EVENTS = 1000;
-const SECONDS = 301;
+/** Five minutes of complete seconds, and the current second. */
+const ACTIVITY_SECONDS = 5 * 60 + 1;
 
 /**
  * A node's statistics and recent events since it started. Updates are cheap enough for every decision and message. The
@@ -66,7 +67,7 @@ export class NodeStats {
 
   constructor(time: Time) {
     this.#time = time;
-    this.#activity = new Activity(SECONDS, this.#now());
+    this.#activity = new Activity(ACTIVITY_SECONDS, this.#now());
   }
 
   get decisions(): number {

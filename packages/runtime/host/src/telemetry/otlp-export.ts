@@ -31,6 +31,7 @@ export interface CollectorOptions {
 
 const DEFAULT_TIMEOUT_MS = 5000;
 const GRPC_METHOD = '/opentelemetry.proto.collector.trace.v1.TraceService/Export';
+const GRPC_OK = 0;
 
 interface Export {
   readonly url: URL;
@@ -104,6 +105,7 @@ async function sendOverHttp(
 
 /** Returns why the collector refused the batch, or null if it accepted it. */
 async function sendOverGrpc({ url, headers, body, isCompressed, tls, signal }: Export): Promise<string | null> {
+  // A gRPC message begins with a compression flag of one byte and a length of four bytes.
   const prefix = Buffer.from([isCompressed ? 1 : 0, 0, 0, 0, 0]);
   prefix.writeUInt32BE(body.length, 1);
   // A failed session also fails its stream, which reports the error.
@@ -126,7 +128,7 @@ async function sendOverGrpc({ url, headers, body, isCompressed, tls, signal }: E
       .resume();
     await once(stream.end(Buffer.concat([prefix, body])), 'close', { signal });
     if (Number.isNaN(status)) return 'the response has no gRPC status';
-    return status === 0 ? null : `the collector responded with gRPC status ${status}`;
+    return status === GRPC_OK ? null : `the collector responded with gRPC status ${status}`;
   } finally {
     session.destroy();
   }

@@ -17,6 +17,10 @@ const PERIOD_MICROS = 1_000_000;
 const MAX_EXPORTS = 8;
 /** The longest that a stopping node waits for the collector, in ms. */
 const CLOSE_TIMEOUT_MS = 5000;
+const TRACE_ID_BYTES = 16;
+const SPAN_ID_BYTES = 8;
+/** The hex digits of a trace ID that a sampler reads. They make 52 bits, which a number holds exactly. */
+const SAMPLED_DIGITS = 13;
 
 /** Decides which requests are recorded. */
 export interface Sampler {
@@ -83,7 +87,7 @@ export class Traces {
     const start = this.#time.monotonic();
     const end = (facts: Pick<Span, 'attributes' | 'status'>): void => {
       if (this.#waiting.length >= MAX_BUFFERED) return;
-      const ids = { traceId, spanId: this.#id(8), flags: SAMPLED };
+      const ids = { traceId, spanId: this.#id(SPAN_ID_BYTES), flags: SAMPLED };
       const { at } = this.#time.wall();
       const took = this.#time.monotonic() - start;
       const times = { startTimeUnixNano: nanoseconds(at - took), endTimeUnixNano: nanoseconds(at) };
@@ -143,10 +147,10 @@ export class Traces {
   #sample(parent: TraceContext | null): string | null {
     const { sampler } = this.#options;
     if (parent !== null && (sampler?.followsParent ?? true)) return parent.isSampled ? parent.traceId : null;
-    if (sampler === undefined) return this.#rootSpans.take() ? this.#id(16) : null;
-    const traceId = parent?.traceId ?? this.#id(16);
+    if (sampler === undefined) return this.#rootSpans.take() ? this.#id(TRACE_ID_BYTES) : null;
+    const traceId = parent?.traceId ?? this.#id(TRACE_ID_BYTES);
     // The decision depends only on the random end of the ID, so that all nodes agree on it.
-    return Number.parseInt(traceId.slice(-13), 16) < sampler.ratio * 16 ** 13 ? traceId : null;
+    return Number.parseInt(traceId.slice(-SAMPLED_DIGITS), 16) < sampler.ratio * 16 ** SAMPLED_DIGITS ? traceId : null;
   }
 
   #id(bytes: number): string {

@@ -45,6 +45,8 @@ interface Segment {
 
 /** Bytes charged per entry in addition to a decision's key, value and certificate. */
 const ENTRY_BYTES = 64;
+/** A decision that is read must not be a view of its segment's bytes, because a later segment reuses them. */
+const COPIES_BYTES = true;
 
 const newWriter = (): AbiWriter => new AbiWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
 
@@ -113,7 +115,7 @@ export class WatchBuffer {
     const entry = segment?.entries[number - segment.first];
     if (segment === null || typeof entry !== 'number') return entry as NonDecision | undefined;
     const applied = entry >= 0;
-    const reader = new AbiReader(segment.decisions.written().subarray(applied ? entry : -1 - entry), true);
+    const reader = new AbiReader(segment.decisions.written().subarray(applied ? entry : -1 - entry), COPIES_BYTES);
     return { type: 'decision', decision: readDecision(reader), applied };
   }
 
@@ -187,6 +189,7 @@ export class WatchBuffer {
     entries.push(applied ? decisions.length : -1 - decisions.length);
     writeDecision(decisions, decision);
     if (isOrdered) this.#next = { epoch: position.epoch, index: position.index + 1 };
+    // A watch cannot resume in an epoch without total order, so the gapless history begins with the next epoch.
     else this.#contiguous = { number: this.end, next: { epoch: position.epoch + 1, index: 1 } };
   }
 

@@ -35,6 +35,7 @@ export class BlobFetcher {
   readonly #busy = new Map<NodeId, number>();
   /** Whether the last chunk from each peer was slow. */
   readonly #isSlow = new Map<NodeId, boolean>();
+  /** Whether the last measured chunk, from any peer, was fast. */
   #isLinkFast = false;
 
   constructor(log: CheckpointLog, peers: TransferPeers) {
@@ -75,10 +76,12 @@ export class BlobFetcher {
     }
   }
 
+  /** A blob is not downloaded twice at once. Until the link is known to be fast, a large blob waits for all others. */
   #mayStart({ hash, size }: BlobRef): boolean {
     return !this.#downloads.has(hash) && (this.#isLinkFast || size < MIN_SAMPLE_BYTES || this.#downloads.size === 0);
   }
 
+  /** Tries each connected peer once, except the unreliable ones. Fast peers come first, and then the least busy. */
   async #fetchFromAny(ref: BlobRef, download: Download, attempt: Attempt): Promise<boolean> {
     const chunks = new SavedChunks(this.#log, ref.hash);
     for await (const chunk of chunks.load(ref.size)) download.resume(chunk);

@@ -2,7 +2,7 @@ import { errorFrom, LIMITS, sha512Hex, type HyperSyncError } from '@hypersync/ba
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { NodeId } from '@hypersync/interface';
 import type { PrefetchStatus } from '../epoch/messages/prefetch.ts';
-import { COPY_EXPIRY_MS } from './copy-server.ts';
+import { COPY_EXPIRY_MS, NO_BASE } from './copy-server.ts';
 import { applyDelta } from './delta.ts';
 import { Download } from './download.ts';
 import { readerOfCalls, STATE_LIMITS, type PartCall } from './part-calls.ts';
@@ -121,7 +121,7 @@ function createFetch(target: string): Fetch {
 /** Resolves to the target, or to null if the member does not provide it or another fetch has replaced this one. */
 async function finish(source: Source, fetch: Fetch): Promise<Uint8Array | null> {
   const { id, call, copy: base } = source;
-  const read = readerOfCalls(call, { target: fetch.target, base: base?.id ?? '' }, () => source.fetch === fetch);
+  const read = readerOfCalls(call, { target: fetch.target, base: base?.id ?? NO_BASE }, () => source.fetch === fetch);
   const transfer = await fetch.download.from(id, read);
   if (transfer.kind !== 'done') return null;
   return base === null ? transfer.content : applyDelta(base.bytes, transfer.content, LIMITS.beginningBytes);

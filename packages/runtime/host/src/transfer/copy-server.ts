@@ -8,6 +8,9 @@ export const COPY_EXPIRY_MS = 300_000;
 /** Replaces `COPY_EXPIRY_MS` once a new member has asked for the genesis. */
 const FINAL_EXPIRY_MS = 30_000;
 
+/** @internal The `base` of a request for a whole copy instead of a delta. */
+export const NO_BASE = '';
+
 const UNAVAILABLE: Part = { total: 0, bytes: new Uint8Array() };
 
 /** Holds a coordinator's last two copies of its state, and serves them and the next genesis as deltas. */
@@ -50,10 +53,11 @@ export class CopyServer {
   }
 
   /**
-   * Returns the delta from `base` to `target`, or all of `target` if `base` is empty. Returns null if a copy is gone.
+   * Returns the delta from `base` to `target`, or the whole copy `target` for `NO_BASE`. A genesis is served only as a
+   * delta. Returns null if the base or the target is gone.
    */
   async #encode(base: string, target: string): Promise<Uint8Array | null> {
-    if (base === '') return this.#copies.get(target) ?? null;
+    if (base === NO_BASE) return this.#copies.get(target) ?? null;
     const from = this.#copies.get(base);
     const to = this.#copies.get(target) ?? this.#genesisOf(target);
     if (from === undefined || to === null) return null;

@@ -23,7 +23,8 @@ export type Transfer =
 
 /**
  * A resumable download of a blob, a genesis or a copy of a state. Any peer can continue where another has stopped.
- * Nothing is verified before all parts have arrived, so a peer counts as faulty only if it has sent all parts.
+ * A part of an impossible size makes its sender faulty at once. The content can be verified only as a whole, so wrong
+ * content makes a peer faulty only if that peer has sent all of it. Otherwise the download starts over from that peer.
  */
 export class Download {
   readonly #expected: Expected;
@@ -65,6 +66,7 @@ export class Download {
       if (part.total === 0) return { kind: 'missing' };
       if (!this.#isValid(part, offset)) return { kind: 'faulty' };
       if (part.total !== this.#content?.length) this.#restart(part.total);
+      // If this node has the first part already, the answer only confirms the size, and makes the peer a source.
       this.#append(peer, offset === this.#length ? part.bytes : new Uint8Array());
     }
 

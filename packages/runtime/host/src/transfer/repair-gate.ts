@@ -77,6 +77,10 @@ export class RepairGate {
     }
   }
 
+  /**
+   * Keeps the latest repair for `HOLD`, and then drops it if the recipient is still congested. Otherwise the repair is
+   * sent, but no sooner than `HEAD_START` after the congestion. `update` sends it earlier if it is this node's turn.
+   */
   #hold(recipient: Recipient, repair: Repair, isSending: boolean): void {
     const now = this.#time.monotonic();
     recipient.refusedSince ??= now;
@@ -85,6 +89,7 @@ export class RepairGate {
     recipient.held = repair;
     this.#time.wake(now + HOLD, () => {
       const { congestedSince, clearedAt } = recipient;
+      // This node was not sending, so congestion that has not cleared since is taken for another member's repair.
       if (congestedSince !== null && clearedAt < now) recipient.isOurTurn = false;
       if (congestedSince === null) this.#time.wake(clearedAt + HEAD_START, () => this.#release(recipient, repair));
       else this.#release(recipient, repair);
@@ -125,6 +130,11 @@ export class RepairGate {
   }
 }
 
+/**
+ * Whether a repair must wait. On a link that is known to be slow, it waits during any congestion, just after this
+ * node's last repair, and during another member's head start. On other links, it waits only after `SLOW_AFTER` of
+ * congestion.
+ */
 function isBusy({ congestedSince, clearedAt, slowUntil, isOurTurn, justSent }: Recipient, now: Micros): boolean {
   const mustYield = !isOurTurn && now < clearedAt + HEAD_START;
   if (now < slowUntil) return congestedSince !== null || justSent !== null || mustYield;

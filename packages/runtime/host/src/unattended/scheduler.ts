@@ -4,7 +4,7 @@ import type { NodeId } from '@hypersync/interface';
 import type { AuditLog } from '../audit/audit-log.ts';
 import { isKnownTimeZone, type UpgradePolicy } from '../epoch/upgrade-policy.ts';
 import type { Log } from '../telemetry/log.ts';
-import type { UpgradePlan, UpgradeProgress, UpgradeRequest, Upgrades } from '../upgrade/api.ts';
+import type { MemberUpgradeStatus, UpgradePlan, UpgradeProgress, UpgradeRequest, Upgrades } from '../upgrade/api.ts';
 import { UNATTENDED } from '../upgrade/part.ts';
 import { openingAt } from './window.ts';
 
@@ -49,11 +49,34 @@ interface Hold {
   readonly kind: 'waiting' | 'problem' | 'blocker';
 }
 
-/** The time of a plan, and what it was made for. */
+/** What one observation has found. Together with a plan, these facts decide whether an upgrade starts. */
+interface Facts {
+  readonly self: NodeId;
+  readonly policy: UpgradePolicy;
+  /** The upgrade in progress, or else the last one. */
+  readonly upgrade: UpgradeProgress | null;
+  /** The time on the wall clock. */
+  readonly now: number;
+  /** Whether the wall clock has jumped within the last `CLOCK_SETTLE_MS`. */
+  readonly isClockSettling: boolean;
+  /** The monotonic time since this process noted that `upgrade` did not succeed; 0 if it has not noted that. */
+  readonly sinceFailureMs: number;
+  /** Whether the last hold was a blocker. */
+  readonly wasBlocked: boolean;
+}
+
+interface WindowState {
+  /** Null if the window is open, and there is time to start an upgrade in it. */
+  readonly hold: Hold | null;
+  /** When the current or next window closes. */
+  readonly closes: number;
+}
+
+/** The monotonic time of a plan, and what it was made for. */
 interface Planned {
   readonly at: number;
-  readonly schedule: unknown;
-  readonly members: unknown;
+  readonly schedule: { readonly policy: UpgradePolicy; readonly window: WindowState };
+  readonly members: { readonly up: readonly NodeId[]; readonly statuses: readonly MemberUpgradeStatus[] };
 }
 
 const waiting = (message: string): Hold => ({ message, kind: 'waiting' });
@@ -71,8 +94,11 @@ export class Scheduler {
   readonly #deps: SchedulerDeps;
   #reason: string | null = null;
   #isChecking = false;
-  /** While this is set, plans go on outside the window, to tell when the blocker is gone. */
-  #isBlocked = false;
+  /**
+   * The kind of the last hold. Each hold replaces it, and it returns to `none` when this member starts an upgrade or
+   * the policy is turned off. It stays while it is not this member's turn, so that a blocker outlasts an election.
+   */
+  #lastHold: Hold['kind'] | 'none' = 'none';
   #planned: Planned | null = null;
   #clockOffset: number;
   #steppedAt = Number.NEGATIVE_INFINITY;
@@ -91,7 +117,7 @@ export class Scheduler {
 
   /** Whether it is this member's turn, and an upgrade that has become due cannot start without an operator. */
   get isBlocked(): boolean {
-    return this.#isBlocked && this.#activePolicy() !== null;
+    return this.#lastHold === 'blocker' && this.#activePolicy() !== null;
   }
 
   /** Starts an upgrade if one is due. It never rejects, and does nothing while an earlier check is running. */
@@ -114,16 +140,16 @@ export class Scheduler {
   async #check(): Promise<void> {
     const policy = this.#activePolicy();
     const upgrades = this.#deps.upgrades();
-    const hold = policy === null || upgrades === null ? null : this.#findHold(policy, upgrades);
     this.#noteClockStep();
+    const hold = policy === null || upgrades === null ? null : findHold(this.#observe(policy, upgrades));
     if (policy === null || upgrades === null || hold !== null) {
       this.#planned = null;
       return this.#report(hold);
     }
     const next: Planned = {
       at: this.#deps.monotonic.now(),
-      schedule: [policy, this.#judgeWindow(policy)],
-      members: [this.#deps.up(), upgrades.status.members],
+      schedule: { policy, window: judgeWindow(policy, this.#deps.wall.now()) },
+      members: { up: this.#deps.up(), statuses: upgrades.status.members },
     };
     if (this.#planned !== null && !isOutdated(this.#planned, next)) return;
     this.#planned = next;
@@ -136,25 +162,23 @@ export class Scheduler {
   async #act(policy: UpgradePolicy, upgrades: Upgrades, plan: UpgradePlan): Promise<void> {
     const { channel, allowDowntime, soakSeconds } = policy;
     const { release } = plan;
-    const overrides = policy.onRecall === 'now' && plan.recall !== null;
-    const { hold: closed, closes } = this.#judgeWindow(policy);
-    const objection = findObjection(policy, plan, upgrades.status.upgrade);
-    const isStillBlocked = this.#isBlocked && objection?.kind === 'blocker';
-    const hold = this.#findHold(policy, upgrades) ?? (overrides || isStillBlocked ? null : closed) ?? objection;
+    const facts = this.#observe(policy, upgrades);
+    const hold = judgePlan(facts, plan);
     if (hold !== null || release === null) return this.#report(hold);
+    const overrides = overridesWindow(policy, plan);
     await this.#startAudited(upgrades, {
       channel,
       expected: release,
       by: UNATTENDED,
       allowDowntime,
       ...(soakSeconds !== undefined && { soakSeconds }),
-      ...(!overrides && { notAfter: closes }),
+      ...(!overrides && { notAfter: judgeWindow(policy, facts.now).closes }),
     });
     const cause = overrides ? `because of a recall: ${plan.recall}` : 'in the maintenance window.';
     const message = `Started an unattended upgrade to release ${release} of channel "${channel}" ${cause}`;
     this.#deps.log.info({ event: 'unattended.started', release, channel }, message);
     this.#reason = inProgress(release).message;
-    this.#isBlocked = false;
+    this.#lastHold = 'none';
   }
 
   /** Starts an upgrade once the request is durable in the audit log, as for one that an administrator asks for. */
@@ -186,36 +210,22 @@ export class Scheduler {
     return scheduler() === self || isAsked === true ? current : null;
   }
 
-  /** Returns what rules out an upgrade whatever the hosts are offered. */
-  #findHold(policy: UpgradePolicy, { status: { upgrade } }: Upgrades): Hold | null {
-    const { timeZone } = policy.window;
-    if (upgrade !== null && upgrade.endedAt === null) return inProgress(upgrade.release);
-    if (!isKnownTimeZone(timeZone)) return blocker(`This runtime does not know the time zone "${timeZone}".`);
-    this.#noteClockStep();
-    if (this.#deps.monotonic.now() - this.#steppedAt < CLOCK_SETTLE_MS)
-      return waiting(`The clock of node "${this.#deps.self}" has jumped, and must first run steadily for a while.`);
-    const plansAlways = policy.onRecall === 'now' || this.#isBlocked;
-    return this.#findBackoff(upgrade) ?? (plansAlways ? null : this.#judgeWindow(policy).hold);
-  }
-
-  /** Returns the pause after an upgrade that did not succeed, if any. It notes when it first sees such an upgrade. */
-  #findBackoff(upgrade: UpgradeProgress | null): Hold | null {
-    if (upgrade === null || upgrade.endedAt === null || upgrade.state === 'done') return null;
-    const { wall, monotonic } = this.#deps;
-    if (this.#failure?.id !== upgrade.id) this.#failure = { id: upgrade.id, seenAt: monotonic.now() };
-    const until = Date.parse(upgrade.endedAt) + BACKOFF_MS;
-    // The second test ends the pause if a wrong clock has dated the upgrade far in the future.
-    if (wall.now() >= until || monotonic.now() - this.#failure.seenAt >= BACKOFF_MS) return null;
-    return waiting(`The last upgrade ended as ${upgrade.state}, so no other starts before ${isoOf(until)}.`);
-  }
-
-  /** Returns when the current or next window closes, and a hold unless there is time to start an upgrade in it. */
-  #judgeWindow({ window }: UpgradePolicy): { readonly hold: Hold | null; readonly closes: number } {
-    const now = this.#deps.wall.now();
-    const { opens, closes } = openingAt(window, now);
-    if (now >= opens && now < closes - CLOSING_MS) return { hold: null, closes };
-    const next = now < opens ? opens : openingAt(window, closes).opens;
-    return { hold: waiting(`The next maintenance window opens at ${isoOf(next)}.`), closes };
+  /**
+   * Collects the facts. Between upgrades, it first notes a jump of the clock. It notes an unsuccessful upgrade only if
+   * neither the time zone nor the clock holds upgrades off.
+   */
+  #observe(policy: UpgradePolicy, { status: { upgrade } }: Upgrades): Facts {
+    const { self, wall, monotonic } = this.#deps;
+    const isInProgress = upgrade?.endedAt === null;
+    if (!isInProgress) this.#noteClockStep();
+    const at = monotonic.now();
+    const isClockSettling = at - this.#steppedAt < CLOCK_SETTLE_MS;
+    const isNewFailure = hasEndedUnfinished(upgrade) && this.#failure?.id !== upgrade.id;
+    if (isNewFailure && !isClockSettling && isKnownTimeZone(policy.window.timeZone))
+      this.#failure = { id: upgrade.id, seenAt: at };
+    const sinceFailureMs = this.#failure !== null && this.#failure.id === upgrade?.id ? at - this.#failure.seenAt : 0;
+    const wasBlocked = this.#lastHold === 'blocker';
+    return { self, policy, upgrade, now: wall.now(), isClockSettling, sinceFailureMs, wasBlocked };
   }
 
   #noteClockStep(): void {
@@ -229,8 +239,8 @@ export class Scheduler {
   #report(hold: Hold | null): void {
     const previous = this.#reason;
     this.#reason = hold?.message ?? null;
-    // A blocker outlasts a moment in which it is not this member's turn, as during an election.
-    if (hold !== null || this.#deps.policy() === null) this.#isBlocked = hold?.kind === 'blocker';
+    if (hold !== null) this.#lastHold = hold.kind;
+    else if (this.#deps.policy() === null) this.#lastHold = 'none';
     if (hold === null || hold.message === previous) return;
     const level = hold.kind === 'waiting' ? 'info' : 'warn';
     this.#deps.log[level]({ event: 'unattended.waiting' }, `No unattended upgrade starts now. ${hold.message}`);
@@ -242,6 +252,56 @@ const inProgress = (release: number): Hold => waiting(`An upgrade to release ${r
 function isOutdated(last: Planned, next: Planned): boolean {
   if (!isDeepStrictEqual(last.schedule, next.schedule)) return true;
   return next.at - last.at >= (isDeepStrictEqual(last.members, next.members) ? PLAN_INTERVAL_MS : REPLAN_MS);
+}
+
+/** Returns why the planned upgrade does not start now, or null if it does. */
+function judgePlan(facts: Facts, plan: UpgradePlan): Hold | null {
+  const { policy, upgrade, now, wasBlocked } = facts;
+  const hold = findHold(facts);
+  if (hold !== null) return hold;
+  const objection = findObjection(policy, plan, upgrade);
+  const isStillBlocked = wasBlocked && objection?.kind === 'blocker';
+  // A closed window must not replace a blocker as the reason, because that would clear the blocker.
+  if (isStillBlocked || overridesWindow(policy, plan)) return objection;
+  return judgeWindow(policy, now).hold ?? objection;
+}
+
+function overridesWindow({ onRecall }: UpgradePolicy, { recall }: UpgradePlan): boolean {
+  return onRecall === 'now' && recall !== null;
+}
+
+/** Returns what rules out an upgrade whatever the hosts are offered, so that no plan is needed. */
+function findHold(facts: Facts): Hold | null {
+  const { self, policy, upgrade, now, isClockSettling, wasBlocked } = facts;
+  const { timeZone } = policy.window;
+  if (upgrade?.endedAt === null) return inProgress(upgrade.release);
+  if (!isKnownTimeZone(timeZone)) return blocker(`This runtime does not know the time zone "${timeZone}".`);
+  if (isClockSettling)
+    return waiting(`The clock of node "${self}" has jumped, and must first run steadily for a while.`);
+  const backoff = findBackoff(facts);
+  if (backoff !== null) return backoff;
+  // Only a plan can show a recall, or that a blocker is gone, so in these cases planning goes on outside the window.
+  return policy.onRecall === 'now' || wasBlocked ? null : judgeWindow(policy, now).hold;
+}
+
+/** Returns the pause after an upgrade that did not succeed, if any. */
+function findBackoff({ upgrade, now, sinceFailureMs }: Facts): Hold | null {
+  if (!hasEndedUnfinished(upgrade)) return null;
+  const until = Date.parse(upgrade.endedAt) + BACKOFF_MS;
+  // The second test ends the pause if a wrong clock has dated the upgrade far in the future.
+  if (now >= until || sinceFailureMs >= BACKOFF_MS) return null;
+  return waiting(`The last upgrade ended as ${upgrade.state}, so no other starts before ${isoOf(until)}.`);
+}
+
+function hasEndedUnfinished(upgrade: UpgradeProgress | null): upgrade is UpgradeProgress & { endedAt: string } {
+  return upgrade !== null && upgrade.endedAt !== null && upgrade.state !== 'done';
+}
+
+function judgeWindow({ window }: UpgradePolicy, now: number): WindowState {
+  const { opens, closes } = openingAt(window, now);
+  if (now >= opens && now < closes - CLOSING_MS) return { hold: null, closes };
+  const next = now < opens ? opens : openingAt(window, closes).opens;
+  return { hold: waiting(`The next maintenance window opens at ${isoOf(next)}.`), closes };
 }
 
 /** Returns why a plan is not carried out without an operator, or null if it is. */

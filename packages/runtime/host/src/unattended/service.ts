@@ -10,6 +10,10 @@ const CHECK_INTERVAL_MS = 5000;
 const TOPIC = 'unattended-upgrades';
 const MAX_REASON_BYTES = 2048;
 
+/**
+ * The scheduler of each node, for the reports below, whose callers have only the node. `Node` cannot hold its
+ * scheduler, because the folder `node` must not import from this one.
+ */
 const schedulers = new WeakMap<Node, Scheduler>();
 
 /** The policy of unattended upgrades, its next window, and why no upgrade starts. */

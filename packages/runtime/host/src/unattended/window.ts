@@ -26,6 +26,7 @@ export function openingAt({ days, start, minutes, timeZone }: MaintenanceWindow,
   let open: Opening | null = null;
   // A window of 24 hours can span the whole of a day that has only 23.
   for (let date = today - 2 * DAY_MS; ; date += DAY_MS) {
+    // `getUTCDay` counts from Sunday, and `WEEKDAYS` from Monday.
     const weekday = WEEKDAYS[(new Date(date).getUTCDay() + 6) % 7];
     if (!days.some((day) => day === weekday)) continue;
     const opens = instantOf(date + startMs, offsetAt);

@@ -69,6 +69,10 @@ function laterPart(own: Part | null, poll: Poll): Part | null {
   return { upgrade, step: 'unchanged', stop, end: { outcome: end.outcome, at: end.at } };
 }
 
+/**
+ * Adopts an outcome that enough members report, subject to the precedence of `merged`. A request to abort with `keep`
+ * counts as a report of the outcome `stopped`.
+ */
 function withAgreedEnd(own: Part, poll: Poll): Part {
   const { id, order } = own.upgrade;
   const { statements, now } = poll;
@@ -88,7 +92,10 @@ function withAgreedEnd(own: Part, poll: Poll): Part {
   return isDone ? { ...own, stop: null, end: { outcome: 'done', at: now } } : own;
 }
 
-/** Returns a claim that enough members make. Claims with the same key count as one. */
+/**
+ * Returns a claim that enough members make to authorize it. A claim is what one statement says on a single question.
+ * Claims with the same key match, by default all of them, and the result is the first of those in the poll.
+ */
 function agreedClaim<Claim>(
   { statements, canAuthorize }: Poll,
   claimOf: (statement: Statement) => Claim | null,

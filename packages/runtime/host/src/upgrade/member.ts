@@ -106,7 +106,7 @@ export class UpgradeMember {
       const poll = this.#poll(part, cluster);
       const agreed = poll === null ? part : agreedPart(part, poll);
       if (part === null || agreed !== part) return agreed;
-      this.#observe(part, cluster);
+      this.#updateTimers(part, cluster);
       return advance(part, this.#situation(part, cluster));
     });
   }
@@ -209,7 +209,8 @@ export class UpgradeMember {
     return hasSuccessor || monotonic() >= (this.#handOverUntil ?? 0);
   }
 
-  #observe(part: Part, cluster: ClusterView): void {
+  /** Updates the times from which the soak and the timeout of a step are measured. */
+  #updateTimers(part: Part, cluster: ClusterView): void {
     const since = this.#deps.monotonic();
     // A scheduled epoch must not restart the soak, which may be longer than an epoch.
     const isReady = cluster.isReady || (cluster.isEpochChanging === true && this.#readiness.isReady);

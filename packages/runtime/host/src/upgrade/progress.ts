@@ -37,7 +37,7 @@ function warningsIn(parts: ReadonlyMap<NodeId, Part>): readonly string[] {
   );
 }
 
-/** Whether no member has taken a step within the upgrade's timeout. */
+/** Whether no member has taken a step within the upgrade's timeout, plus the soak time unless it is stopped. */
 export function hasTimedOut({ upgrade, stop }: Part, { idleMs }: Situation): boolean {
   return idleMs > 1000 * (upgrade.timeoutSeconds + (stop === null ? upgrade.soakSeconds : 0));
 }

@@ -26,6 +26,7 @@ export function advance(stored: Part, situation: Situation): Part {
   const reason = failure ?? reasonToStop(part, situation);
   const current = reason === null ? part : stopped(part, reason);
   const next = { ...current, step: ownStep(current, situation) };
+  // `hasStoppedAlone` describes the stored part, so a new stop must be stored before it can end the upgrade.
   if (cluster.canAuthorize !== undefined) return next.stop === stored.stop ? endedIfDue(next, situation) : next;
   const outcome = outcomeOf(next, situation);
   return outcome === null ? next : ended(next, outcome, situation);

@@ -1,7 +1,7 @@
 /**
  * @file Decides whose turn it is. There is no coordinator: members restart in a fixed order and go back in the reverse
- * order, and each member waits until its neighbor has stored a step, which is never taken back. A late or lost report
- * therefore only delays a turn.
+ * order. Each member waits until the members ahead of it have stored their steps, and only a stop of the upgrade undoes
+ * a step. A late or lost report therefore only delays a turn. `mayRevert` gives the exceptions to the reverse order.
  */
 import { mayStop } from '@hypersync/base/may-stop';
 import type { JobStatus } from '@hypersync/base/updater';
@@ -68,7 +68,11 @@ export function stepOf(id: NodeId, part: Part, { self, steps }: Situation): Upgr
   return id === self ? part.step : steps.get(id);
 }
 
-/** Whether this member may restart with the new release now. */
+/**
+ * Whether this member may restart with the new release now. The first member waits until all others are prepared, and
+ * each later member until all earlier ones are upgraded and up. Unless the member already runs the new generation, the
+ * cluster must also be able to do without it.
+ */
 export function mayAdvance(part: Part, situation: Situation): boolean {
   const { self, cluster, job, generation } = situation;
   const { order } = part.upgrade;
@@ -97,7 +101,11 @@ export function isTurnToRevert(part: Part, situation: Situation): boolean {
   return yetToRevert(order.slice(order.indexOf(situation.self) + 1), part, situation).length === 0;
 }
 
-/** Whether this member may restart with the release that it ran before. */
+/**
+ * Whether this member may restart with the release that it ran before. A member whose mechanism is not running may do
+ * so at once. Any other waits for its turn, unless the upgrade has ended, and then until the cluster can do without it
+ * or it has been unready for `UNREADY_MS`.
+ */
 export function mayRevert(part: Part, situation: Situation): boolean {
   const { self, cluster, unreadyMs } = situation;
   if (cluster.fault !== null) return true;

@@ -86,6 +86,7 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
   }
 
   async start(request: UpgradeRequest): Promise<UpgradeProgress> {
+    // Invalid settings throw here, before the slow planning.
     settingsOf(request);
     const { fingerprint, canAuthorize, clusterId } = this.#cluster();
     const plan = await this.plan(request);
@@ -132,6 +133,7 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     this.#isClosed = true;
     clearTimeout(this.#timer);
     this.#exchange[Symbol.dispose]();
+    // Changes run in order, so an empty one waits until the earlier ones are stored.
     await this.#member.update((part) => part);
   }
 
