@@ -88,66 +88,99 @@ export async function restoreState(
   const entries = wanted.map((entry) => stateEntryOf(isForeign ? { key: entry.key, values: entry.values } : entry));
   for (const entry of entries) checkSize(entry);
 
+  // In a backup that does not record types, a typed value looks like plain bytes. If the mechanism has typed values,
+  // such a backup therefore must not overwrite a key that holds one now.
   const mayHideTypes = !isForeign && source.typed !== true && operations.includes('mutate') && isKeyed(state.plugin);
-  const progress = await importAll(state, entries, mayHideTypes, { timeoutMs: TIMEOUT_MS, ...options });
+  const importer = new Importer(state, entries, mayHideTypes, { timeoutMs: TIMEOUT_MS, ...options });
+  try {
+    await importer.importAll();
+  } catch (thrown) {
+    const { restored, deleted } = importer;
+    if (restored + deleted === 0) throw thrown;
+    throw partlyDone(thrown, `The restore has written ${restored} of ${entries.length} keys, and deleted ${deleted}.`);
+  }
+
   const keepsSiblings = guarantee === 'causal' || (!isForeign && !mayHideTypes);
   return {
-    ...progress,
+    restored: importer.restored,
+    deleted: importer.deleted,
+    kept: entries.length - importer.restored,
     untyped: isForeign ? wanted.filter(({ types }) => types !== undefined).length : 0,
     flattened: keepsSiblings ? 0 : wanted.filter(({ values }) => values.length > 1).length,
     skipped: present.length - wanted.length,
   };
 }
 
-async function importAll(
-  state: StateRequests,
-  entries: readonly StateEntry[],
-  keepsTyped: boolean,
-  { exact = false, ...options }: RestoreOptions,
-): Promise<Pick<RestoreSummary, 'restored' | 'deleted' | 'kept'>> {
-  let restored = 0;
-  let deleted = 0;
-  const deleteOthers = async (): Promise<void> => {
-    const all = { type: 'delete', ...prefixRange(new Uint8Array()) } as const;
-    const result = await deleteRange(state, all, options, new Set(entries.map(({ key }) => key)));
-    deleted += result.deleted;
-  };
+/** Writes the entries of one restore, and counts the keys that it has changed. */
+class Importer {
+  readonly #state: StateRequests;
+  readonly #entries: readonly StateEntry[];
+  readonly #exact: boolean;
+  readonly #mayHideTypes: boolean;
+  readonly #options: CallOptions;
+  restored = 0;
+  deleted = 0;
 
-  const importBatch = async (batch: readonly StateEntry[], cannotGrow = false): Promise<void> => {
-    options.readmit?.();
-    const imported = keepsTyped ? await withoutTyped(state, batch, options) : batch;
-    await state.write({ type: 'import', entries: imported }, { ...options, cannotGrow });
-    restored += imported.length;
-  };
-  /** Frees what the restore can free before it adds anything, so that the state is never larger than at the end. */
-  const importIntoFullState = async (remaining: readonly StateEntry[]): Promise<void> => {
-    // A state that has room keeps the other keys until the end, so that a refused file deletes nothing.
-    if (exact) await deleteOthers();
-    const { growing = [], others = [] } = await groupByGrowth(state, remaining, options);
-    for (const batch of batchesOf(others)) await importBatch(batch, true);
-    for (const batch of batchesOf(growing)) await importBatch(batch);
-  };
+  constructor(
+    state: StateRequests,
+    entries: readonly StateEntry[],
+    mayHideTypes: boolean,
+    { exact = false, ...options }: RestoreOptions,
+  ) {
+    this.#state = state;
+    this.#entries = entries;
+    this.#exact = exact;
+    this.#mayHideTypes = mayHideTypes;
+    this.#options = options;
+  }
 
-  try {
-    let done = 0;
+  /**
+   * Imports the entries in batches. An exact restore deletes the other keys last, so that a backup which the mechanism
+   * refuses deletes nothing. Only if a keyed state turns out to be full are those keys deleted earlier.
+   */
+  async importAll(): Promise<void> {
+    let next = 0;
     try {
-      for (const batch of batchesOf(entries)) {
-        await importBatch(batch);
-        done += batch.length;
+      for (const batch of batchesOf(this.#entries)) {
+        await this.#importBatch(batch);
+        next += batch.length;
       }
     } catch (thrown) {
-      if (errorFrom(thrown).code !== codes.stateFull || !isKeyed(state.plugin)) throw thrown;
-      await importIntoFullState(entries.slice(done));
+      if (errorFrom(thrown).code !== codes.stateFull || !isKeyed(this.#state.plugin)) throw thrown;
+      await this.#importIntoFullState(this.#entries.slice(next));
     }
-    if (exact) await deleteOthers();
-  } catch (thrown) {
-    if (restored + deleted === 0) throw thrown;
-    throw partlyDone(thrown, `The restore has written ${restored} of ${entries.length} keys, and deleted ${deleted}.`);
+    if (this.#exact) await this.#deleteUnsavedKeys();
   }
-  return { restored, deleted, kept: entries.length - restored };
+
+  /** Frees what the restore can free before it adds anything more: it deletes first, and writes growing keys last. */
+  async #importIntoFullState(remaining: readonly StateEntry[]): Promise<void> {
+    if (this.#exact) await this.#deleteUnsavedKeys();
+    const { growing = [], others = [] } = await groupByGrowth(this.#state, remaining, this.#options);
+    for (const batch of batchesOf(others)) await this.#importBatch(batch, { cannotGrow: true });
+    for (const batch of batchesOf(growing)) await this.#importBatch(batch);
+  }
+
+  async #importBatch(batch: readonly StateEntry[], { cannotGrow = false } = {}): Promise<void> {
+    const options = this.#options;
+    options.readmit?.();
+    const imported = this.#mayHideTypes ? await withoutTyped(this.#state, batch, options) : batch;
+    await this.#state.write({ type: 'import', entries: imported }, { ...options, cannotGrow });
+    this.restored += imported.length;
+  }
+
+  async #deleteUnsavedKeys(): Promise<void> {
+    const all = { type: 'delete', ...prefixRange(new Uint8Array()) } as const;
+    const { deleted } = await deleteRange(
+      this.#state,
+      all,
+      this.#options,
+      new Set(this.#entries.map(({ key }) => key)),
+    );
+    this.deleted += deleted;
+  }
 }
 
-/** Separates the entries whose values are larger than those that their keys hold now. */
+/** Separates the entries that grow the state, because their key is absent or holds fewer bytes now, from the others. */
 async function groupByGrowth(
   state: StateRequests,
   entries: readonly StateEntry[],

@@ -8,6 +8,9 @@ import type { NodeEvent } from '../epoch/node-event.ts';
 import { KeyedWatch } from './keyed-watch.ts';
 import type { StateRequests } from './state-requests.ts';
 
+/** A client resumes a watch after the revision of its last batch, which is always 0 under a keyed mechanism. */
+const RESUMING_REVISION = 1;
+
 /** Passes a node's decisions to its key watches, and ends those that may have missed one with HS-2061. */
 export class KeyedWatches {
   readonly #currentMember: () => EpochMember;
@@ -15,7 +18,7 @@ export class KeyedWatches {
   /** Each watch with the member whose decisions it follows. */
   readonly #watches = new Map<KeyedWatch, EpochMember>();
 
-  /** @param allBytes The undelivered changes of all watches together. */
+  /** @param allBytes The limit on the undelivered changes of all watches together. Each gets an equal share. */
   constructor(currentMember: () => EpochMember, allBytes: number) {
     this.#allBytes = allBytes;
     this.#currentMember = currentMember;
@@ -85,8 +88,8 @@ function checkSupport({ revision = 0, previous }: KeyWatchRequest, { id, capabil
     const hint = 'Read the keys at intervals, or migrate to a mechanism with watches.';
     throw new HyperSyncError(codes.unsupportedOperation, message, { hint });
   }
-  // Every batch has revision 0, so this is what a client asks for when it resumes.
-  if (revision === 1) throw interrupted(`mechanism "${id}" keeps no history from which it could resume`);
+  if (revision === RESUMING_REVISION)
+    throw interrupted(`mechanism "${id}" keeps no history from which it could resume`);
   if (revision > 0 || previous === true) {
     const message = `Revisions and previous values need a total order, which mechanism "${id}" does not provide.`;
     throw new HyperSyncError(codes.unsupportedOperation, message, { hint: 'Watch the keys without these options.' });

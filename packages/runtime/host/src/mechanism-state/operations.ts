@@ -21,6 +21,7 @@ import type { StateRequests } from './state-requests.ts';
 
 const MAX_WAIT_MS = 60_000;
 
+/** A cache of the compiled input schemas. Its keys are weak, so that it does not keep a plugin's descriptor alive. */
 const validators = new WeakMap<OperationSpec, ValidateFunction>();
 let ajvModule: Promise<{ readonly Ajv2020: typeof Ajv2020 }> | undefined;
 

@@ -2,7 +2,7 @@ import type { ReadLevel, ScanRequest, StateRequest } from '@hypersync/interface'
 import type { SessionPool } from '@hypersync/network';
 import { toLevel, type OperationId } from '@hypersync/state';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
-import type { CallContext, ProposeOptions } from '../requests/calls.ts';
+import { isSession, type CallContext, type ProposeOptions } from '../requests/calls.ts';
 import { submitWithRetries } from '../requests/retry.ts';
 import { StateCall, type StateAnswer } from '../requests/state-call.ts';
 import type { Traces } from '../telemetry/traces.ts';
@@ -47,7 +47,7 @@ export class StateRequests {
   /** Sends a request that is repeated only after a rejection, so that it takes effect at most once. */
   write<Request extends StateRequest>(request: Request, options: StateOptions): Promise<StateAnswer<Request['type']>> {
     const { session } = options;
-    if (session !== undefined && session.id !== 0) return this.#send(request, session, options);
+    if (isSession(session)) return this.#send(request, session, options);
     return this.#deps.sessions.use((id, sequence) => this.#send(request, { id, sequence }, options));
   }
 

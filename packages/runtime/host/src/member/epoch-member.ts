@@ -83,6 +83,7 @@ export interface ExportedState extends Pick<Sealed, 'position'> {
 
 /** Callbacks for the mechanism's outputs, called in the order in which they occur. */
 export interface MemberEvents {
+  /** `applied` is false if the decision changed nothing in the host's state machine, as with a duplicate. */
   decided(decision: Decision, applied: boolean): void;
   membership(membership: Membership): void;
   sealed(end: Sealed): void;
@@ -272,7 +273,7 @@ export class EpochMember {
     const setting = this.snapshots instanceof InlineSnapshots ? this.kind.backlogSetting : 'maxSnapshotBytes';
     const init = await limitLogRetention(await this.#init(), this.#realm, setting, plan.retainedLogBytes);
     this.#recordsAtStart ??= this.#disk.records ?? 0;
-    if (storedBytes === 0) await this.#restore(init);
+    if (storedBytes === 0) await this.#seedDisk(init);
     const records = storedBytes === 0 ? this.#disk.image() : image;
     const batchLimit = this.kind.holdsKeys ? new BatchLimit(records, plan.deliveryBytes) : null;
     this.#log = this.#disk;
@@ -329,6 +330,7 @@ export class EpochMember {
     return this.#disk;
   }
 
+  /** Ends the current run, and releases its realm and disk. Unlike `retire`, it allows a later restart. */
   async end(reason: HyperSyncError): Promise<void> {
     this.#driver?.stop(reason);
     this.#currentRun.abort(reason);
@@ -364,7 +366,8 @@ export class EpochMember {
     };
   }
 
-  async #restore(init: MechanismInit): Promise<void> {
+  /** Fills an empty disk with the state that the mechanism inherits from the genesis, if there is any. */
+  async #seedDisk(init: MechanismInit): Promise<void> {
     const image = await this.kind.restore(this, init);
     if (image === null) return;
     const disk = this.#disk!;
@@ -426,8 +429,8 @@ export class EpochMember {
     const { state } = this;
     const { proposer, key } = entry;
     const { epoch } = entry.position;
-    const disk = this.#hasStore ? this.snapshots.prepare(null, signal) : null;
-    if (disk !== null) yield disk;
+    const prepared = this.#hasStore ? this.snapshots.prepare(null, signal) : null;
+    if (prepared !== null) yield prepared;
     const packed = state.isPacking ? unpackWrites(entry) : null;
     // The certificate of a packed entry proves the whole entry, and cannot be verified with one of its writes.
     const certificate = packed === null ? entry.certificate : NO_CERTIFICATE;

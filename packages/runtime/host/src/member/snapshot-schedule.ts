@@ -9,6 +9,9 @@ const DECISIONS = 64 * 1024;
 const DECISION_BYTES = 64;
 /** A snapshot of this size stalls a mechanism long enough for its peers to notice. */
 const LARGE_BYTES = 8 * 1024 * 1024;
+/** A due snapshot may be postponed for this many decisions, or until the bytes exceed their limit by this factor. */
+const MAX_OVERDUE_DECISIONS = DECISIONS / 8;
+const MAX_OVERDUE_FACTOR = 1.25;
 
 /**
  * Decides when a member gives its mechanism a snapshot, which lets the mechanism compact its log. The schedule depends
@@ -41,7 +44,7 @@ export class SnapshotSchedule {
 
   /** Whether the snapshot is too far overdue to be postponed again. */
   get isLate(): boolean {
-    return (this.#overdue ?? 0) > DECISIONS / 8 || this.#bytes > 1.25 * this.#bytesDue;
+    return (this.#overdue ?? 0) > MAX_OVERDUE_DECISIONS || this.#bytes > MAX_OVERDUE_FACTOR * this.#bytesDue;
   }
 
   /** Counts a decision and returns whether a snapshot is due. */
@@ -61,6 +64,7 @@ export class SnapshotSchedule {
     this.#overdue = null;
   }
 
+  /** The bytes of decisions after which a snapshot is due. The stagger adds up to half for the later members. */
   get #bytesDue(): number {
     return Math.max(BYTES, 2 * this.#last) * (1 + this.#delay / 2);
   }

@@ -7,8 +7,8 @@ import { counter, each, histogram, type Family } from './family.ts';
 import { multisigMetrics } from './multisig-metrics.ts';
 
 /**
- * Returns the metrics of a Byzantine mechanism: each member's voting weight, and nineteen governance metrics. The names
- * of the governance metrics have no `hypersync_` prefix, so that existing dashboards can use them.
+ * Returns the metrics of a Byzantine mechanism: voting weights, the adaptive quorum, signatures and forks. Most of
+ * their names have no `hypersync_` prefix, so that existing dashboards can use them.
  */
 export function governanceMetrics(node: Node): readonly Family[] {
   const report = governanceReportOf(node);

@@ -52,7 +52,8 @@ export function requiredAuthorizers(
   const weights = voters.map(({ weight }) => weight).sort((a, b) => b - a);
   const total = weights.reduce((sum, weight) => sum + weight, 0);
   let count = 0;
-  for (let asked = 0; 3 * asked <= total; asked += weights[count++]!);
+  let askedWeight = 0;
+  while (3 * askedWeight <= total) askedWeight += weights[count++]!;
   return count;
 }
 

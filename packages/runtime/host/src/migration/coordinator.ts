@@ -96,6 +96,8 @@ interface Deadline {
 
 const TIMEOUT_MS = 30_000;
 const RETRY_MS = 100;
+/** The errors that the end of an epoch can cause in a preflight check or in a request to seal. */
+const INTERRUPTIONS: ReadonlySet<string> = new Set([codes.migrationNotPossible, codes.operationRejected]);
 
 /**
  * Migrates a running cluster to its next epoch; any member can coordinate. Until the stop sign is decided, nothing has
@@ -418,7 +420,10 @@ export class Migration {
     return plan;
   }
 
-  /** Waits until the new members lack little of the state. Resolves to whether they had anything to fetch. */
+  /**
+   * Waits until the new members lack little of the state, or a change that is not automatic has ended the epoch.
+   * Resolves to false if they had nothing to fetch.
+   */
   async #awaitJoiners({ from, to }: MigrationPlan, base: EpochStart, deadline: Deadline): Promise<boolean> {
     let invitedIn = from.epoch;
     const hasFetched = await this.#joiners.catchUp(to, async (ms) => {
@@ -542,8 +547,6 @@ export class Migration {
     }
   }
 }
-
-const INTERRUPTIONS: ReadonlySet<string> = new Set([codes.migrationNotPossible, codes.operationRejected]);
 
 function staleEpochError({ number }: Epoch, fromEpoch: number): HyperSyncError {
   return new HyperSyncError(codes.staleEpoch, `The cluster is in epoch ${number}, not epoch ${fromEpoch}.`, {

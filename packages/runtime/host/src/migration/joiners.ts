@@ -71,7 +71,8 @@ export class Joiners {
   }
 
   /**
-   * Resolves to whether there was anything to fetch.
+   * Has the new members of an epoch fetch the state. Resolves to false if there was nothing to fetch, and to true once
+   * they have caught up or `pause` has abandoned the transfer.
    *
    * @throws HS-2017 if a joiner fails, stalls or cannot keep up with the writes.
    */

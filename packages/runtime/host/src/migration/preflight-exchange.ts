@@ -47,6 +47,8 @@ const CONNECT_MS = 6_000;
 const PREPARE_MS = 10_000;
 /** Limit on unanswered `prepare` requests from one member. */
 const MAX_PENDING_PER_PEER = 4;
+/** The length to which the `problem` of a `ready` message is cut. */
+const MAX_PROBLEM_LENGTH = 1000;
 /**
  * How long a peer's `prepare` keeps the phase at `preparing`. It must expire, because a peer that crashes never sends
  * `over`.
@@ -176,7 +178,8 @@ export class PreflightExchange {
   }
 
   #answer(to: NodeId, id: number, readiness: Readiness): void {
-    this.#deps.send(to, { t: 'ready', id, problem: describeReadiness(readiness).slice(0, 1000).toWellFormed() });
+    const problem = describeReadiness(readiness).slice(0, MAX_PROBLEM_LENGTH).toWellFormed();
+    this.#deps.send(to, { t: 'ready', id, problem });
   }
 
   async #preflightProposal(from: NodeId, bytes: Uint8Array): Promise<Readiness> {

@@ -17,6 +17,8 @@ export type EpochStart = Pick<Genesis, 'epoch' | 'ledger' | 'convictions'>;
 
 /** The number of epochs on which a request can be based. */
 const EPOCHS_KEPT = 64;
+/** The epoch number of a record that is built only to compare its settings. */
+const ANY_NUMBER = 0;
 
 /** The last epochs that this process has entered. */
 export class RecentEpochs {
@@ -101,8 +103,8 @@ export function requireNoSlashUndone(target: MigrationTarget, base: EpochStart, 
 
 /** Whether nothing but scheduled epochs and readmissions lies between two epochs. */
 export function hasOnlyAutomaticChanges(base: EpochStart, now: EpochStart): boolean {
-  const isAutomatic = base.epoch.governance !== undefined || replacedBetween(base.epoch, now.epoch).length > 0;
-  if (!isAutomatic || !hasSettings(unchangedEpoch(base, 0), base, now)) return false;
+  const mayBeAutomatic = base.epoch.governance !== undefined || replacedBetween(base.epoch, now.epoch).length > 0;
+  if (!mayBeAutomatic || !hasSettings(unchangedEpoch(base, ANY_NUMBER), base, now)) return false;
   const convicted = convictedSince(base, now).map(({ member }) => member);
   const before = stakesIn(base);
   const after = stakesIn(now);
@@ -116,7 +118,7 @@ export function hasOnlyAutomaticChanges(base: EpochStart, now: EpochStart): bool
  * others may have gone through several while this node was unreachable.
  */
 export function isFulfilled(requested: Epoch, base: EpochStart, now: EpochStart): boolean {
-  if (!hasSettings(unchangedEpoch({ epoch: requested }, 0), base, now)) return false;
+  if (!hasSettings(unchangedEpoch({ epoch: requested }, ANY_NUMBER), base, now)) return false;
   const stakes = stakesIn(now);
   return Object.entries(requested.governance?.stakes ?? {}).every(([id, amount]) => (stakes.get(id) ?? 0) === amount);
 }

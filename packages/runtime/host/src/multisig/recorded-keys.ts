@@ -14,6 +14,8 @@ import { saveFile } from './certificate-files.ts';
 const TOPIC = 'multi-signature keys';
 /** A preflight fetches a new member's key in case that member fails soon, but the epoch does not depend on it. */
 const PREFLIGHT_MS = 1000;
+/** A request is the SHA-256 of the wanted key, in hex. */
+const DIGEST_LENGTH = 64;
 
 /** Returns the digest of each member's key, as far as it is recorded. */
 function recordedDigests(epoch: Epoch): ReadonlyMap<NodeId, string> {
@@ -37,7 +39,7 @@ export class RecordedKeys implements Disposable {
     this.#directory = directory;
     this.#byDigest.set(sha256Hex(own), own);
     const answer = async (digest: Uint8Array): Promise<Uint8Array> =>
-      Uint8Array.from(this.#byDigest.get(Buffer.from(digest.subarray(0, 64)).toString()) ?? []);
+      Uint8Array.from(this.#byDigest.get(Buffer.from(digest.subarray(0, DIGEST_LENGTH)).toString()) ?? []);
     this.#opened.defer(node.peerCalls.serve(TOPIC, answer, { prospective: true }));
     const prefetch = async (next: Epoch): Promise<void> => void (await Promise.allSettled([this.obtain(next)]));
     this.#opened.defer(node.epochChecks.add((next) => withDeadline(prefetch(next), PREFLIGHT_MS, () => undefined)));

@@ -39,12 +39,13 @@ export interface BootstrapOptions {
  * and has the public keys that it needs.
  */
 export function admission(host: Host): NodeDeps['admit'] {
-  return (epoch, from) => {
+  return (epoch, mostMembersSoFar) => {
     const { mechanism, members } = epoch;
     const plugin = host.plugin(mechanism);
     requireFeatureSupport(host, epoch);
-    if (from !== null && members.length > from) checkGrowth(host.limits, systemTime.wall().at / 1000);
-    checkNodes(members.length, plugin.entry, host.limits, from === null ? 'present' : 'work');
+    const hasStarted = mostMembersSoFar === null;
+    if (!hasStarted && members.length > mostMembersSoFar) checkGrowth(host.limits, systemTime.wall().at / 1000);
+    checkNodes(members.length, plugin.entry, host.limits, hasStarted ? 'present' : 'work');
     const keyless = members.filter(({ publicKey }) => publicKey === '').map(({ id }) => id);
     requirePublicKeys(plugin.descriptor, keyless);
   };

@@ -15,8 +15,8 @@ interface StoppingNode {
 export async function drain(node: StoppingNode, drainMs: number): Promise<void> {
   const { driver, descriptor } = node.member;
   if (driver.ended !== null) return;
-  const { leader, transfer, resign } = descriptor.capabilities;
-  const shouldTransfer = !leader || node.leader === node.id;
+  const { leader: hasLeader, transfer, resign } = descriptor.capabilities;
+  const shouldTransfer = !hasLeader || node.leader === node.id;
   if (shouldTransfer && node.member.genesis.epoch.members.length > 1 && (transfer === true || resign === true)) {
     void driver.transfer(null);
     await node.until(() => node.leader !== node.id, drainMs);

@@ -13,10 +13,13 @@ import type { PeerCalls } from '../requests/peer-calls.ts';
 import type { NodeStore } from './node-store.ts';
 
 const TOPIC = 'personal data';
-/** A request without a subject or keys. Only a member that counts toward a majority of the keys answers it. */
-const PROBE = new Uint8Array(17).fill(1, 0, 1);
+/** A request begins with its type, as `key-replica.ts` in the compliance package defines it. */
+const REQUEST_TYPES = { exchange: 1, digests: 2 } as const;
+const SUBJECT_HASH_BYTES = 16;
+/** An exchange without a subject or keys. Only a member that counts toward a majority of the keys answers it. */
+const PROBE = Uint8Array.of(REQUEST_TYPES.exchange, ...new Uint8Array(SUBJECT_HASH_BYTES));
 /** The request that asks for the digests of a member's keys, which are zero if it has none. */
-const DIGESTS = Uint8Array.of(2);
+const DIGESTS = Uint8Array.of(REQUEST_TYPES.digests);
 /** How long a change of members waits for a member that has just joined to copy the keys. */
 const COPY_WAIT_MS = 5000;
 const RETRY_MS = 100;

@@ -7,6 +7,8 @@ import type { StoreHost } from './store-host.ts';
 
 const TICK_MS = 100;
 const CLEANING_INTERVAL_MS = 1000;
+/** The interval between the steps of a member that knows another member to be the leader. */
+const FOLLOWER_INTERVAL_MS = 10 * CLEANING_INTERVAL_MS;
 
 /**
  * Proposes the commands that time calls for: those of {@link LeaseExpiry}, and steps of a merge or of cleaning. It has
@@ -18,7 +20,7 @@ export class StoreHousekeeping {
   readonly #time: Time;
   readonly #alarm: Alarm;
   readonly #expiry: LeaseExpiry;
-  #isScheduled = false;
+  #timer: 'idle' | 'scheduled' | 'stopped' = 'idle';
   #isMaintaining = false;
   #maintainedAt = 0;
   /** How long the last step took. */
@@ -33,14 +35,14 @@ export class StoreHousekeeping {
 
   /** Starts the timer. Call it when the store may have gained work. */
   readonly wake = (): void => {
-    if (this.#isScheduled) return;
+    if (this.#timer !== 'idle') return;
     // The first lease is measured from its grant, and not from the first tick.
     this.#store?.leaseClock.runFor(TICK_MS);
     this.#schedule();
   };
 
   stop(): void {
-    this.#isScheduled = true;
+    this.#timer = 'stopped';
     this.#alarm.set(null);
   }
 
@@ -62,12 +64,12 @@ export class StoreHousekeeping {
   }
 
   #schedule(): void {
-    this.#isScheduled = true;
+    this.#timer = 'scheduled';
     this.#alarm.set(this.#time.monotonic() + TICK_MS * 1000);
   }
 
   #tick(): void {
-    this.#isScheduled = false;
+    this.#timer = 'idle';
     const store = this.#store;
     if (store === null) return;
     const { leases, isMerging, needsCleaning } = store.state;
@@ -81,13 +83,13 @@ export class StoreHousekeeping {
   }
 
   #intervalMs({ isMerging, isReclaiming }: StoreState): number {
-    if (!this.#leads) return 10 * CLEANING_INTERVAL_MS;
+    if (!this.#leads) return FOLLOWER_INTERVAL_MS;
     if (isMerging) return 0;
     // Writes wait for each step, so reclaiming leaves them at least half of the time.
     return isReclaiming ? this.#tookMs : CLEANING_INTERVAL_MS;
   }
 
-  /** Whether this node is responsible for maintenance. If there is no leader, every member is. */
+  /** Whether this node does maintenance at the full rate. If there is no leader, every member does. */
   get #leads(): boolean {
     return (this.#node.leader ?? this.#node.id) === this.#node.id;
   }
