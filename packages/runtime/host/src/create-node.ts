@@ -230,11 +230,13 @@ async function start(
   const first = latest?.genesis ?? firstEpoch(options);
   const { epoch } = first;
   const identity = await identitySettingsOf(options, latest === null);
+  // `admit` skips the minimum size of a cluster if it gets null, which stands for an epoch that has already started.
+  const isFounding = latest === null && identity.clusterFile.found === null;
   // The configured peers of a joining node may include the member that it replaces, so only the node itself is checked
   // here. The migration that adds the node checks the size of the cluster.
   if (latest === null && options.joins === true)
     admit({ ...epoch, members: epoch.members.filter(({ id }) => id === self) }, null);
-  else admit(epoch, latest === null && identity.clusterFile.found === null ? epoch.members.length : null);
+  else admit(epoch, isFounding ? epoch.members.length : null);
   await claimForMachine(options.dataDir, machine, { isNew: latest === null });
   const node: Node = new Node(
     {

@@ -148,8 +148,7 @@ export class AuditLog {
   /** Makes the next write start a new file. A file with a failed write stays, because that write must be repeated. */
   rotate(): void {
     this.#writing = this.#writing.then(() => {
-      // A file that counts as full is replaced at the next write.
-      if (this.#problem === null && this.#tail.size > 0) this.#tail.size = LIMITS.auditFileBytes;
+      if (this.#problem === null && this.#tail.size > 0) this.#markTailFull();
     });
   }
 
@@ -223,13 +222,19 @@ export class AuditLog {
     }
   }
 
+  /** Makes the current file count as full, so that the next write starts a new file. */
+  #markTailFull(): void {
+    this.#tail.size = LIMITS.auditFileBytes;
+  }
+
+  /** Logs the files that the inventory reports as lost. If the current file is among them, a new one is started. */
   async #recoverFromLostFiles(): Promise<void> {
     const { inventory, directory, files } = this.#deps;
     if (inventory == null) return;
     const lost = await inventory.findLost();
     if (this.#buffer.length === 0) this.#problem = null;
     if (lost.length === 0) return;
-    if (lost.some(({ file }) => file === basename(this.#tail.path))) this.#tail.size = LIMITS.auditFileBytes;
+    if (lost.some(({ file }) => file === basename(this.#tail.path))) this.#markTailFull();
     for (const file of lost) this.noteDamage(file);
     await files.makeFolder(directory);
   }
@@ -256,11 +261,16 @@ export class AuditLog {
     return (await this.#deps.files.isUnchanged?.(path, file, size)) === false;
   }
 
+  /**
+   * Returns the file for the next write, which is a new file if the current one is full or damaged.
+   *
+   * @param first The number of the first entry to write, after which a new file is named.
+   */
   async #openOrRotate(first: number): Promise<LogFile> {
     const { directory, files } = this.#deps;
     if (this.#tail.size < LIMITS.auditFileBytes && (await this.#isTailDamaged())) {
       const facts = { file: basename(this.#tail.path), problem: 'It was removed, replaced or truncated while in use.' };
-      this.#tail.size = LIMITS.auditFileBytes;
+      this.#markTailFull();
       this.noteDamage(facts);
       await files.makeFolder(directory);
     }

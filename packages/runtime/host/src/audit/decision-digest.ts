@@ -17,7 +17,7 @@ export interface DecisionBatch {
 /** A batch always ends at a multiple of this index, so that members' digests can be compared. */
 const BATCH_ALIGNMENT = 65_536;
 const BUFFER_BYTES = 64 * 1024;
-/** A larger value is hashed where it is. */
+/** A value of at least this size is hashed directly, without a copy to the buffer. */
 const COPIED_BYTES = 8 * 1024;
 
 /**
@@ -29,6 +29,7 @@ export class DecisionDigest {
   readonly #done: (batch: DecisionBatch) => void;
   #hash: Hash = createHash('sha256');
   #epoch = 0;
+  /** The index of the batch's first decision; 0 while the batch is empty. */
   #from = 0;
   #to = 0;
 
@@ -36,6 +37,7 @@ export class DecisionDigest {
     this.#done = done;
   }
 
+  /** Adds a decision. A change of epoch or a gap in the indexes ends the current batch first. */
   add({ position, session, sequence, proposer, key, value }: Decision): void {
     const index = position.class === 'total-order' ? position.index : this.#to + 1;
     if (position.epoch !== this.#epoch || index !== this.#to + 1) {
@@ -54,23 +56,23 @@ export class DecisionDigest {
     writer.uint(value.length);
     if (value.length < COPIED_BYTES) writer.raw(value);
     else {
-      this.#digest();
+      this.#hashBuffer();
       this.#hash.update(value);
     }
-    if (writer.length >= BUFFER_BYTES) this.#digest();
+    if (writer.length >= BUFFER_BYTES) this.#hashBuffer();
     if (index % BATCH_ALIGNMENT === 0) this.end();
   }
 
   /** Ends the current batch and reports it, unless it is empty. */
   end(): void {
     if (this.#from === 0) return;
-    this.#digest();
+    this.#hashBuffer();
     this.#done({ epoch: this.#epoch, from: this.#from, to: this.#to, digest: this.#hash.digest('hex') });
     this.#hash = createHash('sha256');
     this.#from = 0;
   }
 
-  #digest(): void {
+  #hashBuffer(): void {
     this.#hash.update(this.#writer.written());
     this.#writer.reset();
   }

@@ -52,10 +52,11 @@ export async function openAuditLog(options: AuditLogOptions): Promise<AuditLog> 
   const found = await findEnd(directory, files, time);
   const inventory = options.inventory === undefined ? null : await AuditInventory.open(options.inventory, directory);
   const lost = inventory === null ? [] : await checkInventory(inventory, directory, files);
-  // Numbers are not used twice, so the gap stays visible to a verifier.
+  // If the newest file was lost, numbering continues after the last entry known to have been written. Its numbers are
+  // then not used again, so a verifier sees the gap.
   const known = inventory?.head ?? found.head;
-  const isCut = lost.some(({ isNewest }) => isNewest);
-  const { head, tail } = isCut
+  const isNewestLost = lost.some(({ isNewest }) => isNewest);
+  const { head, tail } = isNewestLost
     ? { head: known.number >= found.head.number ? known : found.head, tail: NEW_FILE }
     : found;
   const log = new AuditLog({ directory, node, files, time, head, tail, inventory, onDamage });
@@ -78,6 +79,10 @@ async function checkInventory(
   }
 }
 
+/**
+ * Finds the last entry, starting at the newest file. A damaged file hides its last entry, so the log then continues
+ * above every number that the file can contain, with a new hash chain.
+ */
 async function findEnd(directory: string, files: LogFiles, time: Time): Promise<LogEnd> {
   for (const path of (await auditFiles(directory, files)).toReversed()) {
     const end = await endOf(path, files);

@@ -103,7 +103,10 @@ export class Continuation {
     clearTimeout(this.#takeOver);
   }
 
-  /** Has the members decide how the epoch of `member` ends. */
+  /**
+   * Has the members decide how the epoch of `member` ends. If `next` drops members, it is proposed only after a member
+   * that stays has the state and all writes of those that leave. The writes of lost members are not waited for.
+   */
   async decide(member: EpochMember, request: EndRequest): Promise<EndResult> {
     const { next, lost, until } = request;
     if (next === null) return this.#propose(member, SEAL, request);
@@ -135,22 +138,23 @@ export class Continuation {
     return reply === 'joining' ? null : reply;
   }
 
+  /** Runs ballots with rising rounds until an ending is chosen, the epoch is over or the deadline has passed. */
   async #propose(member: EpochMember, ending: Ending, { lost, until }: EndRequest): Promise<EndResult> {
     const { epoch } = member.genesis;
-    let highest = 0;
+    let highestRound = 0;
     while (this.#deps.member() === member) {
       if (performance.now() >= until) return 'no-majority';
       // The proposer promises its ballot first, so that it never uses a ballot twice, even across a restart.
       const { promised: ballot } = await this.#update(epoch.number, (vote) => ({
         ...vote,
-        promised: { round: Math.max(highest, vote.promised.round) + 1, proposer: member.self },
+        promised: { round: Math.max(highestRound, vote.promised.round) + 1, proposer: member.self },
       }));
       const result = await runBallot({ epoch, lost, ballot, ending }, this.#askVote);
       if (result.kind === 'chosen') {
         await this.#announce(epoch, { step: 'learn', epoch: epoch.number, ballot, ending: result.ending });
         return isSeal(result.ending) ? 'seal' : 'continued';
       }
-      highest = result.round;
+      highestRound = result.round;
       await this.#pauseUnlessOver(member);
     }
     return 'continued';
@@ -226,6 +230,10 @@ export class Continuation {
     return (await member.readFrontier()) ?? 'joining';
   }
 
+  /**
+   * Changes this member's vote durably. While the vote leaves a change of epoch unfinished, each call restarts the
+   * timer after which this member proposes by itself.
+   */
   async #update(epoch: number, change: (vote: Vote) => Vote): Promise<Vote> {
     const acceptor = this.#acceptorOf(epoch);
     const vote = await acceptor.update(change);

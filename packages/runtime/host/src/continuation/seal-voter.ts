@@ -34,6 +34,9 @@ export const SEAL_VOTE_TOPIC = 'seal-vote';
  */
 export const FINAL_STATE_TOPIC = 'final-state';
 
+/** The digest in an outcome that names no final state, because each member keeps its own. */
+const NO_STATE = '';
+
 /** The sender's vote on the end of an epoch; null if it has not sealed that epoch. */
 export interface VoteMessage {
   readonly epoch: number;
@@ -73,11 +76,12 @@ export class SealVoter {
   readonly #votes = new Map<NodeId, SealVote>();
   /** The vote in the last unanswered call to each peer. */
   readonly #asking = new Map<NodeId, SealVote>();
-  /** The peers that have answered that they do not know this vote. */
+  /** The peers that have answered that they do not know {@link SEAL_VOTE_TOPIC}. */
   readonly #unaware = new Set<NodeId>();
   /** The final states that are on this member's disk, by digest. */
   readonly #states = new Map<string, Uint8Array>();
-  #polled: { readonly vote: SealVote; readonly at: number } | null = null;
+  #lastSent: { readonly vote: SealVote; readonly at: number } | null = null;
+  /** The round that this member sees under way, and since when. `advance` gets the time that has passed. */
   #underWay: { readonly round: number; readonly since: number } | null = null;
 
   constructor(member: EpochMember, end: Sealed, records: SealRecords, deps: VoterDeps) {
@@ -94,15 +98,15 @@ export class SealVoter {
 
   /** Resolves to the agreed end, or to null if the mechanism has stopped or the node has left the epoch before that. */
   async run(): Promise<Sealed | null> {
-    while (this.#isWanted()) {
+    while (this.#isCurrent()) {
       try {
         const before = this.vote;
         const end = this.#deps.isOut() || this.#member.isWithdrawn ? null : await this.#step();
         if (end !== null) return end;
         if (this.vote === before) await this.#changes.next(SEAL_VOTE_MS);
       } catch (thrown) {
-        if (this.#isWanted()) this.#deps.report(thrown);
-        await this.#changes.until(() => !this.#isWanted(), REPEAT_MS);
+        if (this.#isCurrent()) this.#deps.report(thrown);
+        await this.#changes.until(() => !this.#isCurrent(), REPEAT_MS);
       }
     }
     return null;
@@ -120,27 +124,28 @@ export class SealVoter {
     this.#changes.notify();
   }
 
-  readonly #isWanted = (): boolean => this.#driver.ended === null && this.#deps.current() === this.#member;
+  /** Whether the run that has sealed the epoch is still alive, and its member is still the node's current one. */
+  readonly #isCurrent = (): boolean => this.#driver.ended === null && this.#deps.current() === this.#member;
 
   /** Resolves to the end of the epoch once this member may act on it, and to null until then. */
   async #step(): Promise<Sealed | null> {
     this.vote ??= await this.#records.readVote(this.epoch);
     if (this.vote === null) await this.#castFirstVote();
     else await this.#cast(this.#nextVote(this.vote));
-    if (this.vote === null || !this.#isWanted()) return null;
+    if (this.vote === null || !this.#isCurrent()) return null;
     this.#askPeers(this.vote);
 
     const { decided } = this.vote;
-    if (decided === null) return this.#needsOlderMembers() ? this.#end : null;
-    if (!this.#mayActOn(decided) || !(await this.#hold(decided))) return null;
+    if (decided === null) return this.#needsEarlierReleases() ? this.#end : null;
+    if (!this.#mayActOn(decided) || !(await this.#ensureState(decided))) return null;
     const sign = { nextEpoch: this.epoch + 1, metadata: metadataOf(decided) };
     return { ...this.#end, sign, state: this.#states.get(digestOf(decided)) ?? this.#end.state };
   }
 
   async #castFirstVote(): Promise<void> {
     const { sign, state } = this.#end;
-    const digest = this.#member.kind.votesOn === 'stop-sign-and-state' ? sha512Hex(state) : '';
-    if (digest !== '') await this.#store(digest, state);
+    const digest = this.#member.kind.votesOn === 'stop-sign-and-state' ? sha512Hex(state) : NO_STATE;
+    if (digest !== NO_STATE) await this.#store(digest, state);
     await this.#cast(this.#nextVote(firstVote(toOutcome(sign.metadata, digest))));
   }
 
@@ -160,21 +165,22 @@ export class SealVoter {
 
   /**
    * Stores a new vote. The member first stores every final state that the vote names, so that a decided state survives
-   * the failure of any member.
+   * the failure of any member. If a state cannot be fetched, the earlier vote stays.
    */
   async #cast(vote: SealVote): Promise<void> {
     if (vote === this.vote) return;
     const backed = this.vote === null ? [] : outcomesIn(this.vote);
-    for (const outcome of outcomesIn(vote)) if (!backed.includes(outcome) && !(await this.#hold(outcome))) return;
-    if (!this.#isWanted()) return;
+    for (const outcome of outcomesIn(vote))
+      if (!backed.includes(outcome) && !(await this.#ensureState(outcome))) return;
+    if (!this.#isCurrent()) return;
     await this.#records.writeVote(this.epoch, vote);
     this.vote = vote;
   }
 
   /** Resolves to whether this member has the state of an outcome, after fetching it if necessary. */
-  async #hold(outcome: Outcome): Promise<boolean> {
+  async #ensureState(outcome: Outcome): Promise<boolean> {
     const digest = digestOf(outcome);
-    if (digest === '' || this.#states.has(digest)) return true;
+    if (digest === NO_STATE || this.#states.has(digest)) return true;
     const stored = await this.#records.readState(this.epoch, digest);
     if (stored !== null) this.#states.set(digest, stored);
     const holders = [...this.#votes].flatMap(([peer, vote]) => (outcomesIn(vote).includes(outcome) ? peer : []));
@@ -187,7 +193,7 @@ export class SealVoter {
   }
 
   async #store(digest: string, state: Uint8Array): Promise<void> {
-    if (this.#states.has(digest) || !this.#isWanted()) return;
+    if (this.#states.has(digest) || !this.#isCurrent()) return;
     await this.#records.writeState(this.epoch, digest, state);
     this.#states.set(digest, state);
   }
@@ -195,7 +201,7 @@ export class SealVoter {
   /** Downloads a final state from a peer. If that fails, it forgets the peer's vote and returns null. */
   async #fetch(peer: NodeId, digest: string): Promise<Uint8Array | null> {
     const call: PartCall = (request) => this.#deps.calls.call(peer, FINAL_STATE_TOPIC, request, 'control');
-    const read = readerOfCalls(call, { target: `${this.epoch} ${digest}`, base: '' }, this.#isWanted);
+    const read = readerOfCalls(call, { target: `${this.epoch} ${digest}`, base: '' }, this.#isCurrent);
     const download = new Download({ ...STATE_LIMITS, isIntact: (state) => sha512Hex(state) === digest });
     try {
       const transfer = await download.from(peer, read);
@@ -209,8 +215,8 @@ export class SealVoter {
 
   /** Sends a new vote at once, and repeats it at intervals. */
   #askPeers(vote: SealVote): void {
-    if (this.#polled?.vote === vote && performance.now() - this.#polled.at < SEAL_VOTE_MS) return;
-    this.#polled = { vote, at: performance.now() };
+    if (this.#lastSent?.vote === vote && performance.now() - this.#lastSent.at < SEAL_VOTE_MS) return;
+    this.#lastSent = { vote, at: performance.now() };
     for (const peer of this.#others) if (this.#asking.get(peer) !== vote) void this.#ask(peer, vote);
   }
 
@@ -228,32 +234,33 @@ export class SealVoter {
     }
   }
 
-  #isOlder(peer: NodeId): boolean {
+  #runsEarlierRelease(peer: NodeId): boolean {
     return !this.#votes.has(peer) && (this.#unaware.has(peer) || this.#deps.ignoresCalls(peer));
   }
 
   #canVote(peer: NodeId): boolean {
-    return this.#deps.isConnected(peer) && !this.#deps.isInactive(peer) && !this.#isOlder(peer);
+    return this.#deps.isConnected(peer) && !this.#deps.isInactive(peer) && !this.#runsEarlierRelease(peer);
   }
 
   /**
    * Whether there is no quorum without members of earlier releases. Those members act on their own seal without a vote,
    * so this member must then do the same.
    */
-  #needsOlderMembers(): boolean {
+  #needsEarlierReleases(): boolean {
     const voters = [this.#member.self, ...this.#others.filter((id) => this.#canVote(id))];
-    return this.#others.some((id) => this.#isOlder(id)) && !this.#electorate.isQuorum(voters);
+    return this.#others.some((id) => this.#runsEarlierRelease(id)) && !this.#electorate.isQuorum(voters);
   }
 
   /**
-   * Whether this member may leave the epoch. A removed member may be switched off at once, so it waits until the
-   * remaining members know the decision.
+   * Whether this member may leave the epoch. A removed member may be switched off at once, so it waits until all
+   * remaining members report the decision, or enough of them to include an honest one. Members of earlier releases need
+   * no decision, and count as informed.
    */
   #mayActOn(decided: Outcome): boolean {
     const next = decodeEpoch(metadataOf(decided), "The migration's stop sign").members.map(({ id }) => id);
     if (next.includes(this.#member.self)) return true;
     const staying = this.#others.filter((id) => next.includes(id));
-    const informed = staying.filter((id) => this.#isOlder(id) || this.#votes.get(id)?.decided === decided);
+    const informed = staying.filter((id) => this.#runsEarlierRelease(id) || this.#votes.get(id)?.decided === decided);
     return informed.length === staying.length || this.#electorate.isCredible(informed);
   }
 }

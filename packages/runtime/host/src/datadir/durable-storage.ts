@@ -55,7 +55,8 @@ interface StorageOptions {
  * epochs/<k>/log/     the mechanism's write-ahead log and checkpoints (see storage/wal/log-format.ts)
  * epochs/<k>/behind   marker: the member that uses this log has yet to catch up (see member-log.ts)
  * epochs/<k>/entered  when the member entered the epoch, if that is governed (see node/governor.ts)
- * epochs/<k>/vote     the member's vote on how the epoch ends (see continuation/votes.ts)
+ * epochs/<k>/vote     the member's vote on how the epoch ends (see lifecycle/ballots.ts and seal-votes.ts)
+ * epochs/<k>/final-*  the final states that this vote names, by digest (see continuation/seal-records.ts)
  * epochs/<k>/record/  the mechanism's recorded inputs, for replay; kept until the next epoch has ended too
  * epochs/<k>/keep     marker: a recovery replaces this epoch, so it is moved instead of deleted
  * epochs/<k>/state/   the checkpoints at the time of that recovery (see keep-state.ts)
@@ -65,6 +66,7 @@ interface StorageOptions {
  * excluded            the node was removed, and serves nothing (see exclusion-file.ts)
  * dropped/            backups of the data that migrations have dropped or changed; never read or deleted
  * audit/              the audit log
+ * audit.inventory     the names and ends of the audit log's files (see audit/inventory.ts)
  * upgrade             this member's part in the latest upgrade of the cluster (see upgrade/part.ts)
  * updater.sock        the socket for the node's updater (see upgrade/updater-link.ts)
  * lock                held by a running node or by a recovery
@@ -256,6 +258,7 @@ class DirectoryStorage implements Omit<NodeStorage, 'readExclusion' | 'writeExcl
 
   /** @throws HS-2024 if the rest of the directory shows that the node has been in a later epoch than it finds. */
   async #findLatest(): Promise<EpochEntry | null> {
+    // The latest epoch that other files mention; 0 if they mention none.
     const reached = Math.max(this.storageIds.seen.epoch, this.#files.mark.epoch);
     for (const epoch of (await numbersIn(this.#epochs)).reverse()) {
       if (epoch < reached) break;
@@ -384,8 +387,8 @@ export async function moveKeptEpochs(directory: string, current: number): Promis
  * Deletes an epoch's directory. The previous epoch keeps its recording, because a replay is most often wanted right
  * after a migration.
  */
-async function removeEpoch(folder: string, isLast: boolean): Promise<void> {
-  const keepsRecord = isLast && pathExists(join(folder, 'record'));
+async function removeEpoch(folder: string, isPrevious: boolean): Promise<void> {
+  const keepsRecord = isPrevious && pathExists(join(folder, 'record'));
   // The genesis goes first, so that a log that is half deleted is never resumed.
   await rm(join(folder, 'begin'), { force: true });
   const names = keepsRecord ? (await readdir(folder)).filter((name) => name !== 'record') : ['.'];

@@ -41,7 +41,7 @@ export interface SeenStorageIds {
 export interface StorageIds {
   /** @internal */
   readonly identity: StoredIdentity;
-  /** @internal */
+  /** @internal A null `foundingVote` or `replacedIdIn` leaves the stored value as it is. */
   setIdentity(identity: StoredIdentity): void;
   /** @internal */
   readonly seen: SeenStorageIds;
@@ -66,11 +66,15 @@ export interface StorageIds {
 
 /** @internal The JSON content of the `lives` file. The field names are part of the on-disk format. */
 export interface StoredIds {
+  /** This directory's storage ID. */
   readonly own: string;
   /** Counts the changes. Earlier releases preserve this field, but do not increase it. */
   readonly generation?: number;
+  /** See {@link SeenStorageIds.epoch}. */
   readonly epoch: number;
+  /** See {@link StoredIdentity.lostIn}. */
   readonly forgotten?: number;
+  /** See {@link StoredIdentity.replacedIdIn}. */
   readonly renewedIn?: number;
   readonly clusterId?: string | null;
   readonly foundingVote?: string;

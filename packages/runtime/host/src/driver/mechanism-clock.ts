@@ -43,6 +43,7 @@ export class MechanismClock {
   readonly #time: Time;
   #policy: Policy = POLICIES.byzantine;
   #role: keyof Policy['rate'] = 'other';
+  /** How much of the policy's allowance is used up. */
   #spent: Micros = 0;
   /** How far this clock is behind the real one. */
   #lag: Micros = 0;
@@ -70,7 +71,11 @@ export class MechanismClock {
     };
   }
 
-  /** Takes the transport's report of the congested members. */
+  /**
+   * Takes the transport's report of the congested members. The clock pauses while this node or too many members are
+   * congested. If fewer remain, the pause lasts as long again as it has so far. Once none remains, it lasts at most
+   * until the receivers have had time to answer.
+   */
   update(congested: readonly NodeId[], members: readonly { readonly id: NodeId }[]): void {
     const now = this.#advance();
     const { since, until } = this.#pause;
@@ -114,6 +119,10 @@ export class MechanismClock {
     return isPaused ? { ...wall, at: wall.at - (now - this.#pause.since) } : wall;
   }
 
+  /**
+   * Sets a timer in this clock's time. A pause delays the timer, unless at most {@link SHORT_TIMER} is left. The timer
+   * then fires, and the clock jumps ahead to `at`, so that the mechanism sees its deadline as reached.
+   */
   #wake(at: Micros, callback: () => void): () => void {
     const check = (): void => {
       const left = at - this.#now();

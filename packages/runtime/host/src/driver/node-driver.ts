@@ -71,7 +71,7 @@ const MAX_PENDING = 65_536;
 const MAX_OVERDUE_STEPS = 1000;
 
 /**
- * Runs one run of a mechanism. The mechanism is a state machine without I/O: each step takes a batch of inputs
+ * Drives one run of a mechanism. The mechanism is a state machine without I/O: each step takes a batch of inputs
  * and returns effects, which the driver carries out.
  *
  * Inputs queue up while a step runs. A step starts at the end of an event loop turn, so that all input of that turn
@@ -139,7 +139,7 @@ export class NodeDriver {
       options.plan.deliveryBytes,
     );
     this.#now = options.init.now;
-    this.#alarm = new Alarm(options.time, () => this.#push({ t: 'time' }, true));
+    this.#alarm = new Alarm(options.time, () => this.#push({ t: 'time' }, 'urgent'));
     this.#durable = new DurableReports(options.time, () => this.#wake());
     this.#commit = new GroupCommit(options.disk, {
       send: ({ to, bytes, lane }) => options.port.send(to, bytes, lane),
@@ -194,7 +194,7 @@ export class NodeDriver {
 
   /** Queues a message, or drops it like a congested network if the sender is over its quota. */
   receive(from: NodeId, bytes: Uint8Array, lane: Lane): void {
-    this.#push({ t: 'message', from, bytes }, lane === 'control');
+    this.#push({ t: 'message', from, bytes }, lane === 'control' ? 'urgent' : 'normal');
   }
 
   /**
@@ -257,14 +257,14 @@ export class NodeDriver {
 
   /** Passes on the failure detector's suspicion level for a peer. */
   suspect(node: NodeId, phi: number): void {
-    this.#push({ t: 'suspicion', node, phi }, false);
+    this.#push({ t: 'suspicion', node, phi }, 'normal');
   }
 
   /**
    * Gives the mechanism a snapshot of the application state up to `index`. The driver takes ownership of the buffer.
    */
   compact(index: number, state: Uint8Array): void {
-    this.#push({ t: 'compact', index, state }, true);
+    this.#push({ t: 'compact', index, state }, 'urgent');
   }
 
   async status(): Promise<Status> {
@@ -285,6 +285,7 @@ export class NodeDriver {
     this.#normal.clear();
     this.#commit.stop();
     this.#deliveries.stop();
+    // Discards the waiting reports, which also cancels their timer.
     this.#durable.take(this.#options.disk.newest);
     this.#packer.flush();
     for (const ticket of this.#pending.ids()) this.#resolve(ticket, { kind: 'unknown' });
@@ -301,7 +302,7 @@ export class NodeDriver {
     const admitted = fence == null ? listener : fence.admit(input, listener);
     if (admitted === null) return listener.resolve({ kind: 'rejected', reason: 'sealed', retryable: true, hint: null });
     this.#pending.set(input.ticket, admitted);
-    this.#push(input, false);
+    this.#push(input, 'normal');
   }
 
   #rejectIfUnavailable(listener: OutcomeListener): boolean {
@@ -319,9 +320,9 @@ export class NodeDriver {
     return this.#started && !isWorking && this.#cryptoInFlight === 0;
   }
 
-  #push(input: Input, urgent: boolean): void {
+  #push(input: Input, priority: 'urgent' | 'normal'): void {
     if (this.#ended !== null) return;
-    (urgent ? this.#urgent : this.#normal).push(input);
+    (priority === 'urgent' ? this.#urgent : this.#normal).push(input);
     this.#wake();
   }
 
@@ -340,9 +341,10 @@ export class NodeDriver {
     void this.#run();
   }
 
-  async #run(first?: Promise<void>): Promise<void> {
+  /** Steps the mechanism while it has input, after the effects of its creation if those are still pending. */
+  async #run(pendingEffects?: Promise<void>): Promise<void> {
     try {
-      if (first !== undefined) await first;
+      if (pendingEffects !== undefined) await pendingEffects;
       while (this.#needsStep) {
         if (this.#deliveries.isFull) await this.#deliveries.untilNotFull();
         await endOfTurn();
@@ -460,7 +462,7 @@ export class NodeDriver {
   #crypto(request: CryptoRequest): void {
     const complete = (input: Input): void => {
       this.#cryptoInFlight--;
-      this.#push(input, true);
+      this.#push(input, 'urgent');
     };
     const failed = (thrown: unknown): void => this.fail(errorFrom(thrown));
     this.#cryptoInFlight++;

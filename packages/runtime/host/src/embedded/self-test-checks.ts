@@ -70,10 +70,10 @@ async function agreeOnValues(cluster: Cluster, deadline: number): Promise<number
     const values = valuesOf(cluster);
     for (const [i, value] of values.entries()) {
       await cluster.propose(value, { timeoutMs: remainingMs(deadline), ...targetFor(cluster, i) });
-      const given = (node: NodeId): boolean => seen.get(node)?.some((text) => text.endsWith(value)) === true;
-      while (!(await everyNodeShows(cluster, value, given, deadline))) {
+      const hasDelivered = (node: NodeId): boolean => seen.get(node)?.some((text) => text.endsWith(value)) === true;
+      while (!(await everyNodeShows(cluster, value, hasDelivered, deadline))) {
         if (remainingMs(deadline) <= 1) throw disagreement(cluster, `a node did not learn the value "${value}"`);
-        await cluster.until(() => cluster.nodes.every(given), 20);
+        await cluster.until(() => cluster.nodes.every(hasDelivered), 20);
       }
     }
     return values.length;
@@ -86,11 +86,11 @@ async function agreeOnValues(cluster: Cluster, deadline: number): Promise<number
 async function everyNodeShows(
   cluster: Cluster,
   value: string,
-  given: (node: NodeId) => boolean,
+  hasDelivered: (node: NodeId) => boolean,
   deadline: number,
 ): Promise<boolean> {
   for (const node of cluster.nodes) {
-    if (given(node)) continue;
+    if (hasDelivered(node)) continue;
     if (cluster.descriptor.reads.length === 0) return false;
     const answer = await cluster.read(DEFAULT_KEY, { node, timeoutMs: remainingMs(deadline) });
     if (!answer.values.some((bytes) => Buffer.from(bytes).toString().endsWith(value))) return false;

@@ -11,6 +11,8 @@ import { startClusterIn } from './start-cluster.ts';
 
 /** A single member sends no message, so it would leave a plugin's receiving code untested. */
 const MIN_NODES = 2;
+/** The value with which `NodeLimits` allows any number of nodes. */
+const UNLIMITED = 0;
 
 /** The self-test result of one mechanism. */
 export interface MechanismResult {
@@ -55,13 +57,13 @@ export interface SelfTestOptions {
 export async function selfTest(options: SelfTestOptions): Promise<SelfTestResult> {
   const { timeoutMs } = options;
   // A tier or license may allow fewer nodes than a mechanism needs. Its smallest cluster is tested all the same.
-  const host = { ...options.host, limits: { ...options.host.limits, byTier: 0, byLicense: null } };
+  const host = { ...options.host, limits: { ...options.host.limits, byTier: UNLIMITED, byLicense: null } };
   const started = performance.now();
   const deadline = started + timeoutMs;
-  const slow = (id: string): number => (host.plugin(id).descriptor.timing === 'synchronous-slots' ? 0 : 1);
+  const isSlow = (id: string): boolean => host.plugin(id).descriptor.timing === 'synchronous-slots';
   const ids = options.mechanisms ?? host.mechanisms.map(({ id }) => id);
   // Start the slowest mechanisms first, so that they overlap with the others.
-  const waiting = [...ids].sort((a, b) => slow(a) - slow(b));
+  const waiting = [...ids].sort((a, b) => Number(isSlow(b)) - Number(isSlow(a)));
   const results: MechanismResult[] = [];
   // Each lane keeps its worker thread, because starting one costs about as much as testing a mechanism.
   const lane = async (): Promise<void> => {

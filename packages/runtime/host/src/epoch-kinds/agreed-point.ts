@@ -1,5 +1,5 @@
 /** @file The epochs of approximate agreement. Their state is a point, which each member carries into the next. */
-import type { Descriptor, KeyedValues } from '@hypersync/interface';
+import { NO_SESSION_ID, type Descriptor, type KeyedValues } from '@hypersync/interface';
 import { DEFAULT_KEY, Store, type StateMachine } from '@hypersync/state';
 import { outcomeOf } from '../driver/outcome-listener.ts';
 import { exportsState } from '../plugins/requests.ts';
@@ -68,14 +68,14 @@ async function inheritResult(member: Replica, entries: readonly KeyedValues[]): 
   const point = readPoint(value);
   if (point === null) return;
   if (!exportsState(member.deps.plugin)) {
-    await outcomeOf((listener) => member.driver.propose(listener, { kind: 'input', value: point }, 0, 0));
+    await outcomeOf((listener) => member.driver.propose(listener, { kind: 'input', value: point }, NO_SESSION_ID, 0));
     return;
   }
 
   const saved = valueOf(SAVED_KEY);
   const values = [{ value, ...(saved !== undefined && { saved }) }];
   const request = { type: 'import', entries: [{ key: DEFAULT_KEY, values }] } as const;
-  await outcomeOf((listener) => member.driver.request(listener, { request, session: 0, sequence: 0 }));
+  await outcomeOf((listener) => member.driver.request(listener, { request, session: NO_SESSION_ID, sequence: 0 }));
 }
 
 /** Parses a point written as a JSON array, such as `[0.5, 2]`. Returns null for any other value. */

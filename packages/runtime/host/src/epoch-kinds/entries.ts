@@ -2,6 +2,7 @@
 import { codes, formatSize, HyperSyncError } from '@hypersync/base';
 import {
   decodeEntriesReply,
+  NO_SESSION_ID,
   type KeyedValues,
   type ScanRequest,
   type StateEntry,
@@ -57,7 +58,9 @@ export async function readPage(
   range: Pick<ScanRequest, 'from' | 'to' | 'form' | 'level'>,
 ): Promise<StateResult<'scan'>> {
   const request = { type: 'scan', ...range, ...PAGE } as const;
-  const outcome = await outcomeOf((listener) => driver.request(listener, { request, session: 0, sequence: 0 }));
+  const outcome = await outcomeOf((listener) =>
+    driver.request(listener, { request, session: NO_SESSION_ID, sequence: 0 }),
+  );
   if (outcome.kind === 'result' && outcome.result.type === 'scan') return outcome.result;
   throw cannotRead(self);
 }

@@ -46,8 +46,10 @@ export function extendHistory(
   if (!hasHistory(next)) return undefined;
   const last = history.at(-1);
   const periods = withEpoch(last === undefined ? [] : decodeSegment(last), epoch);
-  const isFull = last !== undefined && last.length >= SEGMENT_BYTES && periods.at(-1)!.firstEpoch === epoch.number;
-  const segments = isFull
+  // A full segment is closed only when a new period starts, so that no period spans two segments.
+  const startsSegment =
+    last !== undefined && last.length >= SEGMENT_BYTES && periods.at(-1)!.firstEpoch === epoch.number;
+  const segments = startsSegment
     ? [...history, encodeSegment(periods.slice(-1))]
     : [...history.slice(0, -1), encodeSegment(periods)];
   let bytes = segments.reduce((sum, { length }) => sum + length, 0);
@@ -58,9 +60,9 @@ export function extendHistory(
 /** Yields the periods that end in or after the epoch `since`, oldest first. The last one includes the current epoch. */
 export function* periodsSince({ epoch, history = [] }: History, since: number): Generator<EpochPeriod> {
   const start = history.findLastIndex((segment) => readPeriods(segment).next().value!.firstEpoch <= since);
-  const isWanted = ({ lastEpoch }: EpochPeriod): boolean => lastEpoch >= since;
-  for (const segment of history.slice(Math.max(0, start), -1)) yield* readPeriods(segment).filter(isWanted);
-  yield* withEpoch(history.slice(-1).flatMap(decodeSegment), epoch).filter(isWanted);
+  const endsInRange = ({ lastEpoch }: EpochPeriod): boolean => lastEpoch >= since;
+  for (const segment of history.slice(Math.max(0, start), -1)) yield* readPeriods(segment).filter(endsInRange);
+  yield* withEpoch(history.slice(-1).flatMap(decodeSegment), epoch).filter(endsInRange);
 }
 
 /** Returns the last periods, oldest first. */

@@ -161,6 +161,7 @@ export interface EpochEntry {
   readonly offer: readonly KeyedValues[] | null;
 }
 
+/** An encoded genesis holds the index of its state's kind, so new kinds go at the end. */
 const KINDS = ['nothing', 'application', 'own', 'keyed', 'awaited', 'checkpoint', 'continued'] as const;
 
 /**
@@ -183,13 +184,13 @@ export function encodeEpoch(record: Epoch): Uint8Array {
 export function decodeEpoch(bytes: Uint8Array, source: string): Epoch {
   const value: unknown = parseJson(bytes, { maxBytes: LIMITS.epochBytes, maxDepth: 7, source });
   const { featureVersion, epoch: packed } = isObject(value) ? value : {};
-  if (isCount(featureVersion) && featureVersion > FEATURE_VERSION)
+  if (isPositiveInteger(featureVersion) && featureVersion > FEATURE_VERSION)
     throw new HyperSyncError(
       codes.storageFormatTooNew,
       `${source} needs feature version ${featureVersion}, but this runtime supports only up to ${FEATURE_VERSION}.`,
     );
   if (featureVersion === undefined && isEpoch(value) && fitsFeatureVersion(value, 1)) return value;
-  if (isCount(featureVersion) && hasFeature(featureVersion, 'versionedRecords')) {
+  if (isPositiveInteger(featureVersion) && hasFeature(featureVersion, 'versionedRecords')) {
     const epoch = withUnpackedKeys(packed);
     if (isEpoch(epoch) && fitsFeatureVersion(epoch, featureVersion)) return { ...epoch, featureVersion };
   }
@@ -216,25 +217,25 @@ function fitsFeatureVersion(epoch: Epoch, version: number): boolean {
   return FEATURE_OF_FIELD.every(([field, feature]) => epoch[field] === undefined || hasFeature(version, feature));
 }
 
-const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) > 0;
+const isPositiveInteger = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) > 0;
 const isPlain = (value: unknown): boolean => ['string', 'number', 'boolean'].includes(typeof value);
 
 const isClusterMember = record<ClusterMember>({
   id: anyText,
   address: anyText,
   hasMoved: optional((value) => value === true),
-  weight: isCount,
+  weight: isPositiveInteger,
   publicKey: anyText,
 });
 
 const hasEpochFields = record<Omit<Epoch, keyof EpochIdentity>>({
-  number: isCount,
+  number: isPositiveInteger,
   mechanism: anyText,
   config: (config): config is PlainConfig => isObject(config) && Object.values(config).every(isPlain),
   chosen: optional(list(anyText)),
-  format: optional(isCount),
+  format: optional(isPositiveInteger),
   members: list(isClusterMember),
-  featureVersion: optional(isCount),
+  featureVersion: optional(isPositiveInteger),
   store: optional(isStoreSettings),
   governance: optional(isGovernanceRecord),
   unattended: optional(isUpgradePolicy),
@@ -251,7 +252,7 @@ function isEpoch(value: unknown): value is Epoch {
 export function isStoreSettings(value: unknown): value is Partial<StoreSettings> {
   const ranges: ReadonlyMap<string, { min: number; max: number }> = new Map(Object.entries(STORE_SETTING_RANGES));
   const isInRange = ([name, number]: [string, unknown]): boolean =>
-    isCount(number) && ranges.has(name) && number >= ranges.get(name)!.min && number <= ranges.get(name)!.max;
+    isPositiveInteger(number) && ranges.has(name) && number >= ranges.get(name)!.min && number <= ranges.get(name)!.max;
   return isObject(value) && Object.entries(value).every(isInRange);
 }
 

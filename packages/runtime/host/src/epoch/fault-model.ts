@@ -55,7 +55,10 @@ export function faultyStores(config: PlainConfig): number {
   return typeof count === 'number' ? count : 0;
 }
 
-/** Whether more members satisfy the predicate than may be Byzantine, so that at least one of them is honest. */
+/**
+ * Whether at least one of the members that satisfy the predicate must be honest. Under the crash fault model, they must
+ * outnumber `faultyStores`. Otherwise their share of the voting weight must reach the mechanism's safety bound.
+ */
 export function includesHonestMember(model: FaultModel, predicate: (member: Member) => boolean): boolean {
   const { members, faults, config } = model;
   if (faults.model === 'crash') return members.filter(predicate).length > faultyStores(config);
@@ -67,7 +70,10 @@ export function includesHonestMember(model: FaultModel, predicate: (member: Memb
 /** How long a member's statement that it has received a request from its operator stays valid. */
 export const AUTHORIZATION_MS = 30_000;
 
-/** Whether enough members have received an operator's request for the other members to act on it. */
+/**
+ * Whether enough members have received an operator's request for the other members to act on it. That takes more than
+ * `faultyStores` members under the crash fault model, and otherwise more than a third of the voting weight.
+ */
 export function canAuthorize(model: FaultModel, ids: readonly NodeId[]): boolean {
   const voters = votingMembers(model);
   const askers = voters.filter(({ id }) => ids.includes(id));

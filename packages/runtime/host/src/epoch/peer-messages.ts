@@ -15,8 +15,8 @@ export const PEER_CHANNEL = 0;
  * - `want` requests, and `part` returns, one chunk of a genesis, for a member that missed the end of an epoch.
  * - `prepare` asks a member to run the preflight checks for an epoch. `ready` answers, with an empty `problem` on
  *   success. `over` says that the sender has stopped preparing.
- * - `handshake` is the handshake message on every lane. It carries the sender's storage ID and the digest of its epoch
- *   record.
+ * - `handshake` is the handshake message on every lane. It carries the digest of the sender's epoch record, and an
+ *   `introduction` with its storage ID and cluster ID (see `formatIntroduction`).
  * - `data-lost` says that the receiver presented a different storage ID earlier in this epoch.
  * - `vouch` carries the sender's signature for the epoch certificate.
  * - `progress` is the sender's periodic {@link Progress} report.
@@ -153,6 +153,10 @@ export type OutdatedNotice = Extract<ProgressMessage, { t: 'outdated' }>;
 /** The messages of a migration's preflight. */
 export type MigrationMessage = Extract<PeerMessage, { t: 'prepare' | 'ready' | 'over' }>;
 
+/**
+ * A message's index here is its first byte on the wire, so new types go at the end. Adding to `TRANSFER_TAGS` or
+ * `CALL_TAGS` would renumber the types after them.
+ */
 const TAGS = [
   'at',
   'want',

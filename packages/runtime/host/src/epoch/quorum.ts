@@ -65,6 +65,15 @@ export function remainingTolerance({ voters, isMetBy }: Quorum, available: reado
   return tolerated;
 }
 
+/**
+ * Whether the available members have the weight of a quorum. The first rule that applies decides:
+ *
+ * 1. With `faultyStores`, two quorums must overlap in more weight than that many of the heaviest members have.
+ * 2. With `readPercent` or `writePercent`, the members must reach the larger of the read and the write quorum.
+ * 3. Otherwise no weight is missing, or less than the share that the mechanism's liveness bound gives.
+ *
+ * @param voters All members, heaviest first.
+ */
 function hasEnoughWeight(
   { faults }: QuorumTraits,
   config: PlainConfig,
