@@ -103,5 +103,6 @@ function changeStakes(
     else if (difference > 0n) stakes.deposit(id, difference);
     else if (difference < 0n) stakes.withdraw(id, -difference);
   }
+  // `register` leaves an existing account unchanged.
   for (const { id, weight } of members) stakes.register(id, BigInt(Math.min(weight * minimumStake, MAX_STAKE)));
 }

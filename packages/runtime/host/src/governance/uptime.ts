@@ -5,6 +5,8 @@ import type { Member, NodeId } from '@hypersync/interface';
  * Decides each member's uptime as the weighted median of the committed reports. The reporters must hold more than two
  * thirds of the weight. Faulty members then hold less than half of the reporters' weight, so the median lies between
  * two honest reports. With fewer reports, the result is empty.
+ *
+ * @param reports The uptimes that each reporter has observed, in the order of `members`.
  */
 export function decideUptimes(
   members: readonly Member[],

@@ -20,6 +20,7 @@ export function votingWeights(members: readonly WeightInputs[]): ReadonlyMap<Nod
     voting.updateReputation(id, reputation);
     voting.updateUptime(id, uptime);
   }
+  // If the members' caps add up to at most the whole, all members should have equal weights, whatever their inputs.
   const areAllCapped = members.length * DEFAULT_WEIGHTS.cap <= WHOLE;
   const equals = Map.groupBy(voting.calculateWeights(), ({ stake, reputation, uptime }) =>
     areAllCapped ? '' : `${stake} ${reputation} ${uptime}`,

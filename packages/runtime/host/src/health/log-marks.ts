@@ -35,7 +35,7 @@ export class LogMarks {
     const stored = Object.entries(storageIds.marksIn(this.#lineage.since));
     const writers = new Set(epoch.members.map(({ id }) => this.#writerOf(id)));
     const marks = [...inherited, ...stored].filter(([writer]) => writers.has(writer));
-    // Of two marks for one writer, the later one counts.
+    // Of two marks for one writer, the one with the longer log counts.
     this.#marks = new Map(marks.sort(([, a], [, b]) => a.records - b.records));
   }
 

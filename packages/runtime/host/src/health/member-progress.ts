@@ -127,7 +127,7 @@ export class MemberProgress {
     const model = faultModelOf(descriptor, genesis.epoch);
     const history = new HeadHistory();
     this.#epoch = { number, model, marks, frontiers, history, headAtReport: new Map(), accusers: new Set() };
-    for (const peer of member.peers) this.#checkLog(peer, false);
+    for (const peer of member.peers) this.#checkLog(peer, { isInOrder: false });
   }
 
   /** Call when a peer has connected or disconnected. */
@@ -147,7 +147,7 @@ export class MemberProgress {
       this.#deps.exchange.announceAgain(from);
       void this.#sendFrontier();
     }
-    this.#checkLog(from, lane === 'control');
+    this.#checkLog(from, { isInOrder: lane === 'control' });
     this.#epoch?.headAtReport.set(from, this.#recordHead(this.#epoch));
   }
 
@@ -220,11 +220,12 @@ export class MemberProgress {
     return applied;
   }
 
+  /** Returns the cluster's number of decisions, and adds it to the history once an honest peer has reported. */
   #recordHead(epoch: Tracked): number {
     const { model, history } = epoch;
     const applied = this.#appliedByMember(epoch);
     const head = headOf(model, applied);
-    // Wait for a trustworthy head. An earlier sample would make a node that has just started look up to date.
+    // An earlier sample would make a node that has just started look up to date.
     if (includesHonestMember(model, ({ id }) => id !== this.#deps.self && applied.has(id)))
       history.record(this.#deps.now(), head);
     return head;
@@ -235,7 +236,8 @@ export class MemberProgress {
     if (report != null) this.#deps.exchange.announce(report);
   }
 
-  #checkLog(peer: NodeId, isInOrder: boolean): void {
+  /** Checks a member's last report against its log mark, and notifies the member if it runs on an old copy. */
+  #checkLog(peer: NodeId, { isInOrder }: { isInOrder: boolean }): void {
     const { progress, starts } = this.#deps.exchange.of(peer);
     if (progress === undefined || progress.epoch !== this.#epoch?.number) return;
     if (!this.#epoch.model.members.some(({ id }) => id === peer)) return;

@@ -1,6 +1,9 @@
 import type { Unreadiness } from './health.ts';
 
-/** For how long, in ms, a node may be unready for each reason before something is done. The default is forever. */
+/**
+ * For how long, in ms, a node may be unready before something is done. The present reason selects the limit, which
+ * applies to the whole outage, even if that began for another reason. The default is forever.
+ */
 export type Patience = Readonly<Partial<Record<Unreadiness['kind'], number>>>;
 
 /** When a node gives up the calls of its clients, so that they turn to another member. */

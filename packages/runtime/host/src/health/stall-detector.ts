@@ -68,6 +68,10 @@ export class StallDetector {
     return this.#own === 'disk' || this.#withdrawn !== null;
   }
 
+  /**
+   * Whether a peer needs this member's sync time to judge its own disk. From `MAX_HUNG_MS` on, the peer's disk counts
+   * as hung without a comparison.
+   */
   get isPeerSlow(): boolean {
     return this.#vitals.some(({ syncMs }) => syncMs > 0 && syncMs < MAX_HUNG_MS);
   }
@@ -139,6 +143,10 @@ export class StallDetector {
     return this.#areOthersQuorum(member, (id) => PEER_FACTOR * (this.#vitalsOf(id)?.syncMs ?? 0) <= pendingMs);
   }
 
+  /**
+   * A stalled member withdraws only under a mechanism with a leader, and only if the other members are a quorum without
+   * it. If its disk works and only commits stall, it withdraws only if it leads a crash-tolerant mechanism.
+   */
   #shouldWithdraw(member: EpochMember): boolean {
     if (this.#own === null || !member.descriptor.capabilities.leader) return false;
     if (this.#own === 'commit' && trustedLeaderOf(member) !== member.self) return false;

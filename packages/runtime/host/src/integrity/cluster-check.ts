@@ -97,8 +97,8 @@ export class ClusterChecker {
     );
     const verifications = new Map(await Promise.all(asked));
     const { member } = epochs();
-    const ordered = member.kind.hasLog ? await this.#comparison.compareDigests(member) : null;
-    const round = hasReplicaDigest(member) ? await this.#replicas.compare(member) : ordered;
+    const logRound = member.kind.hasLog ? await this.#comparison.compareDigests(member) : null;
+    const round = hasReplicaDigest(member) ? await this.#replicas.compare(member) : logRound;
     const members = member.genesis.epoch.members.map(({ id }): MemberCheck => {
       const verification = verifications.get(id) ?? { damage: [], repaired: 0, problem: 'It joined during the check.' };
       const problem = verification.problem ?? round?.problems.get(id) ?? null;
@@ -112,13 +112,13 @@ export class ClusterChecker {
     });
     // A member that does not get this call finds the difference at its own next comparison.
     for (const { id, state } of members)
-      if (ordered !== null && id !== self && (state === 'differs' || state === 'disputed'))
+      if (logRound !== null && id !== self && (state === 'differs' || state === 'disputed'))
         calls.call(id, COMPARE_TOPIC, new Uint8Array()).catch(onCallFailed);
     const isSound = members.every(
       ({ state, damage, problem }) =>
         (state === 'agrees' || state === 'not-compared') && damage.length === 0 && problem === null,
     );
-    return { isSound, epoch: member.genesis.epoch.number, logIndex: ordered?.index ?? null, members };
+    return { isSound, epoch: member.genesis.epoch.number, logIndex: logRound?.index ?? null, members };
   }
 
   async #verify(id: NodeId, deadline: number): Promise<Verification> {
@@ -170,6 +170,7 @@ export class ClusterChecker {
       if (!(await pause(READY_POLL_MS, signal))) return;
   }
 
+  /** Compares the states at a peer's request. Its further requests are ignored until `POLL_MS` after the comparison. */
   async #compareFor(asker: NodeId): Promise<void> {
     const member = currentMember(this.#context);
     if (member === null || this.#comparingFor.has(asker)) return;

@@ -27,7 +27,8 @@ type Verdict = 'agrees' | 'differs' | 'undecided';
  *
  * Under a crash-tolerant mechanism, a member that is behind trusts the checkpoint of any one peer. A node therefore
  * gives its checkpoint to the mechanism and to peers only once a peer has the same checkpoint, or no peer contradicts
- * it.
+ * it. There are two exceptions: the oldest checkpoint is released when more wait than the memory plan allows, and all
+ * are released when the node leaves their epoch or has no loaded state.
  */
 export class Comparison {
   readonly #onFailed = backgroundErrorHandler('Comparing the state');
@@ -60,7 +61,7 @@ export class Comparison {
     const { self, findings } = this.#context;
     const round = await this.#exchange.collect(member);
     if (member !== currentMember(this.#context) || !isStateLoaded(this.#context)) return round;
-    const verdict = this.#judge(member, round, round.digests);
+    const verdict = this.#judgeAndAct(member, round, round.digests);
     const own = round.digests.get(self);
     const others = [...round.digests].filter(([, digest]) => own !== undefined && digest !== own).map(([id]) => id);
     if (verdict === 'agrees') findings.resolve(({ kind }) => kind === 'dispute');
@@ -82,6 +83,7 @@ export class Comparison {
     if (member.descriptor.faults.model === 'crash') await released;
   }
 
+  /** Whether peers may fetch a blob. Under crash faults, the head of an unconfirmed checkpoint is withheld. */
   mayServe(hash: string): boolean {
     return !this.#unconfirmed.hasHead(hash) || currentMember(this.#context)?.descriptor.faults.model !== 'crash';
   }
@@ -115,7 +117,7 @@ export class Comparison {
       faultModelOf(member.descriptor, member.genesis.epoch),
       ({ id }) => heads.get(id) === hash,
     );
-    const verdict = this.#judge(member, checkpoint, heads.set(member.self, hash));
+    const verdict = this.#judgeAndAct(member, checkpoint, heads.set(member.self, hash));
     if (verdict === 'agrees' || (verdict === 'undecided' && isConfirmed)) this.#unconfirmed.releaseUpTo(checkpoint);
     if (verdict !== 'agrees') return verdict;
     this.#agreedHead = hash;
@@ -124,7 +126,11 @@ export class Comparison {
     return verdict;
   }
 
-  #judge(member: EpochMember, position: LogPosition, claims: ReadonlyMap<NodeId, string>): Verdict {
+  /**
+   * Compares this node's hash with that of a majority, and acts on the verdict: agreement closes an earlier finding of
+   * divergence, and a difference starts the repair.
+   */
+  #judgeAndAct(member: EpochMember, position: LogPosition, claims: ReadonlyMap<NodeId, string>): Verdict {
     const { self, findings, epochs } = this.#context;
     const majority = majorityClaim(faultModelOf(member.descriptor, member.genesis.epoch), claims);
     if (majority === null || !claims.has(self)) return 'undecided';
@@ -145,6 +151,7 @@ export class Comparison {
       this.#unconfirmed.releaseAll();
       return this.compareSoon();
     }
+    // Release the checkpoints of earlier epochs, which are no longer compared.
     this.#unconfirmed.releaseUpTo({ epoch: member.genesis.epoch.number, index: 0 });
     const { size, lastReleased } = this.#unconfirmed;
     // A member that is behind needs the checkpoint whose descriptor the mechanism has.

@@ -11,14 +11,17 @@ import type { StateDigests } from './state-digests.ts';
  */
 const TOPIC = 'state-digest';
 const DIGEST_BYTES = 32;
+const MAX_REQUEST_BYTES = 32;
 
-/** The log's rate is sampled for this long. Each further attempt picks a position this many samples ahead. */
+/** Before each retry, the growth of the log is measured for this long. */
 const SAMPLE_MS = 100;
+/** How far ahead of this node's position each retry asks, in multiples of the measured growth. */
 const LEADS = [2, 5, 15];
 
 /** The share of this node's time that one peer's requests may take, once they have used up `PEER_ALLOWANCE_MS`. */
 const PEER_TIME_SHARE = 0.02;
 const PEER_ALLOWANCE_MS = 1000;
+const MAX_PENDING_PER_PEER = 3;
 
 /** The members' digests at one log position. */
 export interface Round extends LogPosition {
@@ -40,6 +43,7 @@ export class DigestExchange {
   readonly #digests: StateDigests;
   /** For each peer, the time by which its requests so far are within `PEER_TIME_SHARE` again. */
   readonly #paidAt = new Map<NodeId, number>();
+  /** The number of unanswered requests from each peer. */
   readonly #pending = new Map<NodeId, number>();
 
   constructor(context: IntegrityContext, digests: StateDigests) {
@@ -64,8 +68,8 @@ export class DigestExchange {
     return best;
   }
 
-  async #round(member: EpochMember, lead: number): Promise<Round> {
-    const position = { epoch: member.genesis.epoch.number, index: member.state.logIndex + lead };
+  async #round(member: EpochMember, entriesAhead: number): Promise<Round> {
+    const position = { epoch: member.genesis.epoch.number, index: member.state.logIndex + entriesAhead };
     const digests = new Map<NodeId, string>();
     const problems = new Map<NodeId, string>();
     let wasMissed = false;
@@ -85,7 +89,7 @@ export class DigestExchange {
   }
 
   async #ask(peer: NodeId, { epoch, index }: LogPosition): Promise<string | undefined> {
-    const writer = new AbiWriter(32, 32);
+    const writer = new AbiWriter(MAX_REQUEST_BYTES);
     writer.uint(epoch);
     writer.uint(index);
     const reply = await this.#context.calls.call(peer, TOPIC, writer.written());
@@ -97,7 +101,7 @@ export class DigestExchange {
     const position = { epoch: reader.uint(), index: reader.uint() };
     const debtMs = (): number => Math.max(0, (this.#paidAt.get(from) ?? 0) - performance.now());
     const pending = this.#pending.get(from) ?? 0;
-    if (pending >= LEADS.length || debtMs() * PEER_TIME_SHARE > PEER_ALLOWANCE_MS)
+    if (pending >= MAX_PENDING_PER_PEER || debtMs() * PEER_TIME_SHARE > PEER_ALLOWANCE_MS)
       throw new HyperSyncError(codes.rateLimited, 'It has been asked for its digest too often.');
     this.#pending.set(from, pending + 1);
     try {

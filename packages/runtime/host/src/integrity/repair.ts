@@ -9,8 +9,9 @@ import { currentCheckpoints, currentMember, isStateLoaded, pause, type Integrity
 const FIRST_RETRY_MS = 20;
 const MAX_RETRY_MS = 1000;
 
-const ROOT_FILE = 'state/checkpoint';
-const INDEX_FILE = 'state/index.sqlite';
+const STATE_FOLDER = 'state/';
+const ROOT_FILE = `${STATE_FOLDER}checkpoint`;
+const INDEX_FILE = `${STATE_FOLDER}index.sqlite`;
 
 /**
  * Repairs the state of a running node.
@@ -42,7 +43,7 @@ export class Repair {
     if (damage.kind === 'root') this.#isRootDamaged = true;
     const machine = currentCheckpoints(this.#context)?.machine;
     // An index that is being opened rebuilds itself.
-    if (damage.kind === 'index' && machine instanceof Store && !machine.isLoading) this.#reload(damage.error);
+    if (damage.kind === 'index' && machine instanceof Store && !machine.isLoading) this.#requestReload(damage.error);
     this.#wake();
   }
 
@@ -54,16 +55,17 @@ export class Repair {
     if (currentCheckpoints(this.#context) === null) return epochs().halt(divergedError(problem, REPLACE_HINT));
     this.#reloadReason = divergedError(problem, FETCH_HINT);
     epochs().state.discard(this.#reloadReason).catch(this.#onFailed);
-    this.#stopMechanism();
+    this.#advanceReload();
     this.#wake();
   }
 
-  #reload(reason: HyperSyncError): void {
+  #requestReload(reason: HyperSyncError): void {
     this.#context.epochs().state.invalidate();
     this.#reloadReason = reason;
   }
 
-  #stopMechanism(): void {
+  /** Stops the mechanism if a requested reload is outstanding, and drops the request once the state is loaded again. */
+  #advanceReload(): void {
     if (!this.#context.epochs().state.needsReload) this.#reloadReason = null;
     if (this.#reloadReason !== null) currentMember(this.#context)?.driver.fail(this.#reloadReason);
   }
@@ -93,7 +95,7 @@ export class Repair {
 
   async #attempt(): Promise<void> {
     const { findings, epochs } = this.#context;
-    this.#stopMechanism();
+    this.#advanceReload();
     const { checkpointed } = epochs().state;
     if (checkpointed === null || currentMember(this.#context) === null) return;
     const { log } = checkpointed;
@@ -102,7 +104,7 @@ export class Repair {
     if (!this.#isFetching) await this.#repairBlobs(checkpointed);
     const isLoaded = isStateLoaded(this.#context);
     const isRepaired = ({ kind, file }: Finding): boolean =>
-      kind === 'index' ? isLoaded : kind === 'segment' && !log.damaged.has(file?.slice('state/'.length) ?? '');
+      kind === 'index' ? isLoaded : kind === 'segment' && !log.damaged.has(file?.slice(STATE_FOLDER.length) ?? '');
     if (findings.resolve(isRepaired)) epochs().resetRestarts();
   }
 
@@ -129,14 +131,14 @@ export class Repair {
     const isAlone = currentMember(this.#context)?.genesis.epoch.members.length === 1;
     const isStoreInUse = machine instanceof Store && currentCheckpoints(this.#context) !== null;
     if (!isAlone || !isStoreInUse || log.damaged.size === 0) return;
-    this.#reload(unrepairableError([...log.damaged]));
-    this.#stopMechanism();
+    this.#requestReload(unrepairableError([...log.damaged]));
+    this.#advanceReload();
   }
 }
 
 function findingFor(damage: Damage): Finding {
   const problem = damage.error.message;
-  if (damage.kind === 'blob') return { kind: 'segment', file: `state/${damage.hash}`, problem };
+  if (damage.kind === 'blob') return { kind: 'segment', file: STATE_FOLDER + damage.hash, problem };
   return damage.kind === 'index'
     ? { kind: 'index', file: INDEX_FILE, problem }
     : { kind: 'file', file: ROOT_FILE, problem };

@@ -1,5 +1,13 @@
 import { codes, errorFrom, HyperSyncError, sha256Hex, toUtf8 } from '@hypersync/base';
-import { AbiReader, AbiWriter, readVector, writeVector, type NodeId, type VersionVector } from '@hypersync/interface';
+import {
+  AbiReader,
+  AbiWriter,
+  NO_SESSION_ID,
+  readVector,
+  writeVector,
+  type NodeId,
+  type VersionVector,
+} from '@hypersync/interface';
 import { outcomeOf } from '../driver/outcome-listener.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { frontierOf, includesWrites } from '../epoch/lineage.ts';
@@ -19,7 +27,9 @@ const RETRY_MS = 100;
  * later attempts hold the writes back.
  */
 const FREE_ATTEMPTS = 3;
+/** For how long the later attempts go on. */
 const MAX_HOLD_MS = 3_000;
+const DIGEST_BYTES = 32;
 
 interface Replica {
   readonly epoch: number;
@@ -43,6 +53,10 @@ export class ReplicaComparison {
     context.calls.serve(TOPIC, async (request) => encodeReplica(await this.#readOwn(request[0] === 1)));
   }
 
+  /**
+   * Reads the members' digests until all members that answer have the same writes, or the time is up. Returns the
+   * digests of the members that have every known write, and a problem for each other member.
+   */
   async compare({ genesis: { epoch } }: EpochMember): Promise<ComparedReplicas> {
     const problems = new Map<NodeId, string>();
     let until = Number.POSITIVE_INFINITY;
@@ -81,7 +95,7 @@ export class ReplicaComparison {
     const member = currentMember(this.#context);
     if (member === null || !hasReplicaDigest(member)) throw unavailable();
     const held = holds ? member.fence?.hold() : undefined;
-    const input = { request: { type: 'digest' }, session: 0, sequence: 0 } as const;
+    const input = { request: { type: 'digest' }, session: NO_SESSION_ID, sequence: 0 } as const;
     const outcome = await outcomeOf((listener) => member.driver.request(listener, input));
     if (held !== undefined) setTimeout(() => held[Symbol.dispose](), HOLD_MS).unref();
     if (outcome.kind !== 'result' || outcome.result.type !== 'digest') throw unavailable();
@@ -108,6 +122,6 @@ function decodeReplica(bytes: Uint8Array): Replica {
   return {
     epoch: reader.uint(),
     frontier: readVector(reader),
-    digest: Buffer.from(reader.bytes()).toString('hex', 0, 32),
+    digest: Buffer.from(reader.bytes()).toString('hex', 0, DIGEST_BYTES),
   };
 }

@@ -31,7 +31,7 @@ export class UnconfirmedCheckpoints {
     return this.#entries.some(({ checkpoint }) => checkpoint.head.hash === hash);
   }
 
-  /** Resolves when the checkpoint is released. */
+  /** Resolves when the checkpoint is released. Beyond the limit, the oldest is released without confirmation. */
   add(checkpoint: Checkpoint): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#entries.push({

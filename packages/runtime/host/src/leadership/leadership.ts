@@ -67,7 +67,7 @@ export class Leadership {
   }
 
   get mode(): LeaderMode {
-    return leaderModeOf(this.#node.member.descriptor, this.#mechanism);
+    return leaderModeOf(this.#node.member.descriptor, this.#mechanismStatus);
   }
 
   /**
@@ -76,14 +76,14 @@ export class Leadership {
    */
   get term(): number | null {
     const { mode } = this;
-    const status = this.#mechanism;
+    const status = this.#mechanismStatus;
     if (status === null || mode === 'rotating' || mode === 'none') return null;
     return status.ready || this.#node.member.descriptor.faults.model === 'crash' ? status.term : null;
   }
 
   get status(): LeaderStatus {
     const { mode } = this;
-    const leader = this.#mechanism?.leader ?? null;
+    const leader = this.#mechanismStatus?.leader ?? null;
     return { mode, leader, successor: mode === 'movable' && leader !== null ? this.#successorOf(leader) : null };
   }
 
@@ -112,14 +112,14 @@ export class Leadership {
 
     const request = { epoch, term, to };
     // The leader is told last, because the others accept the request only while its term lasts.
-    await Promise.allSettled(this.#skipped(leader, to).map((id) => this.#send(id, request)));
+    await Promise.allSettled(this.#intermediaries(leader, to).map((id) => this.#send(id, request)));
     await this.#send(leader, request);
     if (!this.#isAuthorized(leader, to, [node.id])) await this.#awaitAuthorization(request);
     if (await node.until(() => this.#established?.leader === to, MOVE_MS)) return { previous: leader, leader: to };
     throw node.ended ?? notMoved(`Node "${to}" did not take over from "${leader}" within ${MOVE_MS / 1000} s.`);
   }
 
-  get #mechanism(): Status | null {
+  get #mechanismStatus(): Status | null {
     return this.#node.member.driver.lastStatus;
   }
 
@@ -128,20 +128,21 @@ export class Leadership {
     return faultModelOf(descriptor, genesis.epoch);
   }
 
-  get #canName(): boolean {
+  /** Whether the leader can hand over to a member of its choice, instead of only resigning. */
+  get #canChooseSuccessor(): boolean {
     return this.#node.member.descriptor.capabilities.transfer === true;
   }
 
   /** The leader and its term; null during an election. */
   get #established(): { readonly leader: NodeId; readonly epoch: number; readonly term: number } | null {
-    const status = this.#mechanism;
+    const status = this.#mechanismStatus;
     if (status?.ready !== true || status.leader === null) return null;
     return { leader: status.leader, epoch: this.#node.member.genesis.epoch.number, term: status.term };
   }
 
-  /** Returns the number of terms that have begun since that of a request. */
+  /** Returns the number of terms that have begun since that of a request; Infinity if they cannot be compared. */
   #termsSince({ epoch, term }: MoveRequest): number {
-    const status = this.#mechanism;
+    const status = this.#mechanismStatus;
     return status !== null && this.#node.member.genesis.epoch.number === epoch ? status.term - term : Infinity;
   }
 
@@ -151,9 +152,9 @@ export class Leadership {
   }
 
   /** Returns the members that must pass the leadership on before it reaches the target. */
-  #skipped(leader: NodeId, to: NodeId): readonly NodeId[] {
+  #intermediaries(leader: NodeId, to: NodeId): readonly NodeId[] {
     const line = lineOfSuccession(this.#model, leader);
-    return this.#canName || !line.includes(to) ? [] : line.slice(0, line.indexOf(to));
+    return this.#canChooseSuccessor || !line.includes(to) ? [] : line.slice(0, line.indexOf(to));
   }
 
   #requireHealthy(target: NodeId): void {
@@ -170,7 +171,8 @@ export class Leadership {
    * has to resign.
    */
   #isAuthorized(leader: NodeId, to: NodeId, askers: readonly NodeId[]): boolean {
-    const isOwnChoice = leader === this.#node.id && askers.includes(leader) && this.#skipped(leader, to).length === 0;
+    const isOwnChoice =
+      leader === this.#node.id && askers.includes(leader) && this.#intermediaries(leader, to).length === 0;
     return isOwnChoice || canMoveLeader(this.#model, leader, askers);
   }
 
@@ -191,13 +193,17 @@ export class Leadership {
     }
   }
 
+  /**
+   * Records a request for the present term, if this member leads or must pass the leadership on. The member starts to
+   * hand over once enough members have asked for the same target.
+   */
   #receive(from: NodeId, request: MoveRequest): void {
     const { id: self } = this.#node;
     const { to } = request;
-    const leader = this.#mechanism?.leader ?? null;
+    const leader = this.#mechanismStatus?.leader ?? null;
     if (this.mode !== 'movable' || leader === null || leader === to || this.#termsSince(request) !== 0) return;
     if (leader === self) this.#requireHealthy(to);
-    else if (!this.#skipped(leader, to).includes(self)) return;
+    else if (!this.#intermediaries(leader, to).includes(self)) return;
 
     const now = performance.now();
     this.#requests.set(from, { ...request, expiresAt: now + AUTHORIZATION_MS });
@@ -212,7 +218,7 @@ export class Leadership {
   async #handOver(request: MoveRequest): Promise<void> {
     const { id: self, member } = this.#node;
     const { driver, genesis } = member;
-    const to = this.#canName ? request.to : null;
+    const to = this.#canChooseSuccessor ? request.to : null;
     const lastTerm = request.term + genesis.epoch.members.length - 1;
     const isTurn = (): boolean => driver.lastStatus?.leader === self && driver.lastStatus.term <= lastTerm;
     this.#accepted = request;

@@ -144,8 +144,9 @@ export function laterGenesisOf(node: Lifecycle, sources = connectedOf(node)): st
   const ahead = sources.filter((id) => peerOf(node, id).aheadSince !== null && isOwnCluster(node, id));
   const announced = ahead.map((id) => peerOf(node, id).announcement!);
   // Members of one epoch can have different initial states. Among those, the download in progress is preferred.
-  const rank = ({ epoch, digest }: Announcement): number => 2 * epoch + Number(digest === node.download?.digest);
-  const latestFirst = new Set(announced.sort((a, b) => rank(b) - rank(a)).map(({ digest }) => digest));
+  const isDownloading = ({ digest }: Announcement): boolean => digest === node.download?.digest;
+  announced.sort((a, b) => b.epoch - a.epoch || Number(isDownloading(b)) - Number(isDownloading(a)));
+  const latestFirst = new Set(announced.map(({ digest }) => digest));
   return latestFirst.values().find((digest) => isProof(node, announcersOf(node, digest))) ?? null;
 }
 
@@ -164,6 +165,10 @@ export function isOwnCluster(node: Lifecycle, id: NodeId): boolean {
   return !isMisconfigured(node, id) && (!isForeign(node, id) || statusOf(node) === 'blank');
 }
 
+/**
+ * Whether the peers that announce a genesis prove it, because one of them must be honest. Unless the node waits for
+ * admission, only members, callers and configured newcomers count.
+ */
 function isProof(node: Lifecycle, announcers: readonly NodeId[]): boolean {
   const cluster = trustedBy(node);
   // A node that is linked for another reason, such as one that may be added, can have an unrelated history.
@@ -185,6 +190,7 @@ function isGraceOver(node: Lifecycle, digest: string): boolean {
   return announcersOf(node, digest).some((id) => copySources.includes(id) || isDue(id));
 }
 
+/** Returns the digest with which a majority has started the present epoch, if this node has another; otherwise null. */
 function majorityGenesisOf(node: Lifecycle): string | null {
   const { epoch } = node;
   if (epoch?.hasCheckpoint !== true || awaitsAdmission(node)) return null;

@@ -79,7 +79,10 @@ export function judgeRefusals(node: Draft): void {
  * Stops this node if its cluster was founded under the names of an older cluster. A peer proves that its cluster is the
  * older one by knowing an earlier storage ID of this node.
  *
- * Such a peer is ignored after the operator has rebuilt the cluster on purpose. A rebuild shows in two ways: this
+ * The node withdraws, so that it can rejoin, if those peers are merely in a later epoch of its own cluster, or if it
+ * has just founded its cluster and has applied nothing from the log. Otherwise the node is excluded as `superseded`.
+ *
+ * An objecting peer is ignored after the operator has rebuilt the cluster on purpose. A rebuild shows in two ways: this
  * cluster has its own member under the peer's name, or this node was told to forget the peer's cluster.
  */
 export function checkForOlderCluster(node: Draft): void {
@@ -88,8 +91,8 @@ export function checkForOlderCluster(node: Draft): void {
     // A handshake arrives before the report, so the last report may be from another data directory with that name.
     if (peerOf(node, id).introduction?.storageId !== report.storageId) return false;
     if (!isObjection(node, report) || formerClusterPeersOf(node).includes(id)) return false;
-    const isOwnName = (expectedOf(node, id) ?? report.storageId) === report.storageId;
-    return isOwnName && (isForeign(node, id) || (record.number === 1 && report.epoch > 1));
+    const isExpectedUnderName = (expectedOf(node, id) ?? report.storageId) === report.storageId;
+    return isExpectedUnderName && (isForeign(node, id) || (record.number === 1 && report.epoch > 1));
   });
   if (!isCredible(node, objectingPeers)) return;
   if (!objectingPeers.some((id) => isForeign(node, id))) return withdraw(node);

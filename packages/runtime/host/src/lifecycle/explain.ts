@@ -28,7 +28,7 @@ import {
   othersOf,
   statusOf,
 } from './knowledge.ts';
-import { peerOf, peersWhere, reportersOf } from './peer.ts';
+import { isVoter, peerOf, peersWhere, reportersOf } from './peer.ts';
 import { basePhase, votes, type Lifecycle, type Phase } from './state.ts';
 import { STEADY_MS } from './timeouts.ts';
 
@@ -250,7 +250,7 @@ function identityProblem(node: Lifecycle, id: NodeId): string | null {
   const isAdmitted = report?.status === 'blank' && report.storageId === expectedOf(node, id);
   if (isWithoutData(report?.status) && !isAdmitted) return 'it has lost its data, or has an old copy of it';
   if (isMisconfigured(node, id)) return null;
-  if (introduction?.storageId === '' && !isAdmitted) return 'it has not joined the cluster yet';
+  if (introduction !== null && !isVoter(introduction) && !isAdmitted) return 'it has not joined the cluster yet';
   return statusOf(node) === 'founding' && !votes(node) ? 'this node has not joined the cluster yet' : null;
 }
 

@@ -51,9 +51,11 @@ export function nextVote({ self, votes, isQuorum }: Votes, newId: () => Uint8Arr
 
   const accepted = [...votes.values()].flatMap((vote) => vote.accepted ?? []);
   const latest = accepted.sort((a, b) => compareBallots(a.ballot, b.ballot)).at(-1);
+  // An acceptance in the highest ballot stands for Paxos's accept request, and a promise for its prepare request.
   if (latest !== undefined && isSame(latest.ballot, promised)) return { ...own, promised, accepted: latest };
   if (!isSame(own.promised, promised)) return { ...own, promised };
 
+  // With a quorum of promises, the proposer takes the ID of the latest accepted ballot, or a new ID if there is none.
   const promisers = [...votes].filter(([, vote]) => isSame(vote.promised, promised)).map(([id]) => id);
   if (promised.proposer !== self || !isQuorum(promisers)) return own;
   return { ...own, accepted: { ballot: promised, ending: latest?.ending ?? newId() } };

@@ -22,7 +22,7 @@ import {
   othersOf,
   statusOf,
 } from './knowledge.ts';
-import { peerOf, reportersOf } from './peer.ts';
+import { isVoter, peerOf, reportersOf } from './peer.ts';
 import { withdraw } from './rejoining.ts';
 import { moveTo, updateIdentity, votes, type Draft, type Founding, type Lifecycle } from './state.ts';
 import { ASK_MS, BALLOT_MS, BRIEF_LISTEN_MS, FOUNDING_MS, LISTEN_MS } from './timeouts.ts';
@@ -40,7 +40,7 @@ type Outcome = 'pending' | 'too-late' | { readonly clusterId: string };
  * Takes the next steps that the peers' reports allow. A node whose mechanism needs no quorum already votes meanwhile.
  */
 export function advanceFounding(node: Draft): void {
-  const outcome = findCluster(node);
+  const outcome = advanceSearch(node);
   if (outcome === 'too-late') return withdraw(node);
   if (outcome !== 'pending') {
     updateIdentity(node, outcome);
@@ -65,7 +65,7 @@ export function isAboutToVote(node: Lifecycle): boolean {
   if (lastEpochOf(node) !== 1 || isWithoutData(statusOf(node))) return false;
   const isJoining = (id: NodeId): boolean => {
     const { introduction, report } = peerOf(node, id);
-    return introduction?.storageId === '' && !isWithoutData(report?.status);
+    return introduction !== null && !isVoter(introduction) && !isWithoutData(report?.status);
   };
   return isQuorum(node, [node.setup.self, ...connected]) && (!votes(node) || connected.some(isJoining));
 }
@@ -77,7 +77,8 @@ export function isAboutToVote(node: Lifecycle): boolean {
  */
 export function hasSignsOfCluster(node: Lifecycle): boolean {
   const knowing = reportersOf(node, (report) => {
-    const hasHistory = report.epoch > (isWithoutData(report.status) && !votes(node) ? 0 : 1);
+    const hasLostFirstEpoch = report.epoch === 1 && isWithoutData(report.status);
+    const hasHistory = report.epoch > 1 || (hasLostFirstEpoch && !votes(node));
     return hasHistory || report.clusterId !== null || isObjection(node, report);
   });
   return knowing.length > 0 || node.facts.links.some((link) => (parseNonMember(link).epoch ?? 0) > 1);
@@ -94,7 +95,11 @@ function updateFounding(node: Draft, change: Partial<Founding>): void {
   node.founding = { ...node.founding, ...change };
 }
 
-function findCluster(node: Draft): Outcome {
+/**
+ * Asks the peers, takes part in the vote on the cluster's ID, and returns the outcome so far. A node that has signs of
+ * an existing cluster starts no ballot, and reacts to the ballots of others only if it has voted before.
+ */
+function advanceSearch(node: Draft): Outcome {
   const { cluster, identity } = node.memory;
   if (cluster !== null && cluster.storageId !== identity.storageId) return 'too-late';
   const objectingPeers = reportersOf(node, (report) => isObjection(node, report));
@@ -120,6 +125,7 @@ function ask(node: Draft): void {
   updateFounding(node, { beganAt, votedAt: now, hasAsked });
 }
 
+/** Returns how long a founder listens for calls from members that its configuration lacks. */
 function listenMs(node: Lifecycle): number {
   const { listensFirst, clusterFile } = node.setup.identity!;
   if (!listensFirst) return 0;
@@ -150,6 +156,7 @@ function castVote(node: Draft, mayPropose: boolean): void {
   updateFounding(node, { votedAt: node.facts.now, isWitness: node.founding.isWitness || mayPropose });
 }
 
+/** Whether it is this founder's turn to start a ballot. The wait starts again while no quorum is connected. */
 function isBallotDue(node: Draft): boolean {
   const { setup, facts } = node;
   const connected = connectedOf(node);
@@ -163,6 +170,7 @@ function isBallotDue(node: Draft): boolean {
   return facts.now - node.founding.votedAt >= turns * BALLOT_MS;
 }
 
+/** Returns what follows from the peers that already report a cluster ID. */
 function followFounded(node: Lifecycle): Outcome {
   for (const clusterId of new Set(node.peers.values().map(({ report }) => report?.clusterId ?? null))) {
     if (clusterId === null) continue;

@@ -12,7 +12,7 @@ import {
 import { quorumOf } from '../epoch/quorum.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { isConnectionRefused } from '../primitives/link-problems.ts';
-import { peerOf } from './peer.ts';
+import { isVoter, peerOf } from './peer.ts';
 import { basePhase, type Lifecycle } from './state.ts';
 
 /** The members whom a node asks about its cluster. */
@@ -209,10 +209,10 @@ export function isForeign(node: Lifecycle, id: NodeId): boolean {
   if (clusterId === null || introduction === null) return false;
   if (introduction.clusterId !== null) return introduction.clusterId !== clusterId;
   if (report === null || introduction.epoch === 0) return false;
-  const isVoter = introduction.storageId !== '';
-  if (report.clusterId !== null) return !isVoter && report.clusterId !== clusterId;
+  if (report.clusterId !== null) return !isVoter(introduction) && report.clusterId !== clusterId;
   // A cluster never loses its ID, so a peer in a later epoch without an ID belongs to another cluster.
-  return (!isVoter || report.status === 'member') && Math.min(introduction.epoch, report.epoch) > lastEpochOf(node);
+  const isInLaterEpoch = Math.min(introduction.epoch, report.epoch) > lastEpochOf(node);
+  return (!isVoter(introduction) || report.status === 'member') && isInLaterEpoch;
 }
 
 /** Whether a peer has another record of this node's epoch. */

@@ -20,7 +20,7 @@ import {
   knownClusterOf,
   statusOf,
 } from './knowledge.ts';
-import { formatIntroduction, parseIntroduction, peerOf, updatePeer, type Handshake } from './peer.ts';
+import { formatIntroduction, isVoter, parseIntroduction, peerOf, updatePeer, type Handshake } from './peer.ts';
 import { withdraw } from './rejoining.ts';
 import { votes, type Draft, type Lifecycle } from './state.ts';
 import { DUPLICATE_MS } from './timeouts.ts';
@@ -47,7 +47,7 @@ const CALLER_MESSAGES: ReadonlySet<PeerMessage['t']> = new Set([
 
 /**
  * Connects to a non-member that has called, if the caller knows a later epoch or another cluster. Any other caller has
- * been removed, and stays refused.
+ * been removed, and stays refused. Unless this node waits for admission, it also refuses every former member.
  */
 export function onCall(node: Draft, { id, address, listedIn, clusterId = null, isConnected }: UnexpectedCall): void {
   if (node.setup.identity === null) return;
@@ -97,7 +97,8 @@ export function acceptsMessage(node: Lifecycle, from: NodeId, type: PeerMessage[
 /** Whether a peer's mechanism messages may count, as far as its handshake tells. */
 export function acceptsVotesOf(node: Lifecycle, id: NodeId): boolean {
   const { mismatch, introduction, callerAddress } = peerOf(node, id);
-  return mismatch === null && callerAddress === null && introduction?.storageId !== '' && !isForeign(node, id);
+  const mayVote = introduction === null || isVoter(introduction);
+  return mismatch === null && callerAddress === null && mayVote && !isForeign(node, id);
 }
 
 /** Returns the message that precedes all others, so that a peer knows whether to accept this node's votes. */
@@ -128,14 +129,14 @@ function checkHandshake(node: Draft, from: NodeId, handshake: Handshake): void {
   const { epoch, record } = handshake;
   if (epoch === 0 || epoch !== announcedEpochOf(node) || !isMemberOf(node.epoch!.record, from)) return;
   if (record !== node.epoch!.recordDigest) return updatePeer(node, from, { mismatch: 'other-record' });
-  const isKnown = recognize(node, from, parseIntroduction(handshake).storageId);
+  const introduction = parseIntroduction(handshake);
+  const isKnown = !isVoter(introduction) || recognize(node, from, introduction.storageId);
   updatePeer(node, from, { mismatch: isKnown ? null : 'lost-data' });
   if (!isKnown) node.effects.push({ kind: 'send', to: from, message: { t: 'data-lost', epoch } });
 }
 
 /** Whether a member presents the storage ID with which it votes. The first ID that each member presents is stored. */
 function recognize(node: Draft, member: NodeId, storageId: string): boolean {
-  if (storageId === '') return true;
   const { seen, setup } = node;
   const { record } = node.epoch!;
   const first = firstSeenOf(node, record, member);

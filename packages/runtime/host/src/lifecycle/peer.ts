@@ -18,6 +18,11 @@ export interface Introduction {
   readonly epoch: number;
 }
 
+/** @internal Whether a peer has introduced itself as a node that votes. */
+export function isVoter({ storageId }: Introduction): boolean {
+  return storageId !== '';
+}
+
 /**
  * Why a peer's messages are ignored.
  *

@@ -22,7 +22,7 @@ export function readmitPeers(node: Draft): void {
   const members = node.phase.kind === 'voting' ? node.epoch!.record.members : [];
   for (const [id, { report, request }] of node.peers) {
     const member = report?.asksToRejoin === true ? members.find((one) => one.id === id) : undefined;
-    const next = member !== undefined && needsEpoch(node, id, report!) ? judge(node, member, report!) : null;
+    const next = member !== undefined && needsEpoch(node, id, report!) ? advanceRequest(node, member, report!) : null;
     if (!isDeepStrictEqual(request, next)) updatePeer(node, id, { request: next });
   }
   const clusterId = clusterIdOf(node);
@@ -52,6 +52,7 @@ export function refusalFor(node: Lifecycle, peer: NodeId): IdentityReport['refus
   return state === 'verifying' || state === 'settling' || state === 'supported' ? null : state;
 }
 
+/** Whether a connected member of this cluster can vote with its reported storage ID only in a new epoch. */
 function needsEpoch(node: Lifecycle, id: NodeId, report: IdentityReport): boolean {
   const epoch = node.epoch!.record;
   if (!hasIdentity(epoch) || !connectedOf(node).includes(id)) return false;
@@ -61,7 +62,11 @@ function needsEpoch(node: Lifecycle, id: NodeId, report: IdentityReport): boolea
   return !acceptsAnyStorageId && storageIdIn(epoch, id) !== report.storageId;
 }
 
-function judge(node: Draft, member: ClusterMember, report: IdentityReport): RejoinRequest {
+/**
+ * Returns the next state of a request to rejoin. A request is supported once its signature is verified, `SETTLE_MS`
+ * have passed, and the member's budget has been charged. Support ends while a second process uses the member's name.
+ */
+function advanceRequest(node: Draft, member: ClusterMember, report: IdentityReport): RejoinRequest {
   const known = peerOf(node, member.id).request;
   const isKnown = known?.storageId === report.storageId && known.process === report.process;
   const request = isKnown ? known : open(node, member, report);

@@ -30,6 +30,7 @@ export const digestOf = (outcome: Outcome): string => outcome.slice(outcome.inde
 
 const withoutState = (outcome: Outcome): Outcome => outcome.slice(0, outcome.indexOf('.') + 1);
 
+/** An outcome that a member has endorsed or locked, and the round in which it did so. */
 interface Claim {
   readonly round: number;
   readonly outcome: Outcome;
@@ -90,6 +91,9 @@ export interface Poll extends Electorate {
  * that do not trust each other propose the stop sign alone.
  */
 const ROUNDS_WITH_STATE = 4;
+
+/** Precedes every round. */
+const NO_ROUND = -1;
 
 /**
  * Returns a member's vote after all the steps that it can take. If there is no such step, the result is the same object
@@ -165,6 +169,7 @@ class Tally {
     return { ...this.#own, round, proposal: this.#boundProposal() ?? this.#freeProposal(round) };
   }
 
+  /** Whether a quorum could still propose one outcome in this round, with the members that have yet to reach it. */
   #maySucceed(): boolean {
     const { round } = this.#own;
     const mayPropose = (outcome: Outcome): readonly NodeId[] =>
@@ -181,8 +186,8 @@ class Tally {
       rounds.set(vote, new Map(vote.endorsed.map(({ outcome, round }) => [outcome, round])));
     let latest = this.#own.lock;
     for (const outcome of [...new Set(rounds.values().flatMap((byOutcome) => byOutcome.keys()))].sort()) {
-      const round = this.#credibleRound((vote) => rounds.get(vote)!.get(outcome) ?? -1);
-      if (round > (latest?.round ?? -1)) latest = { round, outcome };
+      const round = this.#credibleRound((vote) => rounds.get(vote)!.get(outcome) ?? NO_ROUND);
+      if (round > (latest?.round ?? NO_ROUND)) latest = { round, outcome };
     }
     return latest?.outcome;
   }
@@ -206,10 +211,10 @@ class Tally {
       .sort()[0];
   }
 
-  /** Returns the greatest number that `roundOf` must have reached for an honest member, or -1. */
+  /** Returns the greatest number that `roundOf` must have reached for an honest member, or `NO_ROUND`. */
   #credibleRound(roundOf: (vote: SealVote) => number): number {
     const rounds = [...this.#votes.values()].map(roundOf).sort((a, b) => b - a);
-    return rounds.find((round) => this.#poll.isCredible(this.#voters((vote) => roundOf(vote) >= round))) ?? -1;
+    return rounds.find((round) => this.#poll.isCredible(this.#voters((vote) => roundOf(vote) >= round))) ?? NO_ROUND;
   }
 
   #voters(predicate: (vote: SealVote) => boolean): readonly NodeId[] {

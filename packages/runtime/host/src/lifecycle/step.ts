@@ -109,6 +109,7 @@ export interface Step {
 export function step(state: Lifecycle, event: LifecycleEvent, facts: Facts, randomId: () => Uint8Array): Step {
   if (state.phase.kind === 'stopped') return { next: state, effects: [] };
   const node: Draft = { ...state, facts, effects: [], randomId };
+  // Deciding or saving now would repeat the failed effect at once, so both wait for the next event.
   const hasFailed =
     (event.kind === 'saved' && event.hasFailed) || (event.kind === 'inspected' && event.result === 'failed');
   apply(node, event);
