@@ -6,13 +6,13 @@ import { errorFrom, systemClock, systemRandom } from '@hypersync/base';
 import { allowedMemory } from '@hypersync/base/memory-limit';
 import { findSite, useSite } from '@hypersync/base/steps';
 import { anchor } from './anchor.ts';
+import { readStandardInput } from './files/standard-input.ts';
 import { confineHeapFlags } from './heap-flags.ts';
 import { findConfiguration } from './host-nodes.ts';
 import { offer } from './offer.ts';
 import type { CommandLine } from './program.ts';
 import { runCommand } from './run.ts';
 import { leadsToJournal, stderrAt } from './service/journal.ts';
-import { readStandardInput } from './standard-input.ts';
 
 /** The commands that run until they are stopped. */
 const SERVICES = new Set(['serve', 'federation agent', 'federation run', 'federation forge']);

@@ -1,15 +1,6 @@
 /** @file Tells the expected failures of file operations from the others, so that an I/O error is never "no file". */
 import { codes, HyperSyncError } from '@hypersync/base';
-
-/** Whether a system call has failed with one of these codes, such as `EACCES`. */
-export function hasSystemCode(thrown: unknown, ...expected: readonly string[]): boolean {
-  return thrown instanceof Error && 'code' in thrown && expected.includes(String(thrown.code));
-}
-
-/** Whether a system call has failed because its path does not exist. */
-export function isMissing(thrown: unknown): boolean {
-  return hasSystemCode(thrown, 'ENOENT', 'ENOTDIR');
-}
+import { isMissingFile } from '@hypersync/base/system-error';
 
 /** Returns HS-1004 for a failed system call on a path. */
 export function cannotRead(path: string, cause: unknown): HyperSyncError {
@@ -25,7 +16,7 @@ export async function unlessMissing<T>(path: string, read: (path: string) => Pro
   try {
     return await read(path);
   } catch (thrown) {
-    if (isMissing(thrown)) return null;
+    if (isMissingFile(thrown)) return null;
     throw cannotRead(path, thrown);
   }
 }

@@ -7,7 +7,8 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { replaceFileSync } from '@hypersync/base/durable-write';
 import { mountTable } from '@hypersync/base/platform';
-import { cannotRead, hasSystemCode, isMissing } from '../files/system-errors.ts';
+import { hasSystemCode, isMissingFile } from '@hypersync/base/system-error';
+import { cannotRead } from '../files/system-errors.ts';
 
 /** The directories whose mounts are checked or recorded. */
 export interface MountCheck {
@@ -184,7 +185,7 @@ function textOf(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (thrown) {
-    if (isMissing(thrown) || hasSystemCode(thrown, 'EACCES', 'EPERM', 'EISDIR')) return '';
+    if (isMissingFile(thrown) || hasSystemCode(thrown, 'EACCES', 'EPERM', 'EISDIR')) return '';
     throw cannotRead(path, thrown);
   }
 }

@@ -1,9 +1,10 @@
 import { accessSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { systemClock } from '@hypersync/base';
+import { hasSystemCode, isMissingFile } from '@hypersync/base/system-error';
 import { activeHolds, changeHold, readHoldChanges, type HoldChange } from '@hypersync/compliance/audit';
 import { usageError, type Context } from '../../context.ts';
-import { cannotRead, hasSystemCode, isMissing } from '../../files/system-errors.ts';
+import { cannotRead } from '../../files/system-errors.ts';
 import { plain } from '../../report.ts';
 import { asNodeUser, required, type AuditFlags } from './flags.ts';
 
@@ -40,7 +41,7 @@ function requireLog(directory: string): void {
   try {
     accessSync(directory);
   } catch (thrown) {
-    if (isMissing(thrown)) throw usageError(`There is no audit log in ${directory}.`);
+    if (isMissingFile(thrown)) throw usageError(`There is no audit log in ${directory}.`);
     if (!hasSystemCode(thrown, 'EACCES')) throw cannotRead(directory, thrown);
     throw usageError(`This user may not open ${directory}.`, "Run the command as root, or as the node's user.");
   }

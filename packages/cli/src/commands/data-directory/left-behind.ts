@@ -1,9 +1,10 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { codes, HyperSyncError, shellWord } from '@hypersync/base';
+import { hasSystemCode, isMissingFile } from '@hypersync/base/system-error';
 import { dataDirOf, hasEpochs } from '@hypersync/server/configuration';
 import { readConfiguration, uncheckedOffer, type ConfigurationFlags } from '../../configuration.ts';
 import type { Context } from '../../context.ts';
-import { cannotRead, hasSystemCode, isMissing } from '../../files/system-errors.ts';
+import { cannotRead } from '../../files/system-errors.ts';
 import { isSameDirectory, type LocatedNode } from './locate.ts';
 
 /**
@@ -49,7 +50,7 @@ function inspect(dataDir: string): Contents {
   try {
     return { kind: readdirSync(epochs).length > 0 ? 'data' : 'no-data' };
   } catch (thrown) {
-    if (isMissing(thrown)) return { kind: 'no-data' };
+    if (isMissingFile(thrown)) return { kind: 'no-data' };
     // A run by root leaves a directory that the service can see but not list. If the service cannot even see the
     // directory, as below a private home, nothing suggests that the directory exists.
     if (hasSystemCode(thrown, 'EACCES')) return { kind: existsSync(dataDir) ? 'data' : 'no-data' };

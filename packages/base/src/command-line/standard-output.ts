@@ -1,6 +1,6 @@
 /** @file Keeps a program from reporting success when its output was lost. */
 import { fstatSync, writeFileSync } from 'node:fs';
-import { hasSystemCode } from './system-error.ts';
+import { hasSystemCode } from '../system-error.ts';
 
 /**
  * Handles the errors of standard output and standard error, so that they never stop the program. If output is lost, as
