@@ -85,7 +85,7 @@ export interface NodeSecurity {
   readonly report: SecurityReport;
   /** The revision of the store when this node put the settings in force; null if it does not know. */
   readonly revision: number | null;
-  /** Compares the settings with the other members now. */
+  /** Compares the settings with the other members now. It waits only briefly for a member that does not answer. */
   compare(): Promise<void>;
   /**
    * Checks a change, and returns the settings that it leads to.

@@ -2,6 +2,7 @@
 import { codes, HyperSyncError, isHyperSyncError, toUtf8 } from '@hypersync/base';
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import type { NodeId } from '@hypersync/interface';
+import { withDeadline } from '@hypersync/network';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochChecks } from '../migration/epoch-checks.ts';
 import { repeatForPeers } from '../primitives/repeat-interval.ts';
@@ -22,6 +23,8 @@ interface ComparedNode {
 
 const TOPIC = 'security settings';
 const INTERVAL_MS = 10_000;
+/** Shorter than the 4 s for which the issuer waits for a report. */
+const REPORT_WAIT_MS = 2000;
 const MAX_SUMMARY_BYTES = 1024;
 
 const JOINER_ADVICE =
@@ -81,6 +84,14 @@ export class SettingsComparison implements Disposable {
     for (const id of this.#summaries.keys()) if (!others.includes(id)) this.#summaries.delete(id);
     const summaries = await Promise.all(others.map((id) => this.#ask(id)));
     return others.filter((_, i) => summaries[i] === null);
+  }
+
+  /**
+   * @internal Like `refresh`, for a report that someone is waiting for. A member that has just lost power still seems
+   * connected, and must not delay the report. `differences` then uses the last summary of that member.
+   */
+  async refreshForReport(): Promise<void> {
+    await withDeadline(this.refresh(), REPORT_WAIT_MS, () => []);
   }
 
   /** @param peer Limits the exchange to one member. */

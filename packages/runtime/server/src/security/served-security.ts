@@ -159,7 +159,7 @@ export class ServedSecurity implements NodeSecurity, Disposable {
   }
 
   async compare(): Promise<void> {
-    await this.#attached?.comparison.refresh();
+    await this.#attached?.comparison.refreshForReport();
   }
 
   async plan(
