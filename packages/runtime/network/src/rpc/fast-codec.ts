@@ -4,29 +4,11 @@
  * Each result is a view that is valid only until the next call.
  */
 import type { Position } from '@hypersync/interface';
+import { ANSWER, COMMITTED, CURRENT, PROPOSE, READ, REQUEST, VALUES } from './client-fields.ts';
 import { listOfOne } from './list-of-one.ts';
 import type { CommittedAnswer, ProposeRequest, ReadRequest, ValuesAnswer } from './messages.ts';
 import { bytes, count, newWriter, text } from '../protobuf/fields.ts';
 import { writeSiblings } from './siblings.ts';
-
-// The field numbers of client.proto, by message.
-const REQUEST = { propose: 2, read: 3 } as const;
-const PROPOSE = {
-  session: 1,
-  sequence: 2,
-  kind: 3,
-  key: 4,
-  value: 5,
-  expected: 6,
-  seen: 7,
-  repeats: 8,
-  after: 9,
-} as const;
-const READ = { key: 1, level: 2, after: 3 } as const;
-const ANSWER = { committed: 2, values: 3 } as const;
-const COMMITTED = { position: 1, result: 2, certificate: 3, node: 4, current: 5 } as const;
-const CURRENT = { value: 1 } as const;
-const VALUES = { position: 1, values: 2, node: 3, typed: 4 } as const;
 
 const [fields, item] = [newWriter(), newWriter()];
 

@@ -5,17 +5,12 @@
  */
 import { AbiReader } from '@hypersync/interface';
 import type { Answer, Committed, Propose, Request } from '../generated/client_pb.ts';
+import { ANSWER, COMMITTED, PROPOSE, REQUEST } from './client-fields.ts';
 import { readExecute, readExecuted } from './fast-store-decoder.ts';
 import { delimitedTag, varintTag } from '../protobuf/fields.ts';
 
 const EMPTY = new Uint8Array();
 const LARGEST_ID = 0xffff_ffff;
-
-// The field numbers of client.proto, by message.
-const REQUEST = { id: 1, propose: 2, execute: 8 } as const;
-const PROPOSE = { session: 1, sequence: 2, key: 4, value: 5 } as const;
-const ANSWER = { committed: 2, executed: 7 } as const;
-const COMMITTED = { position: 1, result: 2, certificate: 3, node: 4 } as const;
 
 /** An `Answer` has its ID in the same field as a `Request`. */
 const ID_TAG = varintTag(REQUEST.id);

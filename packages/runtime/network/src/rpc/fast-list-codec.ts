@@ -5,6 +5,7 @@
  */
 import { borrowBuffer, freeOwnedBuffers } from '@hypersync/base/buffer-memory';
 import type { KeyChange, KeyEntry, KeyWatchBatch, RangeRequest, StoreResponse } from '@hypersync/kv-model';
+import { ANSWER, ANSWERS, EXECUTED, KEY_CHANGE, KEY_CHANGES, KEY_ENTRY, RANGE_RESULT } from './client-fields.ts';
 import { writeEntry } from './fast-store-codec.ts';
 import {
   delimitedField,
@@ -19,15 +20,6 @@ import {
   writeField,
   writeNumber,
 } from '../protobuf/fields.ts';
-
-// The field numbers of client.proto, by message.
-const ANSWERS = { answers: 1 } as const;
-const ANSWER = { id: 1, executed: 7, keyChanges: 8 } as const;
-const EXECUTED = { revision: 1, position: 2, range: 6 } as const;
-const RANGE_RESULT = { entries: 1, more: 2, count: 3 } as const;
-const KEY_ENTRY = { key: 1, value: 2, createRevision: 3, modRevision: 4, version: 5, lease: 6 } as const;
-const KEY_CHANGES = { changes: 1, revision: 2 } as const;
-const KEY_CHANGE = { deleted: 1, entry: 2, previous: 3 } as const;
 
 type Page = StoreResponse<RangeRequest>;
 

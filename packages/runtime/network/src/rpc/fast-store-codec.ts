@@ -7,43 +7,33 @@ import type { AbiWriter } from '@hypersync/interface';
 import { COMPARISON_OPERATORS } from '@hypersync/kv-model';
 import type { Comparison, KeyEntry, KeyRange, KeyRequest, KeyResult } from '@hypersync/kv-model';
 import type { StoreRequest, StoreResponse, StoreResult } from '@hypersync/kv-model';
+import {
+  ANSWER,
+  COMPARISON,
+  DELETE_REQUEST,
+  DELETE_RESULT,
+  EXECUTE,
+  EXECUTED,
+  KEEP_ALIVE_REQUEST,
+  KEY_ENTRY,
+  KEY_RANGE,
+  OPERATION_FIELDS,
+  PUT_REQUEST,
+  PUT_RESULT,
+  RANGE_REQUEST,
+  RANGE_RESULT,
+  RENEWAL_RESULT,
+  REQUEST,
+  TXN_REQUEST,
+  TXN_RESULT,
+} from './client-fields.ts';
 import { listOfOne } from './list-of-one.ts';
 import type { ExecuteOptions } from './messages.ts';
 import { bytes, count, flag, nested, newWriter, nonEmptyBytes, text, varintTag } from '../protobuf/fields.ts';
 import { writeSiblings } from './siblings.ts';
 
-// The field numbers of client.proto, by message.
-const REQUEST = { execute: 8 } as const;
-const EXECUTE = { session: 1, sequence: 2, repeats: 3, level: 4, after: 5 } as const;
-const RANGE_REQUEST = { revision: 3, limit: 4, keysOnly: 5, count: 6 } as const;
-const PUT_REQUEST = { key: 1, value: 2, lease: 3, previous: 4, keepValue: 5, keepLease: 6 } as const;
-const DELETE_REQUEST = { limit: 3, previous: 4 } as const;
-const TXN_REQUEST = { compare: 1, success: 2, failure: 3 } as const;
-const COMPARISON = { operator: 3, value: 4, version: 5, createRevision: 6, modRevision: 7, lease: 8 } as const;
-const KEEP_ALIVE_REQUEST = { lease: 1 } as const;
-const ANSWER = { executed: 7 } as const;
-const EXECUTED = { revision: 1, position: 2 } as const;
-const RANGE_RESULT = { entries: 1, more: 2, count: 3 } as const;
-const PUT_RESULT = { previous: 1, truncated: 2 } as const;
-const DELETE_RESULT = { deleted: 1, more: 2, previous: 3 } as const;
-const TXN_RESULT = { succeeded: 1, results: 2 } as const;
-const RENEWAL_RESULT = { lease: 1, ttlSeconds: 2 } as const;
-const KEY_ENTRY = {
-  key: 1,
-  value: 2,
-  createRevision: 3,
-  modRevision: 4,
-  version: 5,
-  lease: 6,
-  type: 7,
-  siblings: 8,
-} as const;
-/** The first fields of `RangeRequest`, `DeleteRequest` and `Comparison`. */
-const KEY_RANGE = { key: 1, end: 2 } as const;
 /** The field for each type of request in `Execute`, and for its result in `Executed`. */
 const BODY_FIELDS = { range: 6, put: 7, delete: 8, txn: 9, 'keep-alive': 11 } as const;
-/** The field for each type of operation in `KeyRequest`, and for its result in `KeyResult`. */
-const OPERATION_FIELDS = { range: 1, put: 2, delete: 3, txn: 4 } as const;
 
 /** A writer for each level of nesting, from the outside in. */
 const envelope = newWriter();

@@ -4,6 +4,7 @@
  */
 import { AbiReader } from '@hypersync/interface';
 import type * as pb from '../generated/client_pb.ts';
+import { EXECUTE, EXECUTED, KEY_ENTRY, PUT_REQUEST, PUT_RESULT, RANGE_REQUEST, RANGE_RESULT } from './client-fields.ts';
 import { delimitedTag, varintTag } from '../protobuf/fields.ts';
 
 const EMPTY = new Uint8Array();
@@ -11,15 +12,6 @@ const EMPTY = new Uint8Array();
 const END = -1;
 /** Stands in for the next tag after a nested message was read only in part. No field has this tag either. */
 const INCOMPLETE = 0;
-
-// The field numbers of client.proto, by message.
-const EXECUTE = { session: 1, sequence: 2, range: 6, put: 7 } as const;
-const RANGE_REQUEST = { key: 1, end: 2, revision: 3, limit: 4, keysOnly: 5, count: 6 } as const;
-const PUT_REQUEST = { key: 1, value: 2, lease: 3, previous: 4, keepValue: 5, keepLease: 6 } as const;
-const EXECUTED = { revision: 1, range: 6, put: 7 } as const;
-const RANGE_RESULT = { entries: 1, more: 2 } as const;
-const PUT_RESULT = { previous: 1, truncated: 2 } as const;
-const KEY_ENTRY = { key: 1, value: 2, createRevision: 3, modRevision: 4, version: 5, lease: 6 } as const;
 
 /** Reads the fields of one message. A field that is not the next one has its default value. */
 class FieldReader {
