@@ -42,7 +42,7 @@ export interface Freshness {
 
 /** Maximum proofs kept per offender. More would add no information. */
 const PROOFS_PER_CULPRIT = 8;
-/** The room in encoded evidence for its version, the offender's ID and the length prefixes. */
+/** The bytes that encoded evidence needs for its version, the offender's ID and the length prefixes. */
 const EVIDENCE_OVERHEAD_BYTES = 128;
 
 /**
