@@ -3,7 +3,7 @@
 name: hypersync
 
 x-hardened: &hardened
-  image: hypersync:0.5.0
+  image: hypersync:0.6.0
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]

@@ -1,7 +1,7 @@
 # The image built from deployment/container with your vendor's installer. If your registry requires authentication,
 # set pullSecret to the name of a kubernetes.io/dockerconfigjson Secret. A parent chart's global.imageRegistry and
 # global.imagePullSecrets apply too.
-image: { repository: hypersync, tag: "0.5.0", pullPolicy: IfNotPresent, pullSecret: "" }
+image: { repository: hypersync, tag: "0.6.0", pullPolicy: IfNotPresent, pullSecret: "" }
 
 # The name of the StatefulSet, with which all other names start. The default is the release's name. The members are
 # named after it, so it cannot change later.

@@ -8,7 +8,7 @@ const PUT_HEADER_BYTES = 5;
 
 export const DESCRIPTOR: Descriptor<'convergent'> = {
   id: 'crdt',
-  version: '1.0.4',
+  version: '1.0.5',
   interfaceVersion: INTERFACE_VERSION,
   guarantee: 'convergent',
   operations: ['mutate'],

@@ -3,7 +3,7 @@ import { API } from './requests/api.ts';
 
 export const DESCRIPTOR: Descriptor<'convergent'> = {
   id: 'gossip',
-  version: '1.0.4',
+  version: '1.0.5',
   interfaceVersion: INTERFACE_VERSION,
   guarantee: 'convergent',
   operations: ['publish'],

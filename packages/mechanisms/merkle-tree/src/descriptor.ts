@@ -4,7 +4,7 @@ import { SETTINGS } from './config.ts';
 
 export const DESCRIPTOR: Descriptor<'convergent'> = {
   id: 'merkle-tree',
-  version: '1.0.4',
+  version: '1.0.5',
   interfaceVersion: INTERFACE_VERSION,
   guarantee: 'convergent',
   operations: ['put', 'delete'],

@@ -2,7 +2,7 @@ import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
 
 export const descriptor: Descriptor<'total-order'> = {
   id: 'paxos',
-  version: '1.0.4',
+  version: '1.0.5',
   interfaceVersion: INTERFACE_VERSION,
   guarantee: 'total-order',
   operations: ['append'],

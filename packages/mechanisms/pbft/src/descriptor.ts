@@ -3,7 +3,7 @@ import type { Descriptor } from '@hypersync/interface';
 /** What this mechanism guarantees and supports, as the host reads it. */
 export const DESCRIPTOR: Descriptor<'total-order'> = {
   id: 'pbft',
-  version: '1.0.4',
+  version: '1.0.5',
   interfaceVersion: '1.1.0',
   guarantee: 'total-order',
   operations: ['append'],

@@ -3,7 +3,7 @@ import { DEFAULT_MAX_BYTES, DEFAULT_MAX_KEYS } from './config.ts';
 
 export const descriptor: Descriptor<'register'> = {
   id: 'quorum',
-  version: '1.0.4',
+  version: '1.0.5',
   interfaceVersion: INTERFACE_VERSION,
   guarantee: 'register',
   operations: ['write'],

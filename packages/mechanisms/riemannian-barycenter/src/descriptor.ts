@@ -3,7 +3,7 @@ import type { Descriptor } from '@hypersync/interface';
 
 export const DESCRIPTOR: Descriptor<'approximate'> = {
   id: 'riemannian-barycenter',
-  version: '1.0.4',
+  version: '1.0.5',
   interfaceVersion: '1.1.0',
   guarantee: 'approximate',
   operations: ['input'],

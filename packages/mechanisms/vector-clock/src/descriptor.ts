@@ -4,7 +4,7 @@ import { MAX_STATE_BYTES } from './dotted-store.ts';
 
 export const DESCRIPTOR: Descriptor<'causal'> = {
   id: 'vector-clock',
-  version: '1.0.4',
+  version: '1.0.5',
   interfaceVersion: INTERFACE_VERSION,
   guarantee: 'causal',
   operations: ['put'],
