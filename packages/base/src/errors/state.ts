@@ -47,9 +47,9 @@ export const STATE_ERRORS = {
     http: 409,
   },
   'HS-2406': {
-    title: 'Invalid argument of a client call',
+    title: 'Invalid argument of a library call',
     cause:
-      'The client library was given a value that it cannot store faithfully, an argument of the wrong type, or a condition, lease, TTL or timeout that this call cannot honor. Nothing was sent.',
+      'A library was given an unknown option, a value that it cannot honor or store faithfully, or a transaction that would lose a part. The call has had no effect.',
     hint: 'Correct the argument that the message names.',
     exit: 65,
     http: 400,

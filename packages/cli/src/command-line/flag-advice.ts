@@ -77,11 +77,11 @@ function adviceFor(command: Command, advice: Guess[1]): string | undefined {
   return counterpart && `This command has ${counterpart.flags}: ${counterpart.description}`;
 }
 
-/** Returns a warning if flags were taken out of a command that is to be run. Released scripts may rely on that. */
-export function takenFlagsWarning(parsed: Command, argv: readonly string[]): string | null {
+/** Returns the message of a usage error if flags were taken out of a command that is to be run. */
+export function takenFlagsError(parsed: Command, argv: readonly string[]): string | null {
   const place = childCommandPlaceIn(parsed);
   if (place < 0 || argv.includes('--')) return null;
   const words = parsed.args.slice(place);
   if (words.every((word, at) => word === argv.at(at - words.length))) return null;
-  return `Warning: The flags after the command apply to hypersync, not to that command. ${SEPARATOR_ADVICE}\n`;
+  return `error: The flags after the command could be meant for hypersync or for that command.\nPut the flags of hypersync before the command. ${SEPARATOR_ADVICE}\n`;
 }

@@ -1,7 +1,7 @@
-import { createReadStream, fstatSync } from 'node:fs';
+import { createReadStream, fstatSync, statSync, writeSync, type Stats } from 'node:fs';
 import { addAbortSignal } from 'node:stream';
 import { codes, HyperSyncError } from '@hypersync/base';
-import { isSystemCallError } from '@hypersync/base/system-error';
+import { hasSystemCode, isSystemCallError } from '@hypersync/base/system-error';
 
 /**
  * Yields the chunks of standard input, until it ends or `signal` aborts.
@@ -11,6 +11,10 @@ export async function* readStandardInput(signal: AbortSignal): AsyncGenerator<Ui
   try {
     // `process.stdin` presents a directory or a block device as empty input.
     const kind = fstatSync(0);
+    if (wasClosed(kind))
+      throw new HyperSyncError(codes.fileUnreadable, 'Standard input is closed.', {
+        hint: 'Pipe the input into the command, or redirect it from a file.',
+      });
     const stream = kind.isDirectory() || kind.isBlockDevice() ? createReadStream('', { fd: 0 }) : process.stdin;
     yield* addAbortSignal(signal, stream) as AsyncIterable<Uint8Array>;
   } catch (cause) {
@@ -18,5 +22,16 @@ export async function* readStandardInput(signal: AbortSignal): AsyncGenerator<Ui
     throw new HyperSyncError(codes.fileUnreadable, `Standard input cannot be read: ${(cause as Error).message}.`, {
       cause,
     });
+  }
+}
+
+/** Node.js replaces a closed descriptor by /dev/null. Unlike `</dev/null`, it opens that for writing too. */
+function wasClosed(kind: Stats): boolean {
+  if (!kind.isCharacterDevice() || kind.rdev !== statSync('/dev/null').rdev) return false;
+  try {
+    return writeSync(0, '\n') > 0;
+  } catch (error) {
+    if (hasSystemCode(error, 'EBADF')) return false;
+    throw error;
   }
 }

@@ -44,7 +44,7 @@ export function remoteOf(context: Context, flags: NodeFlags): Remote {
   const isTls = configuration?.tls != null && isApiGuarded(configuration);
   const api = named === undefined ? `${isTls ? 'https' : 'http'}://${reachable(address)}` : urlOf(named);
   const token = tokenOf(context, flags);
-  const namesCertificate = isGiven(flags.cert);
+  const namesCertificate = flags.cert !== undefined;
   return new Remote({
     api,
     token,
@@ -91,8 +91,6 @@ export function namedApis({ environment }: Context, flags: NodeFlags): readonly 
 export function clientOf(context: Context, flags: NodeFlags): Client {
   const { clients } = flags;
   const token = tokenOf(context, flags);
-  if (token === '')
-    throw usageError('This command cannot use an empty token file.', 'Put a token in the file, or do not name it.');
   const configuration = clients === undefined || flags.config !== undefined ? ownNode(context, flags) : null;
   const address = configuration?.clientAddress;
   const addresses = clients?.split(',').map(withoutScheme) ?? (address == null ? [] : [reachable(address)]);
@@ -188,26 +186,33 @@ function reachable(address: string): string {
 }
 
 function textOf({ environment }: Context, path: string | undefined): string | null {
-  if (path === undefined || path === '') return null;
+  if (path === undefined) return null;
   return readUserText(absolute(environment, path), LIMITS.keyFileBytes).trim();
 }
 
-/** Returns the token, and warns about a credential flag that has no effect. */
-function tokenOf(context: Context, { tokenFile, cert }: NodeFlags): string | null {
-  const text = textOf(context, tokenFile ?? context.environment.env['HYPERSYNC_TOKEN_FILE']);
+/**
+ * Returns the token.
+ * @throws HS-1002 for a credential that would have no effect, because the command would then run under another
+ * identity, possibly that of an administrator.
+ */
+function tokenOf(context: Context, { tokenFile, cert, key, ca }: NodeFlags): string | null {
+  const path = tokenFile ?? context.environment.env['HYPERSYNC_TOKEN_FILE'];
   const source = tokenFile === undefined ? 'HYPERSYNC_TOKEN_FILE' : '--token-file';
-  if (text === '') warnOnce(context, `The file in ${source} contains no token.`);
-  else if (text !== null && isGiven(cert)) {
-    warnOnce(context, `--cert is not used to identify you, because the token in ${source} takes precedence.`);
+  for (const [name, value] of Object.entries({ [source]: path, '--cert': cert, '--key': key, '--ca': ca })) {
+    if (value === '')
+      throw usageError(`${name} is empty.`, `Name a file, or ${name.startsWith('-') ? 'leave out' : 'unset'} ${name}.`);
   }
-  if (text === null && !isGiven(cert) && (tokenFile === '' || cert === '')) {
-    const flag = tokenFile === '' ? '--token-file' : '--cert';
-    warnOnce(context, `${flag} is empty, so the command runs as it would without it, possibly as an administrator.`);
-  }
-  return text === null ? null : tokenIn(text);
+  const text = textOf(context, path);
+  if (text === null) return null;
+  if (text === '')
+    throw usageError(`The file in ${source} contains no token.`, 'Put a token in the file, or do not name it.');
+  if (cert !== undefined)
+    throw usageError(
+      `--cert and ${source} each name an identity, and a request can have only one.`,
+      `Leave out --cert and --key, or do not set ${source}.`,
+    );
+  return tokenIn(text);
 }
-
-const isGiven = (path: string | undefined): boolean => path !== undefined && path !== '';
 
 /** The warnings that each command has printed. A command makes many connections with the same flags. */
 const printed = new WeakMap<Reporter, Set<string>>();

@@ -25,18 +25,15 @@ it.each([
   ['get a --rev 3', 'This command has --revision'],
   ['put a b --ttl 5s', '--lease "$(hypersync lease grant'],
   ['lock a sh -c true', 'Put -- before'],
-  ['lock a echo hello --verbose', 'Warning: The flags after the command apply to hypersync'],
+  ['lock a echo hello --verbose', 'error: The flags after the command could be meant for'],
   ['ping', 'hypersync status'],
 ])('%s gets advice', (line, advice) => {
   expect(stderrOf(line)).toContain(advice);
 });
 
-it.each(['lock a --verbose', 'lock a --verbose echo hello', 'lock a -- echo --verbose'])(
-  '%s gets no warning',
-  (line) => {
-    expect(stderrOf(line)).toBe('');
-  },
-);
+it.each(['lock a --verbose', 'lock a --verbose echo hello', 'lock a -- echo --verbose'])('%s is accepted', (line) => {
+  expect(stderrOf(line)).toBe('');
+});
 
 it("the error for a lease ID in etcdctl's form names the decimal one", () => {
   expect(() => leaseIdOf('00000000000000ff')).toThrow('has the ID 255 here');

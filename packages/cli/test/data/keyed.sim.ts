@@ -126,10 +126,10 @@ describe('a mechanism with siblings', () => {
     expect((await cluster.run('call siblings.get --input -', { stdin })).out).toContain('"milk"');
   });
 
-  it('carries out a call once for each idempotency key', async () => {
+  it('refuses an idempotency key, which another member would not recognize', async () => {
     const request = { body: { key: 'once', value: 'v' }, headers: { 'idempotency-key': 'a' } };
-    for (let i = 0; i < 2; i++) expect((await cluster.rest('/v1/operations/siblings.put', request)).status).toBe(200);
-    expect((await cluster.node.call('siblings.get', { key: 'once' })).output['values']).toEqual(['v']);
+    expect((await cluster.rest('/v1/operations/siblings.put', request)).status).toBe(400);
+    expect((await cluster.node.call('siblings.get', { key: 'once' })).output['values']).toEqual([]);
   });
 
   it('asks only for the right that an operation declares, on its key', async () => {
@@ -199,7 +199,7 @@ describe('a mechanism with siblings', () => {
 
   it('ends its watches when the cluster migrates', async () => {
     const client = cluster.client();
-    await client.kv.delete({ from: '' });
+    await client.kv.delete({ all: true });
     const watch = await startWatch(client, '');
     await client.migrate({ mechanism: 'raft', allowWeaker: true });
     await expect(watch.next()).rejects.toMatchObject({ code: 'HS-2061' });

@@ -25,7 +25,7 @@ describe.each([2, 3])('at feature version %i', (featureVersion) => {
   });
   beforeEach(async () => {
     client = clientOf([member.clientAddress]);
-    await client.kv.delete({ from: '' });
+    await client.kv.delete({ all: true });
   });
 
   const run = (...argv: string[]) => program(null, ...argv, '--clients', member.clientAddress);

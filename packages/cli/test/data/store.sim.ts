@@ -67,9 +67,9 @@ describe('with a total order', () => {
     expect((await run('get', 'd', '--fail-if-missing')).code).toBe(66);
   });
 
-  it('a transaction that can delete every key gets a warning', async () => {
+  it('a transaction that can delete every key is refused', async () => {
     const { code, err } = await runWith(input('{"failure": [{"delete": {"prefix": ""}}]}'), 'txn');
-    expect([code, err]).toEqual([0, expect.stringContaining('selects every key')]);
+    expect([code, err]).toEqual([64, expect.stringContaining('selects every key')]);
   });
 
   it('keys are listed, counted, read at a revision and deleted', async () => {

@@ -108,20 +108,23 @@ it('warns if a node of an older release cannot take the credential', async () =>
   expect(received).toHaveLength(2);
 });
 
-it('warns if a token takes the place of the named certificate, or a flag names no file', async () => {
+it('refuses a token beside a named certificate, and a credential that is empty', async () => {
   const cluster = new SecuredCluster();
   await cluster.form(['n1']);
   await cluster.succeed({}, 'certs --clients shop=read --out cluster');
   const withToken = { ...cluster.on('n1'), HYPERSYNC_TOKEN_FILE: 'ops.token' };
   for (const command of ['members', 'propose color blue']) {
-    const both = await cluster.succeed(withToken, `${command} ${certificateOf('shop')}`);
-    expect(both.err).toMatch(/--cert is not used.*HYPERSYNC_TOKEN_FILE/);
-    const empty = await cluster.succeed(cluster.on('n1'), [command, '--token-file', ''].join(' '));
-    expect(empty.err).toContain('--token-file is empty');
+    const refusalOf = async (env: Record<string, string>, flags: string): Promise<string> => {
+      const { code, err } = await cluster.run({ ...cluster.on('n1'), ...env }, `${command} ${flags}`);
+      expect(code).toBe(64);
+      return err;
+    };
+    expect(await refusalOf(withToken, certificateOf('shop'))).toContain('--cert and HYPERSYNC_TOKEN_FILE');
+    for (const flag of ['--token-file', '--cert', '--key', '--ca'])
+      expect(await refusalOf({}, `${flag}=`)).toContain(`${flag} is empty`);
+    expect(await refusalOf({ HYPERSYNC_TOKEN_FILE: '' }, '--verbose')).toContain('HYPERSYNC_TOKEN_FILE is empty');
+    expect(await refusalOf({}, '--token-file /dev/null')).toContain('contains no token');
   }
-  const { err } = await cluster.run(cluster.on('n1'), 'members --token-file /dev/null');
-  expect(err).toContain('The file in --token-file contains no token.');
-  expect((await cluster.run(cluster.on('n1'), 'get color --token-file /dev/null')).err).toContain('empty token file');
 });
 
 it('serves a renewed certificate on an open API, and stops despite silent connections', async () => {

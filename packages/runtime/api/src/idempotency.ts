@@ -11,7 +11,7 @@ import {
   type JsonValue,
 } from '@hypersync/base';
 import type { ClientIdentity } from '@hypersync/access';
-import { IdempotentOperation } from '@hypersync/host';
+import { IdempotentOperation, type Node } from '@hypersync/host';
 import type { Call } from './call.ts';
 
 /** Lowest derived session ID, above the 48-bit range from which nodes and clients draw their own. */
@@ -31,6 +31,24 @@ export function sessionOf(
     .digest();
   // The offset has 51 bits of the digest, so that the ID stays a safe integer.
   return new IdempotentOperation(name, FIRST_SESSION_ID + digest.readUIntBE(0, 6) + (digest[6]! & 0x07) * 2 ** 48);
+}
+
+/** Returns the error for a write whose retry would be carried out a second time. */
+export function cannotRecognizeRetry(subject: string): HyperSyncError {
+  return new HyperSyncError(
+    codes.invalidRequest,
+    `${subject} cannot recognize a retry, so it cannot honor an Idempotency-Key.`,
+    {
+      hint: 'Nothing was changed. Send the request without the header. If it gets no answer, read the key before you repeat it, because a retry can undo a later write.',
+    },
+  );
+}
+
+/** @throws HS-2306 unless every member recognizes a retry, as under total order and with the receipts of crdt. */
+export function requireRecognizedRetries(node: Node | null): void {
+  if (node?.isMember !== true) return;
+  const { id, guarantee } = node.descriptor;
+  if (guarantee !== 'total-order' && id !== 'crdt') throw cannotRecognizeRetry(`The mechanism ${id}`);
 }
 
 /** Returns everything that tells a request from another one with the same Idempotency-Key. */

@@ -25,6 +25,10 @@ const TAG = /(W\/)?("[^"]*")[ \t]*(?:,|$)/g;
  */
 export function preconditionsOf(headers: IncomingHttpHeaders, operation: Operation): Preconditions | null {
   const { 'if-match': match, 'if-none-match': noneMatch } = headers;
+  if (headers['if-unmodified-since'] !== undefined)
+    throw new HyperSyncError(codes.invalidRequest, 'Keys have no dates, so the API cannot honor If-Unmodified-Since.', {
+      hint: 'Nothing was changed. Send the ETag of the key as If-Match instead.',
+    });
   if (match === undefined && noneMatch === undefined) return null;
   if (operation.conditional === undefined) {
     // A cache may revalidate any response. The whole response is always a correct answer to that.

@@ -11,9 +11,16 @@ function limitsOf(operation: Operation, context: ApiContext): BodyLimits {
   return bodyLimitsOf(operation, context.nodeOrNull()?.store.limits.requestBytes);
 }
 
-/** @throws HS-1008 if a request announces too large a body, which then need not be held in memory. */
+/**
+ * @throws HS-1008 if a request announces too large a body, which then need not be held in memory.
+ * @throws HS-2306 if a GET announces a body, which Fastify would not read.
+ */
 export function checkBodyLength({ headers }: FastifyRequest, operation: Operation, context: ApiContext): void {
   const length = Number(headers['content-length'] ?? 0);
+  if (operation.method === 'GET' && length > 0)
+    throw new HyperSyncError(codes.invalidRequest, `GET ${operation.path} takes no body.`, {
+      hint: 'Send no body, and put the parameters in the URL.',
+    });
   if (length <= LIMITS.requestBytes) return;
   const { maxBytes } = limitsOf(operation, context);
   if (length > maxBytes) throw tooLarge(operation, maxBytes);

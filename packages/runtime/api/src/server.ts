@@ -24,7 +24,7 @@ import { OPERATIONS, type OperationId } from './contract/operations/index.ts';
 import { CertifiedConnections } from './certified-connections.ts';
 import { CREDENTIAL_HEADER, type Authenticator } from './auth.ts';
 import { guard } from './guards.ts';
-import { IdempotencyCache, requestOf } from './idempotency.ts';
+import { cannotRecognizeRetry, IdempotencyCache, requestOf, requireRecognizedRetries } from './idempotency.ts';
 import { PAGE_FILES } from './generated/dashboard-files.ts';
 import { CallMemory } from './memory/call-memory.ts';
 import { PIECE_BYTES, piecesOf } from './memory/pieces.ts';
@@ -255,7 +255,7 @@ class Pipeline {
     const parameters = parametersOf(request, operation);
     await validator.parameters(id, operation, parameters);
     await validator.body(operation, body);
-    const idempotencyKey = operation.idempotent === undefined ? null : keyOf(headers['idempotency-key']);
+    const idempotencyKey = keyOf(headers['idempotency-key'], operation);
     const call: Call = {
       operation: id,
       ...admitted,
@@ -274,6 +274,8 @@ class Pipeline {
     // The policy may have changed, or the certificate may have been revoked, while the body arrived.
     this.#connections.requireAccepted(socket);
     if (body !== undefined || this.#early.has(request)) admitted.guard.require(admitted.held);
+    if (idempotencyKey !== null && operation.idempotent === 'cluster')
+      requireRecognizedRetries(this.#context.nodeOrNull());
     if (idempotencyKey !== null) this.#idempotency.register(caller, idempotencyKey, requestOf(call));
     guard(operation, call, this.#context);
     const perform = async (): Promise<unknown> => {
@@ -330,7 +332,12 @@ function routeOf(operation: Operation): string {
 function parametersOf({ query, params }: FastifyRequest, operation: Operation): Record<string, string> {
   const { '*': rest = '', ...named } = params as Record<string, string>;
   const name = restParameterOf(operation);
-  return { ...(query as object), ...named, ...(name === undefined ? {} : { [name]: rest }) };
+  const inPath = { ...named, ...(name === undefined ? {} : { [name]: rest }) };
+  const twice = Object.keys(inPath).find((one) => Object.hasOwn(query as object, one));
+  if (twice === undefined) return { ...(query as object), ...inPath };
+  throw new HyperSyncError(codes.invalidRequest, `The request URL has "${twice}" both in its path and in its query.`, {
+    hint: 'Remove the parameter from the query.',
+  });
 }
 
 function traceOf({ headers: { traceparent, tracestate } }: FastifyRequest): Call['trace'] {
@@ -340,8 +347,14 @@ function traceOf({ headers: { traceparent, tracestate } }: FastifyRequest): Call
   };
 }
 
-function keyOf(key: string | string[] | undefined): string | null {
+function keyOf(key: string | string[] | undefined, operation: Operation): string | null {
   if (key === undefined) return null;
+  if (operation.idempotent === undefined) {
+    const isSafeToRepeat =
+      operation.method === 'GET' || operation.role === 'read' || operation === OPERATIONS.keepLeaseAlive;
+    if (isSafeToRepeat) return null;
+    throw cannotRecognizeRetry(`${operation.method} ${operation.path}`);
+  }
   if (typeof key === 'string' && /^[\x21-\x7e]{1,255}$/.test(key)) return key;
   throw new HyperSyncError(
     codes.invalidRequest,

@@ -97,6 +97,11 @@ describe('preconditions under total order', () => {
     ['POST', '/v1/transactions', { 'if-match': '"1"' }, { success: [{ delete: { key: 'k' } }] }],
     ['DELETE', '/v1/leases/7', { 'if-match': '"1"' }, undefined],
     ['DELETE', '/v1/values/k', {}, { expected: 'other' }],
+    ['DELETE', '/v1/values/k', {}, { dryRun: true }],
+    ['DELETE', '/v1/values/k', { 'if-unmodified-since': 'Tue, 05 Jan 2027 00:00:00 GMT' }, undefined],
+    ['DELETE', '/v1/values/k?key=other', {}, undefined],
+    ['POST', '/v1/transactions', {}, { success: [{ delete: { prefix: '' } }] }],
+    ['POST', '/v1/transactions', {}, { success: [{ transaction: { success: [{ delete: { from: '' } }] } }] }],
     ['DELETE', '/v1/values/k?expected=other', {}, undefined],
     ['POST', '/v1/leases/7/keep-alive', {}, { ttlSeconds: 5 }],
     ['PUT', '/v1/values/k?lease=7', {}, { value: 'new' }],
@@ -109,8 +114,15 @@ describe('preconditions under total order', () => {
     expect(await stored()).toEqual(['old']);
   });
 
-  it('a body without a restriction, and the revalidation of another route, are still ignored', async () => {
-    expect((await send('DELETE', '/v1/values/k', {}, { comment: 'unused' })).status).toBe(200);
+  it('a transaction deletes every key only if it says so', async () => {
+    await put('old');
+    const { body } = await send('POST', '/v1/transactions', {}, { success: [{ delete: { all: true } }] });
+    expect(body).toMatchObject({ succeeded: true, results: [{ delete: { more: false } }] });
+    expect(await stored()).toEqual([]);
+  });
+
+  it('an empty object as a body, and the revalidation of another route, are accepted', async () => {
+    expect((await send('DELETE', '/v1/values/k', {}, {})).status).toBe(200);
     expect((await send('GET', '/v1/leases', { 'if-none-match': '"1"' })).status).toBe(200);
   });
 

@@ -2,7 +2,6 @@ import { LIMITS } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
 import { eventually } from '../../../../test/world/member.ts';
 import { inServedCluster, type ServedCluster } from '../../../../test/world/served-cluster.ts';
-import { OPERATIONS } from '../src/contract/operations/index.ts';
 import { askAt, shareCluster } from './simulated.ts';
 
 describe('values over REST', () => {
@@ -108,5 +107,22 @@ it('recognizes a retry at another crdt member, and merges concurrent mutations',
     await Promise.all([askAt(first.api, '/v1/proposals', add), askAt(other.api, '/v1/proposals', add)]);
     const seen = async (): Promise<unknown> => (await askAt(other.api, '/v1/values/seen')).body['values'];
     await eventually(async () => expect(await seen()).toEqual([Buffer.of(1, 0, 10).toString()]));
-    expect(OPERATIONS.propose.description).toMatch(/total-order .* once, .* Other mechanisms may write .* again/);
+    expect(
+      (await askAt(first.api, '/v1/values?prefix=c', { method: 'DELETE', headers: { 'idempotency-key': 'k-2' } })).body[
+        'code'
+      ],
+    ).toBe('HS-2306');
+  }));
+
+it('refuses an Idempotency-Key under quorum, where a retry at another member would undo a later write', () =>
+  inServedCluster({ mechanisms: ['quorum'] }, async ({ members: [{ api }] }) => {
+    const headers = { 'idempotency-key': 'k-1' };
+    await askAt(api, '/v1/proposals', { body: { key: 'color', value: 'red' } });
+    const answers = [
+      await askAt(api, '/v1/proposals', { headers, body: { key: 'color', value: 'blue' } }),
+      await askAt(api, '/v1/values/color', { headers, method: 'PUT', body: { value: 'blue' } }),
+      await askAt(api, '/v1/values/color', { headers, method: 'DELETE' }),
+    ];
+    for (const { body } of answers) expect(body['detail']).toContain('cannot recognize a retry');
+    expect((await askAt(api, '/v1/values/color')).body['values']).toEqual(['red']);
   }));

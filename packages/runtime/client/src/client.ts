@@ -1,5 +1,6 @@
 import { codes, LIMITS, systemRandom, type HyperSyncError, type JsonObject, type JsonValue } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
+import { type OptionRules } from '@hypersync/base/options';
 import { NEW_SESSION, type SessionToken } from '@hypersync/interface';
 import type { ResumePosition, StoreConnection } from '@hypersync/network';
 import {
@@ -14,14 +15,14 @@ import {
 } from '@hypersync/kv-model';
 import { invalidArgument } from './arguments/complaints.ts';
 import { jsonText } from './arguments/json-text.ts';
-import { checkOptions, command, query, type Signature } from './arguments/options.ts';
-import { checkBytes, checkRange } from './arguments/request-shape.ts';
+import { checkCallOptions, QUERY } from './arguments/options.ts';
+import { checkBytes, KEY_WATCH } from './arguments/request-shape.ts';
 import { checkConnectOptions, connectionFor, type ConnectOptions } from './connect-options.ts';
 import { Election } from './election.ts';
 import { KeyValueStore } from './key-value-store.ts';
 import { checkTextKey, typedValueOf } from './keys.ts';
 import { Leases } from './leases.ts';
-import { LEAVE_TIMEOUT_MS, Lock, type LockDeps, type LockOptions } from './lock.ts';
+import { ACQUIRE, LEAVE_TIMEOUT_MS, Lock, type LockDeps, type LockOptions } from './lock.ts';
 import { LockQueue } from './lock-queue.ts';
 import { Crdt } from './operations/crdt.ts';
 import { follow, type FollowOptions } from './operations/follow.ts';
@@ -30,7 +31,7 @@ import { Siblings } from './operations/siblings.ts';
 import { Agreement } from './operations/agreement.ts';
 import { Tree } from './operations/tree.ts';
 import { PersonalData } from './personal-data.ts';
-import { migrationBody, type MigrationRequest, type MigrationSummary } from './requests/administration.ts';
+import { MIGRATION, type MigrationRequest, type MigrationSummary } from './requests/administration.ts';
 import { Dispatcher } from './requests/dispatcher.ts';
 import type { NodeStatus } from './requests/node-status.ts';
 import { update } from './requests/update.ts';
@@ -38,6 +39,7 @@ import {
   deleteRequest,
   putRequest,
   tookEffect,
+  WRITE,
   type Found,
   type WriteOptions,
   type Written,
@@ -52,22 +54,18 @@ import { ResumableWatch } from './watches/resumable-watch.ts';
 /** Long enough for proof-of-stake, which takes more than 10 s to finalize some writes. */
 const DEFAULT_TIMEOUT_MS = 30_000;
 
-const PROPOSE = command('propose', 'expected');
-const UPDATE = command('update');
-const MUTATE = command('mutate');
-const DELETE = command('delete', 'expected');
-const SUBMIT = command('submit');
-const READ = query('read', 'level');
-const OPERATIONS = query('operations');
-const CALL = command('call');
-const FOLLOW = query('follow');
-const RESTORE = command('restore');
-const WATCH = query('watch');
-const EXECUTE = command('execute', 'level');
-/** Other libraries take a TTL here, which belongs to the campaign. */
-const ELECTION: Signature = { name: 'election', options: [], isWrite: true };
-const STATUS = query('status');
-const ADMIN = command('admin');
+const TRY_LOCK: OptionRules<Omit<LockOptions, 'onDelay'>> = {
+  ttlSeconds: 'any',
+  timeoutMs: 'positive?',
+  signal: 'signal?',
+};
+const PART: OptionRules<SnapshotPart> = {
+  id: 'string',
+  offset: 'integer',
+  data: 'bytes',
+  more: 'boolean',
+  exact: 'boolean',
+};
 
 const onLeaveFailed = bestEffortErrorHandler('Leaving the queue of a lock');
 
@@ -136,7 +134,7 @@ export class Client implements AsyncDisposable {
    * @throws HS-2210 to HS-2213 for authentication, permission, limit and connection errors.
    */
   async propose<T extends Writable>(key: string, value: T, options: WriteOptions = {}): Promise<Written<T>> {
-    const common = checkOptions(PROPOSE, options);
+    const common = checkCallOptions('propose', options, WRITE);
     const request = putRequest(key, value, options);
     const answer = await this.#dispatcher.write(request, common);
     const { position, certificate, node, current } = answer;
@@ -147,7 +145,8 @@ export class Client implements AsyncDisposable {
   /**
    * Read-modify-write: replaces exactly the values it read with the result of `merge`. Use it to resolve siblings and
    * to avoid lost updates. `merge` may be asynchronous, and is called again if a concurrent write wins.
-   * A key with a lease keeps it. The result then has no certificate, and its position is that of the read.
+   * The key keeps its lease. Under total order an existing key is therefore written by a transaction, so the result
+   * has no certificate, and its position is that of the read.
    * @throws HS-2019 if the mechanism has neither total order nor siblings.
    */
   async update<T extends Writable>(
@@ -155,7 +154,7 @@ export class Client implements AsyncDisposable {
     merge: (values: readonly Value[]) => T | PromiseLike<T>,
     options: CommandOptions = {},
   ): Promise<Written<T>> {
-    const common = checkOptions(UPDATE, options);
+    const common = checkCallOptions('update', options);
     if (typeof merge !== 'function')
       throw invalidArgument('The second argument of update must be a function.', 'To write a value, use kv.put.');
     const timeoutMs = common.timeoutMs ?? this.#retrier.timeoutMs;
@@ -169,12 +168,12 @@ export class Client implements AsyncDisposable {
   async mutate(key: string, mutation: Uint8Array, options: CommandOptions = {}): Promise<void> {
     checkTextKey(key, LIMITS.storeKeyBytes);
     checkBytes('mutation', mutation);
-    await this.#dispatcher.write({ key, value: mutation, kind: 'mutate' }, checkOptions(MUTATE, options));
+    await this.#dispatcher.write({ key, value: mutation, kind: 'mutate' }, checkCallOptions('mutate', options));
   }
 
   /** Deletes a key, if the mechanism supports deletion. Returns false only if the `expected` comparison failed. */
   async delete(key: string, options: WriteOptions = {}): Promise<boolean> {
-    const common = checkOptions(DELETE, options);
+    const common = checkCallOptions('delete', options, WRITE);
     const request = deleteRequest(key, options);
     return tookEffect(request, await this.#dispatcher.write(request, common));
   }
@@ -184,20 +183,20 @@ export class Client implements AsyncDisposable {
    * result, if any.
    */
   async submit(command: Writable, options: CommandOptions = {}): Promise<Value | null> {
-    const { result } = await this.#dispatcher.write({ value: bytesOf(command) }, checkOptions(SUBMIT, options));
+    const { result } = await this.#dispatcher.write({ value: bytesOf(command) }, checkCallOptions('submit', options));
     return result === null ? null : new Value(result);
   }
 
   /** Reads a key at the given consistency level; by default, the strongest that the mechanism supports. */
   async read(key: string, options: RequestOptions = {}): Promise<Found> {
-    const { typed, ...answer } = await this.#dispatcher.read(key, checkOptions(READ, options));
+    const { typed, ...answer } = await this.#dispatcher.read(key, checkCallOptions('read', options, QUERY));
     const values = answer.values.map((bytes) => new Value(bytes));
     return { ...answer, values, value: values.at(-1), ...(typed && { typed: typed.map(typedValueOf) }) };
   }
 
   /** Lists the running mechanism's own operations, with their JSON Schemas. */
   async operations(options: CommandOptions = {}): Promise<OperationList> {
-    return this.#retrier.query(checkOptions(OPERATIONS, options), () => this.#connection.operations());
+    return this.#retrier.query(checkCallOptions('operations', options), () => this.#connection.operations());
   }
 
   /**
@@ -207,7 +206,7 @@ export class Client implements AsyncDisposable {
    */
   async call(name: string, input: object = {}, options: CommandOptions = {}): Promise<JsonObject> {
     const call = { name, input: JSON.parse(jsonText(input, codes.invalidRequest)) as JsonObject };
-    return (await this.#dispatcher.call(call, checkOptions(CALL, options))).output;
+    return (await this.#dispatcher.call(call, checkCallOptions('call', options))).output;
   }
 
   /**
@@ -215,7 +214,7 @@ export class Client implements AsyncDisposable {
    * If its node is lost, it continues at another one. To resume later, pass an output's `cursor` in the input.
    */
   follow(name: string, input: object = {}, options: FollowOptions = {}): AsyncIterableIterator<JsonObject> {
-    const common = checkOptions(FOLLOW, options);
+    const common = checkCallOptions('follow', options);
     return follow(this, name, input, { ...common, timeoutMs: common.timeoutMs ?? this.#retrier.timeoutMs });
   }
 
@@ -224,7 +223,8 @@ export class Client implements AsyncDisposable {
    * long that takes, and is not retried. After an error, send the file again from its start.
    */
   async restore(part: SnapshotPart, options: CommandOptions = {}): Promise<SnapshotReceipt> {
-    const common = checkOptions(RESTORE, options);
+    const common = checkCallOptions('restore', options);
+    checkCallOptions('restore', part, PART);
     const send = (): Promise<SnapshotReceipt> => this.#connection.restore(part);
     return part.more ? this.#retrier.query(common, send) : this.#retrier.once(common, send);
   }
@@ -235,7 +235,7 @@ export class Client implements AsyncDisposable {
    * Iterating throws the last error if no node accepts the watch within the timeout.
    */
   watch(from?: ResumePosition, options: CommandOptions = {}): AsyncIterableIterator<WatchEvent> {
-    const common = checkOptions(WATCH, options);
+    const common = checkCallOptions('watch', options);
     return new ResumableWatch(
       new DecisionCursor(this.#connection, from, common.onOutage !== undefined),
       this.#retrier,
@@ -254,7 +254,7 @@ export class Client implements AsyncDisposable {
     request: Request,
     options: RequestOptions = {},
   ): Promise<StoreResponse<Request>> {
-    return this.#dispatcher.execute(request, checkOptions(EXECUTE, options));
+    return this.#dispatcher.execute(request, checkCallOptions('execute', options, QUERY));
   }
 
   /**
@@ -265,8 +265,8 @@ export class Client implements AsyncDisposable {
    * @throws HS-1008 or HS-2400 if the request is invalid.
    */
   watchKeys(request: KeyWatchRequest, options: CommandOptions = {}): AsyncIterableIterator<KeyWatchBatch> {
-    const common = checkOptions(WATCH, options);
-    checkRange(request);
+    const common = checkCallOptions('watchKeys', options);
+    checkCallOptions('watchKeys', request, KEY_WATCH);
     checkKeyWatch(request);
     return new ResumableWatch(new KeyCursor(this.#connection, request), this.#retrier, common);
   }
@@ -277,18 +277,21 @@ export class Client implements AsyncDisposable {
    * @throws The errors of `execute`.
    */
   async lock(name: string, options: LockOptions = {}): Promise<Lock> {
+    checkCallOptions('lock', options, ACQUIRE);
     return Lock.acquire(this.#lockDeps(name), '', options);
   }
 
   /** Like `lock`, but returns undefined if the lock is held or awaited, or a former holder may still be acting. */
   async tryLock(name: string, options: Omit<LockOptions, 'onDelay'> = {}): Promise<Lock | undefined> {
+    checkCallOptions('tryLock', options, TRY_LOCK);
     return Lock.tryAcquire(this.#lockDeps(name), '', options);
   }
 
   /** Returns the leader election with this name. */
   election(name: string): Election;
   election(name: string, misplaced: object = {}): Election {
-    checkOptions(ELECTION, misplaced);
+    // Other libraries take a TTL here, which belongs to the campaign.
+    checkCallOptions('election', misplaced, {});
     return new Election(this.#lockDeps(name));
   }
 
@@ -297,12 +300,13 @@ export class Client implements AsyncDisposable {
   /** The released signature, which keeps the types that programs derive from it with `ReturnType`. */
   status(): Promise<JsonValue>;
   async status(options: CommandOptions = {}): Promise<JsonValue> {
-    return this.#retrier.query(checkOptions(STATUS, options), () => this.#connection.status());
+    return this.#retrier.query(checkCallOptions('status', options), () => this.#connection.status());
   }
 
   /** Returns what a migration would do and what prevents it, without starting it. */
   async planMigration(request: MigrationRequest, options: CommandOptions = {}): Promise<MigrationSummary> {
-    return this.admin('plan', migrationBody(request), options);
+    checkCallOptions('planMigration', request, MIGRATION);
+    return this.admin('plan', request, checkCallOptions('planMigration', options));
   }
 
   /**
@@ -310,7 +314,8 @@ export class Client implements AsyncDisposable {
    * its own limits it.
    */
   async migrate(request: MigrationRequest, options: CommandOptions = {}): Promise<MigrationSummary> {
-    return this.admin('migrate', migrationBody(request), options);
+    checkCallOptions('migrate', request, MIGRATION);
+    return this.admin('migrate', request, checkCallOptions('migrate', options));
   }
 
   /** Like {@link planMigration} for the command `plan` and {@link migrate} for `migrate`. */
@@ -321,7 +326,9 @@ export class Client implements AsyncDisposable {
   ): Promise<MigrationSummary>;
   admin(command: string, body: JsonValue, options?: CommandOptions): Promise<JsonValue>;
   async admin(command: string, body: MigrationRequest | JsonValue, options: CommandOptions = {}): Promise<JsonValue> {
-    return this.#retrier.once(checkOptions(ADMIN, options), () => this.#connection.admin(command, body as JsonValue));
+    return this.#retrier.once(checkCallOptions('admin', options), () =>
+      this.#connection.admin(command, body as JsonValue),
+    );
   }
 
   /**

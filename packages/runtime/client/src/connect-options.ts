@@ -1,8 +1,14 @@
 /** @file The options of a client, and the connection that they describe. */
 import { codes, HyperSyncError } from '@hypersync/base';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { SessionToken } from '@hypersync/interface';
-import { connectClient, followCredentialFiles, type ClientOptions, type StoreConnection } from '@hypersync/network';
-import { checkOptions, type Signature } from './arguments/options.ts';
+import {
+  connectClient,
+  followCredentialFiles,
+  type ClientOptions,
+  type Credentials,
+  type StoreConnection,
+} from '@hypersync/network';
 import { ByzantineConnection } from './byzantine-connection.ts';
 import { FollowLeader } from './follow-leader.ts';
 
@@ -30,33 +36,36 @@ export type ConnectOptions = ClientOptions & {
   readonly session?: SessionToken;
 };
 
-const CONNECT: Signature = {
-  name: 'connect',
-  options: [
-    'addresses',
-    'credentials',
-    'credentialFiles',
-    'insecure',
-    'token',
-    'timeoutMs',
-    'faulty',
-    'followsLeader',
-    'session',
-    'onProgress',
-    'time',
-    'random',
-  ],
-  isWrite: false,
+const CONNECT: OptionRules<Omit<ConnectOptions, 'credentialSource'>> = {
+  addresses: 'array',
+  credentials: 'any',
+  credentialFiles: 'any',
+  insecure: 'boolean?',
+  token: 'string?',
+  timeoutMs: 'positive?',
+  faulty: 'any',
+  followsLeader: 'boolean?',
+  session: { epoch: 'integer', seen: 'object' },
+  onProgress: 'function?',
+  time: 'object?',
+  random: 'object?',
 };
 
-/** @internal Throws HS-1007 without a list of addresses, HS-2406 for a timeout that is not a number. */
+/** The parts of `credentials` and of `credentialFiles`. The connection checks their values. */
+const PARTS: OptionRules<Credentials> = { ca: 'any', certificate: 'any', key: 'any' };
+
+/** @internal Throws HS-1007 without a list of addresses, HS-2406 for an option that cannot be honored. */
 export function checkConnectOptions(options: ConnectOptions): void {
   const addresses: unknown = options?.addresses;
   if (!Array.isArray(addresses) || addresses.some((address) => typeof address !== 'string'))
     throw new HyperSyncError(codes.invalidConfiguration, 'addresses: the option must be an array of strings.', {
       hint: "Pass the client_address of each node, as in connect({ addresses: ['10.0.0.1:7100'], credentials }).",
     });
-  checkOptions(CONNECT, options);
+  checkOptions('connect', options, CONNECT);
+  for (const name of ['credentials', 'credentialFiles'] as const) {
+    const parts = options[name];
+    if (typeof parts === 'object') checkOptions('connect', { [name]: parts }, { [name]: PARTS });
+  }
 }
 
 /** @internal */

@@ -1,8 +1,8 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { endable } from './abort.ts';
-import { checkOptions, query } from './arguments/options.ts';
+import { checkCallOptions, QUERY } from './arguments/options.ts';
 import type { Entry } from './keys.ts';
-import { Lock, type LockDeps, type LockOptions } from './lock.ts';
+import { ACQUIRE, Lock, type LockDeps, type LockOptions } from './lock.ts';
 import type { Contenders } from './lock-queue.ts';
 import { Outage } from './outage.ts';
 import { isClosed } from './retry.ts';
@@ -17,9 +17,6 @@ export interface Leader {
   readonly fencingToken: number;
 }
 
-const LEADER = query('leader', 'level');
-const OBSERVE = query('observe');
-
 /** A leader election. It is a lock whose holder publishes a value. */
 export class Election {
   readonly #deps: LockDeps;
@@ -30,7 +27,8 @@ export class Election {
   }
 
   /** Waits until this candidate leads, like `Client.lock`. Releasing the lock resigns. */
-  campaign(value: Writable, options: LockOptions = {}): Promise<Lock> {
+  async campaign(value: Writable, options: LockOptions = {}): Promise<Lock> {
+    checkCallOptions('campaign', options, ACQUIRE);
     return Lock.acquire(this.#deps, value, options);
   }
 
@@ -39,7 +37,7 @@ export class Election {
    * predecessor to stop.
    */
   async leader(options: RequestOptions = {}): Promise<Leader | undefined> {
-    return leaderOf((await this.#read(checkOptions(LEADER, options))).entries[0]);
+    return leaderOf((await this.#read(checkCallOptions('leader', options, QUERY))).entries[0]);
   }
 
   /**
@@ -48,7 +46,7 @@ export class Election {
    * it outlasts an outage of any length.
    */
   observe(options: CommandOptions = {}): AsyncGenerator<Leader | undefined, void> {
-    const common = checkOptions(OBSERVE, options);
+    const common = checkCallOptions('observe', options);
     return endable((signal) => this.#observe(signal, common), common.signal);
   }
 

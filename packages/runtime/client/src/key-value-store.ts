@@ -1,15 +1,16 @@
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
-import { keyAfter, type KeyRange, type KeyRequest, type KeyWatchBatch } from '@hypersync/kv-model';
+import { type OptionRules } from '@hypersync/base/options';
+import { keyAfter, type DeleteRequest, type KeyRange, type KeyRequest, type KeyWatchBatch } from '@hypersync/kv-model';
 import type { KeyWatchRequest, PutRequest, StoreResponse, TxnRequest } from '@hypersync/kv-model';
 import { mapWatch } from './abort.ts';
 import { invalidArgument } from './arguments/complaints.ts';
-import { checkOptions, command, query } from './arguments/options.ts';
+import { checkCallOptions, COMMAND, QUERY } from './arguments/options.ts';
 import { asUncertain } from './errors.ts';
 import { entryOf, keyBytes, rangeOf, rangeToDelete, type Entry, type Key, type Keys } from './keys.ts';
 import type { Leases } from './leases.ts';
-import type { WriteOptions, Written } from './requests/values.ts';
+import { WRITE, type WriteOptions, type Written } from './requests/values.ts';
 import type { CommandOptions, RequestOptions, StoreAccess } from './store-access.ts';
-import { putOperation, Transaction, type PutOptions } from './transaction.ts';
+import { PUT_OPERATION, putOperation, Transaction, type PutOptions } from './transaction.ts';
 import { comparisonOf, Value, type Writable } from './value.ts';
 
 /** The options of `kv.get` and `kv.count`. */
@@ -81,13 +82,15 @@ const DELETE_STEP = 10_000;
 
 const onRevokeFailed = bestEffortErrorHandler('Revoking an unused lease');
 
-const GET = query('kv.get', 'revision', 'level');
-const COUNT = query('kv.count', 'revision', 'level');
-const LIST = query('kv.list', 'revision', 'limit', 'pageSize', 'keysOnly', 'level');
-const WATCH = query('kv.watch', 'revision', 'previous', 'progressMs');
-const PUT = command('kv.put', 'expected', 'lease', 'ttlSeconds', 'previous');
-const DELETE = command('kv.delete', 'expected');
-const COMPACT = command('kv.compact');
+const GET: OptionRules<GetOptions> = { revision: 'number?', ...QUERY };
+const LIST: OptionRules<ListOptions> = { limit: 'positive?', pageSize: 'positive?', keysOnly: 'boolean?', ...GET };
+const WATCH: OptionRules<KeyWatchOptions> = {
+  revision: 'number?',
+  previous: 'boolean?',
+  progressMs: 'number?',
+  ...COMMAND,
+};
+const PUT: OptionRules<KeyPutOptions> = { ttlSeconds: 'any', ...PUT_OPERATION, ...WRITE };
 
 /** The keys of the built-in store or of a keyed mechanism. All methods throw like `Client.execute`. */
 export class KeyValueStore {
@@ -102,13 +105,14 @@ export class KeyValueStore {
 
   /** Returns the entry of a key, or undefined if it does not exist. */
   async get(key: Key, options: GetOptions = {}): Promise<Entry | undefined> {
-    const common = checkOptions(GET, options);
+    const common = checkCallOptions('kv.get', options, GET);
     const request = { type: 'range', key: keyBytes(key), revision: options.revision } as const;
     return (await this.#store.execute(request, common)).entries.map(entryOf)[0];
   }
 
   /** Returns the entries of a range, all as of one revision. Use `pages` if they may not fit in memory. */
   async list(keys: Keys, options: ListOptions = {}): Promise<Listing> {
+    checkCallOptions('kv.list', options, LIST);
     const pages: Listing[] = [];
     for await (const page of this.pages(keys, options)) pages.push(page);
     return { ...pages.at(-1)!, entries: pages.flatMap(({ entries }) => entries) };
@@ -119,7 +123,7 @@ export class KeyValueStore {
    * @throws HS-2401 if that revision is compacted before the last page is read.
    */
   async *pages(keys: Keys, options: ListOptions = {}): AsyncGenerator<Listing, void> {
-    const common = checkOptions(LIST, options);
+    const common = checkCallOptions('kv.pages', options, LIST);
     const { keysOnly, pageSize } = options;
     let { revision } = options;
     let range = rangeOf(keys);
@@ -137,7 +141,7 @@ export class KeyValueStore {
 
   /** Counts the keys of a range without transferring them. */
   async count(keys: Keys, options: GetOptions = {}): Promise<{ readonly count: number; readonly revision: number }> {
-    const common = checkOptions(COUNT, options);
+    const common = checkCallOptions('kv.count', options, GET);
     const request = { type: 'range', ...rangeOf(keys), revision: options.revision } as const;
     const page = await this.#store.execute({ ...request, limit: 1, keysOnly: true, count: true }, common);
     return { count: page.count ?? 0, revision: options.revision || page.revision };
@@ -145,7 +149,7 @@ export class KeyValueStore {
 
   /** Writes a key, and returns the revision of the write. With `expected`, check `success` in the result. */
   async put(key: Key, value: Writable, options: KeyPutOptions = {}): Promise<KeyPutResult> {
-    const common = checkOptions(PUT, options);
+    const common = checkCallOptions('kv.put', options, PUT);
     const { expected } = comparisonOf(options);
     const request = putOperation(key, value, options);
     if (options.ttlSeconds === undefined) return this.#put(request, expected, common);
@@ -161,10 +165,10 @@ export class KeyValueStore {
   /**
    * Deletes a key or a range. Up to 10,000 keys are deleted atomically. A larger range takes several revisions, and an
    * error may leave a part of it. Without total order, the keys are deleted one by one.
-   * `expected` needs a single key; check `success` in the result.
+   * Only `{ all: true }` deletes every key. `expected` needs a single key; check `success` in the result.
    */
   async delete(keys: Keys, options: WriteOptions = {}): Promise<KeyDeleteResult> {
-    const common = checkOptions(DELETE, options);
+    const common = checkCallOptions('kv.delete', options, WRITE);
     const { expected } = comparisonOf(options);
     const range = rangeToDelete(keys);
     if (expected === undefined) return this.#deleteRange(range, common);
@@ -180,20 +184,23 @@ export class KeyValueStore {
   }
 
   /** Starts to build a transaction from `compare` and `op`. */
-  txn(): Transaction {
+  txn(): Transaction;
+  txn(misplaced: object = {}): Transaction {
+    checkCallOptions('kv.txn', misplaced, {});
     return new Transaction(this.#store);
   }
 
   /** Discards the history before a revision, and returns the current one. Requires the admin role. */
   async compact(revision: number, options: CommandOptions = {}): Promise<{ readonly revision: number }> {
     return {
-      revision: (await this.#store.execute({ type: 'compact', revision }, checkOptions(COMPACT, options))).revision,
+      revision: (await this.#store.execute({ type: 'compact', revision }, checkCallOptions('kv.compact', options)))
+        .revision,
     };
   }
 
   /** Streams the changes to a key or a range, like `Client.watchKeys`. */
   watch(keys: Keys, options: KeyWatchOptions = {}): AsyncIterableIterator<Changes> {
-    const common = checkOptions(WATCH, options);
+    const common = checkCallOptions('kv.watch', options, WATCH);
     const { revision, previous, progressMs } = options;
     return mapWatch(this.#store.watchKeys({ ...rangeOf(keys), revision, previous, progressMs }, common), changesOf);
   }
@@ -213,7 +220,7 @@ export class KeyValueStore {
     return { ...comparedIn(response), revision: response.revision, previous: previous && entryOf(previous) };
   }
 
-  async #deleteRange(range: KeyRange, options: CommandOptions): Promise<KeyDeleteResult> {
+  async #deleteRange(range: Omit<DeleteRequest, 'type'>, options: CommandOptions): Promise<KeyDeleteResult> {
     for (let deleted = 0; ;) {
       try {
         const step = await this.#store.execute({ type: 'delete', ...range, limit: DELETE_STEP }, options);

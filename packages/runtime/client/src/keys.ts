@@ -1,15 +1,22 @@
 /** @file Keys and entries as applications see them, and their conversion to and from the store's bytes. */
 import { isUint8Array } from 'node:util/types';
+import { checkOptions, kindOf, type OptionRules } from '@hypersync/base/options';
 import { assertValidKey } from '@hypersync/network';
-import { prefixRange, type KeyEntry, type KeyRange, type Sibling } from '@hypersync/kv-model';
-import { invalidArgument, kindOf, quoted, warn, warnOnce } from './arguments/complaints.ts';
+import { prefixRange, selectsEveryKey, type KeyEntry, type KeyRange, type Sibling } from '@hypersync/kv-model';
+import { invalidArgument } from './arguments/complaints.ts';
 import { bytesOf, isValue, textBytes, Value } from './value.ts';
 
 /** A key: text, which is encoded as UTF-8, bytes, or the key of an entry. */
 export type Key = string | Uint8Array | Value;
 
-/** One key, the keys with a prefix, or the keys from `from` up to but excluding `to`, which defaults to the end. */
-export type Keys = Key | { readonly prefix: Key } | { readonly from: Key; readonly to?: Key | undefined };
+/**
+ * One key, the keys with a prefix, the keys from `from` up to but excluding `to`, which defaults to the end, or all keys.
+ */
+export type Keys =
+  | Key
+  | { readonly prefix: Key }
+  | { readonly from: Key; readonly to?: Key | undefined }
+  | { readonly all: true };
 
 /** A value in a mechanism without total order. */
 export interface TypedValue {
@@ -46,36 +53,45 @@ export function checkTextKey(key: string, maxBytes = Infinity): void {
 type Range = Exclude<Keys, Key>;
 
 const isRange = (keys: Keys): keys is Range =>
-  typeof keys === 'object' && keys !== null && ('prefix' in keys || 'from' in keys);
+  typeof keys === 'object' && keys !== null && ('prefix' in keys || 'from' in keys || 'all' in keys);
 
-const RANGE_FORMS = 'A range is { prefix } or { from, to }.';
-
-/** Returns a message about a field that the range would ignore, or null if it has none. */
-function describeStrayField(range: Range): string | null {
-  const known = 'prefix' in range ? ['prefix'] : ['from', 'to'];
-  const stray = Object.entries(range).find(([name, value]) => !known.includes(name) && value !== undefined);
-  return stray === undefined ? null : `A range with ${known[0]} has no field ${quoted(stray[0])}.`;
-}
+const ALL: OptionRules<Extract<Range, { all: true }>> = { all: [true] };
+const PREFIX: OptionRules<Extract<Range, { prefix: Key }>> = { prefix: 'any' };
+const BOUNDS: OptionRules<Extract<Range, { from: Key }>> = { from: 'any', to: 'any' };
 
 /**
- * @internal Like `rangeOf`, for a delete. It warns of an empty prefix, which is often a variable that was not set.
- * @throws HS-2406 for an unknown field, which may be meant to narrow the range.
+ * @internal Like `rangeOf`, for a delete.
+ * @throws HS-2406 for an empty prefix or an undefined end, which usually come from a variable that was not set.
  */
-export function rangeToDelete(keys: Keys): KeyRange {
-  const stray = isRange(keys) ? describeStrayField(keys) : null;
-  if (stray !== null) throw invalidArgument(stray, RANGE_FORMS);
+export function rangeToDelete(keys: Keys): KeyRange & { readonly all?: true } {
   const range = rangeOf(keys);
-  if (isRange(keys) && 'prefix' in keys && range.key.length === 0)
-    warn("The prefix is empty, so the delete covers every key. If you mean that, pass { from: '' }.");
+  if (!isRange(keys)) return range;
+  if ('all' in keys) return { ...range, all: true };
+  if (selectsEveryKey(range))
+    throw invalidArgument(
+      'The prefix or the start of the range is empty, so the delete would cover every key.',
+      'Check the variable that holds it. To delete every key, pass { all: true }.',
+    );
+  if ('to' in keys && keys.to === undefined)
+    throw invalidArgument(
+      'The end of the range is undefined, so the delete would cover every key from its start on.',
+      'Check the variable that holds it. For a range without an end, leave out "to".',
+    );
   return range;
 }
 
 /** Converts a key, a prefix or a range to the bounds that the store takes. */
 export function rangeOf(keys: Keys): KeyRange {
   if (!isRange(keys)) return { key: keyBytes(keys) };
-  const stray = describeStrayField(keys);
-  if (stray !== null) warnOnce(`${stray} It is ignored. ${RANGE_FORMS}`);
-  if ('prefix' in keys) return prefixRange(keyBytes(keys.prefix));
+  if ('all' in keys) {
+    checkOptions('A range of all keys', keys, ALL);
+    return prefixRange(new Uint8Array());
+  }
+  if ('prefix' in keys) {
+    checkOptions('A range with a prefix', keys, PREFIX);
+    return prefixRange(keyBytes(keys.prefix));
+  }
+  checkOptions('A range with bounds', keys, BOUNDS);
   const key = keyBytes(keys.from);
   if (keys.to === undefined) return { key, end: new Uint8Array() };
   const end = keyBytes(keys.to);

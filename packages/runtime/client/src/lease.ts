@@ -1,7 +1,8 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { MAX_TIMER_MS } from '@hypersync/base/duration';
-import { invalidArgument, kindOf, warn } from './arguments/complaints.ts';
-import { checkOptions, command } from './arguments/options.ts';
+import { kindOf } from '@hypersync/base/options';
+import { invalidArgument } from './arguments/complaints.ts';
+import { checkCallOptions } from './arguments/options.ts';
 import { isClosed } from './retry.ts';
 import type { CommandOptions, StoreAccess } from './store-access.ts';
 
@@ -52,11 +53,9 @@ export async function disposeWith(revocation: Promise<void>, what: string): Prom
     // A program that has closed its client has chosen to let its leases expire.
     if (isClosed(thrown)) return;
     const { code, message } = errorFrom(thrown);
-    warn(`${what}, so it ends after its TTL. ${code}: ${message}`);
+    process.emitWarning(`${what}, so it ends after its TTL. ${code}: ${message}`, 'HyperSyncWarning');
   });
 }
-
-const REVOKE = command('lease.revoke');
 
 /** An error handler that ignores HS-2403, for a lease that has already ended, and rethrows anything else. */
 export function ignoreMissingLease(error: unknown): void {
@@ -116,7 +115,7 @@ export class Lease implements AsyncDisposable {
 
   /** Ends the lease now and deletes its keys. It is not an error if the lease has already ended. */
   async revoke(options: CommandOptions = {}): Promise<void> {
-    const request = checkOptions(REVOKE, options);
+    const request = checkCallOptions('lease.revoke', options);
     this.#end('revoked', 'was revoked');
     await this.#requests.revoke(request).catch(ignoreMissingLease);
   }

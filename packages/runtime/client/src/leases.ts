@@ -1,6 +1,7 @@
 import { codes, errorFrom, type Random } from '@hypersync/base';
+import { type OptionRules } from '@hypersync/base/options';
 import type { LeaseInfo } from '@hypersync/kv-model';
-import { checkOptions, command, query } from './arguments/options.ts';
+import { checkCallOptions, COMMAND, QUERY } from './arguments/options.ts';
 import { Lease, leaseIdOf, sentNow, type LeaseReference, type Renewal } from './lease.ts';
 import { LockClaim } from './lock-claim.ts';
 import type { CommandOptions, RequestOptions, StoreAccess } from './store-access.ts';
@@ -25,13 +26,7 @@ export interface RevokeOptions extends CommandOptions {
 /** How many random IDs a grant tries. */
 const GRANT_ATTEMPTS = 3;
 
-const GRANT = command('leases.grant');
-const CREATE = command('leases.create');
-const KEEP_ALIVE = command('leases.keepAlive');
-const RENEW = command('leases.renew');
-const REVOKE = command('leases.revoke', 'holderStopped');
-const GET = query('leases.get', 'level');
-const LIST = query('leases.list', 'level');
+const REVOKE: OptionRules<RevokeOptions> = { holderStopped: 'boolean?', ...COMMAND };
 
 /** The leases of the built-in store. All methods throw like `Client.execute`, with HS-2403 for an unknown lease. */
 export class Leases {
@@ -52,7 +47,7 @@ export class Leases {
 
   /** Grants a lease, and keeps it alive until it is stopped, revoked or lost, or the client is closed. */
   async grant(ttlSeconds: number, options: CommandOptions = {}): Promise<Lease> {
-    const common = checkOptions(GRANT, options);
+    const common = checkCallOptions('leases.grant', options);
     const lease = this.#keep(await this.#grant(ttlSeconds, common));
     // The TTL counts from the first attempt, so a grant that has waited out an outage must be confirmed again.
     return lease.signal.aborted ? this.keepAlive(lease, common) : lease;
@@ -60,20 +55,20 @@ export class Leases {
 
   /** Grants a lease without keeping it alive, and returns its ID. */
   async create(ttlSeconds: number, options: CommandOptions = {}): Promise<number> {
-    return (await this.#grant(ttlSeconds, checkOptions(CREATE, options))).id;
+    return (await this.#grant(ttlSeconds, checkCallOptions('leases.create', options))).id;
   }
 
   /** Renews an existing lease, and from then on keeps it alive like `grant`. */
   async keepAlive(lease: LeaseReference, options: CommandOptions = {}): Promise<Lease> {
     const id = leaseIdOf(lease);
     const sent = sentNow();
-    return this.#keep({ id, ttlSeconds: await this.renew(id, checkOptions(KEEP_ALIVE, options)), ...sent });
+    return this.#keep({ id, ttlSeconds: await this.renew(id, checkCallOptions('leases.keepAlive', options)), ...sent });
   }
 
   /** Renews a lease once, and returns its TTL in seconds. */
   async renew(lease: LeaseReference, options: CommandOptions = {}): Promise<number> {
     const request = { type: 'keep-alive', lease: leaseIdOf(lease) } as const;
-    return (await this.#store.execute(request, checkOptions(RENEW, options))).ttlSeconds;
+    return (await this.#store.execute(request, checkCallOptions('leases.renew', options))).ttlSeconds;
   }
 
   /** Ends a lease and deletes its keys. Given a lease that is being kept alive, it also aborts its signal. */
@@ -81,7 +76,7 @@ export class Leases {
     lease: LeaseReference,
     options: RevokeOptions = {},
   ): Promise<{ readonly deleted: number; readonly revision: number }> {
-    const common = checkOptions(REVOKE, options);
+    const common = checkCallOptions('leases.revoke', options, REVOKE);
     const request = { type: 'revoke', lease: leaseIdOf(lease), holderStopped: options.holderStopped } as const;
     if (lease instanceof Lease) lease.stop();
     const { deleted, revision } = await this.#store.execute(request, common);
@@ -91,14 +86,14 @@ export class Leases {
   /** Returns the remaining time and the keys of a lease. */
   async get(id: LeaseReference, options: RequestOptions = {}): Promise<LeaseDetails> {
     const request = { type: 'lease', lease: leaseIdOf(id), keys: true } as const;
-    const found = await this.#store.execute(request, checkOptions(GET, options));
+    const found = await this.#store.execute(request, checkCallOptions('leases.get', options, QUERY));
     const { lease, ttlSeconds, remainingSeconds, keys, more } = found;
     return { lease, ttlSeconds, remainingSeconds, keys: keys.map((key) => new Value(key)), more };
   }
 
   /** Returns the leases that the client may read. */
   async list(options: RequestOptions = {}): Promise<readonly LeaseInfo[]> {
-    return (await this.#store.execute({ type: 'leases' }, checkOptions(LIST, options))).leases;
+    return (await this.#store.execute({ type: 'leases' }, checkCallOptions('leases.list', options, QUERY))).leases;
   }
 
   /** Stops renewing all leases of this client, and leaves them to expire. */

@@ -1,8 +1,9 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
+import { kindOf } from '@hypersync/base/options';
 import { isContender } from '@hypersync/kv-model';
 import { abortable, pause } from './abort.ts';
-import { invalidArgument, kindOf } from './arguments/complaints.ts';
+import { invalidArgument } from './arguments/complaints.ts';
 import type { KeyValueStore, Listing, ListOptions } from './key-value-store.ts';
 import { keyBytes, type Entry, type Keys } from './keys.ts';
 import { isTransient } from './retry.ts';

@@ -1,9 +1,10 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
+import { type OptionRules } from '@hypersync/base/options';
 import type { ClaimRequest, ClaimResult, Comparison } from '@hypersync/kv-model';
 import { withDeadline } from '@hypersync/network';
 import { abortable, anySignal, pause } from './abort.ts';
-import { checkOptions, command, type Signature } from './arguments/options.ts';
+import { checkCallOptions } from './arguments/options.ts';
 import type { KeyValueStore } from './key-value-store.ts';
 import { keyBytes, type Entry } from './keys.ts';
 import { disposeWith, sentNow, type Lease, type SendTime } from './lease.ts';
@@ -54,13 +55,13 @@ const MAX_CLAIM_PAUSE_MS = 400;
 /** How a contender has fared. A `restored` key comes from a backup, and needs a new fencing token. */
 type Outcome = 'held' | 'busy' | 'restored';
 
-const ACQUIRE: Signature = {
-  name: 'lock or campaign',
-  options: ['ttlSeconds', 'timeoutMs', 'signal', 'onDelay'],
-  isWrite: true,
+/** @internal The store checks the TTL. */
+export const ACQUIRE: OptionRules<LockOptions> = {
+  ttlSeconds: 'any',
+  timeoutMs: 'positive?',
+  signal: 'signal?',
+  onDelay: 'function?',
 };
-const PROCLAIM = command('proclaim');
-const RELEASE = command('release');
 
 /** A lock that this client has acquired. */
 export class Lock implements AsyncDisposable {
@@ -99,7 +100,7 @@ export class Lock implements AsyncDisposable {
     options: LockOptions,
     { waits }: { readonly waits: boolean },
   ): Promise<Lock | undefined> {
-    const { timeoutMs, signal } = checkOptions(ACQUIRE, options);
+    const { timeoutMs, signal } = options;
     const bytes = bytesOf(value);
     signal?.throwIfAborted();
     if (timeoutMs === undefined) return Lock.#contend(deps, bytes, { ...options, timeoutMs, signal }, waits);
@@ -185,7 +186,7 @@ export class Lock implements AsyncDisposable {
    * @throws HS-2403 if the lock has been lost.
    */
   async proclaim(value: Writable, options: CommandOptions = {}): Promise<void> {
-    const common = checkOptions(PROCLAIM, options);
+    const common = checkCallOptions('proclaim', options);
     const write = op.put(this.key, value, { lease: this.lease });
     const { succeeded } = await this.#deps.kv.txn().if(this.isHeld).success(write).commit(common);
     if (!succeeded) throw this.#keyDeleted();
@@ -196,7 +197,7 @@ export class Lock implements AsyncDisposable {
    * lost. If that fails, the lock passes on after the TTL.
    */
   async release(options: CommandOptions = {}): Promise<void> {
-    const common = checkOptions(RELEASE, options);
+    const common = checkCallOptions('release', options);
     const { idleLeases } = this.#deps;
     idleLeases.add(this.lease.id);
     await this.lease.revoke(common).finally(() => idleLeases.delete(this.lease.id));

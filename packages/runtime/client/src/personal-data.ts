@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { checkPersonalFields, checkPersonalInput } from '@hypersync/kv-model';
 import type { PersonalDataRequest, PersonalDataResult, PersonalEntry, PersonalRetention } from '@hypersync/kv-model';
-import { checkOptions, COMMON_OPTIONS, query } from './arguments/options.ts';
+import { checkCallOptions, COMMAND } from './arguments/options.ts';
 import type { Retrier } from './retry.ts';
 import type { CommandOptions } from './store-access.ts';
 import { bytesOf, Value, type Writable } from './value.ts';
@@ -38,7 +38,7 @@ export interface PersonalValues<T> {
 /** The result of an erasure. */
 export type PersonalErasure = Pick<PersonalDataResult, 'keyIds' | 'unconfirmed' | 'outdatedBackups' | 'missingValues'>;
 
-const REQUEST = query('personalData');
+const COMMON_OPTIONS = Object.keys(COMMAND);
 const SELECTOR_FIELDS = ['subject', 'purpose', 'tenant'];
 
 type Send = (request: PersonalDataRequest) => Promise<PersonalDataResult>;
@@ -142,7 +142,7 @@ export class PersonalData {
     checkPersonalInput(request);
     const { operation } = request;
     const isQuery = operation === 'get' || operation === 'list' || operation === 'export';
-    return this.#retrier[isQuery ? 'query' : 'write'](checkOptions(REQUEST, options), async (repeats) => {
+    return this.#retrier[isQuery ? 'query' : 'write'](checkCallOptions('personalData', options), async (repeats) => {
       if (repeats === 0 || (operation !== 'put' && operation !== 'delete')) return this.#send(request);
       throw new HyperSyncError(
         codes.writeOutcomeUnknown,

@@ -1,6 +1,7 @@
+import { type OptionRules } from '@hypersync/base/options';
 import type { Comparison, KeyRequest, KeyResult, PutRequest, TxnRequest } from '@hypersync/kv-model';
-import { invalidArgument, warnOnce } from './arguments/complaints.ts';
-import { checkOptions, command, type Signature } from './arguments/options.ts';
+import { invalidArgument } from './arguments/complaints.ts';
+import { checkCallOptions } from './arguments/options.ts';
 import { entryOf, keyBytes, rangeOf, rangeToDelete, type Entry, type Key, type Keys } from './keys.ts';
 import { leaseIdOf, type LeaseReference } from './lease.ts';
 import type { CommandOptions, StoreAccess } from './store-access.ts';
@@ -43,23 +44,23 @@ export const compare = {
     compareNumber('lease')(keys, operator, leaseIdOf(operand)),
 };
 
-const GET: Signature = { name: 'op.get', options: ['limit', 'keysOnly'], isWrite: false };
-const PUT: Signature = { name: 'op.put', options: ['lease', 'previous'], isWrite: true };
-const DELETE: Signature = { name: 'op.delete', options: ['previous'], isWrite: true };
-const COMMIT = command('commit');
+const GET: OptionRules<NonNullable<Parameters<typeof op.get>[1]>> = { limit: 'positive?', keysOnly: 'boolean?' };
+const DELETE: OptionRules<NonNullable<Parameters<typeof op.delete>[1]>> = { previous: 'boolean?' };
+/** @internal */
+export const PUT_OPERATION: OptionRules<PutOptions> = { lease: 'any', previous: 'boolean?' };
 
 /** The operations of a transaction. */
 export const op = {
   get: (keys: Keys, options: { readonly limit?: number; readonly keysOnly?: boolean } = {}): KeyRequest => {
-    checkOptions(GET, options);
+    checkCallOptions('op.get', options, GET);
     return { type: 'range', ...rangeOf(keys), limit: options.limit, keysOnly: options.keysOnly };
   },
   put: (key: Key, value: Writable, options: PutOptions = {}): PutRequest => {
-    checkOptions(PUT, options);
+    checkCallOptions('op.put', options, PUT_OPERATION);
     return putOperation(key, value, options);
   },
   delete: (keys: Keys, options: { readonly previous?: boolean } = {}): KeyRequest => {
-    checkOptions(DELETE, options);
+    checkCallOptions('op.delete', options, DELETE);
     return { type: 'delete', ...rangeToDelete(keys), previous: options.previous };
   },
 };
@@ -79,23 +80,16 @@ export interface TransactionResult {
   readonly revision: number;
 }
 
-/** What has become of a builder. It is a separate object, so that a builder does not retain earlier requests. */
-interface Usage {
-  hasUnusedExtension: boolean;
-  /** That of the builder which this one extends. */
-  readonly base: Usage | null;
-}
-
-const CHAIN_HINT = 'if, success and failure return a new transaction, so chain the calls or assign their results.';
-
 /**
- * Builds a transaction. Each method returns a new builder, so one can serve as the start of several. Committing a
- * builder whose extension was never used gives a warning, or fails with HS-2406 if it has no operations.
+ * Builds a transaction. Each method returns a new builder, and leaves the old one as it is. A builder that was neither
+ * extended nor committed holds parts that would be lost, so no other builder from the same `kv.txn()` can then be
+ * committed. Awaiting a builder without `commit` fails too. Both errors are HS-2406.
  */
 export class Transaction {
   readonly #store: StoreAccess;
   readonly #request: TxnRequest;
-  #usage: Usage = { hasUnusedExtension: false, base: null };
+  /** The builders from the same `kv.txn()` that have been neither extended nor used. They all share this set. */
+  #unused = new Set<Transaction>();
 
   /** @private */
   constructor(store: StoreAccess, request: TxnRequest = { type: 'txn', compare: [], success: [], failure: [] }) {
@@ -105,8 +99,12 @@ export class Transaction {
 
   /** The transaction as a request, which can also be an operation of another one. */
   get request(): TxnRequest {
-    for (let { base } = this.#usage; base !== null; base = base.base) base.hasUnusedExtension = false;
-    return this.#request;
+    this.#unused.delete(this);
+    if (this.#unused.size === 0) return this.#request;
+    throw invalidArgument(
+      'The transaction lacks conditions or operations that were added to it.',
+      'if, success and failure return a new transaction, so chain the calls or assign their results. To prepare several transactions at once, start each with kv.txn().',
+    );
   }
 
   /** Adds conditions. */
@@ -127,19 +125,21 @@ export class Transaction {
   /** Runs the transaction atomically, under one revision. Throws like `Client.execute`. */
   async commit(options: CommandOptions = {}): Promise<TransactionResult> {
     const { request } = this;
-    if (this.#usage.hasUnusedExtension) {
-      const message = 'The transaction lacks conditions or operations that were added to it.';
-      if (request.success.length + request.failure.length === 0) throw invalidArgument(message, CHAIN_HINT);
-      warnOnce(`${message} ${CHAIN_HINT}`);
-    }
-    const { succeeded, results, revision } = await this.#store.execute(request, checkOptions(COMMIT, options));
+    const { succeeded, results, revision } = await this.#store.execute(request, checkCallOptions('commit', options));
     return { succeeded, results: results.map(resultOf), revision };
+  }
+
+  /** @internal Makes `await` fail, because it would otherwise return the builder as if the transaction had run. */
+  // oxlint-disable-next-line unicorn/no-thenable
+  then(_resolve: unknown, reject: (error: Error) => void): void {
+    const hint = 'End the chain with commit(). An async function cannot return a transaction that is not committed.';
+    reject(invalidArgument('The transaction was awaited without commit(), so it has not run.', hint));
   }
 
   #with(parts: Partial<TxnRequest>): Transaction {
     const extension = new Transaction(this.#store, { ...this.#request, ...parts });
-    extension.#usage = { hasUnusedExtension: false, base: this.#usage };
-    this.#usage.hasUnusedExtension = true;
+    this.#unused.delete(this);
+    extension.#unused = this.#unused.add(extension);
     return extension;
   }
 }

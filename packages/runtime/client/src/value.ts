@@ -1,6 +1,7 @@
 import { inspect, type InspectOptions } from 'node:util';
 import { isAnyArrayBuffer, isDataView, isUint8Array } from 'node:util/types';
 import { bytesToJson, toUtf8, type JsonBytes } from '@hypersync/base';
+import { checkOptions } from '@hypersync/base/options';
 import { encodeWrite } from '@hypersync/network';
 import { invalidArgument } from './arguments/complaints.ts';
 import { jsonText } from './arguments/json-text.ts';
@@ -73,6 +74,7 @@ export function asDecided(
   value: Writable,
   options: { readonly expected?: Writable | undefined } = {},
 ): Uint8Array {
+  checkOptions('asDecided', options, { expected: 'any' });
   return encodeWrite({ key, value: bytesOf(value), ...comparisonOf(options) }).slice();
 }
 

@@ -22,10 +22,11 @@ it('a malformed migration request is refused with the name of the field', async 
   await using cluster = await simulateCluster('raft', 1);
   const client = cluster.client();
 
-  await expect(client.migrate({ to: 'raft' } as never)).rejects.toThrow('the field "mechanism"');
-  await expect(client.planMigration('raft' as never)).rejects.toThrow('the field "mechanism"');
+  await expect(client.migrate({} as never)).rejects.toThrow('the field "mechanism"');
+  await expect(client.planMigration('raft' as never)).rejects.toThrow('must be an object');
   await expect(client.migrate({ mechanism: 'raft', config: 5 as never })).rejects.toThrow('the field "config"');
-  await expect(client.migrate({ mechanism: 'raft', confg: {} } as never)).rejects.toThrow('no field "confg"');
+  await expect(client.migrate({ mechanism: 'raft', confg: {} } as never)).rejects.toThrow('Did you mean "config"?');
+  await expect(client.admin('migrate', { mechanism: 'raft', dryRun: true })).rejects.toThrow('no field "dryRun"');
   await expect(client.admin('move', { mechanism: 'raft' })).rejects.toThrow('"move" is unknown');
   expect((await client.status()).epoch).toBe(1);
 });

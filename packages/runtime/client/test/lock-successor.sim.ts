@@ -16,7 +16,7 @@ const REMOVALS: Record<string, (client: Client, holder: Lock) => Promise<unknown
   'its lease is revoked': (client, { lease }) => client.leases.revoke(lease.id),
   'its key is deleted': (client, { key }) => client.kv.delete(key),
   'its key is overwritten': (client, { key }) => client.kv.put(key, 'without a lease'),
-  'all keys are deleted and compacted': async ({ kv }) => kv.compact((await kv.delete({ from: '' })).revision),
+  'all keys are deleted and compacted': async ({ kv }) => kv.compact((await kv.delete({ all: true })).revision),
 };
 
 async function revokeAll({ leases }: Client): Promise<void> {

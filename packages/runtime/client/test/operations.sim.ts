@@ -1,4 +1,4 @@
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { eventually } from '../../../../test/world/member.ts';
 import { verifyKeyProof, type Client, type GossipPage } from '../src/index.ts';
 import { simulateEachTest } from './simulated-cluster.ts';
@@ -32,12 +32,12 @@ it('client.siblings offers every operation of vector-clock', () =>
     expect(await siblings.delete('cart', both.context)).toBe(true);
   }));
 
-it('a client whose session names a lost write warns once, and goes on in a new session', async () => {
+it('a client whose session names a lost write gets the error, and goes on in a new session', async () => {
   await using cluster = await simulateCluster('vector-clock', 2);
-  using warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   const client = cluster.client({ session: { epoch: 1, seen: { n2: 500 } } });
-  await Promise.all([client.kv.put('color', 'blue'), client.read('size'), client.siblings.get('shape')]);
-  expect(warnings.mock.calls).toEqual([[expect.stringContaining('HS-2063'), 'HyperSyncWarning']]);
+  const calls = [client.kv.put('color', 'blue'), client.read('size'), client.siblings.get('shape')];
+  await Promise.all(calls.map((call) => expect(call).rejects.toMatchObject({ code: 'HS-2063' })));
+  await client.kv.put('color', 'blue');
   expect(Object.values(client.session.seen)).toEqual([1]);
   expect((await client.read('color')).values).toHaveLength(1);
 });
@@ -52,12 +52,11 @@ it('a client whose context names a lost write gets the error, and keeps its sess
   const { context } = await readInFormerCluster();
 
   await using cluster = await simulateCluster('vector-clock', 2);
-  using warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   const client = cluster.client();
   await client.kv.put('size', 'small');
   const { session } = client;
   await expect(client.siblings.put('color', 'red', context)).rejects.toMatchObject({ code: 'HS-2063' });
-  expect([client.session, warnings.mock.calls]).toEqual([session, []]);
+  expect(client.session).toEqual(session);
 });
 
 it('client.tree offers every operation of merkle-tree', () =>

@@ -2,7 +2,7 @@ import { clientHandler } from '@hypersync/host';
 import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { SEED } from '../../../../test/seed.ts';
-import { compare, connect, errorCodes, mayHaveTakenEffect, op, type Client } from '../src/index.ts';
+import { compare, connect, errorCodes, mayHaveTakenEffect, op, type Client, type Transaction } from '../src/index.ts';
 import { clientOf, serve, type ServedCluster } from './served-cluster.ts';
 import { simulateEachTest } from './simulated-cluster.ts';
 
@@ -15,12 +15,6 @@ beforeEach(async () => {
 
 const INVALID = { code: errorCodes.invalidArgument };
 const bytes = (text: string) => Buffer.from(text);
-
-function collectWarnings(): () => string[] {
-  const spy = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => spy.mockRestore());
-  return () => spy.mock.calls.map(([message]) => String(message));
-}
 
 type Call = (client: Client, options: never) => Promise<unknown>;
 
@@ -93,8 +87,7 @@ async function hangingClient(): Promise<Client> {
 }
 
 describe('the options of a call', () => {
-  it('are each honored or refused, in any combination, unless they are unknown', async () => {
-    collectWarnings();
+  it('are each honored or refused, in any combination', async () => {
     const client = cluster.client();
     const lease = await client.leases.grant(600);
     const options = fc.record(
@@ -125,11 +118,11 @@ describe('the options of a call', () => {
       outcomes.add(isChanged);
       if (error !== null) {
         expect([isChanged, mayHaveTakenEffect(error), error instanceof TypeError]).toEqual([false, false, false]);
-        expect(Object.keys(given).filter((option) => option !== 'color')).not.toEqual([]);
+        expect(Object.keys(given)).not.toEqual([]);
         return;
       }
       expect(isChanged).toBe(!('expected' in given) || given['expected'] === 'before');
-      expect(given).not.toHaveProperty('ttl');
+      expect([given['ttl'], given['color']]).toEqual([undefined, undefined]);
       expect([undefined, 60_000, Infinity]).toContain(given['timeoutMs']);
       if ('signal' in given) expect(given['signal']).toHaveProperty('aborted', false);
       if (isChanged && 'lease' in given) expect(entry?.lease).toBe(lease.id);
@@ -178,16 +171,14 @@ describe('the options of a call', () => {
     }
   });
 
-  it('give one warning for each unknown name, and the call goes on', async () => {
-    const warnings = collectWarnings();
-    const client = cluster.client({ retries: 3 } as never);
-    for (const value of [1, 2]) await client.kv.put('k', value, { tll: 5 } as never);
-    expect((await client.kv.get('k', { lease: 1 } as never))?.value.text()).toBe('2');
-    expect(warnings().map((message) => message.split('. ')[0])).toEqual([
-      'connect has no option "retries"',
-      'kv.put has no option "tll"',
-      'kv.get has no option "lease"',
-    ]);
+  it('are refused by every call if a name is unknown, with the nearest name', async () => {
+    const client = cluster.client();
+    for (const [name, call] of Object.entries({ ...WRITES, ...CALLS, ...STREAMS })) {
+      const outcome = (async () => call(client, { timeotMs: 5 } as never))();
+      await expect(outcome, name).rejects.toThrow('"timeotMs"');
+    }
+    await expect(client.kv.get('k', { rev: 1 } as never)).rejects.toThrow('Did you mean "revision"?');
+    expect(() => cluster.client({ timeout: 3 } as never)).toThrow('Did you mean "timeoutMs"?');
   });
 
   it('of a lock cannot be a TTL without a unit, a lease or a bare signal', async () => {
@@ -238,6 +229,11 @@ describe('a mistaken argument', () => {
     ['no key', (client) => client.propose(undefined, 'v')],
     ['a prefix that is not set', (client) => client.kv.delete({ prefix: undefined })],
     ['a misspelled end of a range to delete', (client) => client.kv.delete({ from: 'a', end: 'b' })],
+    ['a misspelled end of a range to list', (client) => client.kv.list({ from: 'a', end: 'b' })],
+    ['an end that is not set in a range to delete', (client) => client.kv.delete({ from: 'a', to: undefined })],
+    ['a limit of 0', (client) => client.kv.list({ prefix: 'a' }, { limit: 0 })],
+    ['a timeout of 0', (client) => client.kv.put('k', 1, { timeoutMs: 0 })],
+    ['text for a flag', (client) => client.kv.list('k', { keysOnly: 'false' })],
     ['a TTL for an election', (client) => client.election('e', { ttlSeconds: 5 })],
     ["REST's name for keeping a lease", (client) => client.kv.put('k', 1, { keepLease: true })],
     [
@@ -280,35 +276,84 @@ describe('a mistaken argument', () => {
     },
   );
 
-  it('gives a warning if it is an empty prefix to delete, unlike an explicit range of all keys', async () => {
-    const warnings = collectWarnings();
-    const { kv } = cluster.client();
-    await kv.delete({ from: '' });
-    expect(warnings()).toEqual([]);
-    await kv.put('k', 1);
-    expect(await kv.delete({ prefix: '' })).toMatchObject({ deleted: 1 });
-    op.delete({ prefix: '' });
-    expect(warnings()).toEqual([expect.stringContaining('every key'), expect.stringContaining('every key')]);
-  });
-
-  it('is noticed if a transaction was built without chaining', async () => {
-    const warnings = collectWarnings();
-    const { kv } = cluster.client();
-    const empty = kv.txn();
-    empty.success(op.put('k', 1));
-    await expect(empty.commit()).rejects.toMatchObject(INVALID);
-
-    const write = kv.txn().success(op.put('k', 1));
-    await write
-      .if(compare.version('k', '>', 0))
-      .failure(op.get('k'))
+  it('is refused if it would delete every key, unless it says so', async () => {
+    const client = cluster.client();
+    await client.kv.put('k', 1);
+    for (const keys of [{ prefix: '' }, { from: '' }, { prefix: new Uint8Array() }]) {
+      await expect(client.kv.delete(keys)).rejects.toMatchObject(INVALID);
+      expect(() => op.delete(keys)).toThrow('every key');
+    }
+    // The node refuses it too, for the clients that speak gRPC themselves.
+    const wipe = { type: 'delete', key: bytes(''), end: bytes('') } as const;
+    for (const store of [client, cluster.nodes[0]!.store]) {
+      await expect(store.execute(wipe)).rejects.toThrow('every key');
+      await expect(store.execute({ type: 'txn', compare: [], success: [], failure: [wipe] })).rejects.toThrow(
+        'every key',
+      );
+    }
+    expect(await client.kv.delete({ all: true })).toMatchObject({ deleted: 1 });
+    await client.kv.put('k', 1);
+    const { results } = await client.kv
+      .txn()
+      .success(op.delete({ all: true }))
       .commit();
-    await write.commit();
-    expect(warnings()).toEqual([]);
-    write.if(compare.version('k', '=', 0));
-    await write.commit();
-    expect(warnings()).toEqual([expect.stringContaining('chain the calls')]);
+    expect(results).toMatchObject([{ deleted: 1 }]);
   });
+});
+
+it('the text of an unexpected error goes to the log of the node, and not to the client', async () => {
+  using warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  const status = () => Promise.reject(new Error('a secret'));
+  const client = clientOf([await serve({ ...clientHandler(cluster.nodes[0]!), status })]);
+  await expect(client.status()).rejects.toThrow('The node has failed with an unexpected error.');
+  expect(String(warning.mock.calls[0])).toContain('a secret');
+});
+
+describe('a transaction', () => {
+  const never = compare.version('k', '>', 100);
+
+  it.each<[string, (start: Transaction) => Transaction]>([
+    ['to the builder that is committed', (start) => (start.if(never), start)],
+    ['before the chain goes on', (start) => (start.if(never), start.failure(op.get('k')))],
+    ['to an earlier builder', (start) => [start.failure(op.get('k')), start.if(never)][0]!],
+  ])('is refused if a part was added in place %s', async (_name, build) => {
+    const { kv } = cluster.client();
+    const broken = build(kv.txn().success(op.put('k', 1)));
+    await expect(broken.commit()).rejects.toMatchObject(INVALID);
+    expect(() => broken.request).toThrow('lacks conditions or operations');
+    expect(await kv.get('k')).toBeUndefined();
+  });
+
+  it('can be the start of several that are committed in turn', async () => {
+    const { kv } = cluster.client();
+    const write = kv.txn().success(op.put('k', 1));
+    const results = [await write.if(never).commit(), await write.commit(), await write.if(never).commit()];
+    expect(results.map(({ succeeded }) => succeeded)).toEqual([false, true, false]);
+  });
+
+  it('is refused if it is awaited without commit', async () => {
+    const forgotten = cluster.client().kv.txn().success(op.put('k', 1));
+    await expect(Promise.resolve(forgotten)).rejects.toThrow('without commit()');
+  });
+});
+
+it('update keeps a lease that another client attaches just before the write', async () => {
+  const [client, other] = [cluster.client(), cluster.client()];
+  const lease = await other.leases.grant(600);
+  await other.kv.put('k', 'same');
+  // The other client attaches the lease before whichever request carries the write.
+  for (const [target, method] of [
+    [client, 'propose'],
+    [client.kv, 'put'],
+  ] as const) {
+    const send = Reflect.get(target, method) as (...parameters: unknown[]) => unknown;
+    Reflect.set(target, method, async (...parameters: unknown[]) => {
+      await other.kv.put('k', 'same', { lease });
+      return send.apply(target, parameters);
+    });
+  }
+  await client.update('k', () => 'updated');
+  expect(await other.kv.get('k')).toMatchObject({ lease: lease.id, version: 3 });
 });
 
 it('a lease object is accepted wherever its ID is', async () => {

@@ -3,7 +3,8 @@
  * etcd's.
  */
 import { status } from '@grpc/grpc-js';
-import { codes, errorFrom, isHyperSyncError, type ErrorCode } from '@hypersync/base';
+import { codes, isHyperSyncError, type ErrorCode } from '@hypersync/base';
+import { errorForClient } from '@hypersync/network/server';
 
 const STATUSES = {
   emptyKey: [status.INVALID_ARGUMENT, 'etcdserver: key is not provided'],
@@ -121,7 +122,7 @@ const OTHER_CODES: Partial<Record<ErrorCode, status>> = {
 /** Returns the status for an error. An error that has no counterpart in etcd keeps its HyperSync code and message. */
 export function statusOf(thrown: unknown): EtcdError {
   if (thrown instanceof EtcdError) return thrown;
-  const { code, message, details } = errorFrom(thrown);
+  const { code, message, details } = errorForClient(thrown);
   if (details['reason'] === 'key-missing') return etcdError('keyNotFound');
   if (details['limit'] === 'proposalBytes' || details['limit'] === 'requestBytes') return etcdError('requestTooLarge');
   if (details['limit'] === 'txnOperations') return etcdError('tooManyOperations');

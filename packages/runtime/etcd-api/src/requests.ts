@@ -32,7 +32,8 @@ export function putOf(
 }
 
 export function deleteOf(request: DeleteRangeRequest): store.DeleteRequest {
-  return { type: 'delete', ...rangeOf(request), previous: request.prevKv };
+  // etcd deletes every key without a confirmation, and its clients rely on that.
+  return { type: 'delete', ...rangeOf(request), previous: request.prevKv, all: true };
 }
 
 /** Checks a transaction, and translates it for the store. */

@@ -37,3 +37,4 @@ export type {
 } from './personal-data.ts';
 export { checkPersonalFields, checkPersonalInput, isDataOwner, isPurpose, SHARED_DATA } from './personal-input.ts';
 export * from './mechanism-state.ts';
+export { refuseUnconfirmedWipe, selectsEveryKey } from './wipe.ts';

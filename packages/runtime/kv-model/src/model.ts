@@ -74,6 +74,8 @@ export interface DeleteRequest extends KeyRange {
   readonly limit?: number | undefined;
   /** Returns the entries that were deleted. */
   readonly previous?: boolean | undefined;
+  /** Confirms a range that selects every key, which is refused otherwise. */
+  readonly all?: boolean | undefined;
 }
 
 export const COMPARISON_OPERATORS = ['=', '!=', '<', '>'] as const;

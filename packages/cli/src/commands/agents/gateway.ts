@@ -41,8 +41,16 @@ export async function withGateway<T>(
 
 function natsOptionsOf({ environment }: Context, flags: GatewayFlags): NatsOptions {
   const variable = (name: string): string | undefined => environment.env[name] || undefined;
-  const read = (path: string | undefined): string | undefined =>
-    path === undefined ? undefined : readUserText(absolute(environment, path), LIMITS.configBytes).trim();
+  // An empty credential usually comes from a variable that was not set, and would connect under another identity.
+  const nonEmpty = (value: string | undefined, source: string): string | undefined => {
+    if (value === '') throw usageError(`${source} is empty.`, 'Give it a value, or leave it out.');
+    return value;
+  };
+  const credential = (name: string): string | undefined => nonEmpty(environment.env[name], name);
+  const read = (path: string | undefined): string | undefined => {
+    if (nonEmpty(path, 'The path of a NATS credential') === undefined) return undefined;
+    return nonEmpty(readUserText(absolute(environment, path!), LIMITS.configBytes).trim(), `The file ${path}`);
+  };
   const servers = flags.server ?? variable('NATS_URL');
   if (servers === undefined)
     throw usageError(
@@ -55,13 +63,13 @@ function natsOptionsOf({ environment }: Context, flags: GatewayFlags): NatsOptio
   return {
     servers: servers.split(',').map((server) => server.trim()),
     namespace: flags.namespace ?? variable('HYPERSYNC_AGENTS_NAMESPACE'),
-    token: hasFlag ? read(flags.tokenFile) : variable('NATS_TOKEN'),
-    creds: read(hasFlag ? flags.creds : variable('NATS_CREDS')),
-    user: usesUser ? (flags.user ?? variable('NATS_USER')) : undefined,
-    password: usesUser ? (read(flags.passwordFile) ?? variable('NATS_PASSWORD')) : undefined,
-    ca: read(flags.ca ?? variable('NATS_CA')),
-    cert: read(flags.cert ?? variable('NATS_CERT')),
-    key: read(flags.key ?? variable('NATS_KEY')),
+    token: hasFlag ? read(flags.tokenFile) : credential('NATS_TOKEN'),
+    creds: read(hasFlag ? flags.creds : credential('NATS_CREDS')),
+    user: usesUser ? (nonEmpty(flags.user, '--user') ?? credential('NATS_USER')) : undefined,
+    password: usesUser ? (read(flags.passwordFile) ?? credential('NATS_PASSWORD')) : undefined,
+    ca: read(flags.ca ?? credential('NATS_CA')),
+    cert: read(flags.cert ?? credential('NATS_CERT')),
+    key: read(flags.key ?? credential('NATS_KEY')),
     presenceTtlMs:
       flags.presenceTtl === undefined
         ? undefined

@@ -101,7 +101,7 @@ export async function deleteKeys(context: Context, flags: DeleteFlags, key: stri
     throw usageError('The prefix is empty.', 'To delete every key, run hypersync delete --all.');
   const options = timeoutOf(flags);
   const outcome = await withClient(context, flags, (client) => {
-    if (key === undefined) return client.kv.delete({ from: '' }, options);
+    if (key === undefined) return client.kv.delete({ all: true }, options);
     if (prefix) return client.kv.delete({ prefix: key }, options);
     return expected === undefined ? deleteOne(client, key, options) : deleteIfHolding(client, key, expected, options);
   });

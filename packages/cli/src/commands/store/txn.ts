@@ -1,6 +1,5 @@
 import { MAX_TRANSACTION_BYTES, parseTransaction, transactionAsJson } from '@hypersync/api';
 import type { KeyResult } from '@hypersync/client';
-import type { KeyRequest } from '@hypersync/kv-model';
 import type { Context } from '../../context.ts';
 import { withClient } from '../../remote/endpoints.ts';
 import { allOf } from '../../remote/read-stream.ts';
@@ -12,17 +11,10 @@ export async function txn(context: Context, flags: TimedFlags): Promise<number> 
   const options = timeoutOf(flags);
   const input = await allOf(context.environment.stdin(), MAX_TRANSACTION_BYTES, 'Standard input');
   const request = await parseTransaction(input, 'Standard input');
-  if (deletesEveryKey(request))
-    context.report.warn('The transaction has a delete with an empty prefix or bound, which selects every key.');
   const response = await withClient(context, flags, (client) => client.execute(request, options));
   const body = { ...transactionAsJson(request, response), revision: response.revision };
   context.report.result({ schemaVersion: 1, kind: 'transaction', ...body }, linesOf(response).join('\n'));
   return 0;
-}
-
-function deletesEveryKey(request: KeyRequest): boolean {
-  if (request.type === 'txn') return [...request.success, ...request.failure].some(deletesEveryKey);
-  return request.type === 'delete' && request.key.length === 0 && request.end?.length === 0;
 }
 
 /** Returns a line for the result, followed by indented lines for what it contains. */

@@ -96,7 +96,7 @@ const IDEMPOTENCY_KEY = {
   name: 'Idempotency-Key',
   in: 'header',
   description:
-    'Identifies a request across retries; a random UUID is suitable. A retry must use the same key, URL and body, except for `timeoutMs`. A proposal is deduplicated until 65,536 later operations have displaced it. A different request with a used key is rejected (HS-2310) by a node that remembers the first request, and executed by other nodes.',
+    'Identifies a request across retries; a random UUID is suitable. A retry must use the same key, URL and body, except for `timeoutMs`. A proposal is deduplicated until 65,536 later operations have displaced it. A different request with a used key is rejected (HS-2310) by a node that remembers the first request, and executed by other nodes. A write of data with this header is refused (HS-2306) unless the mechanism has total order or is crdt.',
   schema: { type: 'string', minLength: 1, maxLength: 255 },
   example: '5f2b9c1e-6a0d-4f6e-9a39-0c1d5b7f1a11',
 };

@@ -1,4 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import { isObject } from '@hypersync/base/shape';
 import { explainProblem } from '@hypersync/manifest';
 import type { Ajv2020, ValidateFunction } from 'ajv/dist/2020.js';
 import type { Operation, Schema } from './operation.ts';
@@ -15,7 +16,7 @@ export class RequestValidator {
 
   /** @throws HS-2306, naming the invalid field and what is allowed. */
   async body(operation: Operation, value: unknown): Promise<void> {
-    if (operation.body === undefined) return refuseRestrictions(operation, value);
+    if (operation.body === undefined) return refuseBody(operation, value);
     const { schema } = operation.body;
     this.#bodies ??= openAjv({ coerceTypes: false });
     const ajv = await this.#bodies;
@@ -50,26 +51,13 @@ export class RequestValidator {
   }
 }
 
-/** The fields by which other requests are made conditional, or limited in time or extent. */
-const RESTRICTIONS = [
-  'expected',
-  'compare',
-  'revision',
-  'lease',
-  'keepLease',
-  'ttl',
-  'ttlSeconds',
-  'timeoutMs',
-  'limit',
-];
-
-/** An operation without a body ignores one, as released programs expect, but not if it restricts the request. */
-function refuseRestrictions({ method, path: route }: Operation, body: unknown): void {
-  const field = RESTRICTIONS.find((name) => Object.hasOwn(Object(body) as object, name));
-  if (field === undefined) return;
-  const path = `$.${field}`;
+/** An empty object is accepted, because it asks for nothing and some clients send it with every POST. */
+function refuseBody({ method, path: route }: Operation, body: unknown): void {
+  const [field] = isObject(body) ? Object.keys(body) : [];
+  if (body === undefined || body === null || (isObject(body) && field === undefined)) return;
+  const path = field === undefined ? '$' : `$.${field.slice(0, 60)}`;
   throw new HyperSyncError(codes.invalidRequest, `${method} ${route} takes no body, so it cannot honor ${path}.`, {
-    hint: 'Nothing was changed. GET /openapi.json lists the parameters of each route. To delete a key on a condition, send If-Match.',
+    hint: 'Nothing was changed. Send no body. GET /openapi.json lists the parameters of each route. To delete a key on a condition, send If-Match.',
     details: { path },
   });
 }

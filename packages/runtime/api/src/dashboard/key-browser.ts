@@ -72,6 +72,11 @@ export class KeyBrowser {
   show(place: Place | null): Promise<void> {
     if (place?.prefix !== this.#place?.prefix) this.#pageEnds = [];
     if (place === null) this.#state = this.#error = null;
+    // Until the new key has been read, the page must not offer to change the one that was open before.
+    if (this.#state?.open != null && JSON.stringify(place?.key) !== JSON.stringify(this.#state.open.key)) {
+      this.#state = { ...this.#state, open: null };
+      this.#changed();
+    }
     this.#place = place;
     return this.refresh();
   }

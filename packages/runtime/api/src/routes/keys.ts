@@ -1,7 +1,8 @@
 /** @file The REST handlers for ranges of keys, transactions and key watches. */
-import { isReserved, keyAfter, type KeyRange, type KeyWatchBatch } from '@hypersync/kv-model';
+import { isReserved, keyAfter, selectsEveryKey, type KeyRange, type KeyWatchBatch } from '@hypersync/kv-model';
 import { permissionsFor, type Action } from '@hypersync/access';
 import type { Handler } from '../call.ts';
+import { cannotRecognizeRetry } from '../idempotency.ts';
 import { countedChanges } from '../memory/counted-events.ts';
 import { answerRead, notConditional, TaggedResponse, tagOfEntry, tagOfRevision } from '../preconditions.ts';
 import { RawResponse } from '../raw-response.ts';
@@ -95,10 +96,12 @@ export const deleteValues: Handler = async (call, context) => {
   const { all = false, limit, previous } = call.parameters as Parameters;
   const range = rangeIn(call);
   // An unset variable in a script must not empty the store.
-  if (range.key.length === 0 && range.end?.length === 0 && !all)
+  if (selectsEveryKey(range) && !all)
     throw invalidRequest('The request URL selects every key. Give a prefix or a range, or confirm it with all=true.');
   if (range.end !== undefined && call.preconditions !== null) throw notConditional(SELECTS_RANGE);
-  const response = await executeIfMet(call, context, { type: 'delete', ...range, limit, previous });
+  if (range.end !== undefined && call.idempotencyKey !== null && context.node().store.isKeyed)
+    throw cannotRecognizeRetry('Without total order, the delete of a range');
+  const response = await executeIfMet(call, context, { type: 'delete', ...range, limit, previous, all });
   return { ...deleteAsJson(response), revision: response.revision, ...sessionAfter(call, response.position) };
 };
 

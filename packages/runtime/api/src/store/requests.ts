@@ -1,6 +1,13 @@
 /** @file Converts request bodies that match the contract to store requests. */
 import type { JsonBytes, JsonValue } from '@hypersync/base';
-import type { Comparison, KeyRange, KeyRequest, PutRequest, TxnRequest } from '@hypersync/kv-model';
+import {
+  selectsEveryKey,
+  type Comparison,
+  type KeyRange,
+  type KeyRequest,
+  type PutRequest,
+  type TxnRequest,
+} from '@hypersync/kv-model';
 import { fromJson } from '../bytes-as-json.ts';
 import { invalidRequest, rangeOf } from './parameters.ts';
 
@@ -19,7 +26,7 @@ type ComparisonBody = RangeBody & Pick<Comparison, 'target' | 'operator'> & { re
 type OperationBody =
   | { readonly get: RangeBody & { readonly revision?: number; readonly limit?: number; readonly keysOnly?: boolean } }
   | { readonly put: PutBody & { readonly key: JsonBytes } }
-  | { readonly delete: RangeBody & { readonly limit?: number; readonly previous?: boolean } }
+  | { readonly delete: RangeBody & { readonly limit?: number; readonly previous?: boolean; readonly all?: boolean } }
   | { readonly transaction: TransactionBody };
 
 /** A transaction in the JSON form of the contract. */
@@ -57,8 +64,13 @@ function operationOf(body: OperationBody, path: string): KeyRequest {
     const { revision, limit, keysOnly } = body.get;
     return { type: 'range', ...selectionOf(body.get, `${path}.get`), revision, limit, keysOnly };
   }
-  const { limit, previous } = body.delete;
-  return { type: 'delete', ...selectionOf(body.delete, `${path}.delete`), limit, previous };
+  const { limit, previous, all = false, ...selection } = body.delete;
+  const range = selectionOf(all && Object.keys(selection).length === 0 ? { prefix: '' } : selection, `${path}.delete`);
+  if (selectsEveryKey(range) && !all)
+    throw invalidRequest(
+      `The request body: ${path}.delete selects every key. Give a prefix or a range, or confirm it with "all": true.`,
+    );
+  return { type: 'delete', ...range, limit, previous, all };
 }
 
 function comparisonOf(body: ComparisonBody, path: string): Comparison {

@@ -1,5 +1,6 @@
 import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
-import { kindOf, quoted } from './complaints.ts';
+import { kindOf } from '@hypersync/base/options';
+import { quoted } from './complaints.ts';
 
 /**
  * Encodes a value like `JSON.stringify`, but refuses whatever that would drop or replace. It honors `toJSON`, leaves

@@ -1,19 +1,56 @@
 /** @file Checks the types in a store request, which a JavaScript program may have put together by hand. */
 import { isUint8Array } from 'node:util/types';
+import { kindOf, type OptionRules } from '@hypersync/base/options';
 import { COMPARISON_OPERATORS, COMPARISON_TARGETS } from '@hypersync/kv-model';
-import type { Comparison, KeyRange, StoreRequest } from '@hypersync/kv-model';
-import { invalidArgument, kindOf } from './complaints.ts';
-import { checkOptions, type Signature } from './options.ts';
+import type { Comparison, KeyRange, KeyWatchRequest, StoreRequest } from '@hypersync/kv-model';
+import { invalidArgument } from './complaints.ts';
+import { checkCallOptions } from './options.ts';
 
-const fieldsOf = (type: string, ...fields: readonly string[]): Signature => ({
-  name: `execute({ type: '${type}' })`,
-  options: ['type', ...fields],
-  isWrite: true,
-});
+type Fields = { readonly [Type in StoreRequest['type']]: OptionRules<Extract<StoreRequest, { readonly type: Type }>> };
 
-const PUT = fieldsOf('put', 'key', 'value', 'lease', 'previous');
-const DELETE = fieldsOf('delete', 'key', 'end', 'limit', 'previous');
-const TXN = fieldsOf('txn', 'compare', 'success', 'failure');
+/** `checkStoreRequest` checks the numbers, and this module checks the bytes. */
+const FIELDS: Fields = {
+  range: {
+    type: 'any',
+    key: 'any',
+    end: 'any',
+    revision: 'any',
+    limit: 'any',
+    keysOnly: 'boolean?',
+    count: 'boolean?',
+  },
+  put: { type: 'any', key: 'any', value: 'any', lease: 'any', previous: 'boolean?' },
+  delete: { type: 'any', key: 'any', end: 'any', limit: 'any', previous: 'boolean?', all: 'boolean?' },
+  txn: { type: 'any', compare: 'array', success: 'array', failure: 'array' },
+  grant: { type: 'any', lease: 'any', wideLease: 'string?', ttlSeconds: 'any', holdsHistory: 'boolean?' },
+  'keep-alive': { type: 'any', lease: 'any', claim: { key: 'bytes', fencingToken: 'any', isHolder: 'boolean' } },
+  revoke: { type: 'any', lease: 'any', holderStopped: 'boolean?' },
+  lease: { type: 'any', lease: 'any', keys: 'boolean?', after: [undefined] },
+  leases: { type: 'any' },
+  compact: { type: 'any', revision: 'any' },
+  'skip-revisions': { type: 'any', revision: 'any' },
+  'restore-begin': { type: 'any', id: 'any', exact: 'boolean', revision: 'any' },
+  'restore-chunk': { type: 'any', id: 'any', offset: 'any', bytes: 'bytes' },
+  'restore-commit': { type: 'any', id: 'any', length: 'any' },
+};
+
+/** The fields of a request for a watch. `checkKeyWatch` checks the numbers. */
+export const KEY_WATCH: OptionRules<KeyWatchRequest> = {
+  key: 'bytes',
+  end: 'bytes?',
+  revision: 'any',
+  previous: 'boolean?',
+  progressMs: 'any',
+};
+
+const COMPARISON: OptionRules<Comparison & { readonly target: 'lease' }> = {
+  key: 'bytes',
+  end: 'bytes?',
+  target: 'any',
+  operator: 'any',
+  operand: 'any',
+  wideOperand: 'string?',
+};
 
 /** @throws HS-2406 if the request would not be encoded as its caller meant it. */
 export function checkShape(request: StoreRequest): void {
@@ -22,26 +59,19 @@ export function checkShape(request: StoreRequest): void {
       `A request or operation cannot be ${kindOf(request)}.`,
       'Pass the results of op.get, op.put and op.delete, or the request of another transaction, as separate arguments.',
     );
-  if (request.type === 'range') checkRange(request);
+  if (Object.hasOwn(FIELDS, request.type)) checkCallOptions(`A ${request.type} request`, request, FIELDS[request.type]);
+  if (request.type === 'range' || request.type === 'delete') checkRange(request);
   else if (request.type === 'put') {
-    checkOptions(PUT, request);
     checkBytes('key', request.key);
     if (request.value !== undefined) checkBytes('value', request.value);
-  } else if (request.type === 'delete') {
-    checkOptions(DELETE, request);
-    checkRange(request);
   } else if (request.type === 'txn') {
-    checkOptions(TXN, request);
     const { compare, success, failure } = request;
-    if (![compare, success, failure].every(Array.isArray))
-      throw invalidArgument('A txn request needs the arrays compare, success and failure.', 'Build it with kv.txn().');
     for (const comparison of compare) checkComparison(comparison);
     for (const branch of [success, failure]) for (const operation of branch) checkShape(operation);
   }
 }
 
-/** @throws HS-2406 unless the bounds are bytes. */
-export function checkRange({ key, end }: KeyRange): void {
+function checkRange({ key, end }: KeyRange): void {
   checkBytes('key', key);
   if (end !== undefined) checkBytes('end', end);
 }
@@ -60,6 +90,6 @@ function checkComparison(comparison: Comparison): void {
     );
   if (!COMPARISON_OPERATORS.includes(comparison.operator))
     throw invalidArgument('The operator of a condition is unknown.', `Use ${COMPARISON_OPERATORS.join(', ')}.`);
-  checkRange(comparison);
+  checkCallOptions('A condition', comparison, COMPARISON);
   if (comparison.target === 'value') checkBytes('operand', comparison.operand);
 }

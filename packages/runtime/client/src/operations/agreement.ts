@@ -1,3 +1,4 @@
+import { checkCallOptions } from '../arguments/options.ts';
 import type { CommandOptions } from '../store-access.ts';
 import type { OperationAccess } from './follow.ts';
 
@@ -39,13 +40,21 @@ export class Agreement {
    * Replaces the reading of the member that answers, and returns its name. Give the client only that member's address.
    * @param value The coordinates. A quaternion is [w, x, y, z].
    */
-  async submit(value: readonly number[], options?: CommandOptions): Promise<string> {
-    const { member } = await this.#client.call('reading.submit', { value }, options);
+  async submit(value: readonly number[], options: CommandOptions = {}): Promise<string> {
+    const { member } = await this.#client.call(
+      'reading.submit',
+      { value },
+      checkCallOptions('agreement.submit', options),
+    );
     return member as string;
   }
 
   /** Returns the member's latest result, or whose readings are missing. */
-  async result(options?: CommandOptions): Promise<AgreementResult> {
-    return (await this.#client.call('result.get', {}, options)) as AgreementResult;
+  async result(options: CommandOptions = {}): Promise<AgreementResult> {
+    return (await this.#client.call(
+      'result.get',
+      {},
+      checkCallOptions('agreement.result', options),
+    )) as AgreementResult;
   }
 }

@@ -1,4 +1,6 @@
 import type { JsonObject, JsonValue } from '@hypersync/base';
+import { type OptionRules } from '@hypersync/base/options';
+import { checkCallOptions, COMMAND } from '../arguments/options.ts';
 import type { CommandOptions } from '../store-access.ts';
 import type { Writable } from '../value.ts';
 import type { OperationAccess } from './follow.ts';
@@ -32,6 +34,14 @@ interface RangeOptions extends EditOptions {
   readonly context: string;
 }
 
+const PLACE: OptionRules<PlaceOptions> = { path: 'array?', ...COMMAND };
+const GET: OptionRules<NonNullable<Parameters<Crdt['get']>[1]>> = { contextOnly: 'boolean?', ...PLACE };
+const EDIT: OptionRules<EditOptions> = { context: 'string?', ...PLACE };
+const TYPED: OptionRules<EditOptions & { readonly type?: CrdtType }> = { type: 'string?', ...EDIT };
+const INSERT: OptionRules<InsertOptions> = { index: 'number?', ...EDIT };
+/** The node checks the range against the schema of the operation. */
+const RANGE: OptionRules<RangeOptions> = { index: 'any', length: 'any', ...EDIT, context: 'any' };
+
 /** The result of an edit. */
 export interface Edited extends JsonObject {
   /** The context for the next edit of the key. */
@@ -58,41 +68,48 @@ export class Crdt {
   }
 
   /** Reads an object of any type. With `contextOnly`, the value is null. */
-  get(key: string, options?: PlaceOptions & { readonly contextOnly?: boolean }): Promise<CrdtObject> {
+  async get(key: string, options: PlaceOptions & { readonly contextOnly?: boolean } = {}): Promise<CrdtObject> {
+    checkCallOptions('crdt.get', options, GET);
     return this.#call('object.get', { key }, options);
   }
 
   /** Keeps one type of a key or field that has several, and removes the others. */
-  repair(key: string, keep: CrdtType, options?: EditOptions): Promise<Edited> {
+  async repair(key: string, keep: CrdtType, options: EditOptions = {}): Promise<Edited> {
+    checkCallOptions('crdt.repair', options, EDIT);
     return this.#call('object.repair', { key, keep }, options);
   }
 
   /** Adds to a counter, and returns its total at the member that answers. */
-  addToCounter(
+  async addToCounter(
     key: string,
     amount: number,
-    options?: EditOptions & { readonly type?: CounterType },
+    options: EditOptions & { readonly type?: CounterType } = {},
   ): Promise<Edited & { readonly value: number }> {
+    checkCallOptions('crdt.addToCounter', options, TYPED);
     return this.#call('counter.add', { key, amount }, options);
   }
 
   /** Adds an element to an `or-set`. */
-  addToSet(key: string, element: string, options?: EditOptions): Promise<Edited> {
+  async addToSet(key: string, element: string, options: EditOptions = {}): Promise<Edited> {
+    checkCallOptions('crdt.addToSet', options, EDIT);
     return this.#call('set.add', { key, element }, options);
   }
 
   /** Removes an element from an `or-set`. */
-  removeFromSet(key: string, element: string, options?: EditOptions): Promise<Edited> {
+  async removeFromSet(key: string, element: string, options: EditOptions = {}): Promise<Edited> {
+    checkCallOptions('crdt.removeFromSet', options, EDIT);
     return this.#call('set.remove', { key, element }, options);
   }
 
   /** Sets a field of an `or-map`. */
-  async putField(key: string, field: string, value: Writable, options?: EditOptions): Promise<Edited> {
+  async putField(key: string, field: string, value: Writable, options: EditOptions = {}): Promise<Edited> {
+    checkCallOptions('crdt.putField', options, EDIT);
     return this.#call('map.put', { key, field, value: valueToJson(value) }, options);
   }
 
   /** Removes a field of an `or-map`. */
-  removeField(key: string, field: string, options?: EditOptions): Promise<Edited> {
+  async removeField(key: string, field: string, options: EditOptions = {}): Promise<Edited> {
+    checkCallOptions('crdt.removeField', options, EDIT);
     return this.#call('map.remove', { key, field }, options);
   }
 
@@ -100,33 +117,38 @@ export class Crdt {
   async setRegister(
     key: string,
     value: Writable,
-    options?: EditOptions & { readonly type?: RegisterType },
+    options: EditOptions & { readonly type?: RegisterType } = {},
   ): Promise<Edited> {
+    checkCallOptions('crdt.setRegister', options, TYPED);
     return this.#call('register.set', { key, value: valueToJson(value) }, options);
   }
 
   /** Inserts values into a list. */
-  async insertValues(key: string, values: readonly Writable[], options?: InsertOptions): Promise<Edited> {
+  async insertValues(key: string, values: readonly Writable[], options: InsertOptions = {}): Promise<Edited> {
+    checkCallOptions('crdt.insertValues', options, INSERT);
     return this.#call('list.insert', { key, values: values.map(valueToJson) }, options);
   }
 
   /** Deletes a range of a list. */
-  deleteValues(key: string, range: RangeOptions): Promise<Edited> {
+  async deleteValues(key: string, range: RangeOptions): Promise<Edited> {
+    checkCallOptions('crdt.deleteValues', range, RANGE);
     return this.#call('list.delete', { key }, range);
   }
 
   /** Inserts characters into a text. */
-  insertText(key: string, text: string, options?: InsertOptions): Promise<Edited> {
+  async insertText(key: string, text: string, options: InsertOptions = {}): Promise<Edited> {
+    checkCallOptions('crdt.insertText', options, INSERT);
     return this.#call('text.insert', { key, text }, options);
   }
 
   /** Deletes a range of a text. */
-  deleteText(key: string, range: RangeOptions): Promise<Edited> {
+  async deleteText(key: string, range: RangeOptions): Promise<Edited> {
+    checkCallOptions('crdt.deleteText', range, RANGE);
     return this.#call('text.delete', { key }, range);
   }
 
-  #call<Output extends JsonObject>(name: string, input: object, options: CommandOptions = {}): Promise<Output> {
-    // The node checks the other options against the schema of the operation.
+  #call<Output extends JsonObject>(name: string, input: object, options: CommandOptions): Promise<Output> {
+    // The node checks the values of the other options against the schema of the operation.
     const { timeoutMs, signal, onOutage, onRecovery, ...optional } = options;
     const common = { timeoutMs, signal, onOutage, onRecovery };
     return this.#client.call(name, { ...optional, ...input }, common) as Promise<Output>;

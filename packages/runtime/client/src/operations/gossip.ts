@@ -1,5 +1,7 @@
 import type { JsonBytes, JsonObject } from '@hypersync/base';
+import { type OptionRules } from '@hypersync/base/options';
 import { mapWatch } from '../abort.ts';
+import { checkCallOptions, COMMAND } from '../arguments/options.ts';
 import type { CommandOptions } from '../store-access.ts';
 import type { Value, Writable } from '../value.ts';
 import type { FollowOptions, OperationAccess } from './follow.ts';
@@ -44,6 +46,8 @@ export interface SubscribeOptions extends FollowOptions {
   readonly from?: 'start' | 'now';
 }
 
+const SUBSCRIBE: OptionRules<SubscribeOptions> = { cursor: 'string?', from: ['start', 'now', undefined], ...COMMAND };
+
 interface StreamAccess extends OperationAccess {
   follow(name: string, input: object, options: FollowOptions): AsyncIterableIterator<JsonObject>;
 }
@@ -58,19 +62,25 @@ export class Gossip {
   }
 
   /** Returns the members as the connected node sees them. */
-  async members(options?: CommandOptions): Promise<readonly GossipMember[]> {
-    const { members } = await this.#client.call('members.list', {}, options);
+  async members(options: CommandOptions = {}): Promise<readonly GossipMember[]> {
+    const { members } = await this.#client.call('members.list', {}, checkCallOptions('gossip.members', options));
     return members as readonly GossipMember[];
   }
 
   /** Resolves once the event is on the disk of the connected node. */
-  async publish(value: Writable, options?: CommandOptions): Promise<void> {
-    await this.#client.call('events.publish', { value: valueToJson(value) }, options);
+  async publish(value: Writable, options: CommandOptions = {}): Promise<void> {
+    await this.#client.call(
+      'events.publish',
+      { value: valueToJson(value) },
+      checkCallOptions('gossip.publish', options),
+    );
   }
 
   /** Yields a first page at once, which may be empty, and more as events arrive. It survives the loss of a node. */
-  subscribe({ cursor, from, ...options }: SubscribeOptions = {}): AsyncIterableIterator<GossipPage> {
-    return mapWatch(this.#client.follow('events.read', { cursor, from }, options), pageOf);
+  subscribe(options: SubscribeOptions = {}): AsyncIterableIterator<GossipPage> {
+    const common = checkCallOptions('gossip.subscribe', options, SUBSCRIBE);
+    const { cursor, from } = options;
+    return mapWatch(this.#client.follow('events.read', { cursor, from }, common), pageOf);
   }
 }
 

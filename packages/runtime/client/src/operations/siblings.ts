@@ -1,4 +1,5 @@
 import type { JsonBytes } from '@hypersync/base';
+import { checkCallOptions } from '../arguments/options.ts';
 import type { CommandOptions } from '../store-access.ts';
 import type { Value, Writable } from '../value.ts';
 import type { OperationAccess } from './follow.ts';
@@ -21,19 +22,31 @@ export class Siblings {
   }
 
   /** Returns all concurrent values of a key, with the context that stands for them. */
-  async get(key: string, options?: CommandOptions): Promise<ConcurrentValues> {
-    const { values, context } = await this.#client.call('siblings.get', { key }, options);
+  async get(key: string, options: CommandOptions = {}): Promise<ConcurrentValues> {
+    const { values, context } = await this.#client.call(
+      'siblings.get',
+      { key },
+      checkCallOptions('siblings.get', options),
+    );
     return { values: (values as readonly JsonBytes[]).map(valueFromJson), context: context as string };
   }
 
   /** Writes a value in place of those that the context stands for, or without a context as one more sibling. */
-  async put(key: string, value: Writable, context?: string, options?: CommandOptions): Promise<void> {
-    await this.#client.call('siblings.put', { key, value: valueToJson(value), context }, options);
+  async put(key: string, value: Writable, context?: string, options: CommandOptions = {}): Promise<void> {
+    await this.#client.call(
+      'siblings.put',
+      { key, value: valueToJson(value), context },
+      checkCallOptions('siblings.put', options),
+    );
   }
 
   /** Deletes the values that the context stands for, and returns whether there were any. */
-  async delete(key: string, context: string, options?: CommandOptions): Promise<boolean> {
-    const { deleted } = await this.#client.call('siblings.delete', { key, context }, options);
+  async delete(key: string, context: string, options: CommandOptions = {}): Promise<boolean> {
+    const { deleted } = await this.#client.call(
+      'siblings.delete',
+      { key, context },
+      checkCallOptions('siblings.delete', options),
+    );
     return deleted === true;
   }
 }

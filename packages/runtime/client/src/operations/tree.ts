@@ -1,4 +1,5 @@
 import type { JsonBytes, JsonObject } from '@hypersync/base';
+import { checkCallOptions } from '../arguments/options.ts';
 import type { CommandOptions } from '../store-access.ts';
 import type { Value } from '../value.ts';
 import type { OperationAccess } from './follow.ts';
@@ -22,19 +23,19 @@ export class Tree {
   }
 
   /** Returns the root hash in hex, which is equal on members that have the same writes. */
-  async root(options?: CommandOptions): Promise<string> {
-    const { root } = await this.#client.call('tree.root', {}, options);
+  async root(options: CommandOptions = {}): Promise<string> {
+    const { root } = await this.#client.call('tree.root', {}, checkCallOptions('tree.root', options));
     return root as string;
   }
 
   /** Proves the value of a key or its recent deletion. */
-  async prove(key: string, options?: CommandOptions): Promise<ProvenKey> {
-    return provenKeyOf(await this.#client.call('tree.prove', { key }, options));
+  async prove(key: string, options: CommandOptions = {}): Promise<ProvenKey> {
+    return provenKeyOf(await this.#client.call('tree.prove', { key }, checkCallOptions('tree.prove', options)));
   }
 
   /** Proves that a key has no value, or else its value. It reveals other keys, so it needs the right to read all. */
-  async absence(key: string, options?: CommandOptions): Promise<ProvenKey> {
-    return provenKeyOf(await this.#client.call('tree.absence', { of: key }, options));
+  async absence(key: string, options: CommandOptions = {}): Promise<ProvenKey> {
+    return provenKeyOf(await this.#client.call('tree.absence', { of: key }, checkCallOptions('tree.absence', options)));
   }
 }
 

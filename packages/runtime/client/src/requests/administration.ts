@@ -1,5 +1,6 @@
 /** @file The requests and answers about a migration. */
-import { codes, HyperSyncError, type JsonObject } from '@hypersync/base';
+import type { JsonObject } from '@hypersync/base';
+import { type OptionRules } from '@hypersync/base/options';
 import type { NodeId } from '@hypersync/interface';
 
 /** The target of a migration. */
@@ -11,19 +12,8 @@ export interface MigrationRequest {
   readonly allowWeaker?: boolean;
 }
 
-/**
- * Returns the body of a migration request. A node ignores unknown fields, so a misspelled one is refused here.
- * @throws HS-1007.
- */
-export function migrationBody(request: MigrationRequest): JsonObject {
-  const body = { ...request };
-  const unknown = Object.keys(body).find((field) => !['mechanism', 'config', 'allowWeaker'].includes(field));
-  // If the mechanism is missing too, the request is sent, because the node's error about that is more useful.
-  if (unknown === undefined || typeof body.mechanism !== 'string') return body;
-  throw new HyperSyncError(codes.invalidConfiguration, `A migration request has no field ${JSON.stringify(unknown)}.`, {
-    hint: 'The fields are mechanism, config and allowWeaker.',
-  });
-}
+/** @internal */
+export const MIGRATION: OptionRules<MigrationRequest> = { mechanism: 'any', config: 'any', allowWeaker: 'boolean?' };
 
 /** What a migration does, and what prevents it. */
 export interface MigrationSummary extends JsonObject {

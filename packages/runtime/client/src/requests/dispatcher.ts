@@ -2,6 +2,7 @@ import { codes, HyperSyncError, isHyperSyncError, LIMITS, type Random } from '@h
 import { extended, NEW_SESSION, type Position, type ReadLevel, type SessionToken } from '@hypersync/interface';
 import {
   checkStoreRequest,
+  refuseUnconfirmedWipe,
   isStoreQuery,
   type OperationAnswer,
   type OperationCall,
@@ -15,7 +16,6 @@ import {
   type ProposeRequest,
   type StoreConnection,
 } from '@hypersync/network';
-import { warn } from '../arguments/complaints.ts';
 import { checkShape } from '../arguments/request-shape.ts';
 import { checkTextKey } from '../keys.ts';
 import type { Retrier } from '../retry.ts';
@@ -66,6 +66,7 @@ export class Dispatcher {
   ): Promise<StoreResponse<Request>> {
     checkShape(request);
     checkStoreRequest(request);
+    refuseUnconfirmedWipe(request);
     const send = (envelope: ExecuteOptions): Promise<StoreResponse<Request>> =>
       this.#connection.execute(request, envelope) as Promise<StoreResponse<Request>>;
     const response = isStoreQuery(request)
@@ -106,8 +107,8 @@ export class Dispatcher {
   }
 
   /**
-   * Sends a request. If the causal session names a write that the cluster has lost, the request has had no effect, and
-   * is sent again without that session.
+   * Sends a request. If the causal session names a write that the cluster has lost, the request fails without an effect,
+   * so that the program learns of the loss. Later requests run in a new session.
    */
   #inCausalSession<T>(send: () => Promise<T>): Promise<T> {
     if (this.#causalSession === null) return send();
@@ -120,9 +121,10 @@ export class Dispatcher {
       if (this.#lostSessions === lostBefore) {
         this.#lostSessions++;
         this.#causalSession = null;
-        warn(`${thrown.code}: ${thrown.message} They are lost, and the client goes on in a new session.`);
       }
-      return send();
+      const hint =
+        'Write the lost values again if you need them, and repeat the call. The client has begun a new session.';
+      throw new HyperSyncError(thrown.code, thrown.message, { hint, details: thrown.details, cause: thrown });
     });
   }
 

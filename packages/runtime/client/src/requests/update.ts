@@ -34,11 +34,13 @@ export async function update<T extends Writable>(
       const answer = await dispatcher.write({ key, value: bytesOf(value), seen: position }, options);
       return { success: true, value, position: answer.position, certificate: answer.certificate, node: answer.node };
     }
-    // Only a proposal has a position and a certificate of its own, and only a transaction can keep a lease.
-    if (expected !== null && position.class === 'total-order' && (await hasLease(client.kv, key, options))) {
-      const { success } = await client.kv.put(key, value, { ...options, expected, lease: 'keep' });
-      if (success === true) return { success, value, position, certificate: new Uint8Array(), node };
-    } else {
+    // A proposal would detach a lease, even one that was attached after the read. Only a transaction can keep it.
+    const success =
+      expected !== null && position.class === 'total-order'
+        ? await putKeepingLease(client.kv, key, value, { ...options, expected })
+        : null;
+    if (success === true) return { success, value, position, certificate: new Uint8Array(), node };
+    if (success === null) {
       const written = await client.propose(key, value, { ...options, expected });
       if (written.success) return written;
     }
@@ -47,12 +49,17 @@ export async function update<T extends Writable>(
   throw new HyperSyncError(codes.requestTimeout, message);
 }
 
-async function hasLease(kv: KeyValueStore, key: string, options: CommandOptions): Promise<boolean> {
+/** Returns whether the comparison held, or null if the cluster has no transactions, and so no leases either. */
+async function putKeepingLease(
+  kv: KeyValueStore,
+  key: string,
+  value: Writable,
+  options: WriteOptions,
+): Promise<boolean | null> {
   try {
-    return (await kv.list(key, { ...options, keysOnly: true })).entries.some(({ lease }) => lease !== 0);
+    return (await kv.put(key, value, { ...options, lease: 'keep' })).success === true;
   } catch (error) {
-    // A state machine or a node without ranges has no leases either.
-    if (errorFrom(error).code === codes.unsupportedOperation) return false;
+    if (errorFrom(error).code === codes.unsupportedOperation) return null;
     throw error;
   }
 }

@@ -1,7 +1,9 @@
 /** @file The reads and writes of single keys, which do not need the built-in store. */
 import { LIMITS } from '@hypersync/base';
+import { type OptionRules } from '@hypersync/base/options';
 import type { NodeId, Position } from '@hypersync/interface';
 import type { CommittedAnswer, ProposeRequest } from '@hypersync/network';
+import { COMMAND } from '../arguments/options.ts';
 import { checkTextKey, type TypedValue } from '../keys.ts';
 import type { CommandOptions } from '../store-access.ts';
 import { bytesOf, comparisonOf, type Value, type Writable } from '../value.ts';
@@ -14,6 +16,9 @@ export interface WriteOptions extends CommandOptions {
    */
   readonly expected?: Writable | undefined;
 }
+
+/** @internal */
+export const WRITE: OptionRules<WriteOptions> = { expected: 'any', ...COMMAND };
 
 /** Result of a write. */
 export interface Written<T> {

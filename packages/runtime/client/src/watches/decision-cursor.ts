@@ -1,4 +1,5 @@
 import { codes, type HyperSyncError } from '@hypersync/base';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { ClientWatchEvent, LogPosition, ResumePosition, StoreConnection } from '@hypersync/network';
 import { invalidArgument } from '../arguments/complaints.ts';
 import { isTransient } from '../retry.ts';
@@ -13,6 +14,14 @@ export type WatchEvent =
    * meaningful. A watch that resumes from a position of another cluster also reports a gap.
    */
   | { readonly type: 'gap'; readonly next: LogPosition };
+
+/** A program may pass the position of a decision or a write as it got it, and that also has a `class`. */
+const POSITION: OptionRules<ResumePosition & { readonly class?: 'total-order' }> = {
+  epoch: 'integer',
+  index: 'integer',
+  checksum: 'string?',
+  class: ['total-order', undefined],
+};
 
 /** @internal The position of a watch of decisions. */
 export class DecisionCursor implements Cursor<ClientWatchEvent, WatchEvent> {
@@ -33,6 +42,7 @@ export class DecisionCursor implements Cursor<ClientWatchEvent, WatchEvent> {
         'The first argument of watch must be a position with an epoch and an index, or undefined.',
         'Pass the options second. To watch a key, use kv.watch.',
       );
+    if (from !== undefined) checkOptions('The position of watch', from, POSITION);
     this.#connection = connection;
     this.#next = from;
     this.#needsQuorum = needsQuorum;

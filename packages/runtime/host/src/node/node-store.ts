@@ -3,6 +3,7 @@ import type { ReadLevel } from '@hypersync/interface';
 import {
   checkKeyWatch,
   checkStoreRequest,
+  refuseUnconfirmedWipe,
   hasFeature,
   isStoreQuery,
   type DeleteRequest,
@@ -204,6 +205,7 @@ export class NodeStore {
     // The path of a command avoids async functions, whose frames would stay in memory while thousands are pending.
     try {
       checkStoreRequest(request, this.limits);
+      refuseUnconfirmedWipe(request);
       return this.#execute(request, options) as Promise<StoreResponse<Request>>;
     } catch (thrown) {
       return Promise.reject(thrown);

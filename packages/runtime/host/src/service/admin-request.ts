@@ -22,11 +22,19 @@ export function readAdminRequest(command: string, body: JsonValue): AdminRequest
     );
   if (command !== 'migrate' && command !== 'plan') throw invalid('is unknown');
 
-  const { mechanism, config = null, allowWeaker }: Readonly<Record<string, unknown>> = isObject(body) ? body : {};
+  const {
+    mechanism,
+    config = null,
+    allowWeaker = false,
+    ...others
+  }: Readonly<Record<string, unknown>> = isObject(body) ? body : {};
   if (typeof mechanism !== 'string') throw invalid('needs the ID of a mechanism in the field "mechanism"');
   if (config !== null && !isObject(config)) throw invalid('needs an object in the field "config"');
+  if (typeof allowWeaker !== 'boolean') throw invalid('needs true or false in the field "allowWeaker"');
+  const [unknown] = Object.keys(others);
+  if (unknown !== undefined) throw invalid(`has no field ${JSON.stringify(unknown.slice(0, 40))}`);
   return {
     target: { mechanism, ...(config !== null && targetSettings(config as SettingChanges)) },
-    allowWeaker: allowWeaker === true,
+    allowWeaker,
   };
 }

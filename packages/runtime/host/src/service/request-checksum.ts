@@ -18,6 +18,8 @@ export function requestChecksum(value: unknown): number {
   if (typeof value !== 'object') return textChecksum(JSON.stringify(value));
   let sum = 0;
   for (const name in value) {
+    // A member of release 0.5.0 does not decode the confirmation of a delete.
+    if (name === 'all' && 'type' in value && value.type === 'delete') continue;
     const field = requestChecksum((value as Readonly<Record<string, unknown>>)[name]);
     if (field !== 0) sum ^= mix(textChecksum(name), field);
   }

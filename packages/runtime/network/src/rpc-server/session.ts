@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { status } from '@grpc/grpc-js';
-import { codes, errorFrom, HyperSyncError, LIMITS, parseJson, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, parseJson, toUtf8 } from '@hypersync/base';
 import type { TokenBucket } from '@hypersync/base/token-bucket';
 import { endOfTurn } from '@hypersync/base/event-loop';
 import {
@@ -51,6 +51,7 @@ import { sendReceipts } from './receipts.ts';
 import { applied, executed, json, limitReached, orRejection, rejection, tooLarge } from './replies.ts';
 import { ReplyQueue } from './reply-queue.ts';
 import { InputError, readFrames } from './request-frames.ts';
+import { errorForClient } from '../rpc/codec.ts';
 
 /** Limits for one client, across all its connections. */
 export interface ClientLimits extends QuotaLimits {
@@ -124,7 +125,7 @@ export class ClientSession implements Reader {
     this.#readAll().catch((thrown: unknown) => {
       this.#reader.discard();
       if (thrown instanceof InputError) failCall(call, thrown.status, thrown.message);
-      else failCall(call, status.UNAVAILABLE, errorFrom(thrown).message);
+      else failCall(call, status.UNAVAILABLE, errorForClient(thrown).message);
     });
   }
 

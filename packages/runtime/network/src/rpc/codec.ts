@@ -13,6 +13,7 @@ import {
   type ErrorCode,
   type JsonValue,
 } from '@hypersync/base';
+import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import { hintHere } from '@hypersync/base/steps';
 import type { Position, SessionToken } from '@hypersync/interface';
 import type {
@@ -243,9 +244,23 @@ export function watchEventOutcome(event: ClientWatchEvent): Outcome {
 /** Exit codes of transient errors: unavailable, locked or busy, and no quorum. */
 const TRANSIENT_EXIT_CODES: readonly number[] = [69, 75, 83];
 
+const reportUnexpected = backgroundErrorHandler("A client's request");
+
+/**
+ * Returns the error that a client may see. The text of an unexpected error may contain sensitive data, so it goes only
+ * to the node's log.
+ */
+export function errorForClient(thrown: unknown): HyperSyncError {
+  const error = errorFrom(thrown);
+  if (error.code !== codes.unexpected) return error;
+  reportUnexpected(error);
+  const hint = "See the node's log for the error message, and report it as a bug.";
+  return new HyperSyncError(error.code, 'The node has failed with an unexpected error.', { hint });
+}
+
 /** Encodes an error as a rejection. `details.retryable` overrides the default that follows from the code. */
 export function rejectedOutcome(thrown: unknown): Outcome {
-  const error = errorFrom(thrown);
+  const error = errorForClient(thrown);
   const isTransient = TRANSIENT_EXIT_CODES.includes(error.exitCode) && !isStoreRefusal(error);
   const { retryable = isTransient, reason, revision, quota } = error.details;
   const { code, message } = error;

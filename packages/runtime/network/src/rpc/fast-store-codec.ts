@@ -121,7 +121,8 @@ function writeKeyRequest(writer: AbiWriter, request: KeyRequest): void {
     case 'delete':
       writeRange(writer, request);
       count(writer, DELETE_REQUEST.limit, request.limit ?? 0);
-      return flag(writer, DELETE_REQUEST.previous, request.previous);
+      flag(writer, DELETE_REQUEST.previous, request.previous);
+      return flag(writer, DELETE_REQUEST.all, request.all);
     case 'txn':
       for (const comparison of request.compare) writeComparison(writer, comparison);
       writeOperations(writer, TXN_REQUEST.success, request.success, writeKeyRequest);

@@ -87,8 +87,8 @@ function encodeKeyRequest(request: KeyRequest): KeyRequestInit {
       return { case: 'put', value: { key, ...written, ...attached, previous } };
     }
     case 'delete': {
-      const { limit = 0, previous = false } = request;
-      return { case: 'delete', value: { ...rangeOf(request), limit: BigInt(limit), previous } };
+      const { limit = 0, previous = false, all = false } = request;
+      return { case: 'delete', value: { ...rangeOf(request), limit: BigInt(limit), previous, all } };
     }
     case 'txn': {
       const encodeAll = (requests: readonly KeyRequest[]) =>
@@ -199,8 +199,14 @@ function decodeKeyRequest({ request }: Pick<pb.KeyRequest, 'request'>): KeyReque
       return { type: 'put', key, value: pooledBytes(value), lease, previous };
     }
     case 'delete': {
-      const { limit, previous } = request.value;
-      return { type: 'delete', ...rangeOf(request.value), ...(limit > 0n && { limit: Number(limit) }), previous };
+      const { limit, previous, all } = request.value;
+      return {
+        type: 'delete',
+        ...rangeOf(request.value),
+        ...(limit > 0n && { limit: Number(limit) }),
+        previous,
+        ...(all && { all }),
+      };
     }
     case 'txn': {
       const { compare, success, failure } = request.value;

@@ -20,7 +20,7 @@ export const DATA = {
     tag: 'data',
     summary: 'Propose a value and wait for the decision',
     description:
-      'With an Idempotency-Key, a total-order mechanism (raft, paxos, pbft, ...) applies a retried request once, even at another node. Other mechanisms may write the value again and overwrite writes made in between.',
+      'With an Idempotency-Key, a total-order mechanism (raft, paxos, pbft, ...) applies a retried request once, even at another node. So does crdt, within its limits. Other mechanisms refuse the header, because they would write the value again.',
     role: 'write',
     action: 'keys:write',
     checksKeys: true,

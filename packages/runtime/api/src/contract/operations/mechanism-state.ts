@@ -23,7 +23,7 @@ export const MECHANISM_STATE = {
     tag: 'data',
     summary: "Call one of the running mechanism's own operations",
     description:
-      "The caller needs the right in the operation's `access`, for the `key` in the input or else for all keys. A node carries out a write once for each Idempotency-Key. Whether another member recognizes it depends on the mechanism.",
+      "The caller needs the right in the operation's `access`, for the `key` in the input or else for all keys. Only total-order mechanisms and crdt accept an Idempotency-Key.",
     role: 'read',
     action: 'keys:read',
     checksKeys: true,

@@ -119,6 +119,7 @@ export const STORE_SCHEMAS: Properties = {
       ...RANGE,
       limit: integer('The most keys to delete, in order.', 1, LIMITS.deleteKeys),
       previous: flag('Returns the entries that were deleted.'),
+      all: flag('Must be true to delete every key. It then needs no other selection.'),
     }),
     transaction: ref('Transaction'),
   }),
