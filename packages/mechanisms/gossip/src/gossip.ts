@@ -30,7 +30,7 @@ import { PushPull, type Digest } from './push-pull.ts';
 import { Replica } from './replica.ts';
 import { execute, type ClientInput } from './requests/commands.ts';
 import { Pacer } from './requests/pacer.ts';
-import { BACKLOG_FULL } from './requests/refusals.ts';
+import { backlogFull } from './requests/refusals.ts';
 import { Subscribers } from './requests/subscribers.ts';
 import { statementOf, VALUE_BYTES, type Rumour } from './rumour.ts';
 import { equivocation, signaturesToVerify } from './signed-rumours.ts';
@@ -404,7 +404,8 @@ export class Gossip extends LeaderlessMember<G, Replica, Message, Rumour> implem
   }
 
   status(): Status<G> {
-    const isFull = this.replica.isBacklogFull(VALUE_BYTES);
+    // A member that evicts stays ready, because the members must still be able to remove the absent ones.
+    const isFull = !this.replica.evicts && this.replica.isBacklogFull(VALUE_BYTES);
     return this.statusWith({
       ready: this.join === null && !this.isClosed && !isFull,
       detail: {
@@ -414,7 +415,7 @@ export class Gossip extends LeaderlessMember<G, Replica, Message, Rumour> implem
         ...this.membership.detail(this.writers.nodes),
         malformed: this.malformed,
         forged: this.authorship.dropped,
-        ...(isFull && { refusal: BACKLOG_FULL.detail }),
+        ...(isFull && { refusal: backlogFull(this.replica).detail }),
       },
     });
   }

@@ -89,9 +89,12 @@ export class Replica {
     return this.#archive;
   }
 
-  /** Whether further local rumours must wait until all members have the earlier ones. */
+  /** Whether further local rumours must wait until the earlier ones have reached a peer or, without eviction, all. */
   isBacklogFull(bytes: number, rumours = 1): boolean {
-    if (this.evicts) return false;
+    if (this.evicts) {
+      const { from, to } = this.store.displacedBy(bytes);
+      return from <= to && to > this.store.sharedWith(this.writers.peers);
+    }
     const backlog = this.store.ownUnstable;
     const { maxUnstableRumours, maxUnstableBytes } = this.config;
     return backlog.rumours + rumours > maxUnstableRumours || backlog.bytes + bytes > maxUnstableBytes;
@@ -139,7 +142,7 @@ export class Replica {
   }
 
   prune(): void {
-    this.disk.forget(this.store.prune(this.#delivered.vector));
+    this.disk.forget(this.store.prune(this.#delivered.vector, this.writers.peers));
   }
 
   /** Stores the vectors at the end of this step. */

@@ -54,9 +54,9 @@ describe.each(['channel', 'signatures'])('with %s authentication,', (authenticat
       const [away, id] = [prng.pick(['a', 'b', 'c']), prng.pick(['a', 'b', 'c'])];
       cluster.passes = ({ from, to }) => from !== away && to !== away && prng.chance(3, 4);
       const values = numbered(`${round}/`, prng.nextInt(24));
-      cluster.publish(id, ...values);
+      const publish = (value: string) => cluster.ask(id, { type: 'call', name: 'events.publish', input: { value } });
+      published += values.filter((value) => publish(value)?.kind === 'result').length + 1;
       cluster.restore(id, [{ key: 'value', values: [{ value: bytes(`restored ${round}`) }] }]);
-      published += values.length + 1;
       cluster.run(prng.nextInt(400_000));
       if (prng.chance(1, 4)) cluster.restart(id);
       pages.push(cluster.drain(away, pages.at(-1)!.cursor));
@@ -86,21 +86,39 @@ it('a burst beyond the retention reaches a live member in full', () => {
   expect(cluster.site('b').decisions.length).toBe(25);
 });
 
-it('a member that goes away delays publishing once, by 1.5 s', () => {
-  const cluster = new EventCluster('ab', { config: { ...SMALL, probeIntervalMs: 60_000 } });
+it('a member that is cut off refuses an event rather than evict one that no other member has', () => {
+  const cluster = new EventCluster('ab', { config: SMALL });
   cluster.crash('b');
+  cluster.publish('a', ...numbered('a', 16));
+  expect(() => cluster.publish('a', 'refused')).toThrow('overloaded');
+  cluster.restart('a');
+  expect(() => cluster.publish('a', 'refused')).toThrow('overloaded');
+  cluster.start('b');
+  cluster.settle();
+  expect(cluster.drain('b')).toMatchObject({ values: numbered('a', 16), gaps: [] });
+  cluster.publish('a', 'accepted');
+});
+
+it('a member that goes away delays publishing once, by 1.5 s', () => {
+  const cluster = new EventCluster('abc', { config: { ...SMALL, probeIntervalMs: 60_000 } });
+  cluster.crash('b');
+  cluster.publish('a', ...numbered('early', 16));
+  cluster.run(2_000_000);
   const began = cluster.now;
-  cluster.publish('a', ...numbered('a', 100));
+  cluster.publish('a', ...numbered('a', 16));
   expect(cluster.now - began).toBe(1_500_000);
 });
 
 it('retains at most 32 MiB in total, at the expense of the largest origin', () => {
-  const cluster = new EventCluster('ab', { config: { maxUnstableBytes: 2 ** 30, history: 0 } });
+  const cluster = new EventCluster('abc', { config: { maxUnstableBytes: 2 ** 30, history: 0 } });
   cluster.publish('b', ...numbered('b', 10));
   cluster.settle();
   cluster.crash('b');
   cluster.settle();
-  for (let i = 0; i < 40; i++) cluster.propose('a', { kind: 'publish', value: new Uint8Array(2 ** 20) });
+  for (let i = 0; i < 40; i++) {
+    cluster.propose('a', { kind: 'publish', value: new Uint8Array(2 ** 20) });
+    cluster.run(1_000_000);
+  }
   expect(cluster.site('a').mechanism.status()).toMatchObject({ ready: true, detail: { rumours: 50, kept: 41 } });
 });
 

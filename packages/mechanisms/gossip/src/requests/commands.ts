@@ -11,7 +11,7 @@ import { importEntries, scan } from './backup.ts';
 import { decodeCursor } from './cursor.ts';
 import type { Pacer } from './pacer.ts';
 import { cursorAtEnd, cursorAtStart } from './pages.ts';
-import { BACKLOG_FULL, type Refusal } from './refusals.ts';
+import { backlogFull, type Refusal } from './refusals.ts';
 import type { Subscribers } from './subscribers.ts';
 
 export type ClientInput = Extract<Input<'convergent'>, { t: 'propose' | 'read' | 'request' }>;
@@ -96,8 +96,9 @@ function publish(context: Context, input: Exclude<ClientInput, { t: 'read' }>, v
   if (earlier !== 'new') return { kind: 'committed', position: replica.positions.fromReceipt(earlier) };
   if (isClosed) return SEALED;
   if (value.length > VALUE_BYTES) return { reason: 'too-large' };
-  if (replica.isBacklogFull(value.length)) return BACKLOG_FULL;
-  if (pacer?.hold(context, input, rumourBytes({ value })) === true) return 'waiting';
+  const bytes = rumourBytes({ value });
+  if (pacer?.hold(context, input, bytes) === true) return 'waiting';
+  if (replica.isBacklogFull(replica.evicts ? bytes : value.length)) return backlogFull(replica);
   replica.publish({ session, sequence, value });
   return { kind: 'committed', position: replica.position };
 }

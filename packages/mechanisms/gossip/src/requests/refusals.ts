@@ -6,9 +6,10 @@ export interface Refusal {
   readonly detail?: string;
 }
 
-/** The refusal of a publish at a feature version that cannot evict the rumours which an absent member lacks. */
-export const BACKLOG_FULL = {
-  reason: 'overloaded',
-  detail:
-    'Too many events have not reached every member. Bring back or remove the absent members, and run hypersync feature-version raise to lift this limit.',
-} as const satisfies Refusal;
+/** Returns the refusal of a publish that would need the room of events which must not be evicted. */
+export function backlogFull({ evicts }: { readonly evicts: boolean }): Required<Refusal> {
+  const detail = evicts
+    ? 'Too many events of this member have not reached another member. Bring back or remove the absent members, or publish at another member.'
+    : 'Too many events have not reached every member. Bring back or remove the absent members, and run hypersync feature-version raise to lift this limit.';
+  return { reason: 'overloaded', detail };
+}

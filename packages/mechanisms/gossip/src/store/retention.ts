@@ -71,19 +71,23 @@ export class Retention {
     this.#retained[origin] = extended(this.#retained[origin]!, event);
   }
 
-  /** Evicts the oldest events beyond the limits: first those of each origin, then those of the largest origins. */
-  enforce(kept: Kept): void {
+  /**
+   * Evicts the oldest events beyond the limits: first those of each origin, then those of the largest origins.
+   * @param lastSpare Returns the last counter of an origin that another member has too. Later events stay.
+   */
+  enforce(kept: Kept, lastSpare: (origin: number) => number): void {
     if (this.#limits === null) return;
     const { maxUnstableRumours, maxUnstableBytes } = this.#limits;
     const isOver = ({ count, bytes }: Suffix): boolean => count > maxUnstableRumours || bytes > maxUnstableBytes;
+    const canEvict = (origin: number): boolean => this.#canEvict(origin) && this.evicted(origin) < lastSpare(origin);
     let total = 0;
     for (const origin of kept.keys()) {
-      while (isOver(this.#retained[origin]!) && this.#canEvict(origin)) this.#evictOldest(origin, kept);
+      while (isOver(this.#retained[origin]!) && canEvict(origin)) this.#evictOldest(origin, kept);
       total += this.#memoryOf(origin);
     }
 
     while (total > TOTAL_BYTES) {
-      const origins = [...kept.keys()].filter((origin) => this.#canEvict(origin));
+      const origins = [...kept.keys()].filter(canEvict);
       if (origins.length === 0) return;
       const largest = origins.reduce((a, b) => (this.#memoryOf(b) > this.#memoryOf(a) ? b : a));
       total -= this.#memoryOf(largest);

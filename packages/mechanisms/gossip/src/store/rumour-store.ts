@@ -221,6 +221,15 @@ export class RumourStore {
     return { origin, from, to: this.#retention.evictedAfter(origin, bytes, this.#kept) };
   }
 
+  /**
+   * Returns the last local counter that one of the peers is known to have. A member without peers has nobody to keep
+   * its events for.
+   */
+  sharedWith(peers: readonly number[]): number {
+    if (peers.length === 0) return Number.POSITIVE_INFINITY;
+    return peers.reduce((last, peer) => Math.max(last, this.matrix[peer]![this.#self]!), 0);
+  }
+
   canSkip({ origin, from, to }: Span): boolean {
     const next = this.#frontier[origin]! + 1;
     return origin !== this.#self && from <= next && next <= to && to < this.#limits[origin]!;
@@ -358,13 +367,15 @@ export class RumourStore {
     return this.missing(vector, [], Number.POSITIVE_INFINITY).rumours;
   }
 
-  /** Removes and returns the delivered events that need no longer be kept. */
-  prune(delivered: Vector): readonly Rumour[] {
+  /** Removes and returns the delivered events that need no longer be kept. Local events stay until one of `peers` has them. */
+  prune(delivered: Vector, peers: readonly number[] = NONE): readonly Rumour[] {
     if (!this.#mayPrune && delivered === this.#delivered) return NONE;
     this.#mayPrune = false;
     this.#delivered = delivered;
     const retention = this.#retention;
-    retention.enforce(this.#kept);
+    retention.enforce(this.#kept, (origin) =>
+      origin === this.#self ? this.sharedWith(peers) : Number.POSITIVE_INFINITY,
+    );
     const forgotten: Rumour[] = [];
     for (const [origin, kept] of this.#kept.entries()) {
       const released = retention.isBounded ? retention.evicted(origin) : this.stable[origin]!;
