@@ -92,4 +92,4 @@ tests:
           - exp_labels: { severity: warning, instance: web-1 }
             exp_annotations:
               summary: "The agent web-1 cannot reach the forge"
-              description: "With the highest-epoch method, the agent may elect itself beside the current leader. Its log gives the cause."
+              description: "With the highest-epoch method, the agent cannot lead for long without the forge. Its log gives the cause."

@@ -344,4 +344,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The agent {{ $labels.instance }} cannot reach the forge"
-          description: "With the highest-epoch method, the agent may elect itself beside the current leader. Its log gives the cause."
+          description: "With the highest-epoch method, the agent cannot lead for long without the forge. Its log gives the cause."

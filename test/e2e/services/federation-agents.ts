@@ -86,6 +86,8 @@ export class Agent {
       BRH_LISTEN: '127.0.0.1:0',
       BRH_DEPLOY_TOKEN: DEPLOY_TOKEN,
       BRH_HANDOVER_STARTUP_WAIT: '0',
+      // A drain changes the engine after the leadership has ended, which would count as a second leader's act.
+      BRH_HANDOVER_ON_DEMOTION: 'release',
       // After an interrupted deploy, the next one on that engine waits for the stop that may have been sent.
       BRH_HANDOVER_STOP_TIMEOUT: '1',
       DOCKER_HOST: this.engine.host,

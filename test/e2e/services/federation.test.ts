@@ -50,6 +50,7 @@ async function agentsOfCluster(configuration: string): Promise<Agent[]> {
         BRH_CLUSTER_CA: credential('ca.crt'),
         BRH_CLUSTER_CERT: credential('client.crt'),
         BRH_CLUSTER_KEY: credential('client.key'),
+        DOMINION_SEAL,
         BRH_LEASE_TTL: String(TTL_MS / 1000),
         // Without resignations, each change of leader is due to the fault under test.
         BRH_TAKEOVER_DELAY: '3600',
@@ -109,7 +110,7 @@ describe('agent processes that receive deploys', { tags: ['slow'] }, () => {
     expect((await takeover(running, (leader) => leader.end('SIGTERM'))).result).toBe(0);
   });
 
-  it('detect and heal a split brain with highest-epoch', async ({ annotate }) => {
+  it('never have two acting leaders with highest-epoch', async ({ annotate }) => {
     const listen = ['--listen', '127.0.0.1:0', '--data-dir', join(host.folder, 'forge')];
     const forge = await startServer(host, ['forge', ...listen], { DOMINION_SEAL });
     const status = async () =>
@@ -129,16 +130,13 @@ describe('agent processes that receive deploys', { tags: ['slow'] }, () => {
     }
 
     const { leader } = await takeover(agents, (agent) => agent.partition());
-    await nextDeployer([leader]);
-    expect(overlapsIn(actsOf(agents))).not.toEqual([]);
     leader.heal();
-    await expect.poll(events).toEqual(expect.arrayContaining(['split-brain-detected', 'split-brain-healed']));
     const survivor = await settledLeader(agents);
     await expect.poll(status).toMatchObject({ leader: survivor.id, splitBrain: null });
 
-    const healedAt = Date.now();
     const killed = await takeover(agents, (agent) => agent.end('SIGKILL'));
-    expect(overlapsIn(actsOf(agents).filter(({ at }) => at >= healedAt))).toEqual([]);
+    expect(overlapsIn(actsOf(agents))).toEqual([]);
+    expect(await events()).not.toContain('split-brain-detected');
     await killed.leader.start();
     const stopped = await takeover(agents, (agent) => agent.end('SIGTERM'));
     const times = `kill ${killed.ms} ms, orderly stop ${stopped.ms} ms`;

@@ -61,6 +61,8 @@ export async function federationRows(): Promise<readonly BenchmarkRow[]> {
 /** Stops the leader, then runs one poll interval in which each other agent makes its next contact. */
 async function steadyRows(agents: readonly Agent[], usage: Usage): Promise<BenchmarkRow[]> {
   const [leader, successor] = agents.toReversed() as [Agent, Agent];
+  // Each better agent that joined made the leader step down, which the forge learns from that leader's next heartbeat.
+  for (const agent of agents) await elect(agent);
   await leader.client.leave(leader.heartbeat);
   const [before, start] = [await usage(), performance.now()];
   let informed = 0;

@@ -79,7 +79,8 @@ describe('an agent', () => {
 
     await a.stop();
     await expect.poll(async () => (await b.status()).handover.containers.length, PATIENT).toBe(1);
-    expect([...engine.containers.values()]).toMatchObject([{ state: 'running', starts: 1 }]);
+    // The old leader has stopped the container before the new one has started it.
+    expect([...engine.containers.values()]).toMatchObject([{ state: 'running', starts: 2 }]);
     const metrics = await (await fetch(`${b.url}/metrics`)).text();
     for (const name of ['is_leader', 'role_changes_total', 'forge_reachable', 'handover_enabled', 'containers'])
       expect(metrics).toContain(`hypersync_federation_agent_${name}{environment="production",node="b"} 1\n`);

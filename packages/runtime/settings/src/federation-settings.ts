@@ -16,6 +16,7 @@ export interface FederationSection {
   readonly environment?: string;
   readonly enabled: boolean;
   readonly election_method?: 'highest-epoch' | 'consensus-lease' | 'highest_epoch' | 'consensus_lease';
+  readonly self_election: boolean;
   readonly interval: number;
   readonly leader_poll_interval: number;
   readonly stale_threshold: number;
@@ -31,7 +32,7 @@ export interface FederationSection {
   readonly cluster: Texts<'clients' | 'node_config' | 'token_file' | 'ca' | 'cert' | 'key'>;
   readonly handover: {
     readonly enabled: boolean;
-    readonly on_demotion: 'release' | 'drain';
+    readonly on_demotion?: 'release' | 'drain';
     readonly drain_delay: number;
     readonly stop_timeout: number;
     readonly startup_wait: number;
@@ -48,6 +49,7 @@ export interface FederationSection {
   readonly forge: Texts<'url' | 'ca' | 'data_dir' | 'tls_cert' | 'tls_key'> & {
     readonly timeout: number;
     readonly listen: string;
+    readonly public_status: boolean;
   };
   readonly ledger_forward?: boolean;
   readonly ledger: Texts<'url' | 'token_file' | 'ca'>;

@@ -1,4 +1,5 @@
 // @module-tag slow
+import { setTimeout } from 'node:timers/promises';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { beforeEach, expect, it, vi } from 'vitest';
 import type { HighestEpochOptions } from '../src/election/election.ts';
@@ -66,24 +67,41 @@ it('a witness takes over at its next poll after the leader has run its hooks and
   expect(await history()).not.toContain('split-brain-detected');
 });
 
-it('a partitioned leader is replaced when it is stale, and the split brain is reported and heals', async () => {
+it('a leader that is cut off steps down before the forge appoints its successor', async () => {
   const link = forge.client();
   const [a, b] = [await join('a', { forge: link, staleAfterMs: 1000 }), await join('b')];
+  const leadersAtPromotion: boolean[] = [];
+  b.role.onPromote(() => void leadersAtPromotion.push(a.role.amLeader()));
   const heal = cut(link);
+  await forge.client().switchover({ environment, nodeId: 'b' });
   await agreeOn('b', b);
-  expect([a.role.amLeader(), a.election.forgeReachable()]).toEqual([true, false]);
-  expect(a.role.fencingToken()).toBeLessThan(b.role.fencingToken()!);
+  expect([leadersAtPromotion, a.election.forgeReachable()]).toEqual([[false], false]);
   heal();
-  await expect.poll(history).toEqual(expect.arrayContaining(['split-brain-detected', 'split-brain-healed']));
-  await expect.poll(() => [a, b].filter(({ role }) => role.amLeader())).toHaveLength(1);
+  await agreeOn('b', a, b);
+  expect(await history()).not.toContain('split-brain-detected');
 });
 
-it('a partitioned witness elects itself without a newer token, and steps down when it reconnects', async () => {
+it('nobody leads without the forge, and the leader returns with it', async () => {
   const link = forge.client();
-  const [a, b] = [await join('a'), await join('b', { forge: link, staleAfterMs: 1000 })];
+  const options = { forge: link, staleAfterMs: 1000 };
+  const [a, b] = [await join('a', options), await join('b', options)];
+  const heal = cut(link);
+  await expect.poll(() => a.role.amLeader()).toBe(false);
+  await setTimeout(400);
+  expect([a.role.amLeader(), b.role.amLeader()]).toEqual([false, false]);
+  heal();
+  await agreeOn('a', a, b);
+});
+
+it('with selfElection, cut-off witnesses lead with tokens of their own, and step down when they reconnect', async () => {
+  const link = forge.client();
+  const options = { forge: link, staleAfterMs: 1000, selfElection: true };
+  const [a, b, c] = [await join('a'), await join('b', options), await join('c', options)];
   const heal = cut(link);
   await agreeOn('b', b);
-  expect([b.role.fencingToken(), b.role.leaseToken()]).toEqual([a.role.fencingToken(), null]);
+  await agreeOn('c', c);
+  expect(new Set([a, b, c].map(({ role }) => role.fencingToken())).size).toBe(3);
+  expect(b.role.leaseToken()).toBeNull();
   heal();
   await agreeOn('a', a, b);
   await expect.poll(history).toEqual(expect.arrayContaining(['split-brain-detected', 'split-brain-healed']));
@@ -109,7 +127,7 @@ it('a wrong seal and a duplicate node ID fail the start, and a restart after a c
   const wrong = forge.client('a seal that the forge has never accepted');
   await expect(join('a', { forge: wrong })).rejects.toMatchObject({ code: codes.signatureRejected });
   const link = forge.client();
-  const first = await join('a', { forge: link, leaderPollIntervalMs: 500 });
+  const first = await join('a', { forge: link, leaderPollIntervalMs: 500, staleAfterMs: 3000 });
   await expect(join('a')).rejects.toMatchObject({ code: codes.duplicateNodeId });
   expect(first.role.fencingToken()).toBe(1);
   cut(link);

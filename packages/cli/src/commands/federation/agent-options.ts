@@ -15,6 +15,7 @@ export function agentOptionsOf(context: Context, settings: FederationSettings, s
     nodeId: required(settings, 'node_id', values.node_id),
     environment: required(settings, 'environment', values.environment),
     method: methodOf(settings),
+    selfElection: values.self_election,
     consensusEnabled: values.enabled,
     heartbeatEnabled: values.heartbeat.enabled,
     priority: values.priority,

@@ -41,7 +41,8 @@ async function prepareForge(context: Context, flags: ConfigurationFlags, { isMan
   const log = openLog(context, 'forge', settings.values.log_level);
   const ledger = ledgerOf(context, settings);
   const address = listenAddressOf(settings.values.forge.listen);
-  const options = { ...address, dataDir, seals, tls: tlsOf(settings, 'forge'), ledger, log };
+  const publicStatus = settings.values.forge.public_status;
+  const options = { ...address, dataDir, seals, publicStatus, tls: tlsOf(settings, 'forge'), ledger, log };
   if (isManaged) {
     checkMounted({ directories: [dataDir], record: null, systemRoot: context.environment.systemRoot });
     await tryListening({ key: 'forge.listen', ...address });

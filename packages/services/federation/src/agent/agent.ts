@@ -1,6 +1,7 @@
 import { abortable } from '@hypersync/client/abort';
 import { addDeployRoute } from '../containers/deploy-route.ts';
 import { openAgentHandover } from '../containers/handover.ts';
+import { checkEncrypted } from '../containers/records/record-cache.ts';
 import { clusterDeploymentStore } from '../election/cluster/deployment-store.ts';
 import { peerOf } from '../election/election.ts';
 import { ForgeClient } from '../protocol/forge-client.ts';
@@ -42,8 +43,12 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
   const app = createServer(options, () => (isJoined ? status() : null), agentMetrics(role, environment));
   opened.defer(() => app.close());
   const defaults = { engine: null, deployments: deploymentStoreOf(participation, options, forge), seals };
-  const handover = await openAgentHandover({ ...defaults, ...options.handover, environment, nodeId, role, log });
+  // An agent that runs alone has no successor, so its containers keep running while it restarts.
+  const onDemotion = options.handover?.onDemotion ?? (mode === 'alone' ? 'release' : 'drain');
+  const handoverOptions = { ...defaults, ...options.handover, onDemotion, environment, nodeId, role, log };
+  const handover = await openAgentHandover(handoverOptions);
   opened.defer(() => handover.close());
+  if (handover.status().enabled) checkEncrypted(handoverOptions);
   addDeployRoute(app, { role, handover, environment, nodeId, log, deployTokens, seals: seals ?? null });
   const { url, address } = await listen(app, options);
   options.prepare?.(role);

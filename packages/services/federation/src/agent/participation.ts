@@ -26,6 +26,12 @@ export function participationOf(options: AgentOptions): Participation {
   checkName('environment', options.environment);
   if (forge !== undefined && options.seals === undefined)
     throw new HyperSyncError(codes.sealMissing, 'A forge is configured, but there is no seal to sign messages with.');
+  if (method === 'highest-epoch' && client !== undefined)
+    throw new HyperSyncError(codes.invalidConfiguration, 'The method highest-epoch would ignore the option client.');
+  if (method === 'consensus-lease' && options.selfElection === true)
+    throw new HyperSyncError(codes.invalidConfiguration, 'An agent cannot elect itself with consensus-lease.', {
+      hint: 'Remove the setting BRH_SELF_ELECTION, or the option selfElection.',
+    });
   const hasForge = forge !== undefined;
   if (!consensusEnabled) return { method, mode: 'observer', usesForge: hasForge };
   if (method === 'highest-epoch') {

@@ -4,6 +4,7 @@ import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { createHttpServer } from '@hypersync/http-server';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { systemCodeOf } from '@hypersync/base/system-error';
+import { isLocalName, isProxied } from '../protocol/local-request.ts';
 import { noLog } from '../protocol/log.ts';
 import { PROBLEM_TYPE, problemOf } from '../protocol/problem.ts';
 import type { AgentMetrics } from './metrics.ts';
@@ -28,7 +29,15 @@ export function createServer(
       if (current !== null) return answer(current, reply);
       return refuse(reply, new HyperSyncError(codes.nodeNotReady, 'The agent is starting.', { hint: 'Try again.' }));
     });
-  route('/status', (current) => current);
+  route('/status', (current, reply) => {
+    const { request } = reply;
+    const isOwnHost = isLocalName(request.ip) || request.ip === request.socket.localAddress;
+    if (isOwnHost && !isProxied(request)) return current;
+    const hint =
+      "Ask on the agent's host, or run hypersync federation status with the settings of the forge or cluster.";
+    const message = 'The agent shows its peers and containers only to its own host.';
+    return refuse(reply, new HyperSyncError(codes.deployUnauthenticated, message, { hint }));
+  });
   route('/health', ({ role }) => ({ status: 'ok', role }));
   route('/health/leader', ({ role }, reply) => {
     reply.code(role === 'leader' ? 200 : 503);

@@ -17,7 +17,7 @@ import { KeyedQueue } from './keyed-queue.ts';
 import type { Leadership } from './lifecycle/leadership.ts';
 import { Rescuer } from './lifecycle/rescuer.ts';
 import { Reconciler, type ReconcilerContext } from './reconciler.ts';
-import { RecordCache } from './records/record-cache.ts';
+import { checkEncrypted, RecordCache } from './records/record-cache.ts';
 import {
   deployRequested,
   removeRequested,
@@ -37,9 +37,9 @@ export interface HandoverOptions {
   readonly log: Log;
   /** Null turns handover off. */
   readonly engine: EngineAddress | null;
-  /** Whether a demoted leader leaves its containers running or stops them. @default 'release' */
+  /** Whether a demoted leader leaves its containers running or stops them. @default 'drain' */
   readonly onDemotion?: 'release' | 'drain' | undefined;
-  /** How long containers keep running after a demotion before a drain stops them, in ms. @default 10000 */
+  /** How long containers keep running after a demotion before a drain stops them, in ms. @default 0 */
   readonly drainMs?: number | undefined;
   /** The whole seconds between the stop signal and SIGKILL, unless the container has its own timeout. @default 10 */
   readonly stopSeconds?: number | undefined;
@@ -54,7 +54,7 @@ export interface HandoverOptions {
   readonly bounds?: DeployBounds | undefined;
   /** Holds what the environment should run. Without it, a leader runs only what its own engine has. */
   readonly deployments?: DeploymentStore | undefined;
-  /** The federation secrets, which encrypt and authenticate the records in `deployments`. */
+  /** The federation secrets, which encrypt and authenticate the records in `deployments`. Writing one needs them. */
   readonly seals?: Seals | undefined;
 }
 
@@ -141,6 +141,8 @@ function turnedOff({ role, log }: HandoverOptions): AgentHandover {
 
 /** How long an orderly stop lets the deploys in progress continue before it rolls them back. */
 const FINISH_TIMEOUT_MS = 30_000;
+/** How long a successor is held up while containers stop, in addition to the drain delay. */
+const DRAIN_TIMEOUT_MS = 240_000;
 
 /** A leadership of this agent that has recorded its token on the engine. */
 interface Term {
@@ -179,8 +181,8 @@ class EngineHandover implements AgentHandover {
   #pendingRequests = 0;
 
   constructor(options: HandoverOptions, address: EngineAddress) {
-    const { environment, role, log, network, bounds = {}, onDemotion = 'release' } = options;
-    const { stopSeconds = 10, startupMs = 1000, drainMs = 10_000, checkMs = 5000, timeoutMs = 30_000 } = options;
+    const { environment, role, log, network, bounds = {}, onDemotion = 'drain' } = options;
+    const { stopSeconds = 10, startupMs = 1000, drainMs = 0, checkMs = 5000, timeoutMs = 30_000 } = options;
     const settings = { role, log, network, onDemotion, stopSeconds, startupMs, drainMs, checkMs };
     this.#options = options;
     this.#nonces = new UsedNonces(environment, options.nodeId);
@@ -198,11 +200,11 @@ class EngineHandover implements AgentHandover {
   }
 
   async start(): Promise<void> {
-    const { role, monitor } = this.#context;
+    const { role, monitor, drainMs } = this.#context;
     await monitor.watch(() => this.#startPass());
     this.#removeHooks = [
       role.onPromote(() => this.#startPass()),
-      role.onDemote((demotion) => this.#onDemote(demotion)),
+      role.onDemote((demotion) => this.#onDemote(demotion), { timeoutMs: drainMs + DRAIN_TIMEOUT_MS }),
     ];
   }
 
@@ -297,6 +299,7 @@ class EngineHandover implements AgentHandover {
     const token = role.fencingToken();
     if (token === null) throw role.signal.reason;
     this.#finishing.signal.throwIfAborted();
+    checkEncrypted(this.#options);
     if (this.#pendingRequests >= LIMITS.deploysPending)
       throw new HyperSyncError(codes.rateLimited, `${LIMITS.deploysPending} deploys are already pending.`);
     return token;
@@ -320,12 +323,14 @@ class EngineHandover implements AgentHandover {
 
   /**
    * Reacts to a demotion. An agent that steps down by choice holds its lease until this hook resolves. The hook waits
-   * for rollbacks, so that they run under the lease, but not for a drain.
+   * for rollbacks, and for a drain, so that the successor starts its containers only afterwards.
    */
   async #onDemote({ reason }: Demotion): Promise<void> {
     const rollbacks = this.#context.queue.settled();
     this.#startPass();
-    if (reason === 'resigned' || reason === 'stopped') await rollbacks;
+    if (reason !== 'resigned' && reason !== 'stopped') return;
+    await rollbacks;
+    if (this.#context.onDemotion === 'drain' && this.#phase.kind === 'witness') await this.#phase.cleanup?.finish();
   }
 
   /** Begins what the role requires. It is called after each check of the engine and each change of role. */

@@ -67,6 +67,12 @@ export interface ElectionOptions {
 export interface HighestEpochOptions extends ElectionOptions {
   /** How often the forge is asked who leads. @default 10000 */
   readonly leaderPollIntervalMs?: number | undefined;
+  /**
+   * Whether this agent leads while it cannot reach the forge. Several agents can then lead at once, each with a fencing
+   * token of its own.
+   * @default false
+   */
+  readonly selfElection?: boolean | undefined;
 }
 
 export interface ConsensusLeaseOptions extends ElectionOptions {

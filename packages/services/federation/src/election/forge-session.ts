@@ -2,14 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { codes, errorFrom, systemRandom, type HyperSyncError } from '@hypersync/base';
 import { equalJitter } from '@hypersync/base/backoff';
 import type { ForgeClient } from '../protocol/forge-client.ts';
-import type {
-  AgentIdentity,
-  ElectionMethod,
-  Heartbeat,
-  HeartbeatAnswer,
-  LeaderAnswer,
-  OfflineLeadership,
-} from '../protocol/messages.ts';
+import type { AgentIdentity, ElectionMethod, Heartbeat, HeartbeatAnswer, LeaderAnswer } from '../protocol/messages.ts';
 import type { Settings } from './settings.ts';
 import { pause } from '../protocol/waiting.ts';
 import { ForgeWorkloadReporter } from './forge-workload.ts';
@@ -26,7 +19,7 @@ const RETRY_MS = 2000;
 const LEASE_POLL_MS = { leader: 2000, witness: 10_000 };
 
 /** The part of a heartbeat that changes while an agent runs. The forge is told of a change at once. */
-type AgentState = Pick<Heartbeat, 'leadingTerm' | 'engine' | 'epoch' | 'stopping' | 'resignedTerm'>;
+type AgentState = Pick<Heartbeat, 'leadingTerm' | 'engine' | 'epoch' | 'stopping' | 'resignedTerm' | 'needsTerm'>;
 
 /** The part of an election method that decides what to tell the forge, and what to do with its answers. */
 export interface ForgeHandler {
@@ -35,11 +28,13 @@ export interface ForgeHandler {
   readonly contactIntervalMs: number;
   /** Returns the winner to report, given the active peers. */
   winner(peers: HeartbeatAnswer['peers']): string | null;
-  onPeers?(peers: HeartbeatAnswer['peers']): void;
+  /** @param sentAt When the heartbeat was sent, on the monotonic clock. */
+  onHeartbeat?(answer: HeartbeatAnswer, sentAt: number): void;
   onLeader?(answer: LeaderAnswer): void;
   onFailure?(error: HyperSyncError): void;
-  ledOffline?(): OfflineLeadership | undefined;
-  state?(): Pick<AgentState, 'epoch' | 'stopping' | 'resignedTerm'>;
+  /** Returns what the forge may have missed or lost. */
+  past?(): Pick<Heartbeat, 'ledOffline' | 'knownTerm'>;
+  state?(): Pick<AgentState, 'epoch' | 'stopping' | 'resignedTerm' | 'needsTerm'>;
 }
 
 /** Sends an agent's heartbeats, reports and polls. It sends one request at a time, so answers arrive in order. */
@@ -195,13 +190,14 @@ export class ForgeSession {
       method: this.#handler.method,
       staleAfterMs,
       contactIntervalMs: this.#contactIntervalMs(),
-      ledOffline: this.#handler.ledOffline?.(),
+      ...this.#handler.past?.(),
     });
     this.#hasJoined = true;
     this.#announced = state;
     this.#workload.onAnswer(answer);
-    this.#heartbeatAt = sentAt + heartbeatIntervalMs;
-    this.#handler.onPeers?.(answer.peers);
+    // Only heartbeats renew a leadership, so the next one is due well before the deadline.
+    this.#heartbeatAt = sentAt + Math.min(heartbeatIntervalMs, staleAfterMs / 2);
+    this.#handler.onHeartbeat?.(answer, sentAt);
     this.#acceptLeader(answer.leader);
     return answer;
   }

@@ -11,10 +11,13 @@ import { isClockError, StartTime } from './wrong-clock.ts';
 const DEFAULT_POLL_INTERVAL_MS = 10_000;
 /** Added to the time after which the forge frees a node ID, so that the second attempt does not come too early. */
 const RETRY_MARGIN_MS = 100;
+/** The part of the stale threshold for which a heartbeat lets a leader act. The rest allows for different clock rates. */
+const LEASE_FRACTION = 0.9;
 
 /**
- * Elects the best-ranked agent among those whose heartbeats reach the forge. There is no quorum: an agent that cannot
- * reach the forge sees its peers become stale and elects itself, so a partition can produce two leaders.
+ * Follows the forge, which appoints the best-ranked agent among those whose heartbeats reach it. A leader that is cut
+ * off steps down before the forge considers it stale. With `selfElection` it stays, and a witness that is cut off elects
+ * itself, so a partition can produce two leaders.
  */
 export class HighestEpochElection implements Election {
   readonly method = 'highest-epoch';
@@ -29,15 +32,25 @@ export class HighestEpochElection implements Election {
   #peers: HeartbeatAnswer['peers'] = [];
   /** When the forge last answered a heartbeat, or else when this election started. */
   #heardAt = 0;
-  /** The forge's last known term. An agent that elects itself reuses it, so it never outranks an appointed leader. */
+  /** When the last answered heartbeat was sent. The wall clock is kept too, because only it counts a suspension. */
+  #renewedAt = { monotonic: -Infinity, wall: -Infinity };
+  readonly #electsItself: boolean;
+  /** The forge's last known term. */
   #term = 0;
+  /** The term that the forge has set aside for this agent to elect itself with, and gives to no other agent. */
+  #reservedTerm: number | undefined;
   #isRefused = false;
   /** When this agent led without reaching the forge. The forge has not been told yet. */
   #offline: { readonly from: number; readonly to?: number } | undefined;
 
   constructor(options: HighestEpochOptions) {
     this.#settings = settingsOf(options);
-    this.#driver = new RoleDriver(this.#settings, this.#stopping.signal, () => this.#onDemotionProgress());
+    this.#electsItself = options.selfElection ?? false;
+    this.#driver = new RoleDriver(this.#settings, {
+      closing: this.#stopping.signal,
+      remainingMs: () => this.#remainingMs(),
+      onChange: () => this.#onDemotionProgress(),
+    });
     this.#startTime = options.epoch === undefined ? new StartTime() : undefined;
     this.#session =
       options.forge &&
@@ -45,14 +58,15 @@ export class HighestEpochElection implements Election {
         method: this.method,
         contactIntervalMs: options.leaderPollIntervalMs ?? DEFAULT_POLL_INTERVAL_MS,
         winner: (peers) => this.#ranked(peers)[0]!.nodeId,
-        onPeers: (peers) => this.#onPeers(peers),
+        onHeartbeat: (answer, sentAt) => this.#onHeartbeat(answer, sentAt),
         onLeader: (answer) => this.#follow(answer),
         onFailure: (error) => this.#onFailure(error),
-        ledOffline: () => this.#ledOffline(),
+        past: () => ({ ledOffline: this.#ledOffline(), knownTerm: Math.max(this.#term, this.#reservedTerm ?? 0) }),
         state: () => ({
           epoch: this.#startTimeSeconds(),
           stopping: this.#driver.isStopping,
           resignedTerm: this.#driver.resignedTerm,
+          needsTerm: this.#electsItself && (this.#reservedTerm ?? 0) <= this.#term,
         }),
       });
   }
@@ -89,12 +103,13 @@ export class HighestEpochElection implements Election {
 
   /**
    * Makes the first contact with the forge. A node ID in use may belong to this agent's previous process, so only a
-   * second refusal proves a duplicate.
+   * second refusal proves a duplicate, and only if the other process is still in contact with the forge.
    */
   async #join(session: ForgeSession): Promise<void> {
     const { signal } = this.#stopping;
     let error = await session.exchange();
-    if (error?.code === codes.duplicateNodeId) {
+    for (let refusals = 1; error?.code === codes.duplicateNodeId; refusals++) {
+      if (refusals > 1 && error.details['isSilent'] !== true) break;
       const waitMs = (Number(error.details['retryAfterMs']) || 0) + RETRY_MARGIN_MS;
       this.#settings.log('warn', 'The forge knows another process with this node ID. Waiting for it.', { waitMs });
       await pause(waitMs, signal);
@@ -126,10 +141,21 @@ export class HighestEpochElection implements Election {
     return index >= 0 ? peers.with(index, self) : [self, ...peers].sort((a, b) => compareCandidates(a, b, this.method));
   }
 
-  #onPeers(peers: HeartbeatAnswer['peers']): void {
+  /** Returns how much longer this agent may lead without another heartbeat. */
+  #remainingMs(): number {
+    const { staleAfterMs } = this.#settings;
+    // Such a leadership has no deadline, but guarded commands stop if the agent is unresponsive until it is stale.
+    if (this.#session === undefined || this.#electsItself) return staleAfterMs;
+    const { monotonic, wall } = this.#renewedAt;
+    return LEASE_FRACTION * staleAfterMs - Math.max(performance.now() - monotonic, Date.now() - wall);
+  }
+
+  #onHeartbeat({ peers, reservedTerm }: HeartbeatAnswer, sentAt: number): void {
     this.#startTime?.confirm();
     this.#peers = peers;
     this.#heardAt = performance.now();
+    this.#renewedAt = { monotonic: sentAt, wall: Date.now() - (this.#heardAt - sentAt) };
+    this.#reservedTerm = reservedTerm ?? this.#reservedTerm;
     this.#isRefused = false;
     this.#offline = undefined;
   }
@@ -163,16 +189,19 @@ export class HighestEpochElection implements Election {
   #onFailure(error: HyperSyncError): void {
     const { role, staleAfterMs, log } = this.#settings;
     if (this.#stopping.signal.aborted) return;
+    if (error.code === codes.duplicateNodeId) this.#driver.follow(null, { reason: 'expired' });
+    if (!this.#electsItself) return;
     const now = performance.now();
+    const term = this.#reservedTerm;
     const isStale = now - this.#heardAt >= staleAfterMs;
     // A forge that refuses this agent is running and will appoint another agent, so this agent must not elect itself
     // until the forge accepts a heartbeat again.
     this.#isRefused ||= error.code !== codes.forgeUnreachable || isClockError(error);
-    if (this.#isRefused && (isStale || error.code === codes.duplicateNodeId)) {
+    if (this.#isRefused && isStale) {
       this.#driver.follow(null, { reason: 'expired' });
-    } else if (isStale && !role.amLeader() && !this.#driver.isStopping) {
-      log('warn', 'All peers are stale without the forge, so this agent elects itself.', { term: this.#term });
-      this.#driver.lead(this.#term);
+    } else if (isStale && term !== undefined && !role.amLeader() && !this.#driver.isStopping) {
+      log('warn', 'All peers are stale without the forge, so this agent elects itself.', { term });
+      this.#driver.lead(term);
     }
     if (role.amLeader()) this.#offline = { from: this.#offline?.from ?? now };
   }

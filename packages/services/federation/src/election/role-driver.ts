@@ -5,21 +5,26 @@ import { pause } from '../protocol/waiting.ts';
 /** The pause after a resignation, so that an agent that is promoted again and resigns again does not spin. */
 const RESIGNATION_PAUSE_MS = 1000;
 
+interface DriverDeps {
+  readonly closing: AbortSignal;
+  /** Returns how much longer this agent may lead. */
+  readonly remainingMs: () => number;
+  /** Called when a leadership has ended, and again when it has stopped. */
+  readonly onChange: () => void;
+}
+
 /** Applies the results of a `highest-epoch` election to the role, and tracks how each leadership ends. */
 export class RoleDriver {
   readonly #settings: Settings;
-  readonly #closing: AbortSignal;
-  readonly #onChange: () => void;
-  /** The term under which the election wants this agent to lead. If that leadership ends anyway, the agent resigned. */
+  readonly #deps: DriverDeps;
+  /** The term under which the election wants this agent to lead. If it ends before its deadline, the agent resigned. */
   #wantedTerm: number | undefined;
   #resignedTerm: number | undefined;
   #stoppingLeaderships = 0;
 
-  /** @param onChange Called when a leadership has ended, and again when it has stopped. */
-  constructor(settings: Settings, closing: AbortSignal, onChange: () => void) {
+  constructor(settings: Settings, deps: DriverDeps) {
     this.#settings = settings;
-    this.#closing = closing;
-    this.#onChange = onChange;
+    this.#deps = deps;
   }
 
   /** The term from which this agent resigned, unless it has led since. */
@@ -33,12 +38,12 @@ export class RoleDriver {
   }
 
   lead(fencingToken: number): void {
-    const { role, self, staleAfterMs } = this.#settings;
-    if (role.fencingToken() === fencingToken) return;
+    const { role, self } = this.#settings;
+    const { remainingMs } = this.#deps;
+    if (role.fencingToken() === fencingToken || remainingMs() <= 0) return;
     this.#wantedTerm = fencingToken;
     this.#resignedTerm = undefined;
-    // Leadership has no deadline, but guarded commands stop if the agent is unresponsive for long enough to be stale.
-    role.setLeader(self.nodeId, { address: self.address, fencingToken, remainingMs: () => staleAfterMs });
+    role.setLeader(self.nodeId, { address: self.address, fencingToken, remainingMs });
     const { signal } = role;
     if (signal.aborted) void this.#onEnded(fencingToken);
     else signal.addEventListener('abort', () => void this.#onEnded(fencingToken), { once: true });
@@ -51,12 +56,13 @@ export class RoleDriver {
   }
 
   async #onEnded(term: number): Promise<void> {
-    const hasResigned = term === this.#wantedTerm;
+    const { closing, remainingMs, onChange } = this.#deps;
+    const hasResigned = term === this.#wantedTerm && remainingMs() > 0;
     if (hasResigned) this.#resignedTerm = term;
     this.#stoppingLeaderships++;
-    this.#onChange();
-    await Promise.all([this.#settings.role.settled(), pause(hasResigned ? RESIGNATION_PAUSE_MS : 0, this.#closing)]);
+    onChange();
+    await Promise.all([this.#settings.role.settled(), pause(hasResigned ? RESIGNATION_PAUSE_MS : 0, closing)]);
     this.#stoppingLeaderships--;
-    this.#onChange();
+    onChange();
   }
 }

@@ -1,10 +1,10 @@
 import type { Clock } from '@hypersync/base';
 import type { HistoryEntry, OfflineLeadership } from '../protocol/messages.ts';
 import type { Leadership, Reason } from './leadership.ts';
-import { idOf, isResponsive, MISSED_CONTACTS, type Member, type Roster } from './roster.ts';
+import { idOf, isResponsive, type Member, type Roster } from './roster.ts';
 import type { EnvironmentRecord } from './store.ts';
 
-/** How long a successor waits for an old leader that stays in contact but does not stop. */
+/** How long a successor waits for the hooks and commands of an old leader that has stepped down. */
 const STEP_DOWN_TIMEOUT_MS = 300_000;
 
 interface ArbiterDeps {
@@ -23,6 +23,8 @@ interface StepDown {
   readonly member: Member;
   readonly reason: Reason;
   readonly deadline: number;
+  /** Whether the old leader has said that it no longer leads. Until then it may be cut off, and still act. */
+  isConfirmed: boolean;
 }
 
 /**
@@ -31,8 +33,6 @@ interface StepDown {
  */
 export class Arbiter {
   readonly #deps: ArbiterDeps;
-  /** The nodes that have been without their engine since they last led. */
-  readonly #lostEngine = new WeakSet<Member>();
   #stepDown: StepDown | null = null;
 
   constructor({ stepDown }: EnvironmentRecord, deps: ArbiterDeps) {
@@ -58,14 +58,16 @@ export class Arbiter {
 
   /** Applies a node's heartbeat. If the heartbeat is a report, an election is held too. */
   onHeartbeat(member: Member, ledOffline: OfflineLeadership | undefined, isReport: boolean): void {
-    const { leadingTerm, stopping = false, engine } = member.heartbeat;
-    if (engine === 'unavailable') this.#lostEngine.add(member);
+    const { leadingTerm, stopping = false } = member.heartbeat;
     if (ledOffline !== undefined) this.#checkOfflineLeadership(member, ledOffline);
     this.#checkClaim(member);
     this.#demoteUnfitLeader();
     if (this.#stepDown === null) this.#elect(member, isReport);
-    // The old leader has stopped. An agent sends one request at a time, so no earlier answer can still promote it.
-    if (member === this.#stepDown?.member && leadingTerm === null && !stopping) this.#finishStepDown(this.#stepDown);
+    if (member !== this.#stepDown?.member || leadingTerm !== null) return;
+    // An agent sends one request at a time, so no earlier answer can still promote the old leader.
+    this.#stepDown.isConfirmed = true;
+    if (stopping) this.expire();
+    else this.#finishStepDown(this.#stepDown);
   }
 
   /** Replaces a node that is no longer active, if it leads or is stepping down. */
@@ -78,9 +80,9 @@ export class Arbiter {
     else this.#appoint(successor, reason);
   }
 
-  /** Stops waiting for an old leader that has fallen silent or takes too long. */
+  /** Stops waiting for an old leader that has stepped down, if it falls silent or its work takes too long to stop. */
   expire(): void {
-    if (this.#stepDown === null) return;
+    if (this.#stepDown?.isConfirmed !== true) return;
     const { member, deadline } = this.#stepDown;
     const now = this.#deps.monotonic.now();
     if (now > deadline || !isResponsive(member, now)) this.#finishStepDown(this.#stepDown);
@@ -128,12 +130,9 @@ export class Arbiter {
       if (isOutbid) this.#appoint(winner, 'reconciled');
       return;
     }
-    if (leader !== null) {
-      const hasRecovered = this.#lostEngine.has(winner) && winner.heartbeat.engine === 'available';
-      if (hasRecovered) return this.#beginStepDown(leader, 'election');
-      leader.handoverUntil = this.#deps.monotonic.now() + MISSED_CONTACTS * leader.heartbeat.contactIntervalMs;
-    }
-    this.#appoint(winner, splitBrain === null ? 'election' : 'reconciled');
+    const reason = splitBrain === null ? 'election' : 'reconciled';
+    if (leader === null) this.#appoint(winner, reason);
+    else this.#beginStepDown(leader, reason);
   }
 
   #beginStepDown(leader: Member, reason: Reason): void {
@@ -142,7 +141,12 @@ export class Arbiter {
   }
 
   #awaitStepDown(member: Member, reason: Reason): void {
-    this.#stepDown = { member, reason, deadline: this.#deps.monotonic.now() + STEP_DOWN_TIMEOUT_MS };
+    this.#stepDown = {
+      member,
+      reason,
+      deadline: this.#deps.monotonic.now() + STEP_DOWN_TIMEOUT_MS,
+      isConfirmed: false,
+    };
   }
 
   #finishStepDown({ member, reason }: StepDown): void {
@@ -155,19 +159,15 @@ export class Arbiter {
 
   #appoint(member: Member, reason: Reason, previous?: Member): void {
     const { leadership } = this.#deps;
-    member.handoverUntil = -Infinity;
-    this.#lostEngine.delete(member);
     leadership.appoint(member, leadership.highestTerm + 1, reason, previous);
   }
 
-  /** Raises a split brain if a node other than the leader claims to lead and has had time to step down. */
+  /** Raises a split brain if a node other than the leader claims to lead. */
   #checkClaim(member: Member): void {
-    const { leadership, monotonic } = this.#deps;
+    const { leadership } = this.#deps;
     const { leader } = leadership;
     const isRival = member.heartbeat.leadingTerm !== null && leader !== null && member !== leader;
-    if (isRival && monotonic.now() > member.handoverUntil) {
-      leadership.raiseSplitBrain('concurrent-claims', [idOf(member), idOf(leader)]);
-    }
+    if (isRival) leadership.raiseSplitBrain('concurrent-claims', [idOf(member), idOf(leader)]);
   }
 
   /** Raises a split brain if the history shows another leader during the time that a node led on its own. */

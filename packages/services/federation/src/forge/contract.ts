@@ -68,8 +68,10 @@ const heartbeat = {
   engine,
   stopping: about(flag, 'True while the hooks or commands of an ended leadership still run.'),
   resignedTerm: about(count, 'The term from which the agent resigned, until it leads again.'),
+  knownTerm: about(count, 'The highest term that the agent knows of.'),
+  needsTerm: about(flag, 'Asks for a term with which the agent can elect itself when it loses the forge.'),
 };
-const optionalInHeartbeat = ['ledOffline', 'engine', 'stopping', 'resignedTerm'] as const;
+const optionalInHeartbeat = ['ledOffline', 'engine', 'stopping', 'resignedTerm', 'knownTerm', 'needsTerm'] as const;
 const acknowledgement = object<m.Acknowledgement>({ accepted: flag });
 
 const summary = { leader: nullable(name), address, term, since: nullable(time) };
@@ -91,6 +93,7 @@ const heartbeatAnswer = {
   ...counts,
   leader: leaderAnswer,
   needsWorkload: about(flag, "Whether the forge lacks the sender's workload."),
+  reservedTerm: about(count, 'The answer to needsTerm: a term that the forge gives to no other agent.'),
 };
 const entries = list(
   object<m.HistoryEntry>({
@@ -160,13 +163,13 @@ export const OPERATIONS = {
     path: ROUTES.heartbeat,
     summary: 'Announce an agent and list its best-ranked peers',
     body: object<m.Heartbeat>(heartbeat, optionalInHeartbeat),
-    answer: object<m.HeartbeatAnswer>(heartbeatAnswer),
+    answer: object<m.HeartbeatAnswer>(heartbeatAnswer, ['reservedTerm']),
   },
   report: {
     path: ROUTES.consensus,
     summary: 'Report the result of an election',
     body: object<m.ConsensusReport>({ ...heartbeat, leader: nullable(name) }, optionalInHeartbeat),
-    answer: object<m.ReportAnswer>({ accepted: flag, ...heartbeatAnswer }),
+    answer: object<m.ReportAnswer>({ accepted: flag, ...heartbeatAnswer }, ['reservedTerm']),
   },
   leave: {
     path: ROUTES.leave,

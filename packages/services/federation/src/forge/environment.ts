@@ -102,6 +102,13 @@ export class Environment {
     return member;
   }
 
+  /** Sets a term aside for an agent that may elect itself. */
+  reserveTerm(): number {
+    const term = this.leadership.reserveTerm();
+    this.#deps.save(this.#toRecord());
+    return term;
+  }
+
   /** Notes a signed poll. It keeps the node ID taken, but only heartbeats keep a node active. */
   touch(identity: Partial<AgentIdentity>): void {
     const member = this.find(identity);
@@ -151,10 +158,14 @@ export class Environment {
     const hasCluster = this.#method === 'consensus-lease' && heartbeat.method === this.#method;
     if (hasCluster && this.#leaseFollower.supersedes(heartbeat, known)) return;
     const silentAt = known.contactAt + MISSED_CONTACTS * known.heartbeat.contactIntervalMs;
-    const retryAfterMs = Math.ceil(Math.min(silentAt, staleAt(known)) - this.#deps.monotonic.now());
+    const now = this.#deps.monotonic.now();
+    const isSilent = now >= silentAt;
+    // A silent leader may only be cut off, and then acts until it is almost stale.
+    const mayLead = this.#method === 'highest-epoch' && this.holdsTerm(idOf(known), this.leadership.term);
+    const retryAfterMs = Math.ceil(Math.min(isSilent && mayLead ? Infinity : silentAt, staleAt(known)) - now);
     if (retryAfterMs <= 0) return;
     const message = `Another process already runs as node "${heartbeat.nodeId}" in environment "${this.name}".`;
-    throw new HyperSyncError(codes.duplicateNodeId, message, { details: { retryAfterMs } });
+    throw new HyperSyncError(codes.duplicateNodeId, message, { details: { retryAfterMs, isSilent } });
   }
 
   /**

@@ -25,6 +25,12 @@ export interface ForgeOptions {
   readonly seals: Seals;
   /** The PEM certificate chain and key with which to serve HTTPS. */
   readonly tls?: { readonly cert: string; readonly key: string } | undefined;
+  /**
+   * Whether anyone who can connect may read the leaders, agents, containers and history. Otherwise an unsigned request
+   * may do so only if the forge listens on a loopback address and the request has passed no proxy.
+   * @default false
+   */
+  readonly publicStatus?: boolean | undefined;
   /** The external ledger to which the history of leaders is forwarded. */
   readonly ledger?: LedgerOptions | undefined;
   readonly log?: Log | undefined;
@@ -95,7 +101,8 @@ async function assemble(store: ForgeStore, options: ForgeOptions): Promise<Serve
     },
   });
   const authenticator = new Authenticator(seals, store, clock);
-  return { tls, authenticator, resolver, store, issuer, ledger, metrics, clock, log };
+  const { host, publicStatus = false } = options;
+  return { host, publicStatus, tls, authenticator, resolver, store, issuer, ledger, metrics, clock, log };
 }
 
 function logEvent(log: Log, { kind, environment, reason, leader, previous, term, nodes }: HistoryEvent): void {

@@ -41,7 +41,7 @@ export class Leadership {
     return this.#term;
   }
 
-  /** The highest term that was ever issued or claimed. */
+  /** The highest term that was ever issued, reserved or claimed. */
   get highestTerm(): number {
     return this.#highestTerm;
   }
@@ -59,7 +59,12 @@ export class Leadership {
     const claim = member.heartbeat.leadingTerm;
     if (claim === null) this.claimants.delete(member);
     else this.claimants.add(member);
-    this.#highestTerm = Math.max(this.#highestTerm, claim ?? 0);
+    this.#highestTerm = Math.max(this.#highestTerm, claim ?? 0, member.heartbeat.knownTerm ?? 0);
+  }
+
+  /** Returns a term that no appointment will use. */
+  reserveTerm(): number {
+    return ++this.#highestTerm;
   }
 
   appoint(member: Member, term: number, reason: Reason, previous: Member | null = this.#leader): void {

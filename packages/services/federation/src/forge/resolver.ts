@@ -152,6 +152,7 @@ export class Resolver {
       peers: best.map((member) => describePeer(member, now)).toArray(),
       ...countPeers(environment),
       needsWorkload: sender.containers === undefined,
+      ...(heartbeat.needsTerm === true && { reservedTerm: environment.reserveTerm() }),
       leader: await this.#leaderOf(environment, heartbeat),
     };
   }

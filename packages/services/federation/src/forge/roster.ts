@@ -4,7 +4,7 @@ import type { ContainerSummary } from '../protocol/workload.ts';
 
 /** How long a stale node stays listed. */
 const FORGET_AFTER_MS = 3_600_000;
-/** A process that has missed this many contacts is presumed gone, and a replaced leader should have stepped down. */
+/** A process that has missed this many contacts is presumed gone. */
 export const MISSED_CONTACTS = 3;
 /**
  * The shortest silence that makes an agent unresponsive, however often it polls. A shorter one may be a single slow
@@ -25,8 +25,6 @@ export interface Member {
   replacedInstanceId?: string;
   /** The containers that it has reported, as far as they are kept, and their full number. */
   containers?: { readonly kept: readonly ContainerSummary[]; readonly total: number };
-  /** Until this time the node may still claim a leadership that the forge has ended in an orderly way. */
-  handoverUntil: number;
   /** The time of its last report of offline leadership. */
   offlineReportedAt: number;
 }
@@ -95,7 +93,7 @@ export class Roster {
     const known = this.#members.get(heartbeat.nodeId);
     const keepsRank = known !== undefined && !known.isStale && compare(known.heartbeat, heartbeat) === 0;
     const fresh = { heartbeat, heartbeatAt: now, contactAt: now, isStale: false, isRestored: false };
-    const member = Object.assign(known ?? { handoverUntil: -Infinity, offlineReportedAt: -Infinity }, fresh);
+    const member = Object.assign(known ?? { offlineReportedAt: -Infinity }, fresh);
     if (!keepsRank) {
       if (known !== undefined) this.#active = this.#active.filter((other) => other !== known);
       this.#members.set(heartbeat.nodeId, member);

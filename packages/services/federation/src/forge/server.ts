@@ -3,6 +3,7 @@ import { addPages } from '@hypersync/web';
 import { createHttpServer } from '@hypersync/http-server';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { PAGE_FILES } from '../generated/view-files.ts';
+import { isLocalName, isProxied } from '../protocol/local-request.ts';
 import type { Log } from '../protocol/log.ts';
 import type {
   AgentIdentity,
@@ -29,6 +30,8 @@ import type { ForgeStore } from './store.ts';
 
 /** The parts of the forge that its HTTP server uses. */
 export interface ServerDeps {
+  readonly host: string;
+  readonly publicStatus: boolean;
   readonly tls: { readonly cert: string; readonly key: string } | undefined;
   readonly authenticator: Authenticator;
   readonly resolver: Resolver;
@@ -47,6 +50,8 @@ const REQUEST_TIMEOUT_MS = 10_000;
 /** Anyone can cause a refusal, so each error code is logged at most this often. The metric counts them all. */
 const REFUSAL_LOG_INTERVAL_MS = 10_000;
 const BODY_LIMITS = { maxDepth: 8, source: 'Request body' };
+/** The operations whose answers name no agent, container or image. */
+const PUBLIC_OPERATIONS: ReadonlySet<string> = new Set<keyof typeof OPERATIONS>(['keys', 'health']);
 
 /** Creates the forge's HTTP server. */
 export function createServer(deps: ServerDeps): FastifyInstance {
@@ -84,7 +89,7 @@ export function createServer(deps: ServerDeps): FastifyInstance {
         const sender = authenticator.verify(request, body);
         senders.set(request, sender);
         authenticator.admit(sender);
-      }
+      } else if (!PUBLIC_OPERATIONS.has(id)) checkUnsignedRead(deps, request);
       const answer = await handle(inputOf(operation, request, body) as never, isSigned);
       await store.durable();
       return send(reply, 200, answer, senders.get(request));
@@ -98,6 +103,18 @@ export function createServer(deps: ServerDeps): FastifyInstance {
   });
   addPages(app, PAGE_FILES);
   return app;
+}
+
+/** @throws HS-2501 if the request may come from another host, unless the operator has made the status public. */
+function checkUnsignedRead({ host, publicStatus }: ServerDeps, request: FastifyRequest): void {
+  if (publicStatus || (isLocalName(host) && isLocalName(request.hostname) && !isProxied(request))) return;
+  throw new HyperSyncError(
+    codes.signatureRejected,
+    'This forge shows its agents and containers only to signed requests.',
+    {
+      hint: 'Run hypersync federation status with DOMINION_SEAL set. To show them to anyone who can connect, start the forge with --public-status true.',
+    },
+  );
 }
 
 function handlers({ resolver, store, issuer, ledger, clock }: ServerDeps): Record<keyof typeof OPERATIONS, Handler> {

@@ -66,6 +66,10 @@ export interface Heartbeat extends AgentIdentity, Candidate {
   readonly leadingTerm: number | null;
   /** Sent until one heartbeat or report has been answered. */
   readonly ledOffline?: OfflineLeadership | undefined;
+  /** The highest term that the agent knows of. A forge that has lost its data continues above it. */
+  readonly knownTerm?: number | undefined;
+  /** Asks for a term with which the agent can elect itself when it loses the forge. */
+  readonly needsTerm?: boolean | undefined;
   readonly engine?: EngineState | undefined;
   /** True while the hooks or commands of an ended leadership still run. A planned change of leader waits for them. */
   readonly stopping?: boolean | undefined;
@@ -120,6 +124,8 @@ export interface HeartbeatAnswer {
   readonly leader: LeaderAnswer;
   /** Whether the forge lacks the sender's workload. It is absent if the forge takes no workloads. */
   readonly needsWorkload?: boolean;
+  /** The answer to `needsTerm`: a term that the forge gives to no other agent. */
+  readonly reservedTerm?: number;
 }
 
 /** The answer to a report. The agent follows `leader`, whatever it reported. */

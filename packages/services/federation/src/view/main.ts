@@ -7,10 +7,14 @@ import { summarize, type Summary } from './summary.ts';
 
 const POLL_MS = 1000;
 const TIMEOUT_MS = 3000;
+const NO_AGENTS = 'Start hypersync federation agent with FORGE_DOMINION_ROOT set to the address of this forge.';
+const REFUSED =
+  'This forge does not show its status. To show it to anyone who can connect, start it with --public-status true.';
 
 const root = document.querySelector('#app')!;
 let status: FederationStatus | null = null;
 let isCurrent = true;
+let isRefused = false;
 
 async function poll(): Promise<void> {
   try {
@@ -18,6 +22,7 @@ async function poll(): Promise<void> {
     const response = await fetch('federation/status', { cache: 'no-store', signal: AbortSignal.timeout(TIMEOUT_MS) });
     if (response.ok) status = (await response.json()) as FederationStatus;
     isCurrent = response.ok;
+    isRefused = response.status === 401;
   } catch {
     // Whatever has failed, the banner says that the page may be out of date, and the next poll tries again.
     isCurrent = false;
@@ -33,9 +38,7 @@ function draw(): void {
   document.title = `${summary.state === 'healthy' ? '' : '! '}${shown?.environment ?? 'Federation'} · HyperSync`;
   document.documentElement.dataset['state'] = summary.state;
   const content =
-    status === null || shown === undefined
-      ? quiet('Start hypersync federation agent with FORGE_DOMINION_ROOT set to the address of this forge.')
-      : environmentPage(shown, status);
+    status === null || shown === undefined ? quiet(isRefused ? REFUSED : NO_AGENTS) : environmentPage(shown, status);
   const main = h('main', { id: 'content', tabindex: -1 }, h('h1', {}, shown?.environment ?? 'Federation'), content);
   morph(root, h('div', { id: 'app' }, banner(summary), navigation(environments, shown), main));
 }

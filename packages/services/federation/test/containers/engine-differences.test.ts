@@ -3,14 +3,14 @@ import { describe, expect, it, vi } from 'vitest';
 import type { Endpoint, MountSetting } from '../../src/containers/engine/api.ts';
 import type { ContainerDetails } from '../../src/containers/engine/container.ts';
 import { LABELS } from '../../src/containers/engine/labels.ts';
-import { decodeRecord } from '../../src/containers/records/record.ts';
+import { decodeRecord, encodeRecord, type DeploymentRecord } from '../../src/containers/records/record.ts';
 import { defaultsFromLabel } from '../../src/containers/spec/image-defaults.ts';
 import { inheritSpec } from '../../src/containers/spec/inherit.ts';
 import { inheritPodmanSpec } from '../../src/containers/spec/podman.ts';
 import { localSettings } from '../../src/containers/spec/portable.ts';
 import { createContainer, EMPTY_SPEC } from '../../src/containers/spec/spec.ts';
 import { Seals } from '../../src/protocol/signing.ts';
-import { failure, IMAGE, standInRig } from './handover-rig.ts';
+import { failure, IMAGE, SEALS, standInRig } from './handover-rig.ts';
 import { MemoryStore } from './memory-store.ts';
 
 async function containerWith(fields: Partial<ContainerDetails>): Promise<ContainerDetails> {
@@ -52,7 +52,7 @@ describe('recorded mounts', () => {
     { Type: 'bind', Source: '/srv', Target: '/srv', ReadOnly: true, BindOptions: { ReadOnlyForceRecursive: true } },
   ];
 
-  async function recorded(Mounts: readonly MountSetting[], seals?: Seals) {
+  async function recorded(Mounts: readonly MountSetting[], seals: Seals = SEALS) {
     const { rig: one } = await standInRig();
     const { rig: two, standIn } = await standInRig(one.environment);
     const deployments = new MemoryStore();
@@ -62,14 +62,17 @@ describe('recorded mounts', () => {
       standIn.versions.newest = newest;
       return two.leader('b', 2, { deployments, seals, bounds: { hostPaths: ['/srv'] } });
     };
-    const envelope = JSON.parse(deployments.records.get(one.appName)!) as Record<string, unknown>;
-    const decodeWith = (mounts: unknown) =>
-      decodeRecord(JSON.stringify({ ...envelope, mounts }), { environment: one.environment, name: one.appName, seals });
+    // With the rig's secret, the tests look at the record in clear.
+    const place = { environment: one.environment, name: one.appName };
+    const context = { ...place, seals: seals === SEALS ? undefined : seals };
+    const record = decodeRecord(deployments.records.get(one.appName)!, { ...place, seals }) as DeploymentRecord;
+    const envelope = JSON.parse(encodeRecord(record, context)) as Record<string, unknown>;
+    const decodeWith = (mounts: unknown) => decodeRecord(JSON.stringify({ ...envelope, mounts }), context);
     return { two, leadOn, envelope, decodeWith };
   }
 
-  it.for([undefined, new Seals(['seal'])])('reach another host with their options (%#)', async (seals) => {
-    const { two, leadOn } = await recorded(MOUNTS, seals);
+  it('reach another host with their options', async () => {
+    const { two, leadOn } = await recorded(MOUNTS);
     const { handover } = await leadOn('1.52');
     expect(await handover.deploy({ image: IMAGE })).toMatchObject({ recorded: true, replaced: expect.any(String) });
     expect((await two.app()).host.Mounts).toMatchObject(MOUNTS);

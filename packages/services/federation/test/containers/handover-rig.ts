@@ -12,11 +12,15 @@ import {
   type HandoverOptions,
 } from '../../src/containers/handover.ts';
 import { LABELS } from '../../src/containers/engine/labels.ts';
+import { Seals } from '../../src/protocol/signing.ts';
 import { Role } from '../../src/role/role.ts';
 import { startStandInEngine, type StandInEngine } from '../stand-in-engine.ts';
 
 /** The image that the engine of `standInRig` has from the start. */
 export const IMAGE = 'local/app:1';
+
+/** The federation secret of every agent that is given no other. */
+export const SEALS = new Seals(['the seal of the rig']);
 
 /** Waits until `check` passes. Unlike `expect.poll`, it works in tests that run concurrently. */
 export function eventually(check: () => unknown): Promise<unknown> {
@@ -97,6 +101,8 @@ export class Rig {
       startupMs: 0,
       drainMs: 0,
       checkMs: 60_000,
+      onDemotion: 'release',
+      seals: SEALS,
       ...options,
     });
     this.#handovers.push(handover);

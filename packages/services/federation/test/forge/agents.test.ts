@@ -137,7 +137,7 @@ describe('an agent whose clock is wrong', () => {
     clock.set(Date.now());
     shiftClock(offsetMs);
     const client = clientOf({ address: url, seals, clock: systemClock });
-    const a = await join('a', client, { epoch: undefined, staleAfterMs: 1 });
+    const a = await join('a', client, { epoch: undefined });
     await severalCalls(client, 'heartbeat');
     expect(a.messages).toEqual(['The clock disagrees with the forge or its certificate. Retrying.']);
     shiftClock(0);
@@ -154,7 +154,7 @@ describe('an agent whose clock is wrong', () => {
     const { certificate: cert, key } = nodes.get('forge')!;
     const { url, seals } = await testForge({ tls: { cert, key } });
     const client = clientOf({ address: url, seals, ca: authority.certificate, env: {} });
-    const { messages } = await join('a', client, { staleAfterMs: 1 });
+    const { messages } = await join('a', client, { staleAfterMs: 1, selfElection: true });
     await severalCalls(client, 'heartbeat');
     expect(messages).toEqual(['The clock disagrees with the forge or its certificate. Retrying.']);
   });

@@ -14,7 +14,10 @@ describe('highest-epoch at the forge', () => {
       vote('z', { epoch: 1, preferred: true }),
     ];
     for (const [i, report] of joining.entries()) {
-      expect((await client.report(report)).accepted).toBe(true);
+      const { accepted } = await client.report(report);
+      // A running leader is replaced only once it has stepped down.
+      expect(accepted).toBe(i === 0);
+      if (i > 0) await client.heartbeat(beat(joining[i - 1]!.nodeId, joining[i - 1]));
       expect(await client.leader()).toMatchObject({ leader: report.nodeId, term: i + 1, address: report.address });
     }
     const refused = await client.report(vote('m'));
@@ -62,7 +65,7 @@ describe('highest-epoch at the forge', () => {
     expect((await client.history({ before: 4, limit: 2 })).entries.map((e) => e.sequence)).toEqual([3, 2]);
   });
 
-  it('refuses a duplicate node ID while the first process polls, and takes a restart after three missed polls', async () => {
+  it("refuses a duplicate node ID while the first process polls, and takes a leader's restart once it is stale", async () => {
     const { client, advance, events } = await testForge();
     await client.report(vote('a'));
     const second = vote('a', { instanceId: 'a-2', epoch: 200 });
@@ -77,6 +80,8 @@ describe('highest-epoch at the forge', () => {
     expect(await client.status()).toEqual(before);
     expect((await client.leader(second)).lease).toBeNull();
     advance(5000);
+    await expect(client.report(second)).rejects.toMatchObject({ details: { retryAfterMs: 245_000, isSilent: true } });
+    advance(245_000);
     expect((await client.heartbeat(second)).leader).toMatchObject({ instanceId: 'a-2', term: 2 });
     expect((await events()).at(-1)).toBe('leader-elected leader-restarted a 2');
   });
@@ -101,6 +106,20 @@ describe('highest-epoch at the forge', () => {
   it('continues above the term of a running leader after losing its data', async () => {
     const { client } = await testForge();
     expect((await client.heartbeat(beat('a', { leadingTerm: 41 }))).leader).toMatchObject({ leader: 'a', term: 42 });
+    const witness = beat('b', { environment: 'dev', knownTerm: 7 });
+    expect((await client.heartbeat(witness)).leader).toMatchObject({ leader: 'b', term: 8 });
+  });
+
+  it('shows names to unsigned requests from other hosts only if its status is public', async () => {
+    const statusOf = async (port: number, path: string, headers = {}): Promise<number> =>
+      (await fetch(`http://127.0.0.1:${port}/federation/${path}`, { headers })).status;
+    const exposed = await testForge({ host: '0.0.0.0' });
+    const portOf = ({ url }: { url: string }): number => Number(new URL(url).port);
+    for (const path of ['status', 'history', 'leader']) expect(await statusOf(portOf(exposed), path)).toBe(401);
+    expect(await statusOf(portOf(exposed), 'keys')).toBe(200);
+    const proxied = { 'x-forwarded-for': '192.0.2.1' };
+    expect(await statusOf(portOf(await testForge()), 'status', proxied)).toBe(401);
+    expect(await statusOf(portOf(await testForge({ publicStatus: true })), 'status', proxied)).toBe(200);
   });
 });
 
@@ -152,7 +171,10 @@ describe('split brain', () => {
   it('is found behind many later entries of the history', async () => {
     const { client, advance, events } = await partitioned();
     advance(1000);
-    for (let epoch = 201; epoch < 246; epoch++) await client.report(vote(`n${epoch}`, { epoch }));
+    for (let epoch = 201; epoch < 246; epoch++) {
+      await client.report(vote(`n${epoch}`, { epoch }));
+      await client.leave(beat(epoch === 201 ? 'b' : `n${epoch - 1}`));
+    }
     expect((await client.status()).environments[0]!.history).toHaveLength(20);
     await client.heartbeat(beat('a', { ledOffline: { startedMsAgo: 360_000, endedMsAgo: 2000 } }));
     expect(await events()).toContain('split-brain-detected led-during-partition n245 47');
@@ -164,16 +186,15 @@ describe('split brain', () => {
     expect((await events()).join()).not.toContain('split');
   });
 
-  it('is not raised by an orderly handover, unless the old leader keeps leading', async () => {
+  it('is not raised by an orderly handover, which waits for the old leader', async () => {
     const { client, advance, events } = await testForge();
     await client.report(vote('a'));
     await client.report(vote('b', { epoch: 200 }));
     advance(30_000);
     await client.heartbeat(beat('a', { leadingTerm: 1 }));
     expect((await events()).join()).not.toContain('split');
-    advance(1);
-    await client.heartbeat(beat('a', { leadingTerm: 1 }));
-    expect((await events()).at(-1)).toBe('split-brain-detected concurrent-claims b 2');
+    await client.heartbeat(beat('a'));
+    expect((await events()).slice(-2)).toEqual(['leader-lost election null 1', 'leader-elected election b 2']);
   });
 });
 

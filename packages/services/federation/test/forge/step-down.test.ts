@@ -57,10 +57,10 @@ describe('a switchover', () => {
     expect(await events()).toEqual(['leader-elected election a 1']);
   });
 
-  it('stops waiting for an old leader that is silent', async () => {
+  it('waits for a silent old leader until it is stale, because it may only be cut off', async () => {
     const { switchTo, report, advance } = await threeNodes();
     await switchTo('c');
-    advance(30_000);
+    advance(300_000);
     expect(await report('c')).toBeNull();
     advance(1);
     expect(await report('c')).toBe('c');

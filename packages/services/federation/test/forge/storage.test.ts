@@ -127,7 +127,7 @@ it('forwards signed history to a ledger in order, through an outage and a restar
   await expect.poll(state, PATIENTLY).toEqual({ pending: 2, lastError: 'HTTP status 503' });
   isUp = true;
   await expect.poll(state, PATIENTLY).toEqual({ pending: 0, lastError: null });
-  await client.leave(beat('a'));
-  await expect.poll(() => received, PATIENTLY).toEqual(['1 b', '2 a', '3 null']);
+  await client.leave(beat('b'));
+  await expect.poll(() => received, PATIENTLY).toEqual(['1 b', '2 null', '3 a']);
   await expect(testForge({ ledger: { url: 'ftp://a' } })).rejects.toMatchObject({ code: codes.forgeAddressInvalid });
 });

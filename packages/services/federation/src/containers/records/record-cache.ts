@@ -23,6 +23,16 @@ export type StoreState = 'available' | 'unreachable' | 'absent';
 
 const STORE_TIMEOUT_MS = 5000;
 
+/** @throws HS-2500 if records would be stored without encryption. */
+export function checkEncrypted({ deployments, seals }: Pick<RecordCacheOptions, 'deployments' | 'seals'>): void {
+  if (deployments === undefined || seals !== undefined) return;
+  const message =
+    "Without a federation secret, anyone who reads the cluster or its backups would see the containers' secrets.";
+  throw new HyperSyncError(codes.sealMissing, message, {
+    hint: 'Set DOMINION_SEAL to the same secret on every agent, and start the leader first. If the agent manages no containers, set BRH_HANDOVER_ENABLED=false.',
+  });
+}
+
 /** The environment's deployment records as this agent last read or wrote them. */
 export class RecordCache {
   readonly #options: RecordCacheOptions;
@@ -81,6 +91,7 @@ export class RecordCache {
   async put(leadership: Leadership, name: string, record: DeploymentRecord): Promise<void> {
     const { deployments } = this.#options;
     if (deployments === undefined) return;
+    checkEncrypted(this.#options);
     const text = encodeRecord(record, this.#contextOf(name));
     const stored = decodeRecord(text, this.#contextOf(name));
     if (!stored.isUsable)
