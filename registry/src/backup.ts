@@ -23,6 +23,16 @@ export interface BackupReport {
   readonly check: FsckReport;
 }
 
+interface BackupOptions {
+  readonly clock: Clock;
+  readonly wait?: (milliseconds: number) => Promise<unknown>;
+  /** Whether other users may enter the new directory, as the server of a restored tree must. */
+  readonly isServed?: boolean;
+}
+
+/** The publisher's files name customers. The modes ignore the umask, because another user may serve a copy. */
+const modeOf = (path: string): number => (path.startsWith('.') ? 0o600 : 0o644);
+
 const ATTEMPTS = 5;
 const PAUSE_MS = 1000;
 const READ_BYTES = 1024 * 1024;
@@ -30,14 +40,10 @@ const READ_BYTES = 1024 * 1024;
 /**
  * Creates a consistent backup of a tree in a new directory, or in a tar file if `to` ends in `.tar`. It includes the
  * publisher's state but not its lock or staging area. The backup gets its final name only after it is complete, fsynced
- * and checked.
+ * and checked. Only its owner can read it.
  * @throws HS-1005 if it cannot be created, HS-1809 if the tree fails fsck, or HS-1810 if the tree keeps changing.
  */
-export async function backup(
-  tree: string,
-  to: string,
-  options: { clock: Clock; wait?: (milliseconds: number) => Promise<unknown> },
-): Promise<BackupReport> {
+export async function backup(tree: string, to: string, options: BackupOptions): Promise<BackupReport> {
   const form = to.endsWith('.tar') ? 'tar' : 'directory';
   // This check stays outside the block below, whose cleanup may remove only what this call has written.
   await refuseExisting(to).catch((error: unknown) => {
@@ -54,6 +60,7 @@ export async function backup(
         const check = await fsck(form === 'tar' ? tree : unfinished, options.clock);
         if ((await treeFingerprint(tree)) === before) {
           refuseFaults(check);
+          if (options.isServed === true) await chmod(unfinished, 0o755);
           await rename(unfinished, to);
           return { schemaVersion: 1, kind: 'backup', tree, to, form, ...copied, check };
         }
@@ -125,14 +132,13 @@ async function copyTree(tree: string, to: string): Promise<{ files: number; byte
   let bytes = 0;
   const files = await filesOf(tree);
   const folders = ['', ...foldersOf(files)].map((folder) => join(to, folder));
-  // The modes ignore the umask, because a server that runs as another user may serve the copy.
   for (const folder of folders) {
     await mkdir(folder, { recursive: true });
-    await chmod(folder, 0o755);
+    await chmod(folder, folder === folders[0] ? 0o700 : 0o755);
   }
   for (const [path, size] of files) {
     await copyFile(join(tree, path), join(to, path));
-    if (!path.startsWith('.')) await chmod(join(to, path), 0o644);
+    await chmod(join(to, path), modeOf(path));
     await flush(join(to, path));
     bytes += size;
   }
@@ -143,17 +149,17 @@ async function copyTree(tree: string, to: string): Promise<{ files: number; byte
 /** Streams the tree into a tar file and fsyncs it. Times, owners and modes are fixed, so the output is reproducible. */
 async function writeTar(tree: string, to: string): Promise<{ files: number; bytes: number }> {
   const files = await filesOf(tree);
-  const archive = await open(to, 'wx', 0o644);
+  const archive = await open(to, 'wx', 0o600);
   const pack = new Pack({
     cwd: tree,
     portable: true,
     mtime: new Date(0),
     noDirRecurse: true,
     maxReadSize: READ_BYTES,
-    filter: (_path, stats) => {
+    filter: (path, stats) => {
       // A link count of 1 makes tar store hard-linked files in full instead of as link entries.
       const type = stats.mode! & constants.S_IFMT;
-      Object.assign(stats, { mode: type | (type === constants.S_IFDIR ? 0o755 : 0o644), nlink: 1 });
+      Object.assign(stats, { mode: type | (type === constants.S_IFDIR ? 0o755 : modeOf(path)), nlink: 1 });
       return true;
     },
   });

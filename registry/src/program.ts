@@ -7,7 +7,14 @@ import { systemCodeOf } from '@hypersync/base/system-error';
 import { openStore, type Environment, type ObjectStore } from '@hypersync/object-store';
 import { Command, CommanderError, Option } from 'commander';
 import about from '../package.json' with { type: 'json' };
-import { addBucketCommands, storeOptionsOf, wholeNumber, withTree, type TreeFlags } from './bucket/commands.ts';
+import {
+  addBucketCommands,
+  refuseUnusedEndpoint,
+  storeOptionsOf,
+  wholeNumber,
+  withTree,
+  type TreeFlags,
+} from './bucket/commands.ts';
 import { describeExpiry } from './tree/expiry.ts';
 import { parseRateLimits } from './http/rate-limits.ts';
 import type { ReportOptions } from './reports/intake.ts';
@@ -253,6 +260,7 @@ async function mustBeFolder(path: string): Promise<void> {
 
 /** Opens the object store that `--tree` names. Returns null if it names a folder, which must exist. */
 async function storeOf(flags: TreeFlags, env: Environment | undefined): Promise<ObjectStore | null> {
+  refuseUnusedEndpoint(flags);
   const options = storeOptionsOf(flags, env);
   return options === null ? mustBeFolder(flags.tree).then(() => null) : openStore(options);
 }

@@ -11,14 +11,14 @@ import { makeTree, openBench } from './fixture.ts';
 function unreadable(tree: string): readonly string[] {
   return ['.', ...readdirSync(tree, { recursive: true, encoding: 'utf8' })].filter((path) => {
     const stats = statSync(join(tree, path));
-    return (stats.mode & 0o777) !== (stats.isDirectory() ? 0o755 : 0o644);
+    return (stats.mode & 0o777) !== (stats.isDirectory() ? 0o755 : path.startsWith('.') ? 0o600 : 0o644);
   });
 }
 
-test('a backup that is made and restored under umask 077 is readable by every user', async () => {
+test('a backup is private, and a tree that is restored under umask 077 is readable by every user', async () => {
   const box = mkdtempSync(join(tmpdir(), 'restore-'));
   mkdirSync(join(box, 'unpacked'), { mode: 0o755 });
-  const umask = process.umask(0o077);
+  const umask = process.umask(0o022);
   onTestFinished(() => void process.umask(umask));
   const { vendor, tree } = await makeTree();
   onTestFinished(() => [box, tree].forEach((path) => rmSync(path, { recursive: true })));
@@ -28,10 +28,17 @@ test('a backup that is made and restored under umask 077 is readable by every us
   const archive = join(box, 'backup.tar');
   expect(await run('backup', '--tree', tree, '--to', join(box, 'copy'))).toBe(0);
   expect(await run('backup', '--tree', tree, '--to', archive)).toBe(0);
+  expect([archive, join(box, 'copy')].map((path) => statSync(path).mode & 0o777)).toEqual([0o600, 0o700]);
+  const empty = join(box, 'unpacked');
+  expect(await run('verify', '--tree', empty)).toBe(65);
+  expect(await run('backup', '--tree', empty, '--to', join(box, 'nothing.tar'))).toBe(65);
+  expect(await run('restore', '--from', empty, '--tree', join(box, 'nothing'))).toBe(65);
+  expect(await run('verify', '--tree', tree, '--endpoint', 'http://127.0.0.1:1')).toBe(64);
+  process.umask(0o077);
   expect(await run('restore', '--from', archive, '--tree', join(box, 'restored/'))).toBe(0);
   expect(await run('restore', '--from', archive, '--tree', join(box, 'restored'))).toBe(64);
   execFileSync('tar', ['-xpf', archive, '-C', join(box, 'unpacked')]);
-  for (const name of ['copy', 'restored']) expect(unreadable(join(box, name)), name).toEqual([]);
+  expect([unreadable(join(box, 'copy')), unreadable(join(box, 'restored'))]).toEqual([['.'], []]);
   expect(unreadable(join(box, 'unpacked')).filter((path) => path !== '.')).toEqual([]);
 });
 

@@ -63,7 +63,7 @@ export async function startLab(published?: string): Promise<RunningLab> {
     const lab = await build(folder, servers, published);
     const { address, tokenFile } = lab.verdaccio;
     const fillVerdaccio = (): Promise<void> =>
-      publisherOf(folder)('publish', '--to-npm', address, '--token-file', tokenFile);
+      publisherOf(folder)('publish', '--to-npm', address, '--tier', 'all', '--token-file', tokenFile);
     return { ...lab, fillVerdaccio, [Symbol.dispose]: end };
   } catch (error) {
     end();

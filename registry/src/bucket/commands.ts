@@ -22,6 +22,14 @@ export function storeOptionsOf({ tree, endpoint }: TreeFlags, env: Environment =
   return isStoreLocation(tree) ? { location: tree, endpoint, env } : null;
 }
 
+/** @throws HS-1002 if `--endpoint` is given for a tree in a folder. */
+export function refuseUnusedEndpoint({ tree, endpoint }: TreeFlags): void {
+  if (endpoint === undefined || isStoreLocation(tree)) return;
+  throw new HyperSyncError(codes.invalidUsage, `--endpoint names an object store, but ${tree} is a folder.`, {
+    hint: 'Pass --tree as s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX, or leave out --endpoint.',
+  });
+}
+
 /** Adds the flags that say where a tree is, and `--output`. */
 export function withTree(command: Command): Command {
   return command
@@ -54,6 +62,7 @@ export function addBucketCommands(program: Command, { stdout, clock, env }: Comm
     .addHelpText('after', examples('hyper-registry restore --from /backup/tree-monday.tar --tree /srv/tree'))
     .action(async (flags: TreeFlags & { from: string; replace?: boolean }) => {
       const { restoreBucket, restoreFolder } = await import('./maintenance.ts');
+      refuseUnusedEndpoint(flags);
       const replace = flags.replace === true;
       const report =
         isStoreLocation(flags.tree) || replace

@@ -68,7 +68,7 @@ export async function restoreBucket(
 }
 
 /**
- * Copies a backup to a new directory that every user can read.
+ * Copies a backup to a new directory whose served files every user can read.
  *
  * @throws HS-1809 if the backup fails fsck, or HS-1002 if the directory exists.
  */
@@ -81,7 +81,7 @@ export async function restoreFolder(tree: string, from: string, clock: Clock): P
   await using unpacked = await temporaryDirectory();
   const directory = await directoryOf(from, unpacked.path);
   refuseFaults(await fsck(directory, clock), 'restored');
-  const { files, bytes } = await backup(directory, resolve(tree), { clock });
+  const { files, bytes } = await backup(directory, resolve(tree), { clock, isServed: true });
   return { schemaVersion: 1, kind: 'tree-restore', from, tree, files, bytes };
 }
 

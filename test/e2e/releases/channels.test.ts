@@ -38,7 +38,7 @@ test('stable goes back with a higher number, and the next release does not undo 
   await using world = await World.create();
   await world.release('gossip', '1.1.0');
   const host = await world.installed();
-  expect((await world.run('channel', 'set', 'stable', '1')).details).toEqual([
+  expect((await world.run('channel', 'set', 'stable', '1', '--drop-fixes')).details).toEqual([
     'Release 3 has the contents of release 1.',
   ]);
   expect((await world.run('channel', 'set', 'stable', '1')).written).toBe(false);

@@ -178,7 +178,7 @@ test('a mirror carries an old step, and a plan names the notes that it lacks and
   const host = await world.installed();
   await publishStep(world);
   for (let count = 0; count < MIRRORED_RELEASES; count++)
-    await world.run('channel', 'set', 'stable', count % 2 === 0 ? '1' : '4');
+    await world.run('channel', 'set', 'stable', count % 2 === 0 ? '1' : '4', '--drop-fixes');
   const npm = ['--registry-kind', 'npm'];
   expect(await host.ok('plan', ...npm)).toMatchObject({ release: 3, skipped: { unavailable: [2] } });
   expect(await host.upgrade(...npm)).toBe(3);

@@ -193,6 +193,6 @@ test('pins and channels work through the npm routes that a mirror forwards', asy
   const host = await world.installed(null, '--registry-kind', 'npm', '--release', 'one');
   expect(await host.versionOf(GOSSIP)).toBe('1.1.0');
   expect(await host.upgrade('--registry-kind', 'npm', '--channel', 'beta')).toBe(4);
-  const { planned } = await world.run('publish', '--to-npm', 'http://127.0.0.1:1', '--dry-run');
+  const { planned } = await world.run('publish', '--to-npm', 'http://127.0.0.1:1', '--tier', 'all', '--dry-run');
   expect(planned).toContain(`${GOSSIP}@2.0.0-rc.1`);
 });

@@ -3,7 +3,7 @@ import { runCli, runSigning } from '../../../packages/delivery/publisher/test/ru
 import { changesIn, manifestOf, runSuggested } from './vendor-view.ts';
 import { World } from './world.ts';
 
-test('a promotion warns of the versions and limits that it drops, and its command brings them back', async () => {
+test('a promotion needs consent to drop versions and limits, and its command brings them back', async () => {
   await using world = await World.create();
   await world.release('gossip', '2.0.0', '--channel', 'beta', '--name', 'next');
   await world.editTiers((mapping) => (mapping.tiers[0].maxNodes = 6));
@@ -15,7 +15,8 @@ test('a promotion warns of the versions and limits that it drops, and its comman
     /CORE\n.*gossip 1.0.0 -> 2.0.0\n +maxNodes: 6 -> 8\n +Basic, PRO.*\n.*gossip.*\n.*raft +1.0.1 -> 1.0.0\n$/,
   );
 
-  const { text } = await world.run('channel', 'set', 'stable', 'next');
+  expect(await world.errorOf('channel', 'set', 'stable', 'next')).toMatch(/HS-1793[^]*--keep-fixes/);
+  const { text } = await world.run('channel', 'set', 'stable', 'next', '--drop-fixes');
   expect(text).toMatch(/^warning: .*\n +raft@1.0.1 is replaced by 1.0.0.\n +maxNodes: 6 -> 8 \(CORE\)/m);
   expect((await world.run('release', 'diff', '2', '4')).tiers).toEqual([]);
   await runSuggested(world, text);
@@ -76,10 +77,12 @@ test('a promotion cannot bypass a required release without consent', async () =>
 
   const host = await world.installed(await world.license('Globex'), '--release', '1');
   await world.release('raft', '1.2.0');
-  await runSuggested(world, (await world.run('channel', 'set', 'stable', '1')).text);
+  await runSuggested(world, (await world.run('channel', 'set', 'stable', '1', '--drop-fixes')).text);
   expect(await changesIn(world, 'stable')).toBe('gossip@2.0.0');
   expect(await world.errorOf('publish', 'raft@1.2.0')).toMatch(/HS-1793[^]*skip the required release 3/);
-  await runSuggested(world, (await world.release('raft', '1.2.1')).text);
+  await world.vendor.build('1.2.1', ['raft']);
+  expect(await world.errorOf('publish')).toContain('HS-1793');
+  await runSuggested(world, (await world.run('publish', '--drop-fixes')).text);
   expect(await host.upgrade('--channel', 'stable')).toBe(3);
 });
 

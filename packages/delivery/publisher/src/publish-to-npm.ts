@@ -43,6 +43,8 @@ export interface NpmTarget {
   readonly token: Secret | null;
   /** Limits the mirror to what a license for this tier can install. By default it gets every tier and the SDK. */
   readonly tier?: TierId | undefined;
+  /** Consents to giving a higher tier to a registry that was filled for a lower one. */
+  readonly widen?: boolean | undefined;
 }
 
 /** The versions that were mirrored, each as `name@version`. */
@@ -57,7 +59,10 @@ export interface NpmResult {
  * TUF repository and signature bundles. It is idempotent.
  * @throws HS-1409 if that registry has a version with different content, or was filled for another tier.
  */
-export async function publishToNpm(workspace: Workspace, { tier, ...target }: NpmTarget): Promise<NpmResult> {
+export async function publishToNpm(
+  workspace: Workspace,
+  { tier, widen = false, ...target }: NpmTarget,
+): Promise<NpmResult> {
   const state = readState(workspace.paths.tree, workspace.vendor);
   const heads = readHeads(workspace.paths.tree);
   const [published, existing]: [string[], string[]] = [[], []];
@@ -71,7 +76,7 @@ export async function publishToNpm(workspace: Workspace, { tier, ...target }: Np
   const readBundle = bundlesIn(workspace.paths.tree);
   const mirrored = await mirroredContent(workspace, state, heads, tier);
   const metadataVersion = versionOfMetadata(state, heads, tier);
-  checkSameAudience(await latestVersion(target, METADATA_PACKAGE), tier);
+  checkSameAudience(await latestVersion(target, METADATA_PACKAGE), tier, widen);
   const isOffered = (artifact: PublishedArtifact): boolean =>
     artifact.stage === 'stable' && (tier === undefined || mirrored.artifacts.includes(artifact));
   for (const artifact of mirrored.artifacts) {
@@ -170,18 +175,21 @@ function versionOfMetadata({ release }: CatalogState, { timestamp }: TufHeads, t
 }
 
 /**
- * Refuses to send everything to a registry that is for one tier, and to narrow a registry to a lower tier. The latter
- * would leave the higher packages there, and cut off the hosts that use them.
+ * Refuses to change a registry's tier, except to a higher one with consent. A change to a lower tier would
+ * leave the higher packages there, and cut off the hosts that use them.
  * @param latest The version of the registry's metadata package, if it has one.
  */
-function checkSameAudience(latest: string | null, wanted: TierId | undefined): void {
+function checkSameAudience(latest: string | null, wanted: TierId | undefined, widen: boolean): void {
   if (latest === null) return;
   const present = TIERS[Number(latest.split('.')[2]) - 1];
-  if (present === wanted || (present !== undefined && wanted !== undefined && tierCovers(wanted, present))) return;
+  if (present === wanted) return;
+  const isHigher = present !== undefined && wanted !== undefined && tierCovers(wanted, present);
+  if (isHigher && widen) return;
+  const consent = isHigher ? ` To give everyone who can read it the plugins of ${tierName(wanted)}, add --widen.` : '';
   const [audience, flag] =
-    present === undefined ? ['every tier', 'without --tier'] : [tierName(present), `with --tier ${present}`];
+    present === undefined ? ['every tier', 'with --tier all'] : [tierName(present), `with --tier ${present}`];
   throw new HyperSyncError(codes.publishConflict, `This registry was filled for ${audience}, so nothing was sent.`, {
-    hint: `Run the command ${flag}, or use another registry.`,
+    hint: `Run the command ${flag}, or use another registry.${consent}`,
   });
 }
 

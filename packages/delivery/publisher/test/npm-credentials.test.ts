@@ -13,7 +13,14 @@ it('publishes to an npm registry with a user and a password that contains spaces
   });
   const tokenFile = join(vendor.box, 'account');
   writeFileSync(tokenFile, 'ci:two words\n');
-  const { code } = await runCli(vendor, ['publish', '--to-npm', registry.address, '--token-file', tokenFile]);
+  const { code } = await runCli(vendor, [
+    'publish',
+    '--to-npm',
+    registry.address,
+    '--tier=all',
+    '--token-file',
+    tokenFile,
+  ]);
   expect(code).toBe(0);
   expect(registry.seen.map(({ method }) => method)).toContain('PUT');
   const sent = new Set(registry.seen.map(({ authorization }) => authorization));

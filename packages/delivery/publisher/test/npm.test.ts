@@ -173,15 +173,20 @@ describe('for one tier', () => {
     await registry.close();
   });
 
-  it('widens a registry only to a tier that is named, and never narrows it', async () => {
+  it('needs a tier, widens a registry only with consent, and never narrows it', async () => {
+    expect(await mirror()).toMatchObject({ code: 64 });
     expect(await mirror('--tier', 'basic')).toMatchObject({ code: 0 });
-    for (const flags of [[], ['--tier', 'core']])
+    for (const flags of [
+      ['--tier', 'all'],
+      ['--tier', 'core', '--widen'],
+      ['--tier', 'pro'],
+    ])
       expect((await mirror(...flags)).json()).toMatchObject({
         error: { hint: expect.stringContaining('--tier basic') },
       });
     expect((await fetch(`${address}/@hypersync/mechanism-paxos`)).status).toBe(404);
     const published = expect.arrayContaining(['@hypersync/mechanism-paxos@1.0.0', '@hypersync/metadata@1.1.3']);
-    expect((await mirror('--tier', 'pro')).json()).toMatchObject({ tier: 'pro', published });
+    expect((await mirror('--tier', 'pro', '--widen')).json()).toMatchObject({ tier: 'pro', published });
   });
 
   it('needs --to-npm', async () => {

@@ -103,7 +103,15 @@ describe('publish', () => {
   });
 
   it('lists the packages in a dry run of --to-npm, and does not contact the registry', async () => {
-    const { code, json } = await run('publish', '--to-npm', 'http://127.0.0.1:1', '--dry-run', '--output', 'json');
+    const { code, json } = await run(
+      'publish',
+      '--to-npm',
+      'http://127.0.0.1:1',
+      '--tier=all',
+      '--dry-run',
+      '--output',
+      'json',
+    );
     expect(code).toBe(0);
     expect(json()).toMatchObject({
       dryRun: true,

@@ -1,4 +1,4 @@
-import { chmodSync, readdirSync, statSync } from 'node:fs';
+import { chmodSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { toUtf8 } from '@hypersync/base';
 import { expect, it, onTestFinished } from 'vitest';
@@ -14,6 +14,19 @@ function unreadable(tree: string): readonly string[] {
     return !path.startsWith('.publish/') && modeOf(join(tree, path)) !== wanted;
   });
 }
+
+it('under umask 022, the files that name customers are private', async () => {
+  const umask = process.umask(0o022);
+  onTestFinished(() => void process.umask(umask));
+  const vendor = await makeVendorBox();
+  onTestFinished(() => vendor.remove());
+  const { workspace, passphrase } = vendor;
+  await issueWorkspaceLicense(workspace, passphrase, { customer: 'Globex', tier: 'core', days: 1 });
+  const naming = readdirSync(workspace.directory, { recursive: true, encoding: 'utf8' })
+    .map((path) => join(workspace.directory, path))
+    .filter((path) => statSync(path).isFile() && readFileSync(path, 'utf8').includes('Globex'));
+  expect(new Set(naming.map(modeOf))).toEqual(new Set([0o600]));
+});
 
 it('under umask 077, the served files are readable and all others stay private', async () => {
   const umask = process.umask(0o077);

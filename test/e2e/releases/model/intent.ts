@@ -143,6 +143,6 @@ function checkPromotion(step: Step): void {
     if (!isLower(next, version) || `${name}@${version}` in before.yanked) continue;
     expect(keepsFixes, `--keep-fixes keeps ${name}@${version}`).toBe(false);
     expect(warnings, 'a promotion warns of the fix that it drops').toContain(`${name.split('-').at(-1)}@${version}`);
-    if (`${name}@${next}` in before.yanked && old.rollout === null) expect(args).toContain('--drop-fixes');
+    if (old.rollout === null) expect(args).toContain('--drop-fixes');
   }
 }

@@ -48,7 +48,7 @@ export const RELEASE_ERRORS = {
   'HS-1793': {
     title: 'Release lacks a fix or a required step',
     cause:
-      'The channel would lose a version that replaced a recalled one, or its hosts could skip a required release. Nothing was written.',
+      'The channel would lose a version or a setting, which may be a fix, or its hosts could skip a required release. Nothing was written.',
     hint: 'Add --keep-fixes to promote the release together with the fixes, or --drop-fixes to go on without them.',
     exit: 65,
     http: 409,

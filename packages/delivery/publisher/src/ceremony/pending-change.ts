@@ -65,7 +65,7 @@ function digestOf(parts: readonly unknown[]): string {
 /** Stores a pending change under the ID of its ceremony. */
 export function writePending(workspace: Workspace, change: PendingChange): void {
   const files = change.files.map(({ path, bytes }) => ({ path, base64: Buffer.from(bytes).toString('base64') }));
-  writeDurably(pendingPath(workspace, change.ceremony.id), toUtf8(JSON.stringify({ ...change, files })));
+  writeDurably(pendingPath(workspace, change.ceremony.id), toUtf8(JSON.stringify({ ...change, files })), 0o600);
 }
 
 /**

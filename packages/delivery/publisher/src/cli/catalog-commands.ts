@@ -9,7 +9,7 @@ import type { PublishOptions } from '../publication/publish.ts';
 import type { AddCommand, CommandContext } from './command.ts';
 
 /** The help text of `--drop-fixes`, which several commands have. */
-export const DROP_FIXES = 'consent to dropping a fix that replaced a recalled version, or a required release';
+export const DROP_FIXES = 'consent to dropping versions or settings that the channel has, or a required release';
 
 interface ChangeFlags {
   readonly dryRun?: boolean;
@@ -84,6 +84,7 @@ interface PublishFlags extends ChangeFlags {
   readonly renew?: boolean;
   readonly toNpm?: string;
   readonly tier?: string;
+  readonly widen?: boolean;
   readonly tokenFile?: string;
 }
 
@@ -102,10 +103,17 @@ function addPublish(program: Command, add: AddCommand): void {
       'hyper-publish publish --to-npm https://npm.corp.example --tier PRO --token-file ~/npm-token',
     ],
     async (context, flags, only) => {
+      if (flags.toNpm !== undefined && only.length > 0)
+        throw new HyperSyncError(
+          codes.invalidUsage,
+          '--to-npm mirrors whole releases, so it takes no package arguments.',
+        );
       if (flags.toNpm !== undefined)
         return (await import('./mirror-to-npm.ts')).mirrorToNpm(context, flags.toNpm, flags);
       if (flags.tier !== undefined)
         throw new HyperSyncError(codes.invalidUsage, '--tier needs --to-npm, because a release covers every tier.');
+      if (flags.tokenFile !== undefined || flags.widen === true)
+        throw new HyperSyncError(codes.invalidUsage, '--token-file and --widen need --to-npm.');
       const { publish, renew } = await import('../publication/publish.ts');
       if (flags.renew === true && only.length > 0)
         throw new HyperSyncError(
@@ -145,9 +153,13 @@ function addPublish(program: Command, add: AddCommand): void {
       ]),
     )
     .addOption(
-      new Option('--to-npm <url>', 'mirror the published releases to a standard npm registry').conflicts(RELEASE_FLAGS),
+      new Option('--to-npm <url>', 'mirror the published releases to a standard npm registry').conflicts([
+        'stage',
+        ...RELEASE_FLAGS,
+      ]),
     )
-    .option('--tier <tier>', 'give that registry only what a license for this tier can install (default: everything)')
+    .option('--tier <tier>', 'required with --to-npm: the tier whose packages that registry gets, or all')
+    .option('--widen', 'consent to giving a higher tier to a registry that has a lower one')
     .option('--token-file <file>', 'file with the access token for that registry');
   withDryRun(command);
 }

@@ -43,17 +43,20 @@ export function createConsole(
   const json = (value: object): void =>
     void stdout.write(`${JSON.stringify({ schemaVersion: 1, ...value }, null, 2)}\n`);
   const note = (text: string): void => void stderr.write(`${redact(clean(complete(text)))}\n`);
+  let hasResult = false;
   return {
     form,
     note,
     warning: (text) => note(`warning: ${text}`),
     result: (value, text) => {
+      hasResult = true;
       if (form === 'json') json(value);
       else if (text !== '') stdout.write(`${clean(value.kind === 'completion' ? text : complete(text))}\n`);
     },
     error: (error) => {
       const { code, title, message, hint } = error.toJSON();
-      if (form === 'json')
+      // Standard output holds one document, so the error of a partial result goes only to standard error.
+      if (form === 'json' && !hasResult)
         json({ kind: 'error', error: { ...error.toJSON(), hint: complete(hint), exitCode: error.exitCode } });
       stderr.write(clean(`error ${code} ${title}\n  ${complete(message)}\n  What to do: ${complete(hint)}\n`));
     },

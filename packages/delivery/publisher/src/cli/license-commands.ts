@@ -1,6 +1,6 @@
-import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { durationFlag } from '@hypersync/base/duration-flag';
-import { parseTier, tierName } from '@hypersync/manifest';
+import { parseTier, tierName, type TierId } from '@hypersync/manifest';
 import type { Command } from 'commander';
 import { openKeyring, readKeys } from '../keyring.ts';
 import type { IssuedLicense } from '../licenses.ts';
@@ -46,11 +46,13 @@ function addIssue(license: Command, add: AddCommand): void {
       const { issueWorkspaceLicense } = await import('../licenses.ts');
       const workspace = await context.workspace();
       const floor = flags.floor === undefined ? {} : { floor: wholeNumber('--floor', flags.floor, 0) };
+      const [tier, nodes] = [parseTier(flags.tier), wholeNumber('--nodes', flags.nodes, 0)];
+      await checkNodeLimit(workspace, tier, nodes);
       const issued = await issueWorkspaceLicense(workspace, await context.neededPassphrase(), {
         customer: flags.customer,
-        tier: parseTier(flags.tier),
+        tier,
         days: wholeDays('--valid-for', flags.validFor),
-        nodes: wholeNumber('--nodes', flags.nodes, 0),
+        nodes,
         graceDays: durationFlag(flags.grace ?? '14d', '--grace', { unit: 'd', bare: 'd', least: 0 }),
         ...(flags.serial === undefined ? {} : { serial: flags.serial }),
         ...floor,
@@ -59,7 +61,6 @@ function addIssue(license: Command, add: AddCommand): void {
       });
       if (issued.terms.trial === true && flags.trial === undefined)
         context.console.note('This is a trial, so the paid license stays valid. With --no-trial, it would replace it.');
-      await warnAboutNodes(context, workspace, issued);
       printLicense(context, issued, flags.out);
     },
   )
@@ -188,19 +189,17 @@ const showLicenses: Action<object> = async (context, _flags, [serial]) => {
   context.console.result({ kind: 'licenses', licenses: body }, lines.join('\n') || 'No licenses have been issued yet.');
 };
 
-async function warnAboutNodes(context: CommandContext, workspace: Workspace, { terms }: IssuedLicense): Promise<void> {
-  if (terms.nodes === 0) return;
+/** @throws HS-1002 for a node limit that would have no effect. */
+async function checkNodeLimit(workspace: Workspace, tierId: TierId, nodes: number): Promise<void> {
+  if (nodes === 0) return;
   const { catalogOf } = await import('../workspace-catalog.ts');
-  try {
-    const tier = catalogOf(workspace).tiers.find(({ id }) => id === terms.tier);
-    if (tier === undefined || tier.maxNodes === 0 || terms.nodes <= tier.maxNodes) return;
-    context.console.warning(
-      `${tier.title} allows ${tier.maxNodes} nodes. A license can only lower that limit, so ${terms.nodes} has no effect.`,
-    );
-  } catch (thrown) {
-    if (!isHyperSyncError(thrown)) throw thrown;
-    context.console.warning(`The node limit was not compared with the tier’s: ${thrown.message}`);
-  }
+  const tier = catalogOf(workspace).tiers.find(({ id }) => id === tierId);
+  if (tier === undefined || tier.maxNodes === 0 || nodes <= tier.maxNodes) return;
+  throw new HyperSyncError(
+    codes.invalidUsage,
+    `${tier.title} allows ${tier.maxNodes} nodes. A license can only lower that limit, so ${nodes} would have no effect.`,
+    { hint: 'Leave out --nodes, or choose a tier that allows more nodes.' },
+  );
 }
 
 function printLicense(context: CommandContext, issued: IssuedLicense, file = issued.file, more: object = {}): void {

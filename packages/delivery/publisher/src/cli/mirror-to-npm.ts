@@ -1,4 +1,4 @@
-import { codes, redact } from '@hypersync/base';
+import { codes, HyperSyncError, redact } from '@hypersync/base';
 import { parseTier, type TierId } from '@hypersync/manifest';
 import { METADATA_PACKAGE, readCredentialFile } from '@hypersync/registry-client';
 import { readState } from '../tree/catalog-state.ts';
@@ -13,10 +13,14 @@ import { checkSecretPath } from './secret-path.ts';
 export async function mirrorToNpm(
   context: CommandContext,
   address: string,
-  flags: { readonly tier?: string; readonly tokenFile?: string; readonly dryRun?: boolean },
+  flags: { readonly tier?: string; readonly widen?: boolean; readonly tokenFile?: string; readonly dryRun?: boolean },
 ): Promise<void> {
   const { tokenFile, dryRun = false } = flags;
-  const tier = flags.tier === undefined ? undefined : parseTier(flags.tier);
+  if (flags.tier === undefined)
+    throw new HyperSyncError(codes.invalidUsage, '--to-npm needs --tier, because an npm registry checks no licenses.', {
+      hint: "Pass the tier of the registry's users. To upload every paid plugin and the SDK, pass --tier all.",
+    });
+  const tier = flags.tier.toLowerCase() === 'all' ? undefined : parseTier(flags.tier);
   if (tokenFile !== undefined) checkSecretPath('--token-file', tokenFile, codes.invalidSecretFile);
   const token = tokenFile === undefined ? null : await readCredentialFile(tokenFile);
   const workspace = await context.workspace();
@@ -29,7 +33,7 @@ export async function mirrorToNpm(
       [heading, ...planned].join('\n  '),
     );
   }
-  const { published, existing } = await publishToNpm(workspace, { address, token, tier });
+  const { published, existing } = await publishToNpm(workspace, { address, token, tier, widen: flags.widen });
   const text = `Published ${published.length} packages; ${existing.length} already existed.`;
   context.console.result({ ...body, published, existing }, text);
 }

@@ -64,7 +64,7 @@ export function addFleetCommands(program: Command, add: AddCommand): void {
     .option(
       '--min-successes <customers>',
       'the number of licensed customers who must newly report success before each step',
-      '0',
+      '1',
     )
     .option(
       '--notify-webhook-file <file>',
@@ -85,14 +85,16 @@ const showFleet: Action<ViewFlags> = async (context, { reports, seenWithin, html
   if (html !== undefined) {
     const page = toUtf8((await import('./page.ts')).fleetPage(status));
     try {
-      writeDurably(html, page);
+      writeDurably(html, page, 0o600);
     } catch (thrown) {
       throw cannotWrite(html, (thrown as Error).cause);
     }
     context.console.note(`Wrote ${html}. It names your customers.`);
   }
   context.console.result({ kind: 'fleet', ...status }, fleetText(status));
-  for (const name of status.damaged) context.console.warning(`${status.location}/${name} is damaged and was left out`);
+  if (status.damaged.length === 0) return;
+  const lines = status.damaged.map((name) => `${status.location}/${name} is damaged and was left out.`);
+  throw new HyperSyncError(codes.reportsDamaged, lines.join('\n  '));
 };
 
 const advance: Action<AdvanceFlags> = async (context, flags) => {

@@ -11,7 +11,7 @@ export interface RolloutPolicy {
   readonly haltAfter: number;
   /**
    * The number of distinct licensed customers who must newly report success at each step.
-   * @default 0
+   * @default 1
    */
   readonly minSuccesses?: number;
 }
@@ -55,7 +55,7 @@ export function nextStep(rollout: Progress, tally: Tally, policy: RolloutPolicy,
   if (to === undefined || rollout.percent === 0) return { action: 'hold' };
   const due = Date.parse(rollout.changed) + policy.stepMs;
   if (now < due) return { action: 'wait', until: new Date(due).toISOString() };
-  const missing = (policy.minSuccesses ?? 0) - tally.succeededCustomers.length;
+  const missing = (policy.minSuccesses ?? 1) - tally.succeededCustomers.length;
   if (missing > 0) return { action: 'unconfirmed', missing, awaitedCustomers: tally.awaitedCustomers };
   return { action: 'widen', to };
 }

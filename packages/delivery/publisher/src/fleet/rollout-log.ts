@@ -65,7 +65,7 @@ export function readLog({ directory }: Workspace): RolloutLog {
 export function updateLog(workspace: Workspace, change: (log: RolloutLog) => RolloutLog): void {
   const log = readLog(workspace);
   const bytes = serialize(change(log));
-  if (Buffer.compare(bytes, serialize(log)) !== 0) writeDurably(join(workspace.directory, FILE), bytes);
+  if (Buffer.compare(bytes, serialize(log)) !== 0) writeDurably(join(workspace.directory, FILE), bytes, 0o600);
 }
 
 /** Checks whether a halt belongs to this rollout and has not been accepted. */

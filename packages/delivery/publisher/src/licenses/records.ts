@@ -84,7 +84,11 @@ export function ledgerFile(licenses: readonly LicenseRecord[]): TreeFile {
 export function storeLocally(workspace: Workspace, record: LicenseRecord, token?: string): void {
   const { serial } = record.terms;
   if (token !== undefined) writeDurably(tokenPath(workspace, serial), toUtf8(`${token}\n`), 0o600);
-  writeDurably(join(workspace.paths.licenses, `${serial}.json`), canonicalJsonBytes(record as unknown as JsonValue));
+  writeDurably(
+    join(workspace.paths.licenses, `${serial}.json`),
+    canonicalJsonBytes(record as unknown as JsonValue),
+    0o600,
+  );
 }
 
 /**

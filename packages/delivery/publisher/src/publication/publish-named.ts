@@ -1,7 +1,7 @@
 /** @file Releases named versions that are in the tree. */
 import { STABLE } from '@hypersync/manifest';
 import { withWarning, type Draft } from '../releases/draft.ts';
-import { findChannel } from '../releases/history.ts';
+import { findChannel, refusal } from '../releases/history.ts';
 import { isReleased } from '../releases/release-lines/ancestry.ts';
 import { withHotfix, type Hotfix } from '../releases/release-lines/hotfix.ts';
 import { isSameLineup, type Lineup } from '../releases/lineup.ts';
@@ -31,8 +31,7 @@ export interface NamedRelease extends Omit<Hotfix, 'offers' | 'withLimits' | 'ca
 }
 
 /**
- * Adds a release with the named versions to a draft. A version that stays a candidate or is yanked gets a warning
- * instead.
+ * Adds a release with the named versions to a draft. A version that stays a candidate gets a warning instead.
  */
 export function withNamedRelease(start: Draft, request: NamedRelease): Draft {
   let draft = start;
@@ -47,8 +46,8 @@ export function withNamedRelease(start: Draft, request: NamedRelease): Draft {
     }
     released.push(id);
     if (isYanked(draft.state, id.name, id.version) && (request.channel ?? request.from) === undefined)
-      draft = withWarning(draft, `${shortId(id)} is yanked, so it enters no new release.`);
-    else if (artifact.facts.kind !== 'library') offered.push(id);
+      throw refusal(`${shortId(id)} is yanked.`, 'Name another version, or undo the yank with --level none.');
+    if (artifact.facts.kind !== 'library') offered.push(id);
   }
   draft = withHotfix(draft, {
     ...request,

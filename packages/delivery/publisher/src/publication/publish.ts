@@ -114,7 +114,10 @@ export async function publish(
     } else if (options.stage !== 'candidate') {
       const released = options.channel !== undefined && only.length > 0 ? builds : fresh;
       const state = withReleased(draft.state, released, options, note);
-      draft = withNextRelease({ ...draft, state }, { channel, name, notes, catalog, entries });
+      draft = withNextRelease(
+        { ...draft, state },
+        { channel, name, notes, catalog, entries, dropFixes: options.dropFixes },
+      );
     }
     const stable = stableRelease(draft.state);
     // A dry run shows what the tiers lack instead, unless nothing is built at all.

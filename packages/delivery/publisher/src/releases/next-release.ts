@@ -16,6 +16,8 @@ import { checkSettings } from './settings-check.ts';
 /** The channel that gets a new release, and the catalog from which the release is made. */
 export interface NextRelease extends GivenLabels {
   readonly channel: string;
+  /** See `ChannelRequest.dropFixes`. */
+  readonly dropFixes?: boolean | undefined;
   /**
    * The catalog decides which tiers are complete, and gives the limits of a tier that is published for the first time.
    */
@@ -32,7 +34,8 @@ export interface NextRelease extends GivenLabels {
 
 /**
  * Adds a release to a channel, unless the channel already has one with these contents and labels.
- * @throws HS-1791 if the name is taken or a rollout is open, or HS-1792 if a plugin rejects its settings.
+ * @throws HS-1791 if the name is taken or a rollout is open, HS-1792 if a plugin rejects its settings, or HS-1793
+ * if the channel would lose a fix.
  */
 export function withNextRelease(draft: Draft, request: NextRelease): Draft {
   const { state } = draft;
@@ -69,8 +72,8 @@ export function withNextRelease(draft: Draft, request: NextRelease): Draft {
     current === null ? [] : [current.number, ...(descendsFrom(state, current.number, stable) ? [] : [stable])];
   const next = withRelease(draft, lineup, { ...labels, parents });
   const record = newestRelease(next);
-  const checked =
-    current === null ? next : guardFixes(next, { channel: request.channel, current, record, hasConsent: true }).draft;
+  const move = { channel: request.channel, record, hasConsent: request.dropFixes === true, isNew: true };
+  const checked = current === null || channel === null ? next : guardFixes(next, { ...move, current }).draft;
   return withChannelAt(checked, request.channel, record);
 }
 

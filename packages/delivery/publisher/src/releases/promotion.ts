@@ -24,7 +24,7 @@ export interface Promotion {
   readonly customers?: readonly string[];
   /** Promotes a new release that also has the later fixes of the channel's release, or of the named one. */
   readonly keepFixes?: boolean | string;
-  /** Consents to dropping a fix that replaced a recalled version, and to bypassing a required release. */
+  /** Consents to dropping versions and settings that the channel has, and to bypassing a required release. */
   readonly dropFixes?: boolean;
 }
 

@@ -5,7 +5,7 @@
 import { chmodSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Whether a path, relative to the tree, is served. The publisher's own files in `.publish/` follow the umask. */
+/** Whether a path, relative to the tree, is served. The publisher's own files name customers, and are private. */
 export function isServed(path: string): boolean {
   return !path.startsWith('.');
 }

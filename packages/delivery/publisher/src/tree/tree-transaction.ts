@@ -35,7 +35,7 @@ export function commitFiles(tree: string, files: readonly TreeFile[], onStep: (s
     if (!pathExists(join(tree, 'registry.json'))) makeTreeReadable(tree);
     for (const [number, file] of files.entries()) {
       onStep(`stage ${file.path}`);
-      createFileSync(join(staging, String(number)), file.bytes);
+      createFileSync(join(staging, String(number)), file.bytes, isServed(file.path) ? 0o644 : 0o600);
     }
     flushSync(staging);
   } catch (cause) {

@@ -29,7 +29,8 @@ it.for(IS_LONG ? STORES : STORES.slice(0, 1))(
     const location = service.newLocation();
     await moveTree(workspace, { location });
     const stale = cloneOf(vendor);
-    const advance = async () => (await runSigning(vendor, 'fleet', 'advance', '--output', 'json')).json();
+    const advance = async () =>
+      (await runSigning(vendor, 'fleet', 'advance', '--min-successes=0', '--output', 'json')).json();
     clock.set(NOW + 25 * HOUR);
     expect(await advance()).toMatchObject({ error: { code: codes.reportsUnreadable } });
 

@@ -92,7 +92,7 @@ it('a step that would drop a fix is refused, and another channel is halted all t
   await vendor.build('1.0.1', ['vector-clock']);
   await sign('publish vector-clock@1.0.1 --channel lts');
   await sign('yank vector-clock@1.0.0 --level warn --reason slow');
-  const { stderr } = await runSigning(vendor, 'fleet', 'advance', '--step-time=0s');
+  const { stderr } = await runSigning(vendor, 'fleet', 'advance', '--step-time=0s', '--min-successes=0');
   expect(stderr).toContain(codes.fixDropped);
   expect(stderr).toContain('hyper-publish channel set lts 3 --percent 25');
   expect(await decision()).toMatchObject({ action: 'paused' });

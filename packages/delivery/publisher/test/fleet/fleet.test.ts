@@ -1,6 +1,6 @@
 // @module-tag slow
 import { execSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes } from '@hypersync/base';
 import { REPORTS_MARKER, type HostReport } from '@hypersync/base/host-report';
@@ -28,7 +28,7 @@ const rollout = () => readHistory(vendor.workspace).channels['stable']?.rollout;
 const files = () => readTree(vendor.workspace.directory);
 
 async function advance(...flags: readonly string[]): Promise<unknown> {
-  const result = (await runSigning(vendor, 'fleet', 'advance', '--output', 'json', ...flags)).json();
+  const result = (await runSigning(vendor, 'fleet', 'advance', '--output=json', '--min-successes=0', ...flags)).json();
   return result['kind'] === 'error' ? result['error']!['code'] : result['rollouts']![0]?.['action'];
 }
 
@@ -77,7 +77,8 @@ describe('hyper-publish fleet', () => {
     writeFileSync(damaged, readFileSync(damaged, 'utf8').replace('Initech', 'Globex'));
     const file = join(vendor.workspace.directory, 'fleet.html');
     const { code, stdout, stderr } = await runCli(vendor, ['fleet', '--html', file]);
-    expect([code, stderr]).toEqual([0, expect.stringContaining(`${damaged} is damaged`)]);
+    expect([code, stderr]).toEqual([65, expect.stringContaining(`${damaged} is damaged`)]);
+    expect(statSync(file).mode & 0o777).toBe(0o600);
     expect(stdout).not.toMatch(/^Forged|Globex/m);
     const page = readFileSync(file, 'utf8');
     expect(page).toContain('&#60;img src=x&#62;&#38;');
@@ -87,6 +88,11 @@ describe('hyper-publish fleet', () => {
 });
 
 describe('hyper-publish fleet advance', () => {
+  it('does not widen a rollout without a report of success', async () => {
+    const { stdout } = await runSigning(vendor, 'fleet', 'advance', '--step-time=0s');
+    expect(stdout).toContain('stays at 5% until 1 more customer(s) report success');
+  });
+
   it('widens by one step when it is due, keeps the named customers, and changes nothing when repeated', async () => {
     await setChannel(vendor.workspace, vendor.passphrase, {
       channel: 'stable',
@@ -98,7 +104,7 @@ describe('hyper-publish fleet advance', () => {
     expect(await advance()).toBe('wait');
     vendor.clock.set(NOW + 100 * HOUR);
     const before = files();
-    const dry = await runCli(vendor, ['fleet', 'advance', '--dry-run']);
+    const dry = await runCli(vendor, ['fleet', 'advance', '--min-successes=0', '--dry-run']);
     expect(dry.stdout).toBe('Release 2 on stable would be widened from 5% to 25%.\n');
     expect(files()).toEqual(before);
     expect(await advance()).toBe('widen');
@@ -229,6 +235,7 @@ describe('hyper-publish fleet advance', () => {
     const advancing = advanceRollouts({ ...workspace, clock: { now } }, passphrase, {
       steps: [25],
       stepMs: 0,
+      minSuccesses: 0,
       haltAfter: 2,
     });
     await expect(advancing).rejects.toMatchObject({ code: codes.releaseRefused });

@@ -74,9 +74,9 @@ describe('a license', () => {
     expect(licensesToReissue(vendor.workspace)).toEqual([]);
   });
 
-  it('is issued with a warning if it names more nodes than its tier allows', async () => {
+  it('is not issued if it names more nodes than its tier allows', async () => {
     const issued = await runSigning(vendor, 'license', 'issue', '--customer', 'G', '--tier', 'Basic', '--nodes', '500');
-    expect(issued).toMatchObject({ code: 0, stderr: expect.stringContaining('500 has no effect') });
+    expect(issued).toMatchObject({ code: 64, stderr: expect.stringContaining('500 would have no effect') });
   });
 
   it('is rejected once it is revoked', async () => {

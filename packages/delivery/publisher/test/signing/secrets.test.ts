@@ -93,10 +93,10 @@ describe('a secret on the command line', () => {
     ['status', '--passphrase-stdin', SECRET],
     ['license', 'show', TOKEN],
     ['license', TOKEN],
-    ['publish', '--to-npm', 'http://127.0.0.1:1', '--token-file', TOKEN],
-    ['publish', '--to-npm', 'http://127.0.0.1:1', '--token-file', `npm_${SECRET}`],
-    ['publish', '--to-npm', `http://ci:${SECRET}@127.0.0.1:1`, '--dry-run'],
-    ['publish', '--to-npm', `http://ci:a/b@${SECRET}@127.0.0.1:1`, '--dry-run', '--output', 'json'],
+    ['publish', '--tier=all', '--to-npm', 'http://127.0.0.1:1', '--token-file', TOKEN],
+    ['publish', '--tier=all', '--to-npm', 'http://127.0.0.1:1', '--token-file', `npm_${SECRET}`],
+    ['publish', '--tier=all', '--to-npm', `http://ci:${SECRET}@127.0.0.1:1`, '--dry-run'],
+    ['publish', '--tier=all', '--to-npm', `http://ci:a/b@${SECRET}@127.0.0.1:1`, '--dry-run', '--output', 'json'],
   ])('is not printed (%#)', async (args) => {
     const { stdout, stderr } = await runCli(vendor, args);
     expect(stdout + stderr).not.toBe('');

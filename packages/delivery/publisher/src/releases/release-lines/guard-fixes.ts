@@ -1,4 +1,4 @@
-/** @file Warns of the fixes that a channel would lose, asks for consent, and keeps them on request. */
+/** @file Finds the fixes that a channel would lose, demands consent to that, and keeps them on request. */
 import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import { releaseLabel, type TierManifest } from '@hypersync/manifest';
 import { manifestDifferences } from '../../publication/differences.ts';
@@ -32,14 +32,13 @@ export interface Move {
 interface Loss {
   readonly id: string;
   readonly text: string;
-  readonly needsConsent: boolean;
 }
 
 const MAX_LISTED = 20;
 
 /**
- * Adds a warning if the move drops fixes. It also returns the losses that needed consent.
- * @throws HS-1793 if the move needs consent and does not have it.
+ * Adds a warning that lists what the move drops, and returns those losses. Any version or setting may be a fix.
+ * @throws HS-1793 if the move drops something without consent.
  */
 export function guardFixes(draft: Draft, move: Move): { readonly draft: Draft; readonly accepted: readonly string[] } {
   const { channel, current, record, named = record, accepted = [] } = move;
@@ -64,7 +63,7 @@ export function guardFixes(draft: Draft, move: Move): { readonly draft: Draft; r
       : []),
     ...(unported.length < losses.length ? [`To keep the fixes, run:\n  ${keepingCommand(draft.state, move)}`] : []),
   ].join('\n  ');
-  const open = losses.filter(({ id, needsConsent }) => needsConsent && !accepted.includes(id)).map(({ id }) => id);
+  const open = losses.filter(({ id }) => !accepted.includes(id)).map(({ id }) => id);
   if (open.length === 0 || move.hasConsent)
     return { draft: withWarning(draft, `${message}\n  ${advice}`), accepted: [...accepted, ...open] };
   const otherBase = `Otherwise, publish with --from ${steps.at(-1)?.step ?? current.number}, and name only versions that have the fixes.`;
@@ -92,8 +91,9 @@ export function keepingCommand(state: CatalogState, move: Move): string {
   }
   // Keeping everything would undo the move, so the command names versions, from which the vendor can choose.
   const urgent = fixes.filter(({ recalled }) => recalled !== undefined);
-  const ids = (urgent.length > 0 ? urgent : fixes).map(shortId).join(' ');
-  return `hyper-publish publish ${ids} --from ${record.number} --channel ${channel}`;
+  const kept = urgent.length > 0 ? urgent : fixes;
+  const consent = kept.length < fixes.length ? ' --drop-fixes' : '';
+  return `hyper-publish publish ${kept.map(shortId).join(' ')} --from ${record.number} --channel ${channel}${consent}`;
 }
 
 function versionLoss(fix: LaterFix): Loss {
@@ -102,14 +102,13 @@ function versionLoss(fix: LaterFix): Loss {
   const subject = recalled === undefined ? id : `${id}, which replaced the recalled ${recalled},`;
   const outcome = instead === undefined ? 'is removed' : `is replaced by ${instead}`;
   const text = `${subject} ${outcome}${isMergeable ? '' : ', which was released before it and may lack its fix'}.`;
-  return { id, text, needsConsent: recalled !== undefined };
+  return { id, text };
 }
 
 function stepLoss(step: ReleaseRecord): Loss {
   return {
     id: `step ${step.number}`,
     text: `Hosts can skip the required release ${releaseLabel(step)}.`,
-    needsConsent: true,
   };
 }
 
@@ -131,7 +130,6 @@ function settingLosses(draft: Draft, { current, record }: Move): readonly Loss[]
   return [...Map.groupBy(lines, ({ line }) => line)].map(([line, tiers]) => ({
     id: line,
     text: `${line} (${tiers.map(({ title }) => title).join(', ')}).`,
-    needsConsent: false,
   }));
 }
 

@@ -11,7 +11,7 @@ import { versionFor, type Destination, type Offer, type Target } from './targets
 /**
  * Returns a warning for each target that keeps its old version of a named package, and for each other channel or
  * required step that still has the replaced version.
- * @throws HS-1791 if the channel was named and gets no version of a package.
+ * @throws HS-1791 if the channel gets no version of a package.
  */
 export function hotfixWarnings(
   before: CatalogState,
@@ -41,9 +41,8 @@ export function hotfixWarnings(
       if (isTaken) return [unfixedSide(after, channel, target, { id, kept })];
       if (findChannel(before, channel) === null) throw newChannelRefusal(before, channel, kept);
       const problem = `${channel} has ${kept}, which is higher than ${named}.`;
-      const advice = `If it is for an older release line, publish it by name to that channel. To take ${channel} back to the lower version, run:\n  hyper-publish publish ${id} --from ${target.base.number} --channel ${channel}`;
-      if (request.channel !== undefined) throw refusal(problem, advice);
-      return [`${problem} It keeps that version. ${advice}`];
+      const advice = `If it is for an older release line, publish it by name to that channel. To take ${channel} back to the lower version, run:\n  hyper-publish publish ${id} --from ${target.base.number} --channel ${channel} --drop-fixes`;
+      throw refusal(problem, advice);
     });
   });
 }
