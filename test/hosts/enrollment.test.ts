@@ -152,7 +152,7 @@ it('a revoked client is refused by every member, also by one that was down', asy
 it('a removed member must leave before it can join again, and keeps its audit checkpoints', async () => {
   await h1.run('hypersync members remove h3');
   expect((await join(h3, await invite())).stderr).toMatch(/no longer a member[^]*hypersync leave/);
-  await h3.run('hypersync leave; ls /var/lib/hypersync-nodes/h3/audit-checkpoints/*/h3/*.json');
+  await h3.run('hypersync leave --yes; ls /var/lib/hypersync-nodes/h3/audit-checkpoints/*/h3/*.json');
 });
 
 it('the cluster comes back after all hosts were off until their certificates expired', async () => {
@@ -183,7 +183,7 @@ it('a new CA replaces a lost issuer while the cluster serves', async () => {
   expect(await json(h2, 'hypersync renew')).toMatchObject({ renewed: false, waitsFor: ['h1'] });
   expect((await h2.attempt('hypersync issuer retire')).stderr).toContain('no certificate from the new CA');
   await json(h1, use);
-  await json(h2, 'hypersync issuer retire');
+  await json(h2, 'hypersync issuer retire --yes');
   for (const host of [h1, h2]) await host.run('hypersync renew');
   for (const host of [h1, h2]) {
     await host.run('hypersync renew');
@@ -214,7 +214,8 @@ it('an issuer moves to another host, and the old one signs no more', async () =>
 });
 
 it('a host leaves, is refused by a full license, and joins again', async () => {
-  expect(await json(h1, 'hypersync leave')).toMatchObject({ node: 'h1', stillListed: false });
+  expect((await h1.attempt('hypersync leave')).stderr).toMatch(/HS-1612[^]*--yes/);
+  expect(await json(h1, 'hypersync leave --yes')).toMatchObject({ node: 'h1', stillListed: false });
   await expectNoNode(h1);
   expect(await memberNames(h2)).toEqual(['h2']);
   expect(await json(h1, 'hypersync leave')).toMatchObject({ node: null });
@@ -233,7 +234,7 @@ it('a host leaves, is refused by a full license, and joins again', async () => {
 });
 
 it('the last member leaves only with --force, and takes the CA with it', async () => {
-  await h1.run('hypersync leave');
+  await h1.run('hypersync leave --yes');
   expect((await h2.attempt('hypersync leave')).stderr).toContain('--force');
   expect(await json(h2, 'hypersync leave --force')).toMatchObject({ hasIssuer: false });
   await expectNoNode(h2);
@@ -254,7 +255,7 @@ it('a founder that is lost before the founding can be replaced', async () => {
   await json(h1, 'hypersync members remove h2');
   await h3.run('hyper-install --join -', { input });
   await h2.start();
-  await h2.run('hypersync leave');
+  await h2.run('hypersync leave --yes');
   expect(await json(h2, 'hypersync join -', { input })).toMatchObject({ members: ['h1', 'h2', 'h3'] });
   await h3.run('hypersync status --wait 60');
   await Promise.all([h2, h3].map((host) => host.cutPower()));

@@ -97,6 +97,7 @@ it('the change ends only when no client depends on the old CA', async () => {
 
 it("the issuer's host is replaced after the issuer is restored elsewhere from an old backup", async () => {
   await h2.run('hypersync clients issue leaked --out /volume/leaked');
+  expect((await h2.attempt('echo x >other; hypersync issuer backup other')).stderr).toContain('would be lost');
   await json(h2, 'hypersync issuer backup /volume/issuer.backup');
   await h2.run('hypersync clients revoke leaked');
   await h2.cutPower();
@@ -127,7 +128,7 @@ it('a copy of a host that holds the connections of its member leaves without rem
   await h6.run('systemctl start hypersync@h2');
   await h4.until("{ hypersync status || true; } | grep 'Two processes run as node'");
 
-  expect((await copy.attempt('hypersync leave')).stderr).toContain('HS-2216');
+  expect((await copy.attempt('hypersync leave --yes')).stderr).toContain('HS-2216');
   await copy.run('hypersync leave --force');
   await h6.run('hypersync status --wait 90');
   expect(await h6.run('hypersync get orders/0')).toBe('paid');

@@ -272,7 +272,13 @@ async function confirmLoss({ environment, report }: Context, plan: Plan, yes: bo
   const names = lossy.map((change) => change.name).join(', ');
   const ask = report.form === 'text' ? environment.confirm : null;
   if (ask !== null && (await ask(`This will remove or downgrade ${names}. Continue?`))) return;
-  throw new HyperSyncError(codes.confirmationRequired, `The plan removes or downgrades ${names}; nothing was changed.`);
+  throw new HyperSyncError(
+    codes.confirmationRequired,
+    `The plan removes or downgrades ${names}; nothing was changed.`,
+    {
+      hint: 'Review the plan, and run the command again with --yes.',
+    },
+  );
 }
 
 interface Candidate {

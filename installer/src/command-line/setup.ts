@@ -15,6 +15,7 @@ const PASSED_ON = [
   { flag: '--invitation <file>', help: 'also write an invitation for the other hosts', initOnly: true },
   { flag: '--certificate-lifetime <duration>', help: "validity of the members' certificates", initOnly: true },
   { flag: '--issuer-backup <file>', help: 'keep the CA of this backup of an issuer', initOnly: true },
+  { flag: '--new-cluster', help: 'go on even if another cluster is calling this host', initOnly: true },
 ] as const;
 
 /** Adds the flags that make the host a member right after installing. */
@@ -36,11 +37,12 @@ export function setupIn(command: Command, options: Options): Setup | null {
   const [file, founds] = [text(options['join']), options['init'] === true];
   const args = PASSED_ON.flatMap(({ flag, initOnly }) => {
     const option = new Option(flag);
-    const value = text(options[option.attributeName()]);
-    if (value === null) return [];
+    const given = options[option.attributeName()];
+    const value = text(given);
+    if (value === null && given !== true) return [];
     if (!founds && (initOnly || file === null))
       command.error(`error: option '${option.long}' needs ${initOnly ? '--init' : '--init or --join'}`);
-    return [`${option.long}=${value}`];
+    return [value === null ? flag : `${option.long}=${value}`];
   });
   if (file !== null) return { kind: 'join', file, args };
   return founds ? { kind: 'init', args } : null;

@@ -65,7 +65,8 @@ export async function license(
   );
 }
 
-async function readToken(given: NonNullable<Settings['license']>): Promise<string> {
+/** Reads the license that the settings name. */
+export async function readToken(given: NonNullable<Settings['license']>): Promise<string> {
   const secret = 'file' in given ? await readSecretFile(given.file) : parseSecret(given.text, given.source);
   return secret.reveal().trim();
 }

@@ -16,6 +16,9 @@ import { install, type InstallFlags } from '../commands/install.ts';
 import type { Context } from '../context.ts';
 import { readInputText } from '../input-file.ts';
 import { installedTier } from '../installed.ts';
+import { readToken } from '../maintenance/license.ts';
+import { readChoice } from '../releases/choice.ts';
+import { findLock, findReleaseName } from '../releases/generation.ts';
 import type { Result } from '../report.ts';
 import { findUnmetRequirements, refuseUnmet } from '../services/requirements.ts';
 import { rootProblem, servicesRoot } from '../services/root.ts';
@@ -32,12 +35,13 @@ export async function setUp(context: Context, flags: InstallFlags, setup: Setup)
 
   // The cluster decides when a member's host is upgraded, so a repeated command installs nothing.
   if (isEnrolled(context) && installedTier(context) !== null) {
+    await refuseChanges(context, flags);
     report.progress({ event: 'note', message: 'This host is already set up, so its installation stays as it is.' });
   } else {
     const installing = withResultAsNote(context);
     await (invitation === null ? install(installing, flags) : installForCluster(installing, flags, invitation));
-    await keepSources(context);
   }
+  await keepSources(context);
 
   const { exitCode, stdout } = await environment.runRuntime!({
     launcher: `${store.root}/bin/hypersync`,
@@ -54,6 +58,25 @@ export async function setUp(context: Context, flags: InstallFlags, setup: Setup)
   if (result !== null) report.result(result as Result, '');
   else if (report.form === 'text') environment.stdout.write(stdout);
   return exitCode;
+}
+
+/** @throws HS-1002 if a repeated command asks for another installation than the one that the host has. */
+async function refuseChanges(context: Context, { wanted = {} }: InstallFlags): Promise<void> {
+  const { settings, store } = context;
+  const { release, channel } = wanted;
+  const lock = findLock(context);
+  const labels = lock === null ? [] : [String(lock.manifest.release), await findReleaseName(context, lock)];
+  const differing = [
+    settings.tier !== null && parseTier(settings.tier) !== installedTier(context) && 'tier',
+    settings.license !== null && (await readToken(settings.license)) !== store.readLicense() && 'license',
+    release !== undefined && !labels.includes(release) && 'release',
+    channel !== undefined && channel !== readChoice(context).channel && 'channel',
+  ].filter((what) => what !== false);
+  if (differing.length === 0) return;
+  const message = `This host is already set up with another ${differing.join(' and ')}. Nothing has changed.`;
+  throw new HyperSyncError(codes.invalidUsage, message, {
+    hint: 'Leave that out of this command. To replace the license, run hyper-install license FILE. To change the release or the channel, run hypersync upgrade start, and for the tier, run hyper-install --tier TIER on each host.',
+  });
 }
 
 async function readInvitation({ environment }: Context, file: string): Promise<Invitation> {

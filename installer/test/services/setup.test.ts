@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { readUserFile } from '@hypersync/base';
 import { expect, it } from 'vitest';
 import type { RuntimeRequest } from '../../src/environment.ts';
+import { writeSecret } from '../fixture.ts';
 import { ServiceHost } from './service-host.ts';
 
 const RESULT = { schemaVersion: 1, kind: 'enrollment', node: 'a' };
@@ -38,6 +39,22 @@ it("a repeated --init does not upgrade a member's host", async () => {
   await host.publishUnits('2.0.0');
   expect(await host.run('--tier', 'core', '--init')).toMatchObject({ code: 0, stdout: 'Ready.\n' });
   expect([host.current, runs.length]).toEqual(['generations/1', 2]);
+});
+
+it.each([
+  ['tier', ['--tier', 'pro']],
+  ['license', ['--tier', 'core', '--license', writeSecret('a.b.c')]],
+  ['release', ['--tier', 'core', '--release', '2']],
+  ['channel', ['--tier', 'core', '--channel', 'beta']],
+])('a repeated --init refuses another %s', async (what, flags) => {
+  const { host, runs } = await createHost();
+  await host.run('--tier', 'core', '--init', '--new-cluster');
+  await host.put('/etc/hypersync/a/enrollment.json', '{}');
+  expect(await host.run('--init', ...flags)).toMatchObject({
+    code: 64,
+    stderr: expect.stringContaining(`another ${what}`),
+  });
+  expect(runs).toMatchObject([{ args: ['init', '--new-cluster', '--output=text'] }]);
 });
 
 it('--init saves the registry, its token and the proxy for the updater', async () => {

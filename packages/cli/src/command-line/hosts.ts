@@ -35,6 +35,7 @@ export function addHosts(add: Add, addGroup: AddGroup): void {
     .option('--invitation <file>', 'also write an invitation for the other founders, or else for two more hosts')
     .option('--certificate-lifetime <duration>', LIFETIME)
     .option('--issuer-backup <file>', 'keep the CA and the clients of a former cluster, from hypersync issuer backup')
+    .option('--new-cluster', 'found a cluster even if the members of another are calling this host')
     .addHelpText('after', INIT);
   addInvitations(addGroup('invite', 'issue, list and revoke the invitations with which other hosts join'));
   add<JoinFlags>(
@@ -54,7 +55,7 @@ export function addHosts(add: Add, addGroup: AddGroup): void {
   )
     .option('--force', 'also if the cluster cannot remove the member, or this is its last member')
     .option('--remove-issuer', "also delete this host's issuer, with the key of the cluster's CA")
-    .option('--yes', 'do not ask for confirmation')
+    .option('--yes', 'confirm the deletion; required without a terminal, unless --force is given')
     .addHelpText('after', LEAVE);
   add<RenewFlags>('renew', "renew this member's certificate if that is due; a timer runs it", async (context, flags) =>
     (await hosts()).renew(context, flags),
@@ -161,7 +162,7 @@ function addIssuer(add: Add): void {
   add<EndFlags>('retire', 'end the old CA, and cut off the clients that still depend on it', async (context, flags) =>
     (await hosts()).retireAuthority(context, flags),
   )
-    .option('--yes', 'do not ask for confirmation')
+    .option('--yes', 'confirm that those clients are cut off; required without a terminal')
     .addHelpText('after', examples('sudo hypersync issuer retire'));
   add('serve', 'run the issuer until SIGTERM or SIGINT, as its service does', async (context) =>
     (await import('../commands/hosts/serve-issuer.ts')).serveIssuer(context),

@@ -1,6 +1,8 @@
 import type { NetworkInterfaceInfo } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import { addressFlag, defaultHost, nodeName } from '../../src/commands/hosts/flags.ts';
+import { confirm } from '../../src/confirm.ts';
+import type { Environment } from '../../src/environment.ts';
 import { program } from '../program.ts';
 
 describe('the default name of a node', () => {
@@ -72,4 +74,9 @@ it.each([
   const { code, err } = await program(null, ...argv);
   expect(err).toContain(message);
   expect([64, 65]).toContain(code);
+});
+
+it('without a terminal, a question is answered with no, whatever standard input holds', async () => {
+  const environment = { stdin: () => [Buffer.from('yes\n')], isInteractive: () => false } as unknown as Environment;
+  expect(await confirm(environment, 'Found a second, empty cluster here?')).toBe(false);
 });

@@ -35,7 +35,7 @@ export async function finishChange(context: Context, { yes }: EndFlags): Promise
   if (
     status.untracked.length > 0 &&
     yes !== true &&
-    !(await asks(context, `${warning} Do they all have the new ca.crt?`))
+    !(await confirm(context.environment, `${warning} Do they all have the new ca.crt?`))
   )
     throw new HyperSyncError(codes.confirmationRequired, `${warning} Nothing has changed.`, {
       hint: 'Once they all have the new ca.crt, repeat the command with --yes.',
@@ -44,23 +44,19 @@ export async function finishChange(context: Context, { yes }: EndFlags): Promise
   return reportIssuer(context);
 }
 
-/** Ends a change of the CA although clients may depend on the old one. On a terminal it asks first. */
+/** Ends a change of the CA although clients may depend on the old one. That needs consent. */
 export async function retireAuthority(context: Context, { yes }: EndFlags): Promise<number> {
   const status = await requireTrust(context, 'issuer retire');
   if (status.phase !== 'clients') return reportIssuer(context);
   const known = status.clients.length === 0 ? [] : [`This cuts off these clients: ${namesOf(status)}.`];
-  const warnings = [...known, ...status.untracked];
-  if (warnings.length > 0) {
-    context.report.warn(warnings.join(' '));
-    if (yes !== true && context.environment.isInteractive?.() === true && !(await asks(context, 'Retire the old CA?')))
-      throw new HyperSyncError(codes.confirmationRequired, 'The retirement was not confirmed. Nothing has changed.');
-  }
+  const losses = [...known, ...status.untracked].join(' ');
+  if (losses !== '' && yes === true) context.report.warn(losses);
+  else if (losses !== '' && !(await confirm(context.environment, `${losses} Retire the old CA?`)))
+    throw new HyperSyncError(codes.confirmationRequired, `${losses} Nothing has changed.`, {
+      hint: 'Renew those clients first. To cut them off, repeat the command with --yes.',
+    });
   HOST_ISSUER.finishChange();
   return reportIssuer(context);
-}
-
-async function asks({ environment }: Context, question: string): Promise<boolean> {
-  return environment.isInteractive?.() === true && confirm(environment, plain(question));
 }
 
 async function requireTrust(context: Context, command: string): Promise<IssuerStatus> {

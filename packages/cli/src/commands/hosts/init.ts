@@ -35,6 +35,7 @@ export interface InitFlags extends NodeIdentityFlags {
   readonly invitation?: string;
   readonly certificateLifetime?: string;
   readonly issuerBackup?: string;
+  readonly newCluster?: boolean;
 }
 
 /** The smallest cluster that tolerates a crash. The defaults assume that a single founder grows to it. */
@@ -53,7 +54,7 @@ export async function init(context: Context, flags: InitFlags): Promise<number> 
   if (flags.invitation === '-') throw usageError('--invitation needs a file.', 'To print one, run hypersync invite.');
   const file = flags.invitation === undefined ? null : absolute(context.environment, flags.invitation);
   requireServices(context, 'init');
-  if (file !== null) checkWritable(file);
+  if (file !== null) checkInvitationFile(file);
 
   using _ = lockHost();
   const existing = HostNode.find();
@@ -82,7 +83,7 @@ async function prepare(context: Context, flags: InitFlags, expect: number, lifet
     await using _ = await holdPorts(ports, (host, calledPort) => void (calledPort === port && callers.add(host)));
     await checkAddress(context, address);
     await Promise.all([runInstaller(context, ['services', 'install']), delay(LISTENING_MS)]);
-    if (backup === null) await warnOfCallers(context, [...callers], node);
+    if (backup === null && flags.newCluster !== true) await refuseSecondCluster(context, [...callers], node);
   }
 
   await ownIssuerFolder(context);
@@ -112,21 +113,18 @@ async function checkAddress({ report }: Context, address: string): Promise<void>
   );
 }
 
-/** A reinstalled member should return to its cluster. On a terminal, the command asks before it founds a second one. */
-async function warnOfCallers(
-  { environment, report }: Context,
+/** A reinstalled member should return to its cluster, so founding a second one needs consent. */
+async function refuseSecondCluster(
+  { environment }: Context,
   callers: readonly string[],
   { name }: HostNode,
 ): Promise<void> {
   if (callers.length === 0) return;
-  const steps = `To return this host to that cluster, join with an invitation from sudo hypersync invite --replace ${name}. If the issuer was on this host, that command on a member says how to bring it back.`;
-  const warning = `Other hosts are calling the peer port (${callers.slice(0, 5).join(', ')}), so an existing cluster probably counts on this host.`;
-  if (environment.isInteractive?.() !== true)
-    return report.warn(
-      `${warning} This command founds a second cluster, which sudo hypersync leave --force deletes. ${steps}`,
-    );
-  if (!(await confirm(environment, `${warning} Found a second, empty cluster here?`)))
-    throw new HyperSyncError(codes.confirmationRequired, 'No cluster was founded.', { hint: steps });
+  const danger = `Other hosts are calling the peer port (${callers.slice(0, 5).join(', ')}), so an existing cluster probably counts on this host.`;
+  if (await confirm(environment, `${danger} Found a second, empty cluster here?`)) return;
+  throw new HyperSyncError(codes.confirmationRequired, `${danger} No cluster was founded.`, {
+    hint: `To return this host to that cluster, join with an invitation from sudo hypersync invite --replace ${name}. If the issuer was on this host, that command on a member says how to bring it back. To found a second, empty cluster, pass --new-cluster.`,
+  });
 }
 
 /** An issuer without founders is what an interrupted `init` leaves. Any other serves a cluster. */
@@ -200,15 +198,30 @@ function requireSameFounding(context: Context, flags: InitFlags, node: HostNode,
     flags.issuerBackup === undefined ? [] : readBackup(absolute(context.environment, flags.issuerBackup)).authorities;
   const ignored = [
     ...(flags.expect !== undefined && expect > peers.length ? ['--expect'] : []),
+    ...((flags.mechanism ?? protocol.type) !== protocol.type ? ['--mechanism'] : []),
+    ...(changesLifetime(flags) ? ['--certificate-lifetime'] : []),
     ...(ca !== undefined && authorityHash(ca.toString()) !== node.enrollment.firstAuthority ? ['--issuer-backup'] : []),
   ];
   if (ignored.length > 0)
     throw usageError(
       `This host has already founded a cluster, so ${ignored.join(' and ')} can no longer apply.`,
-      'To add hosts, run sudo hypersync invite. To delete the cluster and start again, first run sudo hypersync leave --force.',
+      'To add hosts, run sudo hypersync invite. To change the mechanism, run hypersync migrate start, and for the lifetime, sudo hypersync issuer start. To delete the cluster and start again, first run sudo hypersync leave --force.',
     );
-  if ((flags.mechanism ?? protocol.type) !== protocol.type)
-    context.report.warn('--mechanism applies only to a new cluster. To change it, run hypersync migrate start.');
+}
+
+function changesLifetime({ certificateLifetime: given }: InitFlags): boolean {
+  return (
+    given !== undefined &&
+    hasIssuer() &&
+    certificateLifetime(given) !== HOST_ISSUER.readSettings().certificateLifetimeMs
+  );
+}
+
+/** An invitation may replace only an invitation. */
+function checkInvitationFile(file: string): void {
+  checkWritable(file);
+  if (!existsSync(file) || lstatSync(file).size === 0 || authorityOfInvitation(file) !== null) return;
+  throw usageError(`${file} holds something other than an invitation.`, 'Pass another file to --invitation.');
 }
 
 const isMemberByNow = (node: HostNode): boolean => HostNode.find() !== null && node.enrollment.stage !== 'joining';
@@ -217,7 +230,7 @@ const isMemberByNow = (node: HostNode): boolean => HostNode.find() !== null && n
 function saveInvitation(context: Context, file: string, uses: number, isNew: boolean): string {
   const { clock, random } = context.environment;
   const usage = 'Copy it to each, and run install.sh or hyper-install there with --join FILE.';
-  if (!isNew && holdsOwnInvitation(file))
+  if (!isNew && authorityOfInvitation(file) === ownAuthorityHash())
     return `${file} already holds an invitation. For a new one, run sudo hypersync invite.`;
   const invitation = createInvitation(
     HOST_ISSUER,
@@ -228,13 +241,13 @@ function saveInvitation(context: Context, file: string, uses: number, isNew: boo
   return `${file} admits ${uses === 1 ? 'one more host' : `${uses} more hosts`} within 24 hours. ${usage}`;
 }
 
-function holdsOwnInvitation(file: string): boolean {
-  if (!existsSync(file) || !lstatSync(file).isFile()) return false;
+/** Returns the hash of the CA that a file's invitation names, or null if the file holds none. */
+function authorityOfInvitation(file: string): string | null {
+  if (!existsSync(file) || !lstatSync(file).isFile()) return null;
   try {
-    const { authority } = parseInvitation(readUserText(file, LIMITS.keyFileBytes), file);
-    return authority === ownAuthorityHash();
+    return parseInvitation(readUserText(file, LIMITS.keyFileBytes), file).authority;
   } catch (thrown) {
-    if (isHyperSyncError(thrown)) return false;
+    if (isHyperSyncError(thrown)) return null;
     throw thrown;
   }
 }

@@ -1,6 +1,6 @@
 /** @file The commands that start, move, save and restore an issuer. */
 import { X509Certificate } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { refuseForeignLinks } from '@hypersync/base/foreign-folder';
 import { IssuerClient, requireUnexpired } from '@hypersync/base/enrollment';
@@ -106,6 +106,7 @@ export async function backUpIssuer(context: Context, named: string): Promise<num
   const file = absolute(context.environment, named);
   const folder = requireIssuer('issuer backup');
   checkWritable(file);
+  refuseOtherContent(file);
   await syncIssuer(
     context,
     'The backup may lack the latest revocations, which a restored issuer learns from the cluster.',
@@ -116,6 +117,21 @@ export async function backUpIssuer(context: Context, named: string): Promise<num
     plain(`${file} has the issuer's files, with the CA's key unencrypted. Keep it secret, and on another host.`),
   );
   return 0;
+}
+
+/** A backup may replace only an earlier backup of a CA that this issuer trusts. Any other may be that CA's last copy. */
+function refuseOtherContent(file: string): void {
+  if (!existsSync(file) || statSync(file).size === 0) return;
+  try {
+    const [{ raw }] = readBackup(file).authorities as [X509Certificate];
+    if (certificatesIn(HOST_ISSUER.readTrusted()).some((own) => own.raw.equals(raw))) return;
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown)) throw thrown;
+  }
+  throw usageError(
+    `${file} holds something other than a backup of this issuer's CA, which would be lost.`,
+    'Name another file, or delete this one first.',
+  );
 }
 
 /** Whether these CAs include the newest one that this host's node, or else its issuer, knows. */

@@ -31,9 +31,12 @@ export async function leave(context: Context, flags: LeaveFlags): Promise<number
   const node = HostNode.find() ?? (serviceNames('node.yaml').length > 0 ? HostNode.require() : null);
   const hasWork = node !== null || (flags.removeIssuer === true && HOST_ISSUER.exists);
   const what = node === null ? "the issuer and its CA's key" : `node "${node.name}" with its keys and data`;
-  if (hasWork && flags.yes !== true && environment.isInteractive?.() === true)
-    if (!(await confirm(environment, `Delete ${what} from this host?`)))
-      throw new HyperSyncError(codes.confirmationRequired, 'Leaving was not confirmed. Nothing has changed.');
+  // Without a terminal, --force is consent too, because it already accepts the greater loss.
+  const hasConsent = flags.yes === true || (flags.force === true && environment.isInteractive?.() !== true);
+  if (hasWork && !hasConsent && !(await confirm(environment, `Delete ${what} from this host?`)))
+    throw new HyperSyncError(codes.confirmationRequired, `Leaving deletes ${what}. Nothing has changed.`, {
+      hint: 'To go on, repeat the command with --yes.',
+    });
 
   const departure = node === null ? null : await depart(context, node, flags.force === true);
   const removesIssuer = HOST_ISSUER.exists && (flags.removeIssuer === true || departure === 'last');

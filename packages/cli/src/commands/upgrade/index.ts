@@ -153,7 +153,7 @@ async function requireConsent({ environment }: Context, flags: UpgradeFlags, pla
     );
   if (flags.yes === true) return;
   const isInteractive = environment.isInteractive?.() === true;
-  if (isInteractive && (await confirm(environment, `Upgrade the cluster to ${releaseText(plan)}?`))) return;
+  if (await confirm(environment, `Upgrade the cluster to ${releaseText(plan)}?`)) return;
   const why = isInteractive ? 'The upgrade was not confirmed.' : 'There is no terminal to confirm the upgrade.';
   throw new HyperSyncError(codes.confirmationRequired, `${why} Nothing has changed.`, {
     hint: 'Review the plan, then repeat this command with --yes.',
