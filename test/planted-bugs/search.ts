@@ -114,8 +114,9 @@ function exploreSmallWorld(
   ignore: readonly string[],
   spent: () => number,
 ): Finding {
-  const world = { ...run.explorer!, config: { ...simulation.config, ...run.config } };
-  const report = explore({ ...worldOf(simulation, world), ignore });
+  const { maxStates, ...scenario } = run.explorer!;
+  const world = { ...scenario, config: { ...simulation.config, ...run.config } };
+  const report = explore({ ...worldOf(simulation, world), ignore, ...(maxStates === undefined ? {} : { maxStates }) });
   const { violation } = report;
   const caught = violation === null ? null : { check: violation.check, message: violation.message, seed: 1 };
   return { caught, seeds: 1, cpuSeconds: spent(), events: report.transitions };

@@ -66,7 +66,7 @@ export function compilerErrorsIn(files: readonly string[]): readonly string[] {
 }
 
 /** Opens sources outside the repository with the repository's compiler options. */
-function withProject<T>(files: readonly string[], use: (project: Project) => T): T {
+export function withProject<T>(files: readonly string[], use: (project: Project) => T): T {
   const directory = mkdtempSync(join(tmpdir(), 'hypersync-types-'));
   const config = join(directory, 'tsconfig.json');
   // Without `deduplicatePackages: false`, the compiler treats two copies of one package name and version as the same.

@@ -133,8 +133,9 @@ export function booleanFrom(callback: string, answer: unknown): boolean {
 
 /** Returns only the options that the rules name, for a function that passes a part of its options on. */
 export function pickOptions<Options>(options: NoInfer<Options>, rules: OptionRules<Options>): Options {
-  const entries = Object.entries(options as object).filter(([name]) => Object.hasOwn(rules, name));
-  return Object.fromEntries(entries) as Options;
+  const picked: Partial<Options> = {};
+  for (const name in options) if (Object.hasOwn(rules, name)) picked[name] = options[name];
+  return picked as Options;
 }
 
 /** An array, a Map, a promise or a signal in the place of the options is a mistake, although it is an object. */

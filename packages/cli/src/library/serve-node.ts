@@ -1,7 +1,20 @@
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { Node } from '@hypersync/host';
 import { serveEmbeddedNode, type NodeServices, type ServeOptions } from '@hypersync/server';
 import { catalogOfHost } from '../catalog.ts';
 import { offer } from '../offer.ts';
+
+const SERVE_OPTIONS: OptionRules<ServeOptions> = {
+  host: 'object',
+  clientAddress: 'string?',
+  apiAddress: 'string?',
+  credentials: 'object|null',
+  tokens: 'array?',
+  policy: 'string?',
+  auditDir: 'string?',
+  personalData: 'object?',
+  log: 'object?',
+};
 
 /**
  * Serves the client port, the REST API and the dashboard for a node that has been started in this process. If it
@@ -12,5 +25,6 @@ import { offer } from '../offer.ts';
  * @throws The error of a listener that cannot be opened.
  */
 export async function serveNode(node: Node, options: ServeOptions): Promise<NodeServices> {
+  checkOptions('serveNode', options, SERVE_OPTIONS);
   return serveEmbeddedNode(node, options, catalogOfHost(offer(), options.host));
 }

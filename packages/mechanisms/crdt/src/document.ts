@@ -1,7 +1,7 @@
 import { joinVectors, meetVectors, type Vector } from '@hypersync/consensus-kit';
 import { decodeDelta, encodeDelta } from './delta.ts';
 import { DeltaLog } from './replication/delta-log.ts';
-import type { Mutation } from './mutation.ts';
+import { checkMutation, type Mutation } from './mutation.ts';
 import { deltaOf, hasTypeConflict, valuesOf } from './objects.ts';
 import { ReplicaState } from './replica-state.ts';
 import type { CrdtValue } from './value.ts';
@@ -26,6 +26,10 @@ export class CrdtDocument {
    * @param members The number of replicas.
    */
   constructor(self: number, members: number) {
+    if (!Number.isInteger(self) || !Number.isInteger(members) || self < 0 || self >= members)
+      throw new RangeError(
+        'CrdtDocument takes the index of this replica, which counts from 0, and the number of replicas.',
+      );
     this.#self = self;
     this.#members = members;
     this.#state = new ReplicaState(members);
@@ -54,6 +58,7 @@ export class CrdtDocument {
    * large, the name is not valid Unicode, or maps nest too deeply. The document is then unchanged.
    */
   mutate(name: string, mutation: Mutation, wall: number = 0): Uint8Array {
+    checkMutation(mutation);
     const isOther = hasTypeConflict(this.#state, name, mutation);
     const delta = isOther ? null : deltaOf(this.#state, name, mutation, this.#self, wall);
     const bytes = delta === null ? null : encodeDelta(delta);

@@ -1,3 +1,4 @@
+import { assertOptions } from '@hypersync/base/options';
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import { PAYLOAD_BYTES } from './entry.ts';
 import { FIELD_BYTES, MAX_DEPTH, tagOf, TYPES, type TypeName } from './address.ts';
@@ -70,11 +71,43 @@ const CLEAR = 3;
 const UPDATE = 4;
 const MAX_VALUES = 0xffff_ffff;
 
+const CUT = { index: 'integer', length: 'integer' };
+const REGISTER = { set: { value: 'bytes' }, clear: {} };
+
+/** The rules for the arguments of each action of each type. */
+const ARGUMENTS: { readonly [T in TypeName]: Readonly<Record<MutationOf<T>['action'], object>> } = {
+  'g-counter': { add: { amount: 'integer' } },
+  'pn-counter': { add: { amount: 'number' } },
+  'lww-register': REGISTER,
+  'mv-register': REGISTER,
+  'or-set': { add: { element: 'string' }, remove: { element: 'string' }, clear: {} },
+  'or-map': {
+    put: { field: 'string', value: 'bytes' },
+    update: { field: 'string', mutation: 'object' },
+    remove: { field: 'string' },
+    clear: {},
+  },
+  text: { insert: { index: 'integer', text: 'string' }, delete: CUT, clear: {} },
+  list: { insert: { index: 'integer', values: 'array' }, delete: CUT, clear: {} },
+};
+
+/** @internal Throws a RangeError if an application's mutation has an unknown type, action or field. */
+export function checkMutation(mutation: Mutation): void {
+  const { type, action } = mutation;
+  assertOptions('A mutation', { type }, { type: Object.keys(ARGUMENTS) });
+  const actions: Readonly<Record<string, object>> = ARGUMENTS[type];
+  assertOptions(`A mutation of ${type}`, { action }, { action: Object.keys(actions) });
+  assertOptions(`The mutation "${action}" of ${type}`, mutation, { type: 'any', action: 'any', ...actions[action] });
+  if (mutation.action === 'update') checkMutation(mutation.mutation);
+  if ('values' in mutation) for (const value of mutation.values) assertOptions('A list', { value }, { value: 'bytes' });
+}
+
 /**
  * Encodes a mutation for `client.mutate`.
- * @throws RangeError if a number is not a safe integer, or is negative where that is not allowed.
+ * @throws RangeError if a field is unknown or missing, or if a number is not a safe integer or is negative where that is not allowed.
  */
 export function encodeMutation(mutation: Mutation): Uint8Array {
+  checkMutation(mutation);
   const writer = new ByteWriter();
   writeMutation(writer, mutation);
   return writer.finish();

@@ -7,5 +7,6 @@ mechanismCompliance(complianceSample(simulation));
 
 it('keeps its guarantee through faults and a seal in the formats of feature version 3', () => {
   const run = { nodes: 3, seed: 2, featureVersion: 3, faults: 'swarm', seal: true, duration: 2_000_000 } as const;
-  expect(simulate({ ...simulation, ...run, attackers: [] }).acknowledged).toBeGreaterThan(10);
+  const { plugin, config = {}, workload = {}, invariants = [] } = simulation;
+  expect(simulate({ plugin, config, workload, invariants, ...run, attackers: [] }).acknowledged).toBeGreaterThan(10);
 });

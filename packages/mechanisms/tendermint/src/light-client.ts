@@ -3,6 +3,7 @@
  * (CometBFT, "Light client specification"). It performs no I/O: the caller supplies blocks, the time and signature
  * verification.
  */
+import { assertOptions, booleanFrom, type OptionRules } from '@hypersync/base/options';
 import type { Epoch, Member, Micros, Misbehaviour, NodeId } from '@hypersync/interface';
 import {
   ByteReader,
@@ -85,6 +86,14 @@ interface Anchor {
   readonly nextHash: Uint8Array;
 }
 
+const LIGHT_CLIENT_OPTIONS: OptionRules<LightClientOptions> = {
+  chain: 'object',
+  verify: 'function',
+  trustLevel: { numerator: 'number', denominator: 'number' },
+  trustingPeriod: 'positive?',
+  trusted: 'object?',
+};
+
 /**
  * Extends trust from one header to a later one. Call `aim` with the target height, then `offer` the block of each
  * height that `wanted` returns, until it returns null. The result is sound if less than 1/3 of each trusted validator
@@ -101,6 +110,7 @@ export class LightClient {
 
   /** @throws RangeError if the trust level is out of range or the trusted block is inconsistent. */
   constructor(options: LightClientOptions) {
+    assertOptions('LightClient', options, LIGHT_CLIENT_OPTIONS);
     const { numerator, denominator } = options.trustLevel ?? { numerator: 1, denominator: 3 };
     const sane = [numerator, denominator].every((n) => Number.isInteger(n) && n > 0 && n < 8192);
     if (!sane || 3 * numerator < denominator || numerator >= denominator)
@@ -144,7 +154,7 @@ export class LightClient {
    * Verifies the block of the `wanted` height and advances the trusted header as far as possible.
    * @param now The current time in microseconds since the Unix epoch. Needed only with a `trustingPeriod`.
    */
-  offer(block: LightBlock, now: Micros = 0): LightVerdict {
+  offer(block: LightBlock, now?: Micros): LightVerdict {
     const target = this.#targets.at(-1);
     if (target === undefined || block.header.height !== target.height)
       return { refused: 'the block is not of the wanted height' };
@@ -180,10 +190,12 @@ export class LightClient {
   }
 
   /** Verifies a block against the latest trusted header without changing the client's state. */
-  check(block: LightBlock, now: Micros = 0): LightVerdict {
+  check(block: LightBlock, now?: Micros): LightVerdict {
+    if (this.#options.trustingPeriod !== undefined && !Number.isFinite(now))
+      throw new RangeError('A light client with a trustingPeriod needs the current time. Pass it after the block.');
     const anchor = this.#anchor;
     const { header, commit } = block;
-    const problem = shapeProblem(block) ?? this.#orderProblem(header, now);
+    const problem = shapeProblem(block) ?? this.#orderProblem(header, now ?? 0);
     if (problem !== null) return { refused: problem };
     const validators = new ValidatorSet(block.validators);
     const signers = signersOf(commit);
@@ -214,7 +226,7 @@ export class LightClient {
 
   #isSigned({ signer, payload, signature }: Signed): boolean {
     const message = signedBytes({ domain: this.#domain, epoch: this.#options.chain.epoch }, payload);
-    return this.#table.has(signer) && this.#options.verify(signer, message, signature);
+    return this.#table.has(signer) && booleanFrom('verify', this.#options.verify(signer, message, signature));
   }
 }
 

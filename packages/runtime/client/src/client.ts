@@ -5,6 +5,7 @@ import { NEW_SESSION, type SessionToken } from '@hypersync/interface';
 import type { ResumePosition, StoreConnection } from '@hypersync/network';
 import {
   checkKeyWatch,
+  KEY_WATCH,
   type KeyWatchBatch,
   type KeyWatchRequest,
   type OperationList,
@@ -16,7 +17,7 @@ import {
 import { invalidArgument } from './arguments/complaints.ts';
 import { jsonText } from './arguments/json-text.ts';
 import { checkCallOptions, QUERY } from './arguments/options.ts';
-import { checkBytes, KEY_WATCH } from './arguments/request-shape.ts';
+import { checkBytes } from './arguments/request-shape.ts';
 import { checkConnectOptions, connectionFor, type ConnectOptions } from './connect-options.ts';
 import { Election } from './election.ts';
 import { KeyValueStore } from './key-value-store.ts';

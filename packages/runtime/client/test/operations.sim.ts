@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { eventually } from '../../../../test/world/member.ts';
 import { verifyKeyProof, type Client, type GossipPage } from '../src/index.ts';
 import { simulateEachTest } from './simulated-cluster.ts';

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
-import { systemRandom, type HyperSyncError, type Random } from '@hypersync/base';
+import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import { planForProcess, type MemoryPlan } from '@hypersync/base/memory-plan';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { PluginLimits } from '@hypersync/sandbox';
 import { openTransport, type Credentials, type DiscoverySource, type GrpcTransport } from '@hypersync/network';
 import { CertificateCheck } from '@hypersync/network/server';
@@ -19,7 +20,8 @@ import { governEpoch } from './governance/ledger.ts';
 import { withGovernance } from './governance/requests.ts';
 import type { IdentitySettings } from './lifecycle/settings.ts';
 import type { NodeDeps } from './runner/deps.ts';
-import { admission, membersOf, signingKeyOf, type BootstrapOptions } from './node/bootstrap.ts';
+import { admission, membersOf, signingKeyOf, type BootstrapOptions, type PeerOptions } from './node/bootstrap.ts';
+import { checkStateMachine } from './node/check-machine.ts';
 import { clusterKeysOf, followClusterKeys } from './node/cluster-keys.ts';
 import { Node } from './node/node.ts';
 import { defaultFeatureVersion, requireFeatureSupport } from './node/plugin-support.ts';
@@ -147,6 +149,50 @@ export interface NewNode {
   refusals(): ReturnType<GrpcTransport['refusals']>;
 }
 
+const PEER_OPTIONS: OptionRules<PeerOptions> = {
+  id: 'string',
+  address: 'string?',
+  weight: 'number?',
+  publicKey: 'string?',
+};
+
+const CREATE_NODE_OPTIONS: OptionRules<CreateNodeOptions> = {
+  host: 'object',
+  bindAddress: 'string',
+  advertisedAddress: 'string?',
+  discovery: 'any',
+  joins: 'boolean?',
+  clusterFile: 'string?',
+  rejoins: 'boolean?',
+  refounds: 'boolean?',
+  listensFirst: 'boolean?',
+  mechanism: 'string',
+  config: 'object?',
+  featureVersion: 'number?',
+  store: { quotaBytes: 'number?', historyRevisions: 'number?', requestBytes: 'number?', txnOperations: 'number?' },
+  governance: { minimumStake: 'number?', slashPercent: 'number?', epochSeconds: 'nonnegative?' },
+  dataDir: 'string',
+  holdsLock: 'boolean?',
+  credentials: 'object|null',
+  check: 'object?',
+  plan: 'object?',
+  clusterName: 'string?',
+  clockErrorMs: 'nonnegative?',
+  heartbeatIntervalMs: 'positive?',
+  suspectThreshold: 'positive?',
+  record: 'boolean?',
+  patience: { attemptMs: 'positive', retries: 'nonnegative' },
+  limits: { stepTimeoutMs: 'positive?', loadTimeoutMs: 'positive?', memoryMb: 'positive?', buffersMb: 'positive?' },
+  eventBuffer: 'positive?',
+  witness: 'function?',
+  random: 'object?',
+  traces: 'object?',
+  nodeId: 'string',
+  weight: 'number?',
+  signingKey: 'any',
+  peers: 'array',
+};
+
 /**
  * Creates one member of a networked cluster. The errors below are thrown by `start`.
  *
@@ -156,10 +202,20 @@ export interface NewNode {
  * @throws HS-22xx if the node cannot listen.
  */
 export function createNode(options: CreateNodeOptions): NewNode {
+  checkOptions('createNode', options, CREATE_NODE_OPTIONS);
+  for (const peer of options.peers) checkOptions('A peer of createNode', peer, PEER_OPTIONS);
+  let hasStarted = false;
   let machine: StateMachine = new KeyValue();
   let transport: GrpcTransport | null = null;
   return {
-    registerStateMachine: (own) => void (machine = own),
+    registerStateMachine(own) {
+      if (hasStarted)
+        throw new HyperSyncError(codes.invalidArgument, 'The node has already started with another state machine.', {
+          hint: 'Call registerStateMachine before start.',
+        });
+      checkStateMachine(own);
+      machine = own;
+    },
     async start() {
       using lock = new DisposableStack();
       if (options.holdsLock !== true) lock.defer(await lockDataFolder(options.dataDir));
@@ -170,6 +226,7 @@ export function createNode(options: CreateNodeOptions): NewNode {
         onTransport: (opened) => void (transport = opened),
       });
       held = lock.move();
+      hasStarted = true;
       return node;
     },
     recover: async () => (await recoverNode(options, machine)).epoch,

@@ -38,3 +38,4 @@ export type {
 export { checkPersonalFields, checkPersonalInput, isDataOwner, isPurpose, SHARED_DATA } from './personal-input.ts';
 export * from './mechanism-state.ts';
 export { refuseUnconfirmedWipe, selectsEveryKey } from './wipe.ts';
+export { checkRequestFields, KEY_WATCH } from './request-fields.ts';

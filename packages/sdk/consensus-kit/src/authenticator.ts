@@ -1,3 +1,4 @@
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import type { Epoch, Guarantee, Lane, NodeId, Send, Token } from '@hypersync/interface';
 import { ByteReader, ByteWriter } from './codec.ts';
 import type { EffectsBuilder } from './effects-builder.ts';
@@ -74,6 +75,17 @@ interface Incoming {
   readonly group: number | null;
 }
 
+const AUTHENTICATOR_OPTIONS: OptionRules<AuthenticatorOptions> = {
+  self: 'string',
+  members: 'array',
+  domain: 'string',
+  epoch: 'number',
+  maxPayload: 'number',
+  relay: 'boolean?',
+  queuePerPeer: 'number?',
+  cache: 'number?',
+};
+
 /**
  * Signs and verifies messages through crypto effects.
  *
@@ -96,6 +108,7 @@ export class Authenticator<G extends Guarantee = Guarantee> {
   #dropped = 0;
 
   constructor(options: AuthenticatorOptions) {
+    assertOptions('Authenticator', options, AUTHENTICATOR_OPTIONS);
     this.#options = { relay: true, queuePerPeer: 256, cache: 1024, ...options };
     this.#members = new Set(options.members);
     this.#known = new RecentKeys(this.#options.cache);
@@ -116,6 +129,10 @@ export class Authenticator<G extends Guarantee = Guarantee> {
     payload: Uint8Array,
     options: { lane?: Lane; after?: Token | undefined } = {},
   ): void {
+    assertOptions('Authenticator.send', options, {
+      lane: ['bulk', 'control', undefined],
+      after: 'number?',
+    } satisfies OptionRules<typeof options>);
     const token = fx.sign(this.signedBytes(payload));
     this.#outgoing.set(token, { to, payload, lane: options.lane ?? 'control', after: options.after });
   }

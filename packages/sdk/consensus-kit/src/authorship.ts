@@ -1,3 +1,4 @@
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import type { Epoch, NodeId, Token } from '@hypersync/interface';
 import { Authenticator, type CryptoPort, type Signed } from './authenticator.ts';
 import { ByteReader, ByteWriter } from './codec.ts';
@@ -44,6 +45,14 @@ const QUEUE = 2_048;
 const MAX_HELD_BYTES = 16 * 1024 * 1024;
 const EMPTY = new Uint8Array(0);
 
+const AUTHORSHIP_OPTIONS: OptionRules<AuthorshipOptions> = {
+  self: 'string',
+  members: 'array',
+  epoch: 'number',
+  domain: 'string',
+  signs: 'boolean',
+};
+
 /**
  * Authenticates the authors of items in protocols where any member may relay any item. Each author signs its items, and
  * an incoming message is held until all items in it are verified. This node's items are released in creation order,
@@ -59,6 +68,7 @@ export class Authorship<T, M> {
   #dropped = 0;
 
   constructor(options: AuthorshipOptions) {
+    assertOptions('Authorship', options, AUTHORSHIP_OPTIONS);
     this.#options = options;
     const { self, members, epoch, domain } = options;
     this.#authenticator = new Authenticator({ self, members, epoch, domain, maxPayload: 0, queuePerPeer: QUEUE });

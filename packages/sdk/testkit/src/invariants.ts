@@ -1,3 +1,4 @@
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import { decodeProvenFaults } from '@hypersync/governance';
 import type { Invariant, NodeView } from './simulator/options.ts';
 
@@ -26,6 +27,7 @@ export function oneLeaderPerTerm(role: string): Invariant {
  * @param what `term`, or a key of `status.detail`.
  */
 export function neverDecreases(what: string, options: { acrossRestarts?: boolean } = {}): Invariant {
+  assertOptions('neverDecreases', options, { acrossRestarts: 'boolean?' } satisfies OptionRules<typeof options>);
   return {
     name: `${what} never decreases`,
     start() {

@@ -7,6 +7,7 @@ import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import { describe, it } from './test-runner.ts';
 
 /** The options of `sandboxTests`. */
@@ -28,11 +29,18 @@ type Packed = readonly [{ readonly filename: string }] | { readonly error: { rea
 /** npm's codes for a missing version. Without a license, the vendor's registry answers 401 for an unknown name. */
 const NOT_PUBLISHED = ['E401', 'E404', 'ETARGET'];
 
+const SANDBOX_TEST_OPTIONS: OptionRules<SandboxTestOptions> = {
+  folder: 'string?',
+  previous: 'string?',
+  previousConfig: 'object?',
+};
+
 /**
  * Registers two tests, which need `hyper-publish` on the PATH. One runs the built plugin in the sandbox as several
  * members. The other upgrades a cluster from the previous build, member by member, and rolls it back.
  */
 export function sandboxTests(options: SandboxTestOptions = {}): void {
+  assertOptions('sandboxTests', options, SANDBOX_TEST_OPTIONS);
   const { folder = '.', previousConfig = {} } = options;
   const previous = process.env['HYPERSYNC_PREVIOUS'] || options.previous;
   describe('the built plugin', () => {

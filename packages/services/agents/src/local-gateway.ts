@@ -1,5 +1,15 @@
+import { checkOptions } from '@hypersync/base/options';
 import { AgentHost, pageOf, type HostSettings } from './core/agent-host.ts';
-import { checkHandler, checkName, checkQuery, checkSpec, envelopeOf, type Envelope } from './core/checks.ts';
+import {
+  checkHandler,
+  checkName,
+  checkQuery,
+  checkSpec,
+  envelopeOf,
+  type Envelope,
+  REQUEST_OPTIONS,
+  SEND_OPTIONS,
+} from './core/checks.ts';
 import { idTaken, mailboxFull, unknownAgent } from './core/errors.ts';
 import type { Respond } from './core/agent-table.ts';
 import type {
@@ -54,22 +64,25 @@ export class LocalGateway implements AgentGateway {
     return pageOf(this.#host.candidates(checked), checked.limit, []);
   }
 
-  async send(to: string, payload: Payload, options?: SendOptions): Promise<void> {
+  async send(to: string, payload: Payload, options: SendOptions = {}): Promise<void> {
     this.#host.assertOpen();
+    checkOptions('gateway.send', options, SEND_OPTIONS);
     this.#deliver(envelopeOf(to, 'agent ID', payload, options));
   }
 
-  async request(to: string, payload: Payload, options?: RequestOptions): Promise<Uint8Array> {
+  async request(to: string, payload: Payload, options: RequestOptions = {}): Promise<Uint8Array> {
     this.#host.assertOpen();
+    checkOptions('gateway.request', options, REQUEST_OPTIONS);
     const envelope = envelopeOf(to, 'agent ID', payload, options);
     const { requests } = this.#host;
-    return requests.run(to, options?.timeoutMs ?? this.#timeoutMs, async (id) =>
+    return requests.run(to, options.timeoutMs ?? this.#timeoutMs, async (id) =>
       this.#deliver(envelope, (outcome) => requests.settle(id, outcome)),
     );
   }
 
-  async publish(group: string, payload: Payload, options?: SendOptions): Promise<GroupReceipt> {
+  async publish(group: string, payload: Payload, options: SendOptions = {}): Promise<GroupReceipt> {
     this.#host.assertOpen();
+    checkOptions('gateway.publish', options, SEND_OPTIONS);
     const [delivered, dropped] = this.#host.deliverToGroup(envelopeOf(group, 'group name', payload, options));
     return { delivered, dropped, unreachable: [] };
   }

@@ -25,7 +25,8 @@ beforeEach(async () => {
 const environment = 'production';
 
 /** The TTL is so long that a change of leader cannot be due to an expiry, unless a test shortens it. */
-function create(nodeId: string, { client = cluster.client(), ...options }: Partial<ConsensusLeaseOptions> = {}) {
+function create(nodeId: string, given: Partial<ConsensusLeaseOptions> & { readonly state?: Workload } = {}) {
+  const { client = cluster.client(), state: _state, ...options } = given;
   const defaults = { client, environment, leaseTtlSeconds: 300 };
   return candidate(nodeId, (common) => new ConsensusLeaseElection({ ...common, ...defaults, ...options }));
 }

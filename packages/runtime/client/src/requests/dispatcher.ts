@@ -1,6 +1,7 @@
 import { codes, HyperSyncError, isHyperSyncError, LIMITS, type Random } from '@hypersync/base';
 import { extended, NEW_SESSION, type Position, type ReadLevel, type SessionToken } from '@hypersync/interface';
 import {
+  checkRequestFields,
   checkStoreRequest,
   refuseUnconfirmedWipe,
   isStoreQuery,
@@ -65,6 +66,7 @@ export class Dispatcher {
     options: RequestOptions,
   ): Promise<StoreResponse<Request>> {
     checkShape(request);
+    checkRequestFields(request);
     checkStoreRequest(request);
     refuseUnconfirmedWipe(request);
     const send = (envelope: ExecuteOptions): Promise<StoreResponse<Request>> =>

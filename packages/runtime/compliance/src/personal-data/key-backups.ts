@@ -4,6 +4,7 @@
  */
 import { hash } from 'node:crypto';
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import { isPurpose, KEY_BACKUP_PREFIX } from '@hypersync/kv-model';
 import { decodeEntries, encodeEntries, ENTRY_BYTES, type KeyEntry } from './key-entry.ts';
 import type { KeyReplica } from './key-replica.ts';
@@ -154,6 +155,7 @@ export class KeyBackups {
 
   /** Returns the backups on record, oldest first. */
   async list(options: { readonly local?: boolean } = {}): Promise<BackupStatus[]> {
+    checkOptions('backups.list', options, { local: 'boolean?' } satisfies OptionRules<typeof options>);
     const { store } = this.#deps;
     const backups: BackupStatus[] = [];
     for await (const { value } of recordsIn(store, KEY_BACKUP_PREFIX, options)) {
@@ -167,6 +169,7 @@ export class KeyBackups {
 
   /** Returns the backups that may hold a destroyed key. Without a quorum, it reads this member's copy of the store. */
   async outdated(options: { readonly local?: boolean } = {}): Promise<BackupStatus[]> {
+    checkOptions('backups.outdated', options, { local: 'boolean?' } satisfies OptionRules<typeof options>);
     try {
       return (await this.list(options)).filter(({ pendingErasures }) => pendingErasures !== 0);
     } catch (thrown) {

@@ -1,4 +1,5 @@
 import { codes, errorFrom, HyperSyncError, isHyperSyncError, type Random } from '@hypersync/base';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { Descriptor, NodeId, ReadLevel, Status } from '@hypersync/interface';
 import { SessionPool } from '@hypersync/network';
 import type { KeyValue, Proposal } from '@hypersync/state';
@@ -8,8 +9,9 @@ import type { MigrationPlan, MigrationTarget } from '../migration/coordinator.ts
 import type { Node } from '../node/node.ts';
 import type { EventStream, Lagged } from '../primitives/event-stream.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
-import type { CallOptions, Committed, ReadAnswer } from '../requests/calls.ts';
+import { CALL_OPTIONS, type CallOptions, type Committed, type ReadAnswer } from '../requests/calls.ts';
 import { defaultTimeoutOf } from '../requests/retry.ts';
+import { MIGRATION_TARGET } from '../migration/plan.ts';
 
 export interface ClusterCallOptions extends CallOptions {
   /** The node to call. The default is the leader if there is one, otherwise the running nodes in turn. */
@@ -46,6 +48,8 @@ export interface ClusterDeps {
   readonly random: Random;
 }
 
+const CLUSTER_CALL_OPTIONS: OptionRules<ClusterCallOptions> = { node: 'string?', ...CALL_OPTIONS };
+
 /** A cluster whose nodes all run in this process, with in-memory transport and storage. Created by `startCluster`. */
 export class Cluster {
   readonly #deps: ClusterDeps;
@@ -74,17 +78,24 @@ export class Cluster {
   }
 
   /** Calls {@link Node.propose}. Unless a node is specified, fails over to another node if the first one stops. */
-  propose(proposal: Proposal, options: ClusterCallOptions = {}): Promise<Committed> {
+  async propose(proposal: Proposal, options: ClusterCallOptions = {}): Promise<Committed> {
+    checkOptions('cluster.propose', options, CLUSTER_CALL_OPTIONS);
+    const { node: _node, ...call } = options;
     return this.#sessions.use((id, sequence) =>
       this.#callWithFailover(options, (node, timeoutMs) =>
-        node.propose(proposal, { ...options, timeoutMs, session: { id, sequence } }),
+        node.propose(proposal, { ...call, timeoutMs, session: { id, sequence } }),
       ),
     );
   }
 
   /** Calls {@link Node.read}, choosing the node as `propose` does. */
-  read(key: string, options: ClusterCallOptions & { readonly level?: ReadLevel } = {}): Promise<ReadAnswer> {
-    return this.#callWithFailover(options, (node, timeoutMs) => node.read(key, { ...options, timeoutMs }));
+  async read(key: string, options: ClusterCallOptions & { readonly level?: ReadLevel } = {}): Promise<ReadAnswer> {
+    checkOptions('cluster.read', options, {
+      level: 'string?',
+      ...CLUSTER_CALL_OPTIONS,
+    } satisfies OptionRules<typeof options>);
+    const { node: _node, ...call } = options;
+    return this.#callWithFailover(options, (node, timeoutMs) => node.read(key, { ...call, timeoutMs }));
   }
 
   /** Returns the status of every node. A node that cannot answer is reported with its error. */
@@ -134,6 +145,8 @@ export class Cluster {
    * enter the next epoch.
    */
   async migrate(target: MigrationTarget, options: { readonly allowWeaker?: boolean } = {}): Promise<MigrationPlan> {
+    checkOptions('cluster.migrate', target, MIGRATION_TARGET);
+    checkOptions('cluster.migrate', options, { allowWeaker: 'boolean?' } satisfies OptionRules<typeof options>);
     const first = this.#choose(undefined);
     const others = this.#all.filter((node) => node !== first && node.fault === null);
     const asked = [first, ...others].slice(0, requiredAuthorizers(first.descriptor, first.epoch));
@@ -159,6 +172,7 @@ export class Cluster {
 
   /** Waits for pending requests for at most `drainMs` (default 1,000), then stops all nodes and their workers. */
   async stop(options: { readonly drainMs?: number } = {}): Promise<void> {
+    checkOptions('cluster.stop', options, { drainMs: 'nonnegative?' } satisfies OptionRules<typeof options>);
     if (this.#stopped) return;
     this.#stopped = true;
     const busy = (): boolean => this.#all.some(({ member }) => member.driver.pendingRequests > 0);

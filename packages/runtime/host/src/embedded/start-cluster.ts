@@ -1,5 +1,6 @@
 import { codes, errorFrom, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import { planForProcess } from '@hypersync/base/memory-plan';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { NodeId } from '@hypersync/interface';
 import type { PluginLimits } from '@hypersync/sandbox';
 import { MemoryNetwork } from '@hypersync/network';
@@ -51,6 +52,22 @@ export interface ClusterOptions {
   readonly random?: Random;
 }
 
+const CLUSTER_OPTIONS: OptionRules<ClusterOptions> = {
+  host: 'object',
+  mechanism: 'string',
+  nodes: 'any',
+  config: 'object?',
+  featureVersion: 'number?',
+  store: { quotaBytes: 'number?', historyRevisions: 'number?', requestBytes: 'number?', txnOperations: 'number?' },
+  weights: 'object?',
+  limits: { stepTimeoutMs: 'positive?', loadTimeoutMs: 'positive?', memoryMb: 'positive?', buffersMb: 'positive?' },
+  workers: ['per-node', 'shared', undefined],
+  eventBuffer: 'positive?',
+  purpose: ['diagnosis', 'work', undefined],
+  time: 'object?',
+  random: 'object?',
+};
+
 /**
  * Starts a cluster of sandboxed nodes in this process, with in-memory transport and storage, real signatures and real
  * clocks.
@@ -59,6 +76,7 @@ export interface ClusterOptions {
  * @throws HS-2007 to HS-2011 if the plugin fails to start.
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
+  checkOptions('startCluster', options, CLUSTER_OPTIONS);
   return startClusterIn(realmSource(options.host.parts, options.limits ?? {}, options.workers ?? 'per-node'), options);
 }
 
@@ -126,6 +144,8 @@ function membersOf({ nodes, weights }: ClusterOptions): readonly ClusterMember[]
     if (!Number.isSafeInteger(weight) || weight < 1 || weight > 2 ** 32)
       throw invalidNodes(`node "${id}" has the invalid weight ${weight}`);
   }
+  const stranger = Object.keys(weights ?? {}).find((id) => !names.includes(id));
+  if (stranger !== undefined) throw invalidNodes(`weights names ${JSON.stringify(stranger)}, which is not a node`);
   if (new Set(names).size !== names.length) throw invalidNodes('a node name is used twice');
   return members.sort((a, b) => (a.id < b.id ? -1 : 1));
 }

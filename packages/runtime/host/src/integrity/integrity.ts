@@ -1,4 +1,5 @@
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { Checkpoint } from '@hypersync/state';
 import type { Finding } from '../epoch/finding.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
@@ -90,7 +91,9 @@ export class Integrity {
    * @param options.timeoutMs How long the members may take to verify their files. The default is five minutes.
    * @throws HS-2020 if this node is not a member.
    */
-  check({ timeoutMs = CHECK_TIMEOUT_MS }: { readonly timeoutMs?: number } = {}): Promise<ClusterCheck> {
+  async check(options: { readonly timeoutMs?: number } = {}): Promise<ClusterCheck> {
+    checkOptions('node.integrity.check', options, { timeoutMs: 'number?' } satisfies OptionRules<typeof options>);
+    const { timeoutMs = CHECK_TIMEOUT_MS } = options;
     const { ended } = this.#context.epochs();
     return ended === null ? this.#checker.check(timeoutMs) : Promise.reject(ended);
   }

@@ -1,10 +1,11 @@
 import type { JsonObject } from '@hypersync/base';
 import type { MemoryPlan } from '@hypersync/base/memory-plan';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { OperationAnswer, OperationList, RestoreSummary } from '@hypersync/kv-model';
 import type { SavedState } from '@hypersync/state';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { featureVersionOf } from '../epoch/features.ts';
-import type { CallOptions, ProposeOptions } from '../requests/calls.ts';
+import { CALL_OPTIONS, type CallOptions, type ProposeOptions } from '../requests/calls.ts';
 import { restoreState, saveState, type RestoreOptions } from './backup.ts';
 import { KeyedWatches } from './keyed-watches.ts';
 import { callOperation, listOperations } from './operations.ts';
@@ -16,6 +17,8 @@ interface StateHost {
   readonly plan: MemoryPlan;
   readonly member: EpochMember;
 }
+
+const RESTORE_OPTIONS: OptionRules<RestoreOptions> = { exact: 'boolean?', ...CALL_OPTIONS };
 
 /** A node's access to the state that its mechanism holds, across epochs. */
 export class MechanismState {
@@ -79,6 +82,7 @@ export class MechanismState {
    * @throws The errors of `Node.propose`.
    */
   async restore(state: SavedState, options: RestoreOptions = {}): Promise<RestoreSummary> {
+    checkOptions('node.mechanism.restore', options, RESTORE_OPTIONS);
     return restoreState(this.requests, state, options);
   }
 }

@@ -1,4 +1,5 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { NodeId } from '@hypersync/interface';
 import type { Continuation } from '../continuation/continuation.ts';
 import type { Epoch } from '../epoch/epoch.ts';
@@ -14,7 +15,7 @@ import { stopSignFor } from './data/consent.ts';
 import { decideEnding, requireOwnDeparture, unfinishedError } from './ending.ts';
 import { Joiners, type JoinerDeps, type JoinProgress } from './joiners.ts';
 import { hintForOldEvents } from './losses.ts';
-import { requestEpoch, type Mechanisms, type MigrationPlan, type MigrationTarget } from './plan.ts';
+import { MIGRATION_TARGET, requestEpoch, type Mechanisms, type MigrationPlan, type MigrationTarget } from './plan.ts';
 import { Planner } from './planner.ts';
 import { PreflightExchange, type PreflightDeps } from './preflight-exchange.ts';
 import {
@@ -99,6 +100,12 @@ const RETRY_MS = 100;
 /** The errors that the end of an epoch can cause in a preflight check or in a request to seal. */
 const INTERRUPTIONS: ReadonlySet<string> = new Set([codes.migrationNotPossible, codes.operationRejected]);
 
+const MIGRATION_OPTIONS: OptionRules<MigrationOptions> = {
+  allowWeaker: 'boolean?',
+  timeoutMs: 'number?',
+  fromEpoch: 'number?',
+};
+
 /**
  * Migrates a running cluster to its next epoch; any member can coordinate. Until the stop sign is decided, nothing has
  * changed and the migration can be abandoned. After that, each member completes it independently of the coordinator.
@@ -178,6 +185,7 @@ export class Migration {
    * @throws HS-2054 if this node is already coordinating a migration, or another change interrupts the inspection.
    */
   async plan(target: MigrationTarget, mayShow?: (key: string) => boolean): Promise<MigrationPlan> {
+    checkOptions('node.migration.plan', target, MIGRATION_TARGET);
     this.#requireIdle();
     const base = this.#deps.member().genesis;
     try {
@@ -210,6 +218,8 @@ export class Migration {
    * @throws HS-2021 if this node is stopped meanwhile. The other members may still complete the migration.
    */
   async start(target: MigrationTarget, options: MigrationOptions = {}): Promise<MigrationPlan> {
+    checkOptions('node.migration.start', target, MIGRATION_TARGET);
+    checkOptions('node.migration.start', options, MIGRATION_OPTIONS);
     this.#requireIdle();
     const until = performance.now() + (options.timeoutMs ?? TIMEOUT_MS);
     const deadline = { at: until, isFixed: options.timeoutMs !== undefined };

@@ -1,5 +1,6 @@
 /** @file Turns a target into the request for the next epoch, and the members' preflight results into a plan. */
 import { codes, LIMITS } from '@hypersync/base';
+import type { OptionRules } from '@hypersync/base/options';
 import { site } from '@hypersync/base/steps';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
 import { mayDecide } from '../lifecycle/ballots.ts';
@@ -59,6 +60,23 @@ export interface MigrationTarget {
   /** @internal Records to merge into those of the cluster. They require feature version 5. */
   readonly credentials?: Epoch['credentials'];
 }
+
+/** @internal */
+export const MIGRATION_TARGET: OptionRules<MigrationTarget> = {
+  mechanism: 'string',
+  config: 'object?',
+  resets: 'array?',
+  members: 'array?',
+  replaces: 'array?',
+  addresses: 'object?',
+  featureVersion: 'number?',
+  format: 'number?',
+  store: { quotaBytes: 'number?', historyRevisions: 'number?', requestBytes: 'number?', txnOperations: 'number?' },
+  governance: { minimumStake: 'number?', slashPercent: 'number?', epochSeconds: 'nonnegative?', stakes: 'object?' },
+  unattended: 'object|null?',
+  security: 'object?',
+  credentials: 'array?',
+};
 
 /** The result of a dry run: what a migration would do and what prevents it. */
 export interface MigrationPlan {

@@ -1,7 +1,8 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { pickOptions } from '@hypersync/base/options';
 import { decodePartResult, digestOfCommand, PART_BYTES, type Locator } from '@hypersync/state';
 import { ChangeNotifier } from '../primitives/notifier.ts';
-import { CommandOp, type Committed, type ProposeOptions } from '../requests/calls.ts';
+import { PROPOSE_OPTIONS, CommandOp, type Committed, type ProposeOptions } from '../requests/calls.ts';
 import type { StoreHost } from './store-host.ts';
 
 /** A command waits while this many parts are undecided, which keeps the mechanism's queues short for other writes. */
@@ -34,7 +35,7 @@ export class LargeCommands {
       const parts = await this.#proposeParts(split(encoded), deadline);
       const join = new CommandOp({ type: 'join', parts, digest });
       try {
-        return await this.#node.propose(join, { ...options, ...timeoutUntil(deadline) });
+        return await this.#node.propose(join, { ...pickOptions(options, PROPOSE_OPTIONS), ...timeoutUntil(deadline) });
       } catch (thrown) {
         const isLost = isHyperSyncError(thrown) && thrown.details['reason'] === 'part-missing';
         // Under the caller's session, another attempt would only fetch the same refusal.

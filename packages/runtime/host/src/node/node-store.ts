@@ -1,8 +1,11 @@
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
+import { checkOptions, pickOptions, type OptionRules } from '@hypersync/base/options';
 import type { ReadLevel } from '@hypersync/interface';
 import {
   checkKeyWatch,
+  checkRequestFields,
   checkStoreRequest,
+  KEY_WATCH,
   refuseUnconfirmedWipe,
   hasFeature,
   isStoreQuery,
@@ -60,7 +63,15 @@ import {
 import { FEATURE_VERSION } from '../epoch/epoch.ts';
 import { featureVersionOf } from '../epoch/features.ts';
 import { isKeyed } from '../plugins/requests.ts';
-import { CommandOp, type CallOptions, type Committed, type ProposeOptions } from '../requests/calls.ts';
+import {
+  CALL_OPTIONS,
+  CommandOp,
+  PROPOSE_OPTIONS,
+  READ_OPTIONS,
+  type CallOptions,
+  type Committed,
+  type ProposeOptions,
+} from '../requests/calls.ts';
 import { findLargeWrite, transactionOf } from '../requests/large-write.ts';
 import type { MemberCapacity } from '../requests/member-limits.ts';
 import { roomForQuery, roomForResult } from '../requests/response-room.ts';
@@ -135,6 +146,20 @@ type KeyCommand = DeleteRequest | TxnRequest;
 /** How often a query of the current revision starts again because that was compacted while it was being read. */
 const QUERY_RETRIES = 3;
 
+const STORE_OPTIONS: OptionRules<StoreOptions> = {
+  level: 'string?',
+  actor: 'object?',
+  poolsBytes: 'boolean?',
+  room: 'object?',
+  ...PROPOSE_OPTIONS,
+};
+
+const WATCH_OPTIONS: OptionRules<WatchOptions> = {
+  sharesChanges: 'boolean?',
+  omitsCompactedPrevious: 'boolean?',
+  ...CALL_OPTIONS,
+};
+
 /** The data model of the built-in store, as one node offers it: ranges, transactions, leases and key watches. */
 export class NodeStore {
   readonly #node: StoreHost;
@@ -204,6 +229,11 @@ export class NodeStore {
   execute<Request extends StoreRequest>(request: Request, options: StoreOptions = {}): Promise<StoreResponse<Request>> {
     // The path of a command avoids async functions, whose frames would stay in memory while thousands are pending.
     try {
+      // A listener, which alone pools bytes, has decoded the request and made the options itself.
+      if (options?.poolsBytes !== true) {
+        checkOptions('node.store.execute', options, STORE_OPTIONS);
+        checkRequestFields(request);
+      }
       checkStoreRequest(request, this.limits);
       refuseUnconfirmedWipe(request);
       return this.#execute(request, options) as Promise<StoreResponse<Request>>;
@@ -222,6 +252,8 @@ export class NodeStore {
    * - the errors of `execute` for a query.
    */
   watch(request: KeyWatchRequest, options: WatchOptions = {}): StoreWatch {
+    checkOptions('node.store.watch', request, KEY_WATCH);
+    checkOptions('node.store.watch', options, WATCH_OPTIONS);
     const { sharesChanges = false, omitsCompactedPrevious, ...callOptions } = options;
     const watch: KeyWatch = new KeyWatch(request, {
       store: () => this.#store(),
@@ -246,6 +278,8 @@ export class NodeStore {
    * have been missed.
    */
   watchKeys(request: KeyWatchRequest, options: WatchOptions = {}): PacedWatch<KeyWatchBatch> {
+    checkOptions('node.store.watchKeys', request, KEY_WATCH);
+    checkOptions('node.store.watchKeys', options, WATCH_OPTIONS);
     const { mechanism, ended } = this.#node;
     if (!this.isKeyed || ended !== null) return this.watch(request, options);
     return mechanism.watches.open(request, mechanism.requests);
@@ -366,7 +400,7 @@ export class NodeStore {
 
   async #queryAfterBarrier(query: StoreQuery, options: StoreOptions): Promise<StoreResponse> {
     try {
-      await this.#node.readBarrier(options);
+      await this.#node.readBarrier(pickOptions(options, READ_OPTIONS));
       const waiting = this.roomFor(query, options.room);
       if (waiting !== null) await waiting;
       return await this.#query(query, options);

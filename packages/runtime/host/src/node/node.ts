@@ -1,5 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { MemoryPlan } from '@hypersync/base/memory-plan';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { AdaptiveQuorumManager } from '@hypersync/governance';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { OperationAnswer } from '@hypersync/kv-model';
@@ -28,6 +29,10 @@ import { EpochChecks } from '../migration/epoch-checks.ts';
 import type { EventStream, Lagged } from '../primitives/event-stream.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import {
+  CALL_OPTIONS,
+  CommandOp,
+  PROPOSE_OPTIONS,
+  READ_OPTIONS,
   isSession,
   ProposeCall,
   ReadCall,
@@ -63,6 +68,13 @@ import { NodePersonalData } from './personal-data.ts';
 import { PluginCrashes } from './plugin-crashes.ts';
 import { savedEntriesOf } from './saved-entries.ts';
 import { StoreHousekeeping } from './store-housekeeping.ts';
+
+const KEYED_VALUE: OptionRules<Exclude<Extract<Proposal, { key: string }>, { kind: string }>> = {
+  key: 'string',
+  value: 'any',
+  expected: 'any',
+  seen: 'object?',
+};
 
 /**
  * One node of a cluster, across all its epochs. Created by `createNode`, or by `startCluster` for an in-process
@@ -367,7 +379,11 @@ export class Node {
    * @throws HS-2058 if it may have taken effect and cannot be retried safely.
    * @throws HS-2020 or HS-2021 if the node is not running or has been stopped.
    */
-  propose(proposal: Proposal, options: ProposeOptions = {}): Promise<Committed> {
+  async propose(proposal: Proposal, options: ProposeOptions = {}): Promise<Committed> {
+    // The store has checked the options of its own commands, which include further ones.
+    if (!(proposal instanceof CommandOp)) checkOptions('node.propose', options, PROPOSE_OPTIONS);
+    if (typeof proposal === 'object' && 'key' in proposal && !('kind' in proposal))
+      checkOptions('The proposal', proposal, KEYED_VALUE);
     const large = this.store.proposeIfLarge(proposal, options);
     if (large !== null) return large;
 
@@ -397,7 +413,8 @@ export class Node {
    * Reads a key at the given consistency level, by default the mechanism's strongest. Under total order, the value
    * comes from the state machine once it has applied everything that the read must see. Throws the errors of `propose`.
    */
-  read(key: string, options: ReadOptions = {}): Promise<ReadAnswer> {
+  async read(key: string, options: ReadOptions = {}): Promise<ReadAnswer> {
+    if (options?.isBarrier !== true) checkOptions('node.read', options, READ_OPTIONS);
     const read = (): Promise<ReadAnswer> =>
       new Promise((resolve, reject) =>
         submitWithRetries(new ReadCall(this.#context, { resolve, reject }, key, options), this.#context),
@@ -409,7 +426,8 @@ export class Node {
    * Waits until this node has applied everything that a read at the given level must see, and returns that position.
    * Throws the errors of `read`.
    */
-  readBarrier(options: ReadOptions = {}): Promise<Pick<ReadAnswer, 'position'>> {
+  async readBarrier(options: ReadOptions = {}): Promise<Pick<ReadAnswer, 'position'>> {
+    checkOptions('node.readBarrier', options, READ_OPTIONS);
     return this.read('', { ...options, isBarrier: true });
   }
 
@@ -425,7 +443,8 @@ export class Node {
    * @throws HS-2306 or HS-1008 if the input does not match the operation's schema or is too large.
    * @throws The errors of `propose`.
    */
-  call(name: string, input: object = {}, options: ProposeOptions = {}): Promise<OperationAnswer> {
+  async call(name: string, input: object = {}, options: ProposeOptions = {}): Promise<OperationAnswer> {
+    checkOptions('node.call', options, PROPOSE_OPTIONS);
     return this.mechanism.call(name, input, options);
   }
 
@@ -436,7 +455,8 @@ export class Node {
    * @throws HS-2019 if the mechanism cannot export its state, or the state machine has no `entries` method.
    * @throws The errors of `read`.
    */
-  entries(options: CallOptions = {}): Promise<SavedState> {
+  async entries(options: CallOptions = {}): Promise<SavedState> {
+    checkOptions('node.entries', options, CALL_OPTIONS);
     return savedEntriesOf(this, options);
   }
 
@@ -488,6 +508,7 @@ export class Node {
    * and waits for pending requests. Each wait lasts at most `drainMs` (default 1,000).
    */
   async stop(options: { readonly drainMs?: number } = {}): Promise<void> {
+    checkOptions('node.stop', options, { drainMs: 'nonnegative?' } satisfies OptionRules<typeof options>);
     const drainMs = options.drainMs ?? 1000;
     if (drainMs > 0 && this.isMember) await drain(this, drainMs);
     this.#housekeeping.stop();

@@ -1,6 +1,7 @@
 /** @file The store requests that work without the built-in store: listing keys, and plain puts and deletes. */
 import { isUtf8 } from 'node:buffer';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { pickOptions } from '@hypersync/base/options';
 import type { KeyedValues } from '@hypersync/interface';
 import {
   aroundReserved,
@@ -13,7 +14,7 @@ import { boundsOf, bytesOfKey, isWithin, keyOfText, KeyValue, ResponseBudget } f
 import type { EpochMember } from '../member/epoch-member.ts';
 import { deleteKeys, readKeys, stampOf } from '../mechanism-state/keys.ts';
 import { isKeyed } from '../plugins/requests.ts';
-import type { CallOptions, ProposeOptions } from '../requests/calls.ts';
+import { CALL_OPTIONS, PROPOSE_OPTIONS, type CallOptions, type ProposeOptions } from '../requests/calls.ts';
 import type { StoreHost } from './store-host.ts';
 
 /**
@@ -32,7 +33,10 @@ export async function executeWithoutStore(
   if (request.type === 'delete' && hasKeys && request.previous !== true)
     return deleteKeys(node.mechanism.requests, request, options);
   if (request.type === 'put' && request.value !== undefined && !request.lease && request.previous !== true) {
-    const { position } = await node.propose({ key: textOf(request.key), value: request.value }, options);
+    const { position } = await node.propose(
+      { key: textOf(request.key), value: request.value },
+      pickOptions(options, PROPOSE_OPTIONS),
+    );
     return { type: 'put', ...stampOf(position) };
   }
   const missing = hasKeys ? 'previous values' : 'range deletes';
@@ -65,7 +69,9 @@ async function entriesOn(node: StoreHost, options: CallOptions): Promise<readonl
     throw new HyperSyncError(codes.unsupportedOperation, `Mechanism "${id}" has no keys to list.`, {
       hint: 'Migrate to a mechanism with keys, such as crdt or raft.',
     });
-  return (await (holdsKeys && waitsFor === 'quorum' ? member.exportState() : node.entries(options))).entries;
+  return (
+    await (holdsKeys && waitsFor === 'quorum' ? member.exportState() : node.entries(pickOptions(options, CALL_OPTIONS)))
+  ).entries;
 }
 
 function textOf(key: Uint8Array): string {

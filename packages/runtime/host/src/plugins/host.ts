@@ -1,4 +1,5 @@
 import { codes, fromUtf8, HyperSyncError, isHyperSyncError, systemClock } from '@hypersync/base';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import { hasFeature } from '@hypersync/kv-model';
 import type { MechanismFacts, RevocationList, TierManifest } from '@hypersync/manifest';
 import { runtimeCapabilities } from '@hypersync/manifest/builds';
@@ -79,6 +80,13 @@ export async function openHost(options: {
   /** The sandbox code. The default is `worker.mjs` and `prelude.mjs` of the verified runtime. */
   readonly parts?: SandboxCode;
 }): Promise<Host> {
+  checkOptions('openHost', options, {
+    root: 'string',
+    anchor: 'object|null',
+    generation: 'number?',
+    fs: 'object?',
+    parts: 'object?',
+  } satisfies OptionRules<typeof options>);
   const { root, anchor, generation, parts, fs = nodeFileSystem } = options;
   if (anchor === null)
     throw new HyperSyncError(

@@ -1,5 +1,7 @@
 /** @file Proposals and reads on one node, from the call to its result. */
+import { isUint8Array } from 'node:util/types';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import type { OptionRules } from '@hypersync/base/options';
 import {
   afterIn,
   NO_SESSION_ID,
@@ -69,6 +71,15 @@ export interface CallOptions {
   readonly readmit?: (() => void) | undefined;
 }
 
+/** @internal */
+export const CALL_OPTIONS: OptionRules<CallOptions> = {
+  timeoutMs: 'number?',
+  after: 'object?',
+  traceparent: 'string?',
+  tracestate: 'string?',
+  readmit: 'function?',
+};
+
 /** The options of a write. */
 export interface ProposeOptions extends CallOptions {
   /**
@@ -83,6 +94,9 @@ export interface ProposeOptions extends CallOptions {
   readonly repeats?: number;
 }
 
+/** @internal */
+export const PROPOSE_OPTIONS: OptionRules<ProposeOptions> = { session: 'object?', repeats: 'number?', ...CALL_OPTIONS };
+
 /** The options of a read. */
 export interface ReadOptions extends CallOptions {
   /** The consistency level. The default is the mechanism's strongest. */
@@ -90,6 +104,9 @@ export interface ReadOptions extends CallOptions {
   /** @private Under total order, only waits until the node has applied what the read must see, and gets no values. */
   readonly isBarrier?: boolean;
 }
+
+/** @internal The mechanism decides which levels exist. */
+export const READ_OPTIONS: OptionRules<ReadOptions> = { level: 'string?', isBarrier: 'boolean?', ...CALL_OPTIONS };
 
 /** The result of a proposal that is committed under the mechanism's guarantee. */
 export interface Committed {
@@ -374,7 +391,15 @@ export class ReadCall implements RetryableRequest {
   }
 
   #readState({ state }: EpochMember): readonly Uint8Array[] {
-    return this.#options.isBarrier === true ? [] : state.machine.read(this.#key);
+    const values = this.#options.isBarrier === true ? [] : state.machine.read(this.#key);
+    if (Array.isArray(values) && values.every(isUint8Array)) return values;
+    throw new HyperSyncError(
+      codes.invalidArgument,
+      "The state machine's read() did not return an array of Uint8Array.",
+      {
+        hint: 'Return the values as bytes, and not as a promise. Return [] for no value.',
+      },
+    );
   }
 }
 

@@ -1,10 +1,11 @@
 import { LIMITS } from '@hypersync/base';
+import { pickOptions } from '@hypersync/base/options';
 import type { OperationAnswer, OperationCall } from '@hypersync/kv-model';
 import type { ResponseRoom } from '@hypersync/network';
 import { permissionsFor, type AccessGuard } from '@hypersync/network/access';
 import { keyOfCall, requireOperation } from '../mechanism-state/operations.ts';
 import type { Node } from '../node/node.ts';
-import type { ProposeOptions } from '../requests/calls.ts';
+import { PROPOSE_OPTIONS, type ProposeOptions } from '../requests/calls.ts';
 
 interface Client {
   readonly guard: AccessGuard;
@@ -23,7 +24,8 @@ export async function callFor(
   const spec = requireOperation(node.member.deps.plugin, name);
   const right = spec.follows === true ? 'watch' : spec.access;
   return guard.perform(permissionsFor(`keys:${right}`, keyOfCall(spec, input)), async (reauthorize) => {
-    const send = (): Promise<OperationAnswer> => node.call(name, input, { ...options, readmit: reauthorize });
+    const send = (): Promise<OperationAnswer> =>
+      node.call(name, input, { ...pickOptions(options, PROPOSE_OPTIONS), readmit: reauthorize });
     if (spec.access !== 'read') return write(send);
     // A request that waits for an event reserves no memory, because it would block other requests for the whole wait.
     if (spec.follows !== true) await room?.reserve(LIMITS.proposalBytes);

@@ -68,7 +68,8 @@ export function clientHandler(
       withRoomFor(node, request.key, room, () => {
         const call = watchdog.call(identity);
         // The current mechanism validates the read level.
-        node.readFor(call, request.key, { ...request, readmit: reauthorize } as ReadOptions);
+        const { key, level, after } = request;
+        node.readFor(call, key, { level, after, readmit: reauthorize } as ReadOptions);
         return call.answer;
       }),
     watch: (from, _, seesReserved = () => false) => watchEventsOf(node, from, seesReserved, streamWatchdog),

@@ -1,4 +1,5 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { checkOptions, pickOptions, type OptionRules } from '@hypersync/base/options';
 import { shape, type Selector } from '@hypersync/base/updater';
 import type { NodeId } from '@hypersync/interface';
 import { AUTHORIZATION_MS } from '../epoch/fault-model.ts';
@@ -31,6 +32,17 @@ const EPOCH_POLLS = 50;
  * only when they hear of the first request.
  */
 const UNATTENDED_AUTHORIZATION_MS = 150_000;
+
+const TARGET: OptionRules<UpgradeTarget> = { release: 'string?', channel: 'string?', isAsked: 'boolean?' };
+const REQUEST: OptionRules<UpgradeRequest> = {
+  by: 'string',
+  expected: 'number?',
+  allowDowntime: 'boolean?',
+  soakSeconds: 'nonnegative?',
+  timeoutSeconds: 'nonnegative?',
+  notAfter: 'number?',
+  ...TARGET,
+};
 
 /** Runs a node's part in the upgrades of its cluster. */
 export class ClusterUpgrades implements Upgrades, AsyncDisposable {
@@ -71,6 +83,7 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
   }
 
   async plan(target: UpgradeTarget): Promise<UpgradePlan> {
+    checkOptions('node.upgrades.plan', target, TARGET);
     const last = this.#member.part;
     const hasFailed = last?.end?.outcome === 'stopped' || last?.end?.outcome === 'rolled-back';
     const wanted: Selector = { ...selectorOf(target), ...(hasFailed && { stopped: last.upgrade.release }) };
@@ -86,10 +99,11 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
   }
 
   async start(request: UpgradeRequest): Promise<UpgradeProgress> {
+    checkOptions('node.upgrades.start', request, REQUEST);
     // Invalid settings throw here, before the slow planning.
     settingsOf(request);
     const { fingerprint, canAuthorize, clusterId } = this.#cluster();
-    const plan = await this.plan(request);
+    const plan = await this.plan(pickOptions(request, TARGET));
     const upgradeAfter = (last: Part | null): Upgrade => {
       this.requireIdle();
       const start = { number: (last?.upgrade.number ?? 0) + 1, cluster: fingerprint, startedAt: this.#deps.wall() };
@@ -107,7 +121,11 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     return this.#spread();
   }
 
-  async abort({ by, keep = false }: { readonly by: string; readonly keep?: boolean }): Promise<UpgradeProgress> {
+  async abort(request: { readonly by: string; readonly keep?: boolean }): Promise<UpgradeProgress> {
+    checkOptions('node.upgrades.abort', request, { by: 'string', keep: 'boolean?' } satisfies OptionRules<
+      typeof request
+    >);
+    const { by, keep = false } = request;
     if (this.#cluster().canAuthorize === undefined) {
       await this.#member.update((last) => {
         const part = requireInProgress(last);

@@ -1,6 +1,7 @@
 /** @file Connects the personal data of the compliance package to a running node. */
 import { codes, HyperSyncError, toUtf8, LIMITS } from '@hypersync/base';
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import { PersonalDataService, type RecordStore, type StoredRecord } from '@hypersync/compliance/personal-data';
 import type { AuditLog, Epoch, Log, Node } from '@hypersync/host';
 import { keyAfter, prefixRange, type KeyEntry } from '@hypersync/kv-model';
@@ -18,6 +19,8 @@ export interface PersonalDataDeps {
   readonly log?: Pick<Log, 'warn'> | undefined;
 }
 
+const PERSONAL_DATA_DEPS: OptionRules<PersonalDataDeps> = { directory: 'string', audit: 'object?', log: 'object?' };
+
 /**
  * Starts the personal data service, which keeps the data keys on a node. Every member must run it. Close the service
  * before the node stops. Closing detaches the service from the node, so that it can be opened again.
@@ -25,6 +28,7 @@ export interface PersonalDataDeps {
  * @throws HS-2663 if the key file is unusable.
  */
 export async function openPersonalData(node: Node, deps: PersonalDataDeps): Promise<PersonalDataService> {
+  checkOptions('openPersonalData', deps, PERSONAL_DATA_DEPS);
   const { directory, audit, log } = deps;
   const service = await PersonalDataService.open({
     directory,

@@ -139,7 +139,8 @@ export class OptionalServices implements SecurityServices, AsyncDisposable {
     if (this.#personalData !== null) return;
     const { openPersonalData } = await import('../personal-data/service.ts');
     const directory = this.#configuration.dataKeyDir ?? `${this.#deps.dataDir}/personal-data`;
-    this.#personalData = await openPersonalData(this.#node, { ...this.#deps, directory });
+    const { audit, log } = this.#deps;
+    this.#personalData = await openPersonalData(this.#node, { directory, audit, log });
     this.#offerPersonalData();
   }
 

@@ -202,7 +202,9 @@ export class ReplicatedState {
     // Copy into a buffer of its own. A view would keep the plugin's whole reply alive, and a pooled Buffer would keep
     // its pool alive.
     const command = this.machine.borrows === true ? value : Buffer.from(new Uint8Array(value).buffer);
-    return this.machine.apply(command, { epoch: this.#epoch, index: this.#applied + 1 });
+    const result = this.machine.apply(command, { epoch: this.#epoch, index: this.#applied + 1 }) ?? null;
+    if (result === null || result instanceof Uint8Array) return result;
+    throw new TypeError("the state machine's apply() returned neither a Uint8Array nor null");
   }
 
   /** Remembers a result, and returns whether its write took effect. */

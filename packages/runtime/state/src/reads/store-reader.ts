@@ -1,4 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { KeyRange } from '@hypersync/kv-model';
 import type { RecordView } from '../kv/model/record.ts';
 import { Refusal } from '../kv/model/refusal.ts';
@@ -6,6 +7,8 @@ import type { Store } from '../kv/store.ts';
 import { HeldLog, type StoredEntry } from './held-log.ts';
 import type { Pacer } from './pacer.ts';
 import { countRange, scanRange, type Scan } from './stable-scan.ts';
+
+const RANGE: OptionRules<KeyRange> = { key: 'bytes', end: 'bytes?' };
 
 /**
  * A long read from this node's copy of the store. A scan finds the locators of entries, whose values can then be read
@@ -60,11 +63,13 @@ export class StoreReader {
    * @param limit The scan ends with the step that reaches this number of keys.
    */
   scan(range: KeyRange, revision: number, written: readonly KeyRange[] = [], limit = Number.POSITIVE_INFINITY): Scan {
+    checkOptions('reader.scan', range, RANGE);
     return scanRange(this.#log, range, revision, written, limit);
   }
 
   /** Counts the keys that `scan` finds, without visiting them. Each call of `next` is one step. */
   count(range: KeyRange, revision: number, written: readonly KeyRange[] = []): Generator<void, number, void> {
+    checkOptions('reader.count', range, RANGE);
     return countRange(this.#log, range, revision, written);
   }
 

@@ -1,3 +1,4 @@
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import type {
   ConsensusMechanism,
   Descriptor,
@@ -37,6 +38,22 @@ type G = 'approximate';
  */
 const STORAGE_FORMAT = '1.0.0';
 
+const SERIES_SETUP: OptionRules<SeriesSetup> = {
+  descriptor: 'object',
+  epoch: 'number',
+  agreeOn: 'string',
+  ids: 'array',
+  committee: 'object',
+  settings: 'object',
+  epsilon: 'number',
+  limits: 'object',
+  start: 'function',
+  admit: 'function',
+  space: 'object?',
+  featureVersion: 'number?',
+  origin: 'bytes?',
+};
+
 /**
  * Runs agreements one after another. This is a complete approximate agreement mechanism, except for the protocol of a
  * single agreement.
@@ -64,6 +81,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
   #contradictions: number[];
 
   constructor(options: SeriesSetup, now: Micros, image: DurableImage) {
+    assertOptions('AgreementSeries', options, SERIES_SETUP);
     const { committee, settings } = options;
     this.descriptor = options.descriptor;
     this.#options = options;

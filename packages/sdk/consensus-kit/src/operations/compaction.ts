@@ -1,3 +1,4 @@
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import type { Micros, NodeId } from '@hypersync/interface';
 import type { Signed } from '../authenticator.ts';
 import type { StateWriter } from '../state-writer.ts';
@@ -45,6 +46,13 @@ interface Download extends SnapshotClaim {
 /** How many of this node's unstable snapshots, and how many claims per member, are kept while awaiting a quorum. */
 const PENDING = 2;
 
+const COMPACTION_OPTIONS: OptionRules<CompactionOptions> = {
+  self: 'string',
+  table: 'object',
+  ledger: 'object',
+  patience: 'number',
+};
+
 /**
  * Byzantine log compaction and snapshot transfer, based on the checkpoints of PBFT (Castro and Liskov 1999).
  *
@@ -73,6 +81,7 @@ export class Compaction {
   readonly #claims = new Map<NodeId, readonly (SnapshotClaim & { readonly signature: Uint8Array })[]>();
 
   constructor(options: CompactionOptions) {
+    assertOptions('Compaction', options, COMPACTION_OPTIONS);
     this.#options = options;
   }
 

@@ -1,3 +1,4 @@
+import { assertOptions, booleanFrom, type OptionRules } from '@hypersync/base/options';
 import type { Epoch, Member, NodeId } from '@hypersync/interface';
 import { MAX_ID_BYTES, signedBytes, type Signed } from '../authenticator.ts';
 import { ByteReader, ByteWriter } from '../codec.ts';
@@ -62,13 +63,26 @@ export interface DecisionClaim {
   readonly verify: (signer: NodeId, message: Uint8Array, signature: Uint8Array) => boolean | Promise<boolean>;
 }
 
+const CLAIM: OptionRules<DecisionClaim> = {
+  epoch: 'integer',
+  members: 'array',
+  value: 'bytes',
+  certificate: 'bytes',
+  verify: 'function',
+};
+
 /** Maximum size of a proof, in bytes. It allows for a long chain of headers and the signatures of all members. */
 const MAX_PROOF = 16 * 1024 * 1024;
 const MAX_DEPTH = 16;
 
+const PROOF_RULES: OptionRules<ProofRules> = { domain: 'function', read: 'function', attests: 'function?' };
+
 /** Verifies a decision certificate using only the epoch's membership. Malformed bytes yield false and never throw. */
 export async function isProven(rules: ProofRules, claim: DecisionClaim): Promise<boolean> {
-  const { epoch, certificate, value, verify } = claim;
+  assertOptions('isProven', rules, PROOF_RULES);
+  assertOptions('isDecided', claim, CLAIM);
+  const { epoch, certificate, value } = claim;
+  const verify: DecisionClaim['verify'] = async (...signed) => booleanFrom('verify', await claim.verify(...signed));
   const members = new WeightTable(claim.members);
   const attestations = readAttestations(certificate, members);
   if (attestations !== null) {

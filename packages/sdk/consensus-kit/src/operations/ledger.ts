@@ -1,3 +1,4 @@
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import type { Epoch, NodeId, StopSign } from '@hypersync/interface';
 import { MAX_ID_BYTES } from '../authenticator.ts';
 import { ByteReader, ByteWriter } from '../codec.ts';
@@ -49,6 +50,9 @@ export interface LedgerOptions {
   readonly mayStop?: (origins: ReadonlySet<NodeId>) => boolean;
 }
 
+/** @internal */
+export const LEDGER_OPTIONS: OptionRules<LedgerOptions> = { epoch: 'number', mayStop: 'function?' };
+
 /**
  * The operation log, which turns decided batches into numbered decisions and removes duplicates. It depends only on the
  * decided order, so it is identical on all correct nodes.
@@ -72,6 +76,7 @@ export class Ledger {
   readonly #stops = new Map<NodeId, string>();
 
   constructor(options: LedgerOptions) {
+    assertOptions('Ledger', options, LEDGER_OPTIONS);
     this.#options = options;
   }
 
@@ -176,6 +181,7 @@ export class Ledger {
 
   /** Decodes the output of `encode`. Returns null if the input is malformed or exceeds a limit. */
   static decode(bytes: Uint8Array, options: LedgerOptions): Ledger | null {
+    assertOptions('Ledger.decode', options, LEDGER_OPTIONS);
     const ledger = new Ledger(options);
     const reader = new ByteReader(bytes);
     ledger.index = reader.varint();

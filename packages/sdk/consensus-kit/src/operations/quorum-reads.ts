@@ -1,3 +1,4 @@
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import { MECHANISM_FEATURES, type Epoch, type Input, type Micros, type NodeId, type Token } from '@hypersync/interface';
 import type { EffectsBuilder } from '../effects-builder.ts';
 import type { StateWriter } from '../state-writer.ts';
@@ -61,6 +62,16 @@ interface Round {
 /** After a round has timed out, reads are ordered at once for this many timeouts, so that they do not all wait. */
 const BACKOFF_TIMEOUTS = 4;
 
+const QUORUM_READS_OPTIONS: OptionRules<QuorumReadsOptions> = {
+  self: 'string',
+  epoch: 'number',
+  incarnation: 'number',
+  featureVersion: 'number?',
+  timeout: 'number',
+  maxPending: 'number',
+  encode: 'function',
+};
+
 /**
  * Serves linearizable reads of a Byzantine total-order mechanism without a log entry, a signature or a disk write.
  *
@@ -84,6 +95,7 @@ export class QuorumReads {
   #ordered = 0;
 
   constructor(options: QuorumReadsOptions) {
+    assertOptions('QuorumReads', options, QUORUM_READS_OPTIONS);
     this.#options = options;
   }
 

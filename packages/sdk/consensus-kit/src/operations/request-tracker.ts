@@ -1,3 +1,4 @@
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import {
   NO_SESSION_ID,
   type Epoch,
@@ -62,6 +63,15 @@ interface Outstanding {
   signed: boolean;
 }
 
+const REQUEST_TRACKER_OPTIONS: OptionRules<RequestTrackerOptions> = {
+  self: 'string',
+  epoch: 'number',
+  incarnation: 'number',
+  limits: 'object',
+  maxPending: 'number',
+  ticketTimeout: 'number',
+};
+
 /**
  * Tracks the client requests at one node of a total-order mechanism. It groups them into signed batches, applies
  * backpressure, and resolves each ticket exactly once. A retry of a pending operation shares the original's outcome.
@@ -79,6 +89,7 @@ export class RequestTracker {
   #nextNumber = 1;
 
   constructor(options: RequestTrackerOptions) {
+    assertOptions('RequestTracker', options, REQUEST_TRACKER_OPTIONS);
     this.#options = options;
   }
 

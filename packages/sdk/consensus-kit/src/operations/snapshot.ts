@@ -1,9 +1,10 @@
+import { assertOptions } from '@hypersync/base/options';
 import type { NodeId } from '@hypersync/interface';
 import { MAX_ID_BYTES, MAX_SIGNATURE } from '../authenticator.ts';
 import { ByteReader, ByteWriter } from '../codec.ts';
 import { sha256 } from '../sha256.ts';
 import { hashList } from './hash-key.ts';
-import { Ledger, type LedgerOptions } from './ledger.ts';
+import { LEDGER_OPTIONS, Ledger, type LedgerOptions } from './ledger.ts';
 
 /**
  * The application's state after decision `index`, and the chain's state at the last block boundary at or before it. It
@@ -118,6 +119,7 @@ export function decodeStable(
   encoded: Uint8Array,
   options: LedgerOptions,
 ): { readonly stable: StableSnapshot; readonly snapshot: Snapshot } | null {
+  assertOptions('decodeStable', options, LEDGER_OPTIONS);
   const reader = new ByteReader(encoded);
   const bytes = reader.bytes(MAX_SNAPSHOT);
   const signatures = new Map(

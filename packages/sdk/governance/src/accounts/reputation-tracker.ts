@@ -1,3 +1,4 @@
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import type { DurableImage, Epoch, NodeId, StoreOp } from '@hypersync/interface';
 import { ByteReader, ByteWriter, type StateWriter } from '@hypersync/consensus-kit';
 import { decayed } from '../decay.ts';
@@ -80,6 +81,14 @@ const PREFIX = 'reputation/';
 /** The exclusive end of the prefix's key range, because `0` follows `/` in ASCII. */
 const AFTER = 'reputation0';
 
+const REPUTATION_CONFIG: OptionRules<Partial<ReputationConfig>> = {
+  neutral: 'number?',
+  halfLifeEpochs: 'number?',
+  gainPerEpoch: 'number?',
+  recoveryFactor: 'number?',
+  maxMembers: 'number?',
+};
+
 /**
  * Tracks a reputation score per member. An event applies `score += gain * (1 - score)` or `score -= loss * score`.
  * Between events, the score decays towards `neutral`, by default four times more slowly from below. The arithmetic is
@@ -96,6 +105,7 @@ export class ReputationTracker {
 
   /** @throws RangeError if the configuration is invalid. */
   constructor(config: Partial<ReputationConfig> = {}) {
+    assertOptions('ReputationTracker', config, REPUTATION_CONFIG);
     this.#config = { ...DEFAULT_REPUTATION, ...config };
     const ranges = {
       neutral: [0, WHOLE],

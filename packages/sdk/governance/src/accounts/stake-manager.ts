@@ -1,3 +1,4 @@
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import type { DurableImage, Epoch, NodeId, StoreOp } from '@hypersync/interface';
 import { ByteReader, ByteWriter, type StateWriter } from '@hypersync/consensus-kit';
 import { checkAmount, MAX_AMOUNT, readAmount, shareOf, writeAmount } from '../amount.ts';
@@ -69,6 +70,13 @@ const MAX_UNBONDING = 256;
 const MAX_SLASHES = 256;
 const MAX_OFFENCE = 128;
 
+const STAKE_CONFIG: OptionRules<Partial<StakeConfig>> = {
+  minimumStake: 'any',
+  unbondingEpochs: 'number?',
+  historyPerMember: 'number?',
+  maxMembers: 'number?',
+};
+
 /**
  * Tracks each member's bonded stake, pending withdrawals and slashes in exact amounts. Apply deposits, withdrawals and
  * slashes in log order. They affect `activeStakeOf` from the start of the next epoch. Persistence works as in
@@ -83,6 +91,7 @@ export class StakeManager {
 
   /** @throws RangeError if the configuration is invalid. */
   constructor(config: Partial<StakeConfig> = {}) {
+    assertOptions('StakeManager', config, STAKE_CONFIG);
     this.#config = { ...DEFAULT_STAKE, ...config };
     checkAmount(this.#config.minimumStake, 'stake.minimumStake');
     if (this.#config.minimumStake < 1n)

@@ -1,3 +1,4 @@
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import type { NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, type StateWriter } from '@hypersync/consensus-kit';
 import { Durations, type Metric, type Stopwatch } from '../metrics.ts';
@@ -34,6 +35,13 @@ const MAX_FAILED = 256;
 /** The key of a chain's only tree. A DAG has a tree for each author, under the author's ID. */
 const CHAIN = '';
 
+const FORK_DETECTOR_OPTIONS: OptionRules<ForkDetectorOptions> = {
+  layout: ['chain', 'dag'],
+  root: 'object?',
+  limits: { maxVertices: 'number?', maxBranches: 'number?', finalMemory: 'number?', maxLanes: 'number?' },
+  stopwatch: 'function?',
+};
+
 /**
  * Detects forks in a chain or DAG and chooses a branch: the longest, then the heaviest, then the one with the lowest
  * hash. It never overrides a finalized vertex.
@@ -56,6 +64,7 @@ export class ForkDetector {
 
   /** @throws RangeError if a chain has no valid root or a limit is out of range. */
   constructor(options: ForkDetectorOptions) {
+    assertOptions('ForkDetector', options, FORK_DETECTOR_OPTIONS);
     this.#options = options;
     this.#limits = { ...DEFAULT_LIMITS, ...options.limits };
     for (const [key, value] of Object.entries(this.#limits)) {

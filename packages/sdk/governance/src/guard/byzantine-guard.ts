@@ -1,3 +1,4 @@
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import type { Epoch, Input, Member, Micros, Misbehaviour, NodeId } from '@hypersync/interface';
 import type { StateWriter, WeightTable } from '@hypersync/consensus-kit';
 import { AuditTrail, type AuditEntry } from './audit-trail.ts';
@@ -45,6 +46,27 @@ const PROOFS_PER_CULPRIT = 8;
 /** The bytes that encoded evidence needs for its version, the offender's ID and the length prefixes. */
 const EVIDENCE_OVERHEAD_BYTES = 128;
 
+const GUARD_OPTIONS: OptionRules<GuardOptions> = {
+  self: 'string',
+  members: 'object',
+  epoch: 'number',
+  conflict: 'function',
+  maxPayload: 'number',
+  config: {
+    halfLifeMs: 'number?',
+    slowAt: 'number?',
+    deprioritiseAt: 'number?',
+    quarantineAt: 'number?',
+    quarantineMs: 'number?',
+    slowedPerSecond: 'number?',
+    quarantinedPerSecond: 'number?',
+    silenceMs: 'number?',
+    replayWindowMs: 'number?',
+    statementsPerMember: 'number?',
+    entriesPerMember: 'number?',
+  },
+};
+
 /**
  * Detects and responds to misbehavior on behalf of one node. It keeps two kinds of state strictly apart:
  *
@@ -74,6 +96,7 @@ export class ByzantineGuard {
 
   /** @throws RangeError if the configuration is invalid (see `GUARD_SETTINGS`). */
   constructor(options: GuardOptions) {
+    assertOptions('ByzantineGuard', options, GUARD_OPTIONS);
     this.#options = options;
     this.#config = guardConfig(options.config ?? {});
     this.#epoch = options.epoch;

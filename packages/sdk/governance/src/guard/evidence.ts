@@ -1,3 +1,4 @@
+import { kindOf } from '@hypersync/base/options';
 import type { Misbehaviour, NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, compareBytes, type Signed } from '@hypersync/consensus-kit';
 
@@ -43,6 +44,10 @@ export function makeEvidence(
   if (order === 0) return null;
   const statements = order < 0 ? ([first, second] as const) : ([second, first] as const);
   const offence = rule(statements[0].payload, statements[1].payload);
+  if (offence !== null && typeof offence !== 'string')
+    throw new RangeError(
+      `The conflict rule must return the name of an offense or null, but it returned ${kindOf(offence)}.`,
+    );
   return offence === null ? null : { culprit, offence, statements };
 }
 

@@ -1,3 +1,4 @@
+import { assertOptions, booleanFrom, type OptionRules } from '@hypersync/base/options';
 import type { NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, hashKey, sameBytes, sha256, type WeightTable } from '@hypersync/consensus-kit';
 import { Durations, type Metric, type Stopwatch } from '../metrics.ts';
@@ -40,6 +41,19 @@ export interface MultiSignatureOptions {
 const NO_KEY = new Uint8Array(0);
 const VERSION = 1;
 
+const MULTI_SIGNATURE_OPTIONS: OptionRules<MultiSignatureOptions> = {
+  members: 'object',
+  config: {
+    domain: 'string',
+    threshold: 'number',
+    weight: { numerator: 'number', denominator: 'number' },
+    signatureBytes: 'number?',
+    publicKeyBytes: 'number?',
+    maxOpen: 'number?',
+  },
+  stopwatch: 'function?',
+};
+
 /**
  * Collects t-of-n signatures on a message, and checks aggregates from other nodes.
  *
@@ -64,6 +78,7 @@ export class MultiSignatureManager {
 
   /** @throws RangeError if the configuration is invalid. */
   constructor(options: MultiSignatureOptions) {
+    assertOptions('MultiSignatureManager', options, MULTI_SIGNATURE_OPTIONS);
     this.#options = options;
     this.#table = options.members;
     this.#config = multiSignatureConfig(options.config, options.members.size);
@@ -166,6 +181,8 @@ export class MultiSignatureManager {
    * aggregate needs more results.
    */
   answerVerification(id: number, valid: boolean): VerificationOutcome | null {
+    // A promise that was not awaited would count as a valid signature.
+    booleanFrom('The verifier', valid);
     const answered = this.#queue.answer(id, valid);
     if (answered === null) return null;
     const now = this.#verifying.now();

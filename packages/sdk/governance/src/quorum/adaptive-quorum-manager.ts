@@ -1,3 +1,4 @@
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import type { Epoch, Member, Micros, NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, WeightTable, type StateWriter } from '@hypersync/consensus-kit';
 import type { Metric } from '../metrics.ts';
@@ -56,6 +57,18 @@ const MAX_VIOLATION_BYTES = 64;
 /** The most UTF-8 bytes that one UTF-16 code unit takes. */
 const MAX_BYTES_PER_UNIT = 3;
 
+const ADAPTIVE_QUORUM_CONFIG: OptionRules<Partial<AdaptiveQuorumConfig>> = {
+  windowEpochs: 'number?',
+  elevatedRate: 'number?',
+  highRate: 'number?',
+  highMembers: 'number?',
+  cooldownEpochs: 'number?',
+  stabilityFloor: 'number?',
+  latencyTarget: 'number?',
+  fallbackAfter: 'number?',
+  detectionsPerMember: 'number?',
+};
+
 /**
  * Adjusts the quorum threshold to recent evidence of misbehavior. Safety does not depend on it: every level requires
  * more than two thirds of the weight. That much is also enough after a timeout, so no level can halt a cluster.
@@ -78,6 +91,7 @@ export class AdaptiveQuorumManager {
 
   /** @throws RangeError if the configuration is invalid or `WeightTable` rejects the members. */
   constructor(members: readonly Member[], config: Partial<AdaptiveQuorumConfig> = {}) {
+    assertOptions('AdaptiveQuorumManager', config, ADAPTIVE_QUORUM_CONFIG);
     this.#table = new WeightTable(members);
     this.#config = adaptiveQuorumConfig(config);
   }

@@ -1,3 +1,4 @@
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import type { NodeId } from '@hypersync/interface';
 import { ByteReader, ByteWriter, WeightTable, type StateWriter } from '@hypersync/consensus-kit';
 import { checkAmount, readAmount, shareOf, writeAmount } from '../amount.ts';
@@ -25,6 +26,18 @@ interface Account {
 const VERSION = 1;
 const MAX_ID = 64;
 
+const WEIGHT_CONFIG: OptionRules<Partial<WeightConfig>> = {
+  stakeShare: 'number?',
+  reputationShare: 'number?',
+  uptimeShare: 'number?',
+  cap: 'number?',
+  minimumStake: 'any',
+  initialReputation: 'number?',
+  initialUptime: 'number?',
+  scoresPer: ['member', 'stake', undefined],
+  maxMembers: 'number?',
+};
+
 /**
  * Computes capped voting weights from stake, reputation and uptime. The inputs can change at any time, but the weights
  * change only in `calculateWeights`. Call it at the end of an epoch, with inputs taken from the committed log. The
@@ -38,6 +51,8 @@ export class WeightedVotingSystem {
 
   /** @throws RangeError if the configuration is invalid. */
   constructor(config: Partial<WeightConfig> = {}, options: { readonly stopwatch?: Stopwatch } = {}) {
+    assertOptions('WeightedVotingSystem', config, WEIGHT_CONFIG);
+    assertOptions('WeightedVotingSystem', options, { stopwatch: 'function?' } satisfies OptionRules<typeof options>);
     this.#config = weightConfig(config);
     this.#durations = new Durations(options.stopwatch ?? null);
   }

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import {
   wantsClock,
   type CallRequest,
@@ -12,17 +13,28 @@ import {
   type StateResult,
   type Ticket,
 } from '@hypersync/interface';
-import { Cluster, type ClusterOptions } from './log-cluster.ts';
+import { CLUSTER_OPTIONS, Cluster, type ClusterOptions } from './log-cluster.ts';
 
 type Proposal<G extends Guarantee> = Parameters<Cluster<G>['propose']>[1];
 
 const REQUEST_TIMEOUT = 20_000_000;
+
+const SCAN_REQUEST: OptionRules<Partial<ScanRequest>> = {
+  type: ['scan', undefined],
+  from: 'string?',
+  to: 'string|null?',
+  limit: 'number?',
+  maxBytes: 'number?',
+  form: ['keys', 'saved', 'values', undefined],
+  level: ['causal', 'eventual', 'lease', 'linearizable', 'sequential', undefined],
+};
 
 /** A scripted cluster of a keyed mechanism. Its requests advance time until they are answered. */
 export class KeyedCluster<G extends Guarantee> extends Cluster<G> {
   readonly #descriptor: Descriptor;
 
   constructor(plugin: MechanismPlugin<G>, ids: readonly NodeId[], options: ClusterOptions = {}) {
+    assertOptions('KeyedCluster', options, CLUSTER_OPTIONS);
     super(plugin, ids, { ...(wantsClock(plugin.descriptor) && { clockError: 1_000 }), ...options });
     this.#descriptor = plugin.descriptor;
   }
@@ -72,11 +84,13 @@ export class KeyedCluster<G extends Guarantee> extends Cluster<G> {
 
   /** Scans all values, unless `options` say otherwise. */
   scan(id: NodeId, options: Partial<ScanRequest> = {}): StateResult<'scan'> {
+    assertOptions('cluster.scan', options, SCAN_REQUEST);
     const all = { from: '', to: null, limit: Number.MAX_SAFE_INTEGER, maxBytes: Number.MAX_SAFE_INTEGER };
     return this.ask(id, { type: 'scan', ...all, form: 'values', level: this.#descriptor.reads[0]!, ...options });
   }
 
   keys(id: NodeId, options: Partial<ScanRequest> = {}): string[] {
+    assertOptions('cluster.keys', options, SCAN_REQUEST);
     return this.scan(id, options).entries.map(({ key }) => key);
   }
 

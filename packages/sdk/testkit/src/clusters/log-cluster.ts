@@ -1,3 +1,4 @@
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import type {
   ConsensusMechanism,
   Decision,
@@ -88,6 +89,19 @@ export interface ClusterOptions {
   readonly inheritance?: Inheritance;
 }
 
+/** @internal */
+export const CLUSTER_OPTIONS: OptionRules<ClusterOptions> = {
+  config: 'object?',
+  seed: 'number?',
+  latency: 'number?',
+  members: 'array?',
+  clockError: 'number?',
+  epoch: 'number?',
+  featureVersion: 'number?',
+  format: 'number?',
+  inheritance: 'any',
+};
+
 /**
  * A cluster for scripted scenarios, such as the figures in a paper. Time advances only in `run`, the `passes` filter
  * decides which messages are delivered, and disk syncs can be held back. For randomized tests, use `simulate`.
@@ -113,6 +127,7 @@ export class Cluster<G extends Guarantee> {
   readonly oracle: SignatureOracle;
 
   constructor(plugin: MechanismPlugin<G>, ids: readonly NodeId[], options: ClusterOptions = {}) {
+    assertOptions('Cluster', options, CLUSTER_OPTIONS);
     this.#plugin = plugin;
     this.#options = options;
     this.#founders = (options.members ?? ids).toSorted();

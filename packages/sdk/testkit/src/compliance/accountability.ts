@@ -1,9 +1,10 @@
+import { assertOptions } from '@hypersync/base/options';
 import type { Guarantee, Micros } from '@hypersync/interface';
 import { colluders } from '../attackers/twins.ts';
 import { runSimulation } from '../simulator/simulate.ts';
 import { VIOLATION_KINDS } from '../simulator/failures/violation.ts';
 import { sizeWithFaulty } from './campaign.ts';
-import { scaled, simulationOf, type ComplianceOptions } from './options.ts';
+import { COMPLIANCE_OPTIONS, scaled, simulationOf, type ComplianceOptions } from './options.ts';
 
 /** The interval in which the honest nodes are split into two halves. The rest of the run lets them find proof. */
 const PARTITION_WINDOW: readonly [Micros, Micros] = [50_000, 1_500_000];
@@ -27,6 +28,7 @@ export function checkAccountability<G extends Guarantee>(
   options: ComplianceOptions<G>,
   seeds: readonly number[],
 ): Accounts {
+  assertOptions('checkAccountability', options, COMPLIANCE_OPTIONS);
   const wanted = options.namesAfterFork ?? 'third';
   let forks = 0;
   for (const seed of seeds) {

@@ -1,9 +1,10 @@
+import { assertOptions } from '@hypersync/base/options';
 import type { Guarantee } from '@hypersync/interface';
 import { wantedCoverage } from '../simulator/coverage.ts';
 import { runSimulation } from '../simulator/simulate.ts';
 import type { Violation } from '../simulator/failures/violation.ts';
 import { campaignRun, possibleFaults } from './campaign.ts';
-import type { ComplianceOptions } from './options.ts';
+import { COMPLIANCE_OPTIONS, type ComplianceOptions } from './options.ts';
 
 /**
  * The totals of a campaign, which is a series of runs with consecutive seeds. Serializable, so that worker processes
@@ -36,6 +37,7 @@ export function runCampaign<G extends Guarantee>(
   from: number,
   seeds: number,
 ): CampaignTotals {
+  assertOptions('runCampaign', options, COMPLIANCE_OPTIONS);
   let totals = EMPTY_TOTALS;
   const watched = { ...options, sometimes: options.sometimes ?? [] };
   for (let seed = from; seed < from + seeds && totals.broken === null; seed++) {
@@ -98,6 +100,7 @@ function addCounts(a: Counts, b: Counts): Counts {
  * because it has not tested them.
  */
 export function unmet(options: ComplianceOptions, totals: CampaignTotals): string[] {
+  assertOptions('unmet', options, COMPLIANCE_OPTIONS);
   const { descriptor } = options.plugin;
   const wanted = wantedCoverage(descriptor, options.sometimes ?? []);
   return [

@@ -1,3 +1,4 @@
+import { assertOptions } from '@hypersync/base/options';
 import type { FaultBounds, Guarantee, Member } from '@hypersync/interface';
 import { Prng } from '@hypersync/consensus-kit';
 import {
@@ -8,7 +9,7 @@ import {
   type SimulationOptions,
 } from '../simulator/options.ts';
 import { toleratedWeight } from '../simulator/world.ts';
-import { attackersOf, simulationOf, type ComplianceOptions } from './options.ts';
+import { COMPLIANCE_OPTIONS, attackersOf, simulationOf, type ComplianceOptions } from './options.ts';
 
 /**
  * Random streams for configuring a run, separate from those used inside it. Variations have their own stream, so that
@@ -82,6 +83,7 @@ export interface CampaignRun<G extends Guarantee = Guarantee> {
  * whether the epoch is sealed. Some seeds also get a protocol variant or unequal weights.
  */
 export function campaignRun<G extends Guarantee>(options: ComplianceOptions<G>, seed: number): CampaignRun<G> {
+  assertOptions('campaignRun', options, COMPLIANCE_OPTIONS);
   const random = new Prng(seed, CAMPAIGN_STREAM);
   const { capabilities, faults } = options.plugin.descriptor;
   const size = random.pick(sizesOf(options));

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { assertOptions } from '@hypersync/base/options';
 import { formatsOf, type Guarantee } from '@hypersync/interface';
 import { descriptorProblem } from '@hypersync/manifest/descriptor';
 import { KeyedCluster } from '../clusters/keyed-cluster.ts';
@@ -21,7 +22,7 @@ import {
   observerProblem,
   strayCompletionProblem,
 } from './state-checks.ts';
-import { attackersOf, scaled, seedsOf, simulationOf, type ComplianceOptions } from './options.ts';
+import { COMPLIANCE_OPTIONS, attackersOf, scaled, seedsOf, simulationOf, type ComplianceOptions } from './options.ts';
 
 export type { ComplianceOptions } from './options.ts';
 
@@ -30,6 +31,7 @@ export type { ComplianceOptions } from './options.ts';
  * it at the top level of a test file. The runs use virtual time, and take a few seconds of CPU time by default.
  */
 export function mechanismCompliance<G extends Guarantee>(options: ComplianceOptions<G>): void {
+  assertOptions('mechanismCompliance', options, COMPLIANCE_OPTIONS);
   const { plugin } = options;
   describe(`${plugin.descriptor.id} compliance`, () => {
     const malformed = descriptorProblem(plugin.descriptor);

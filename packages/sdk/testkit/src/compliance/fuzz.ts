@@ -1,11 +1,12 @@
 import { toHex } from '@hypersync/base';
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import type { ConsensusMechanism, CryptoRequest, Effects, Guarantee, Input, Micros } from '@hypersync/interface';
 import { Prng } from '@hypersync/consensus-kit';
 import { mutateBytes, randomBytes } from '../attackers/attackers.ts';
 import { collectGarbage } from '../collect-garbage.ts';
 import { smallestSize } from './campaign.ts';
 import { capture, type Captured } from './captured.ts';
-import type { ComplianceOptions } from './options.ts';
+import { COMPLIANCE_OPTIONS, type ComplianceOptions } from './options.ts';
 
 /** The result of `fuzz`. */
 export interface FuzzReport {
@@ -38,6 +39,8 @@ const LONGEST_STEP: Micros = 500_000;
 const INPUTS_PER_MEMORY_CHECK = 50_000;
 const SIGNATURE = new Uint8Array(32);
 
+const FUZZ_LIMITS: OptionRules<FuzzLimits> = { growth: 'number?', step: 'number?' };
+
 /**
  * Sends `inputs` random, mutated and replayed messages to one node captured in the middle of a run. The senders are
  * peers and non-members. Signature verification succeeds half of the time, because a Byzantine member can sign
@@ -49,6 +52,8 @@ export function fuzz<G extends Guarantee>(
   seed: number,
   limits: FuzzLimits = {},
 ): FuzzReport {
+  assertOptions('fuzz', options, COMPLIANCE_OPTIONS);
+  assertOptions('fuzz', limits, FUZZ_LIMITS);
   const captured = capture(options, smallestSize(options), 11);
   const victim = new FuzzedNode(options, captured, seed);
   const before = memoryInUse();

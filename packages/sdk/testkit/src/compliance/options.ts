@@ -1,3 +1,4 @@
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import { formatsOf, type Complexity, type Guarantee, type Micros } from '@hypersync/interface';
 import { ATTACKERS, type AttackerName } from '../attackers/attackers.ts';
 import { misreporting } from '../attackers/misreporting.ts';
@@ -109,8 +110,72 @@ export function attackersOf({ byzantine, ownAttacker, quorumReads }: ComplianceO
   ];
 }
 
+const SMALL_WORLD: OptionRules<SmallWorld> = {
+  nodes: 'nonnegative',
+  config: 'object?',
+  budget: {
+    proposals: 'number?',
+    timeouts: 'number?',
+    crashes: 'number?',
+    losses: 'number?',
+    reads: 'number?',
+    stops: 'number?',
+    mutes: 'number?',
+    late: 'number?',
+    lies: 'number?',
+  },
+  order: ['any', 'links', 'prompt', undefined],
+  proposers: 'array?',
+  atOnce: 'array?',
+  timers: 'array?',
+  operations: 'array?',
+};
+
+/** @internal */
+export const COMPLIANCE_OPTIONS: OptionRules<ComplianceOptions> = {
+  badConfigs: 'array?',
+  lineageConfig: 'object?',
+  variants: 'array?',
+  countsAsGiven: 'function?',
+  sizes: 'array?',
+  seeds: 'nonnegative?',
+  restarts: 'number?',
+  short: 'boolean?',
+  byzantine: 'array?',
+  ownAttacker: 'object?',
+  quorumReads: 'boolean?',
+  namesAfterFork: ['none', 'some', 'third', undefined],
+  byteCost: ['O(1)', 'O(log n)', 'O(n log n)', 'O(n)', 'O(n^2)', 'O(n^3)', undefined],
+  worlds: 'array?',
+  costSlack: 'number?',
+  progressWithin: 'number?',
+  plugin: 'object',
+  config: 'object?',
+  duration: 'nonnegative?',
+  recoverWithin: 'number?',
+  workload: {
+    clients: 'number?',
+    keys: 'number?',
+    think: 'array?',
+    readPercent: 'number?',
+    timeout: 'number?',
+    valueBytes: 'number?',
+    maxOperations: 'number?',
+    operation: 'function?',
+  },
+  invariants: 'array?',
+  sometimes: 'array?',
+  latency: 'array?',
+  diskLatency: 'array?',
+  clockError: 'number?',
+  reportsCrashes: 'boolean?',
+  space: 'function?',
+};
+
 /** Combines a mechanism's simulation options and a scenario into the options for `explore`. */
 export function worldOf(simulation: ComplianceOptions, world: SmallWorld): ExploreOptions {
+  assertOptions('worldOf', simulation, COMPLIANCE_OPTIONS);
+  assertOptions('worldOf', world, SMALL_WORLD);
   const { plugin, config, invariants = [], space } = simulation;
   return {
     ...world,

@@ -1,4 +1,5 @@
 import { toHex } from '@hypersync/base';
+import { assertOptions } from '@hypersync/base/options';
 import { Prng } from '@hypersync/consensus-kit';
 import type {
   ConsensusMechanism,
@@ -12,7 +13,7 @@ import { mutateBytes, randomBytes } from '../attackers/attackers.ts';
 import { smallestSize } from './campaign.ts';
 import { capture, type Captured } from './captured.ts';
 import { costProblem } from './cost.ts';
-import type { ComplianceOptions } from './options.ts';
+import { COMPLIANCE_OPTIONS, type ComplianceOptions } from './options.ts';
 
 /** The names of the checks that `stateProblem` can run. All except `cost` examine a single mechanism instance. */
 export const STATE_CHECKS = [
@@ -35,6 +36,7 @@ const CAPTURE_SEED = 11;
  * description of the problem, or null.
  */
 export function stateProblem<G extends Guarantee>(options: ComplianceOptions<G>, check: StateCheck): string | null {
+  assertOptions('stateProblem', options, COMPLIANCE_OPTIONS);
   const size = smallestSize(options);
   if (check === 'cost') return costProblem(options, size);
   const captured = capture(options, size, CAPTURE_SEED);

@@ -1,3 +1,4 @@
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import type { Invariant, NodeView } from '../simulator/options.ts';
 import { violated, ViolationError, withoutChecks, type ViolationKind } from '../simulator/failures/violation.ts';
 import { actionsOf } from './actions.ts';
@@ -28,11 +29,38 @@ interface PathNode {
   readonly action: string;
 }
 
+const EXPLORE_OPTIONS: OptionRules<ExploreOptions> = {
+  plugin: 'object',
+  nodes: 'nonnegative',
+  config: 'object?',
+  budget: {
+    proposals: 'number?',
+    timeouts: 'number?',
+    crashes: 'number?',
+    losses: 'number?',
+    reads: 'number?',
+    stops: 'number?',
+    mutes: 'number?',
+    late: 'number?',
+    lies: 'number?',
+  },
+  order: ['any', 'links', 'prompt', undefined],
+  proposers: 'array?',
+  atOnce: 'array?',
+  timers: 'array?',
+  operations: 'array?',
+  space: 'function?',
+  invariants: 'array?',
+  ignore: 'array?',
+  maxStates: 'number?',
+};
+
 /**
  * Model-checks a mechanism's real code by a breadth-first search over all orders of deliveries, timeouts, flushes,
  * crashes and message losses within a budget. It branches with `clone()` and identifies states by `fingerprint()`.
  */
 export function explore(options: ExploreOptions): ExploreReport {
+  assertOptions('explore', options, EXPLORE_OPTIONS);
   return withoutChecks(options.ignore ?? [], () => exploreAll(options));
 }
 

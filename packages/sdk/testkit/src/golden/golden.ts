@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import type { Guarantee } from '@hypersync/interface';
 import { describe, it } from '../test-runner.ts';
 import { Session, type GoldenOptions } from './commands.ts';
@@ -9,12 +10,19 @@ import { parseScript, renderScript } from './script.ts';
 
 export type { GoldenOptions } from './commands.ts';
 
+const GOLDEN_OPTIONS: OptionRules<GoldenOptions<Guarantee>> = {
+  plugin: 'object',
+  config: 'object?',
+  operation: 'function?',
+};
+
 /**
  * Runs a script and returns its text with the current output below each command.
  * @param source The file name to use in error messages.
  * @throws HS-2104 with the line number if a command cannot be run.
  */
 export function replayScript<G extends Guarantee>(text: string, source: string, options: GoldenOptions<G>): string {
+  assertOptions('replayScript', options, GOLDEN_OPTIONS);
   const { steps, epilogue } = parseScript(text, source);
   const session = new Session(options);
   const run = steps.map((step) => {
@@ -33,14 +41,15 @@ export function replayScript<G extends Guarantee>(text: string, source: string, 
  * recorded in the file. With `HYPERSYNC_REWRITE=1`, it rewrites the file instead, so that you can review the diff.
  */
 export function goldenScripts<G extends Guarantee>(options: GoldenOptions<G> & { readonly folder: URL }): void {
-  const { folder } = options;
+  assertOptions('goldenScripts', options, { folder: 'object', ...GOLDEN_OPTIONS });
+  const { folder, ...script } = options;
   const names = readdirSync(folder).filter((name) => name.endsWith('.txt'));
   describe(`${options.plugin.descriptor.id} golden scripts`, () => {
     for (const name of names) {
       it(name, () => {
         const file = new URL(name, folder);
         const text = readFileSync(file, 'utf8');
-        const now = replayScript(text, name, options);
+        const now = replayScript(text, name, script);
         if (process.env['HYPERSYNC_REWRITE'] === '1') writeFileSync(file, now);
         else assert.equal(now, text, 'The output changed. Run with HYPERSYNC_REWRITE=1 to update the file.');
       });

@@ -1,3 +1,4 @@
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import type { Prng } from '@hypersync/consensus-kit';
 import { hullDistance } from './hull.ts';
 
@@ -47,8 +48,19 @@ const GRAINS = 1 << 20;
 /** On average, one in this many drawn inputs is invalid. */
 const INVALID_ONE_IN = 24;
 
+const VECTOR_SPACE_OPTIONS: OptionRules<VectorSpaceOptions> = {
+  dimension: 'number',
+  epsilon: 'number',
+  validity: ['box', 'hull'],
+  low: 'number',
+  high: 'number',
+  extreme: 'number',
+  tolerance: 'number',
+};
+
 /** Returns the space R^d with Euclidean distance and the zero vector as its origin. */
 export function vectorSpace(options: VectorSpaceOptions): ApproximateSpace {
+  assertOptions('vectorSpace', options, VECTOR_SPACE_OPTIONS);
   const { dimension, epsilon, validity, low, high, extreme, tolerance } = options;
   const each = (one: () => number): number[] => Array.from({ length: dimension }, one);
   return {

@@ -1,3 +1,4 @@
+import { booleanFrom } from '@hypersync/base/options';
 import type { Descriptor, Guarantee } from '@hypersync/interface';
 import type { SimNode } from './node.ts';
 import type { Sometimes } from './options.ts';
@@ -48,7 +49,7 @@ export class Coverage<G extends Guarantee = Guarantee> {
       this.#termOf.set(node, term);
     }
     if (this.#open.length === 0) return;
-    const seen = this.#open.filter((one) => one.seen(node));
+    const seen = this.#open.filter((one) => booleanFrom('seen', one.seen(node)));
     if (seen.length === 0) return;
     for (const { name } of seen) this.#counts.set(name, 1);
     this.#open = this.#open.filter((one) => !seen.includes(one));

@@ -1,8 +1,53 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import { assertOptions, type OptionRules } from '@hypersync/base/options';
 import type { Guarantee } from '@hypersync/interface';
 import { execute } from './execute.ts';
 import { failureReport } from './failures/failure-report.ts';
 import { FAULT_KINDS, type FaultKind, type SimulationOptions, type SimulationReport } from './options.ts';
+
+const SIMULATION_OPTIONS: OptionRules<SimulationOptions> = {
+  plugin: 'object',
+  nodes: 'nonnegative?',
+  members: 'array?',
+  seed: 'number',
+  config: 'object?',
+  faults: 'any',
+  duration: 'nonnegative?',
+  recoverWithin: 'number?',
+  workload: {
+    clients: 'number?',
+    keys: 'number?',
+    think: 'array?',
+    readPercent: 'number?',
+    timeout: 'number?',
+    valueBytes: 'number?',
+    maxOperations: 'number?',
+    operation: 'function?',
+  },
+  attackers: 'array?',
+  cutHonest: 'array?',
+  outage: {
+    kind: ['down', 'inbound-cut', 'isolated', 'isolated-then-restarted', 'others-paused', 'outbound-cut', 'paused'],
+    member: ['follower', 'leader'],
+    hasRequest: 'boolean',
+  },
+  invariants: 'array?',
+  sometimes: 'array?',
+  latency: 'array?',
+  bandwidth: 'number?',
+  diskLatency: 'array?',
+  clockError: 'number?',
+  reportsCrashes: 'boolean?',
+  featureVersion: 'number?',
+  format: 'number?',
+  maxEvents: 'number?',
+  space: 'function?',
+  core: 'boolean?',
+  seal: 'boolean?',
+  inheritance: 'array?',
+  ignore: 'array?',
+  replay: 'function?',
+};
 
 /**
  * Runs a plugin in a simulated cluster. The options and the seed determine the run completely.
@@ -11,6 +56,7 @@ import { FAULT_KINDS, type FaultKind, type SimulationOptions, type SimulationRep
  * @throws HS-2104 if the options are invalid.
  */
 export function simulate<G extends Guarantee>(options: SimulationOptions<G>): SimulationReport {
+  assertOptions('simulate', options, SIMULATION_OPTIONS);
   const report = runSimulation(options);
   if (report.violation !== null)
     throw new HyperSyncError(codes.simulationViolation, failureReport(options, report.violation), {
@@ -30,6 +76,7 @@ export function simulate<G extends Guarantee>(options: SimulationOptions<G>): Si
  * for searches and for tests that expect a violation.
  */
 export function runSimulation<G extends Guarantee>(options: SimulationOptions<G>): SimulationReport {
+  assertOptions('runSimulation', options, SIMULATION_OPTIONS);
   return execute(options, false).report;
 }
 

@@ -1,6 +1,7 @@
 /** @file Validates what callers pass to a gateway. */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import type { AgentQuery, AgentSpec, Payload, SendOptions } from './types.ts';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
+import type { AgentQuery, AgentSpec, Payload, RequestOptions, SendOptions } from './types.ts';
 
 export const MAX_TIMEOUT_MS = 3_600_000;
 
@@ -33,8 +34,12 @@ export interface Profile {
   readonly groups: readonly string[];
 }
 
+const AGENT_SPEC: OptionRules<AgentSpec> = { id: 'any', capabilities: 'any', groups: 'any' };
+
 /** Validates a registration and returns its capabilities and groups in canonical form. */
-export function checkSpec({ id, capabilities = [], groups = [] }: AgentSpec): Profile {
+export function checkSpec(agent: AgentSpec): Profile {
+  checkOptions('An agent', agent, AGENT_SPEC);
+  const { id, capabilities = [], groups = [] } = agent;
   checkName(id, 'agent ID');
   return { capabilities: checkTags(capabilities, 'capability'), groups: checkTags(groups, 'group name') };
 }
@@ -52,8 +57,12 @@ function checkTags(tags: readonly string[], what: string): readonly string[] {
 
 export type CheckedQuery = AgentQuery & { readonly limit: number };
 
+const AGENT_QUERY: OptionRules<AgentQuery> = { capability: 'any', limit: 'any', after: 'any' };
+
 /** Validates a query and fills in the page size. */
-export function checkQuery({ capability, after, limit = 100 }: AgentQuery): CheckedQuery {
+export function checkQuery(query: AgentQuery): CheckedQuery {
+  checkOptions('gateway.find', query, AGENT_QUERY);
+  const { capability, after, limit = 100 } = query;
   if (capability !== undefined) checkName(capability, 'capability');
   if (after !== undefined) checkName(after, 'page cursor');
   checkInteger(limit, 'The page size', 1, LIMITS.agentPageSize);
@@ -70,6 +79,11 @@ export interface Envelope {
   readonly from: string | null;
   readonly payload: Uint8Array;
 }
+
+/** @internal `envelopeOf` and the gateways check the values. */
+export const SEND_OPTIONS: OptionRules<SendOptions> = { from: 'any' };
+/** @internal */
+export const REQUEST_OPTIONS: OptionRules<RequestOptions> = { timeoutMs: 'any', ...SEND_OPTIONS };
 
 /** Validates a message. `what` says which kind of name `to` is. */
 export function envelopeOf(to: string, what: string, payload: Payload, { from }: SendOptions = {}): Envelope {

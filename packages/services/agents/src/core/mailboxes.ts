@@ -1,8 +1,8 @@
 import { errorFrom, LIMITS, type HyperSyncError } from '@hypersync/base';
 import type { Delivery, HostedAgent, Respond } from './agent-table.ts';
-import { copyPayload, isPayload } from './checks.ts';
+import { copyPayload } from './checks.ts';
 import { handlerFailed } from './errors.ts';
-import type { AgentMessage } from './types.ts';
+import type { AgentMessage, Payload } from './types.ts';
 
 /**
  * The bytes that a queued message counts in addition to its payload, so that the number of empty messages is bounded
@@ -77,7 +77,7 @@ export class Mailboxes {
       returned = Promise.reject(thrown);
     }
     return Promise.resolve(returned)
-      .then((reply) => respond?.({ kind: 'reply', payload: copyPayload(isPayload(reply) ? reply : '') }))
+      .then((reply) => respond?.({ kind: 'reply', payload: copyPayload((reply ?? '') as Payload) }))
       .catch((thrown: unknown) => {
         const reason = errorFrom(thrown).message.slice(0, MAX_REASON_CHARS);
         if (respond === undefined) this.#onError(handlerFailed(id, reason));

@@ -1,4 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import { checkOptions } from '@hypersync/base/options';
 import type { Msg, NatsConnection } from '@nats-io/transport-node';
 import { AgentHost, pageOf, type HostSettings } from '../core/agent-host.ts';
 import {
@@ -10,6 +11,8 @@ import {
   envelopeOf,
   MAX_TIMEOUT_MS,
   type CheckedQuery,
+  REQUEST_OPTIONS,
+  SEND_OPTIONS,
 } from '../core/checks.ts';
 import { idTaken } from '../core/errors.ts';
 import type {
@@ -137,9 +140,10 @@ export class NatsGateway implements AgentGateway {
   }
 
   // This method is not `async`, because that would double the number of promises for each message.
-  send(to: string, payload: Payload, options?: SendOptions): Promise<void> {
+  send(to: string, payload: Payload, options: SendOptions = {}): Promise<void> {
     try {
       this.#host.assertOpen();
+      checkOptions('gateway.send', options, SEND_OPTIONS);
       const { from, payload: copy } = envelopeOf(to, 'agent ID', payload, options);
       return this.#router.toAgent({ kind: 'direct', to, from, requestId: 0, payload: copy });
     } catch (error) {
@@ -147,16 +151,18 @@ export class NatsGateway implements AgentGateway {
     }
   }
 
-  async request(to: string, payload: Payload, options?: RequestOptions): Promise<Uint8Array> {
+  async request(to: string, payload: Payload, options: RequestOptions = {}): Promise<Uint8Array> {
     this.#host.assertOpen();
+    checkOptions('gateway.request', options, REQUEST_OPTIONS);
     const envelope = envelopeOf(to, 'agent ID', payload, options);
-    return this.#host.requests.run(to, options?.timeoutMs ?? this.#settings.timeoutMs, (requestId) =>
+    return this.#host.requests.run(to, options.timeoutMs ?? this.#settings.timeoutMs, (requestId) =>
       this.#router.toAgent({ kind: 'request', requestId, ...envelope }),
     );
   }
 
-  async publish(group: string, payload: Payload, options?: SendOptions): Promise<GroupReceipt> {
+  async publish(group: string, payload: Payload, options: SendOptions = {}): Promise<GroupReceipt> {
     this.#host.assertOpen();
+    checkOptions('gateway.publish', options, SEND_OPTIONS);
     return this.#router.toGroup({ kind: 'group', requestId: 0, ...envelopeOf(group, 'group name', payload, options) });
   }
 

@@ -1,3 +1,4 @@
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import { abortable } from '@hypersync/client/abort';
 import { addDeployRoute } from '../containers/deploy-route.ts';
 import { openAgentHandover } from '../containers/handover.ts';
@@ -25,6 +26,53 @@ export interface Agent {
   stop(): Promise<void>;
 }
 
+const AGENT_OPTIONS: OptionRules<AgentOptions> = {
+  nodeId: 'string',
+  method: ['consensus-lease', 'highest-epoch', undefined],
+  client: 'object?',
+  forge: { ca: 'any', env: 'object?', timeoutMs: 'positive?', address: 'string', clock: 'object?' },
+  seals: 'object?',
+  consensusEnabled: 'boolean?',
+  heartbeatEnabled: 'boolean?',
+  listen: { host: 'string', port: 'number' },
+  advertise: 'string?',
+  tls: { cert: 'any', key: 'any' },
+  deployTokens: 'function?',
+  handover: {
+    engine: 'any',
+    onDemotion: ['drain', 'release', undefined],
+    drainMs: 'nonnegative?',
+    stopSeconds: 'nonnegative?',
+    network: 'string?',
+    startupMs: 'nonnegative?',
+    checkMs: 'nonnegative?',
+    timeoutMs: 'positive?',
+    bounds: {
+      hostPaths: 'array?',
+      volumes: 'array?',
+      labels: 'array?',
+      maxMemoryBytes: 'number?',
+      maxCpus: 'number?',
+      maxPids: 'number?',
+    },
+    deployments: 'object?',
+    seals: 'object?',
+  },
+  prepare: 'function?',
+  signal: 'signal?',
+  environment: 'string',
+  priority: 'number?',
+  preferredLeader: 'string?',
+  epoch: 'number?',
+  heartbeatIntervalMs: 'positive?',
+  staleAfterMs: 'positive?',
+  electionIntervalMs: 'positive?',
+  log: 'function?',
+  leaderPollIntervalMs: 'positive?',
+  leaseTtlSeconds: 'nonnegative?',
+  takeoverDelayMs: 'nonnegative?',
+};
+
 /**
  * Starts an agent: its role, its election, the container handover and its HTTP server. It resolves after the first
  * attempt to join the election, even if the forge, the cluster or the container engine is unreachable.
@@ -32,6 +80,7 @@ export interface Agent {
  * the cluster refuses it. Nothing is left running.
  */
 export async function startAgent(options: AgentOptions): Promise<Agent> {
+  checkOptions('startAgent', options, AGENT_OPTIONS);
   const { nodeId, environment, seals, log = noLog, deployTokens = () => [] } = options;
   const participation = participationOf(options);
   const { method, mode, usesForge } = participation;

@@ -1,8 +1,9 @@
 /** @file Decides from a federation agent's options how the agent takes part in the election. */
 import { codes, HyperSyncError } from '@hypersync/base';
-import { ConsensusLeaseElection } from '../election/consensus-lease.ts';
+import { pickOptions } from '@hypersync/base/options';
+import { CONSENSUS_LEASE_OPTIONS, ConsensusLeaseElection } from '../election/consensus-lease.ts';
 import type { Election, ElectionOptions } from '../election/election.ts';
-import { HighestEpochElection } from '../election/highest-epoch.ts';
+import { HIGHEST_EPOCH_OPTIONS, HighestEpochElection } from '../election/highest-epoch.ts';
 import { NAME_PATTERN, type ElectionMethod } from '../protocol/messages.ts';
 import { Observer } from './observer.ts';
 import type { AgentOptions } from './options.ts';
@@ -54,8 +55,8 @@ export function createElection(
     options.log?.('warn', 'Consensus or heartbeats are turned off, so this agent stays a witness.');
     return new Observer(method, settings);
   }
-  if (method === 'highest-epoch') return new HighestEpochElection(settings);
-  return new ConsensusLeaseElection({ ...settings, client: options.client! });
+  if (method === 'highest-epoch') return new HighestEpochElection(pickOptions(settings, HIGHEST_EPOCH_OPTIONS));
+  return new ConsensusLeaseElection(pickOptions({ ...settings, client: options.client! }, CONSENSUS_LEASE_OPTIONS));
 }
 
 function checkName(option: string, name: unknown): void {

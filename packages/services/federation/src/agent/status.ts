@@ -1,4 +1,5 @@
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { Peer } from '../election/election.ts';
 import { describeFailure, HttpClient, type HttpOptions } from '../protocol/http.ts';
 import type { ElectionMethod } from '../protocol/messages.ts';
@@ -33,11 +34,14 @@ export interface AgentStatus {
   };
 }
 
+const HTTP_OPTIONS: OptionRules<HttpOptions> = { ca: 'any', env: 'object?', timeoutMs: 'positive?' };
+
 /**
  * Asks the agent at an HTTP(S) URL for its status.
  * @throws HS-2561 if no agent answers.
  */
 export async function fetchAgentStatus(url: string, options: HttpOptions = {}): Promise<AgentStatus> {
+  checkOptions('fetchAgentStatus', options, HTTP_OPTIONS);
   const http = new HttpClient(url, options);
   try {
     const target = `${url.replace(/\/+$/, '')}/status`;

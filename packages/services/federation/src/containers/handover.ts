@@ -1,4 +1,5 @@
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { Log } from '../protocol/log.ts';
 import type { Seals } from '../protocol/signing.ts';
 import type { DeploymentStore, Workload } from '../protocol/workload.ts';
@@ -98,11 +99,37 @@ export interface AgentHandover extends Handover {
   recordNonce(nonce: Nonce): Promise<boolean>;
 }
 
+const HANDOVER_OPTIONS: OptionRules<HandoverOptions> = {
+  environment: 'string',
+  nodeId: 'string',
+  role: 'object',
+  log: 'function',
+  engine: 'any',
+  onDemotion: ['drain', 'release', undefined],
+  drainMs: 'nonnegative?',
+  stopSeconds: 'nonnegative?',
+  network: 'string?',
+  startupMs: 'nonnegative?',
+  checkMs: 'nonnegative?',
+  timeoutMs: 'positive?',
+  bounds: {
+    hostPaths: 'array?',
+    volumes: 'array?',
+    labels: 'array?',
+    maxMemoryBytes: 'number?',
+    maxCpus: 'number?',
+    maxPids: 'number?',
+  },
+  deployments: 'object?',
+  seals: 'object?',
+};
+
 /**
  * Starts container handover. If the engine is unreachable, handover is off until the engine answers.
  * @throws HS-1007 if the bounds are invalid.
  */
-export function openHandover(options: HandoverOptions): Promise<Handover> {
+export async function openHandover(options: HandoverOptions): Promise<Handover> {
+  checkOptions('openHandover', options, HANDOVER_OPTIONS);
   return openAgentHandover(options);
 }
 

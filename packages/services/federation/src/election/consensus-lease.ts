@@ -1,5 +1,6 @@
 import { codes, errorFrom, type HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { Client, Lease } from '@hypersync/client';
 import { abortable } from '@hypersync/client/abort';
 import { isTransient } from '@hypersync/client/retry';
@@ -25,6 +26,25 @@ const ENGINE_POLL_MS = 250;
 const ENGINE_DELAY_MS = 5000;
 /** How long an agent whose application has resigned ranks below the others, and unseats no leader. */
 const RESIGNED_MS = 300_000;
+
+/** @internal */
+export const CONSENSUS_LEASE_OPTIONS: OptionRules<ConsensusLeaseOptions> = {
+  client: 'object',
+  leaseTtlSeconds: 'nonnegative?',
+  takeoverDelayMs: 'nonnegative?',
+  role: 'object',
+  environment: 'string',
+  address: 'string|null?',
+  priority: 'number?',
+  preferredLeader: 'string?',
+  epoch: 'number?',
+  forge: 'object?',
+  heartbeatIntervalMs: 'positive?',
+  staleAfterMs: 'positive?',
+  electionIntervalMs: 'positive?',
+  workload: 'function?',
+  log: 'function?',
+};
 
 /**
  * Elects the holder of a lock in the cluster. Only the best-ranked witness queues for the lock, so it takes over as
@@ -54,6 +74,7 @@ export class ConsensusLeaseElection implements Election {
   #resigned: { readonly term: number; readonly until: number } | undefined;
 
   constructor(options: ConsensusLeaseOptions) {
+    checkOptions('ConsensusLeaseElection', options, CONSENSUS_LEASE_OPTIONS);
     const settings = settingsOf(options);
     this.#settings = settings;
     this.#client = options.client;

@@ -1,4 +1,5 @@
 import { codes, type HyperSyncError } from '@hypersync/base';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { HeartbeatAnswer, LeaderAnswer, OfflineLeadership } from '../protocol/messages.ts';
 import { compareCandidates } from '../protocol/ranking.ts';
 import type { Election, HighestEpochOptions, Peer } from './election.ts';
@@ -13,6 +14,23 @@ const DEFAULT_POLL_INTERVAL_MS = 10_000;
 const RETRY_MARGIN_MS = 100;
 /** The part of the stale threshold for which a heartbeat lets a leader act. The rest allows for different clock rates. */
 const LEASE_FRACTION = 0.9;
+
+/** @internal */
+export const HIGHEST_EPOCH_OPTIONS: OptionRules<HighestEpochOptions> = {
+  leaderPollIntervalMs: 'positive?',
+  role: 'object',
+  environment: 'string',
+  address: 'string|null?',
+  priority: 'number?',
+  preferredLeader: 'string?',
+  epoch: 'number?',
+  forge: 'object?',
+  heartbeatIntervalMs: 'positive?',
+  staleAfterMs: 'positive?',
+  electionIntervalMs: 'positive?',
+  workload: 'function?',
+  log: 'function?',
+};
 
 /**
  * Follows the forge, which appoints the best-ranked agent among those whose heartbeats reach it. A leader that is cut
@@ -44,6 +62,7 @@ export class HighestEpochElection implements Election {
   #offline: { readonly from: number; readonly to?: number } | undefined;
 
   constructor(options: HighestEpochOptions) {
+    checkOptions('HighestEpochElection', options, HIGHEST_EPOCH_OPTIONS);
     this.#settings = settingsOf(options);
     this.#electsItself = options.selfElection ?? false;
     this.#driver = new RoleDriver(this.#settings, {

@@ -1,5 +1,6 @@
 import type { AddressInfo } from 'node:net';
 import { codes, errorFrom, HyperSyncError, systemClock, type Clock } from '@hypersync/base';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { FastifyInstance } from 'fastify';
 import { noLog, type Log, type LogLevel } from '../protocol/log.ts';
 import type { HistoryEntry } from '../protocol/messages.ts';
@@ -58,11 +59,23 @@ const EVENT_LOG: Readonly<Record<HistoryEntry['kind'], readonly [LogLevel, strin
   'split-brain-healed': ['info', 'Split brain healed.'],
 };
 
+const FORGE_OPTIONS: OptionRules<ForgeOptions> = {
+  host: 'string',
+  port: 'number',
+  dataDir: 'string',
+  seals: 'object',
+  tls: { cert: 'any', key: 'any' },
+  ledger: { env: 'object?', url: 'string', token: 'string?', ca: 'any', timeoutMs: 'positive?' },
+  log: 'function?',
+  clock: 'object?',
+};
+
 /**
  * Opens the data directory and starts to serve.
  * @throws HS-2511 if another forge has the directory, HS-2512 if it is damaged, HS-2513 if listening fails.
  */
 export async function startForge(options: ForgeOptions): Promise<Forge> {
+  checkOptions('startForge', options, FORGE_OPTIONS);
   const { log = noLog } = options;
   if (options.ledger !== undefined) ledgerUrl(options.ledger.url);
   const store = new ForgeStore({

@@ -1,7 +1,9 @@
 import { codes, errorFrom, ERRORS, HyperSyncError, systemClock, type Clock, type ErrorCode } from '@hypersync/base';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import { forgeUrl } from './forge-address.ts';
 import { describeFailure, HttpClient, type HttpAnswer, type HttpOptions } from './http.ts';
 import {
+  HISTORY_QUERY,
   NEWER_ROUTES,
   ROUTES,
   type Acknowledgement,
@@ -36,6 +38,17 @@ type Query = Readonly<Record<string, string | number | undefined>>;
 
 const UPGRADE_HINT = 'Upgrade the forge, and check the path in FORGE_DOMINION_ROOT.';
 
+const DEPLOYMENT_QUERY: OptionRules<DeploymentQuery> = { environment: 'string', after: 'string?' };
+
+const FORGE_CLIENT_OPTIONS: OptionRules<ForgeClientOptions> = {
+  address: 'string',
+  seals: 'object?',
+  clock: 'object?',
+  ca: 'any',
+  env: 'object?',
+  timeoutMs: 'positive?',
+};
+
 /**
  * The client of a forge. It makes one attempt for each call. A call fails with HS-2506 if the forge does not answer,
  * with HS-2507 if the answer is not authentic, and otherwise with the error that the forge sent.
@@ -49,6 +62,7 @@ export class ForgeClient {
 
   /** @throws HS-2508 if the address is invalid. */
   constructor(options: ForgeClientOptions) {
+    checkOptions('ForgeClient', options, FORGE_CLIENT_OPTIONS);
     this.url = forgeUrl(options.address);
     this.#http = new HttpClient(this.url, options);
     this.#secrets = options.seals;
@@ -82,7 +96,9 @@ export class ForgeClient {
     return this.#call(withQuery(ROUTES.status, { environment }), 'environments');
   }
 
-  history({ environment, limit, before }: HistoryQuery = {}): Promise<HistoryAnswer> {
+  async history(query: HistoryQuery = {}): Promise<HistoryAnswer> {
+    checkOptions('ForgeClient.history', query, HISTORY_QUERY);
+    const { environment, limit, before } = query;
     return this.#call(withQuery(ROUTES.history, { environment, limit, before }), 'entries');
   }
 
@@ -112,7 +128,8 @@ export class ForgeClient {
   }
 
   /** Returns one page of the records of what an environment should run. */
-  listDeployments(query: DeploymentQuery): Promise<DeploymentPage> {
+  async listDeployments(query: DeploymentQuery): Promise<DeploymentPage> {
+    checkOptions('ForgeClient.listDeployments', query, DEPLOYMENT_QUERY);
     return this.#call(NEWER_ROUTES.listDeployments, 'records', query);
   }
 

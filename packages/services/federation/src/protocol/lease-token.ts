@@ -1,4 +1,5 @@
 import { codes, HyperSyncError, systemClock, type Clock } from '@hypersync/base';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { AgentIdentity, LeaseKeys } from './messages.ts';
 
 /** The JWT algorithm, issuer and type of a lease token. */
@@ -30,11 +31,19 @@ export interface LeaseExpectations {
   readonly clock?: Clock | undefined;
 }
 
+const LEASE_EXPECTATIONS: OptionRules<LeaseExpectations> = {
+  keys: 'object',
+  environment: 'string',
+  minimumTerm: 'number?',
+  clock: 'object?',
+};
+
 /**
  * Verifies a lease token without contacting the forge.
  * @throws HS-2514 if it is forged, expired, for another environment or from a term below `minimumTerm`.
  */
 export async function verifyLeaseToken(token: string, expected: LeaseExpectations): Promise<LeaseClaims> {
+  checkOptions('verifyLeaseToken', expected, LEASE_EXPECTATIONS);
   const { keys, environment, minimumTerm = 0, clock = systemClock } = expected;
   const { createLocalJWKSet, jwtVerify } = await import('jose');
   const { payload } = await jwtVerify<Payload>(token, createLocalJWKSet({ keys: [...keys.keys] }), {

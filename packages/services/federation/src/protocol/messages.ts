@@ -1,6 +1,7 @@
 /**
  * @file The messages between federation agents and the forge. Points in time are ISO 8601 strings by the forge's clock.
  */
+import type { OptionRules } from '@hypersync/base/options';
 import type { ContainerSummary, DeploySummary, EngineState } from './workload.ts';
 
 export const ELECTION_METHODS = ['highest-epoch', 'consensus-lease'] as const;
@@ -270,6 +271,9 @@ export interface HistoryQuery {
   /** Returns only entries with a lower sequence number, for paging. */
   readonly before?: number | undefined;
 }
+
+/** @internal */
+export const HISTORY_QUERY: OptionRules<HistoryQuery> = { environment: 'string?', limit: 'number?', before: 'number?' };
 
 /** The answer of `GET /federation/history`. */
 export interface HistoryAnswer {

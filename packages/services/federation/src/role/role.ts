@@ -1,3 +1,4 @@
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import { noLog, type Log } from '../protocol/log.ts';
 import { runGuarded, type GuardedOptions, type GuardedResult } from './guarded-command.ts';
 import { Hooks, type Hook, type HookOptions } from './hooks.ts';
@@ -69,6 +70,28 @@ interface Leadership {
 /** The longest pause between two checks of the deadline. Timers notice neither a clock step nor a suspension. */
 const CHECK_MS = 250;
 
+const HOOK_OPTIONS: OptionRules<HookOptions> = { timeoutMs: 'positive?' };
+
+const ROLE_OPTIONS: OptionRules<RoleOptions> = { nodeId: 'string', log: 'function?' };
+
+const LEADER_DETAILS: OptionRules<LeaderDetails> = {
+  address: 'string|null?',
+  fencingToken: 'number?',
+  leaseToken: 'string|null?',
+  remainingMs: 'function?',
+  renewsUntilSettled: 'boolean?',
+  reason: ['expired', 'replaced', 'resigned', 'stopped', undefined],
+};
+
+const GUARDED_OPTIONS: OptionRules<GuardedOptions> = {
+  cwd: 'string?',
+  env: 'object?',
+  graceMs: 'nonnegative?',
+  replacedGraceMs: 'nonnegative?',
+  output: ['capture', 'inherit', undefined],
+  containment: ['pid-namespace', 'process-tree', 'strongest', undefined],
+};
+
 /** Whether this federation agent is the leader or a witness. An election sets the role, and applications read it. */
 export class Role {
   readonly nodeId: string;
@@ -82,7 +105,9 @@ export class Role {
   #timer: NodeJS.Timeout | undefined;
   #hooksDone = Promise.resolve();
 
-  constructor({ nodeId, log = noLog }: RoleOptions) {
+  constructor(options: RoleOptions) {
+    checkOptions('Role', options, ROLE_OPTIONS);
+    const { nodeId, log = noLog } = options;
     this.nodeId = nodeId;
     this.#log = log;
     this.#promotionHooks = new Hooks('promotion', log);
@@ -126,6 +151,7 @@ export class Role {
 
   /** Records the leader, or null if none is known. The role changes at once, and the hooks run afterwards. */
   setLeader(id: string | null, details: LeaderDetails = {}): void {
+    checkOptions('role.setLeader', details, LEADER_DETAILS);
     const { address = null, fencingToken = 0, remainingMs = () => Infinity, reason = 'replaced' } = details;
     const previous = this.#current();
     const continues = previous?.id === id && previous.fencingToken === fencingToken;
@@ -148,11 +174,13 @@ export class Role {
 
   /** Adds a hook that runs after this agent has become the leader. Returns a function that removes it. */
   onPromote(hook: Hook<Promotion>, options?: HookOptions): () => void {
+    checkOptions('role.onPromote', options ?? {}, HOOK_OPTIONS);
     return this.#promotionHooks.add(hook, options);
   }
 
   /** Adds a hook that runs after this agent has stopped being the leader. Returns a function that removes it. */
   onDemote(hook: Hook<Demotion>, options?: HookOptions): () => void {
+    checkOptions('role.onDemote', options ?? {}, HOOK_OPTIONS);
     return this.#demotionHooks.add(hook, options);
   }
 
@@ -168,6 +196,7 @@ export class Role {
    * @throws HS-2522 if the program cannot be started or a supervisor dies, and HS-2563 for an unavailable containment.
    */
   async shGuarded(argv: readonly string[], options: GuardedOptions = {}): Promise<GuardedResult> {
+    checkOptions('role.shGuarded', options, GUARDED_OPTIONS);
     const leadership = this.amLeader() ? this.#leadership : undefined;
     if (leadership === undefined) throw this.#notLeader('is not the leader');
     const guard = {

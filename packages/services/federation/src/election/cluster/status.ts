@@ -1,7 +1,9 @@
 /** @file Reads from a cluster what a forge would report about a federation. */
 import { codes, HyperSyncError } from '@hypersync/base';
+import { checkOptions } from '@hypersync/base/options';
 import type { Client } from '@hypersync/client';
 import {
+  HISTORY_QUERY,
   NAME_PATTERN,
   type EnvironmentStatus,
   type HistoryEntry,
@@ -41,6 +43,7 @@ export async function readClusterStatus(client: Client, environment?: string): P
  * @throws HS-1002 for `before` without an environment, if there are several.
  */
 export async function readClusterHistory(client: Client, query: HistoryQuery = {}): Promise<HistoryEntry[]> {
+  checkOptions('readClusterHistory', query, HISTORY_QUERY);
   const { environment, limit = 100, before } = query;
   const names = environment === undefined ? await listEnvironments(client) : [environment];
   if (before !== undefined && names.length > 1)
