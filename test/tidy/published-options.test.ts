@@ -41,7 +41,7 @@ function checks(source: string, parameter: string): boolean {
 function isChecked({ path, file, name, declaration: { body } }: OptionsParameter): boolean {
   if (body !== undefined) return checks(body.getSourceFile().text.slice(body.pos, body.end), name);
   const call = new RegExp(`(check|checkCall|assert)Options\\(\\s*'[\\w.]*\\b${path.split('.').at(-1)}',\\s*${name}\\b`);
-  return filesBelow(file.replace(/\/src\/.*/, '/src'), (one) => call.test(read(one))).length > 0;
+  return filesBelow(file.replace(/\/src\/.*/, '/src'), (one) => one.endsWith('.ts')).some((one) => call.test(read(one)));
 }
 
 it('every published function checks its options, or has an exemption', () => {
