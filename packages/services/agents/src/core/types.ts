@@ -34,7 +34,10 @@ export interface AgentMessage {
   readonly payload: Uint8Array;
 }
 
-/** Handles an agent's messages, one at a time. For a request, a returned string or byte array is the reply. */
+/**
+ * Handles an agent's messages, one at a time. For a request, a returned string or byte array is the reply, and null or
+ * undefined is an empty reply. Any other result fails the request.
+ */
 export type AgentHandler = (message: AgentMessage) => unknown;
 
 /** The filter and the paging of `find`. */

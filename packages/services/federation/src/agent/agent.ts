@@ -69,6 +69,7 @@ const AGENT_OPTIONS: OptionRules<AgentOptions> = {
   electionIntervalMs: 'positive?',
   log: 'function?',
   leaderPollIntervalMs: 'positive?',
+  selfElection: 'boolean?',
   leaseTtlSeconds: 'nonnegative?',
   takeoverDelayMs: 'nonnegative?',
 };

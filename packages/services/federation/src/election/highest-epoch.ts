@@ -18,6 +18,7 @@ const LEASE_FRACTION = 0.9;
 /** @internal */
 export const HIGHEST_EPOCH_OPTIONS: OptionRules<HighestEpochOptions> = {
   leaderPollIntervalMs: 'positive?',
+  selfElection: 'boolean?',
   role: 'object',
   environment: 'string',
   address: 'string|null?',

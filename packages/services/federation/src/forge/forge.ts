@@ -63,6 +63,7 @@ const FORGE_OPTIONS: OptionRules<ForgeOptions> = {
   host: 'string',
   port: 'number',
   dataDir: 'string',
+  publicStatus: 'boolean?',
   seals: 'object',
   tls: { cert: 'any', key: 'any' },
   ledger: { env: 'object?', url: 'string', token: 'string?', ca: 'any', timeoutMs: 'positive?' },

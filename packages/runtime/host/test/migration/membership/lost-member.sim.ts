@@ -27,7 +27,7 @@ it.each(['crdt'])('%s: a member that crashed while the epoch was ending can be r
     // Writes known only to c would be lost.
     await expect(node('a').migration.start(smaller)).rejects.toMatchObject({ code: 'HS-2055' });
     const untyped = { allowWeaker: 'false' as never };
-    await expect(node('a').migration.start(smaller, untyped)).rejects.toMatchObject({ code: 'HS-2055' });
+    await expect(node('a').migration.start(smaller, untyped)).rejects.toMatchObject({ code: 'HS-2406' });
     await node('a').migration.start(smaller, { allowWeaker: true });
     expect(await world.notifier.until(() => node('b').epoch.number === 2, 5_000)).toBe(true);
     expect(performance.now() - asked, 'the migration must not wait for the crashed member').toBeLessThan(5_000);
