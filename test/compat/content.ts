@@ -116,3 +116,10 @@ export const EVENTS = ['first', 'second', 'third'] as const;
 export const READING = [0, 0, 1] as const;
 export const MOVED_ADDRESS = 'moved.invalid:7000';
 export const BACKUP_BUCKET = 's3://backups/shop';
+
+/** What the cluster named `chosen` holds. All of it needs feature version 5. */
+export const CHOSEN = {
+  config: { electionTimeoutMs: 3000 },
+  /** Keys on two etcd leases whose IDs map to the same store ID. */
+  leases: { first: 2n ** 62n, second: 2n ** 62n + (2n ** 52n - 47n) },
+} as const;

@@ -15,7 +15,11 @@ export const RELEASES: readonly Release[] = [
   { version: '0.2.0', commit: 'af9a812178dd', featureVersion: 2 },
   { version: '0.3.0', commit: '4ba95012bafd', featureVersion: 3 },
   { version: '0.4.0', commit: '48e880eb5fe7', featureVersion: 4 },
+  { version: '0.5.0', commit: '2f966221c59e', featureVersion: 5 },
 ];
+
+/** The release whose documented programs must keep working. */
+export const NEWEST = RELEASES.at(-1)!;
 
 /**
  * Whether an expensive check runs for a release. The long run checks every release. Other runs check the oldest, or two
@@ -40,4 +44,9 @@ export function isSince030({ version }: Release): boolean {
 /** Whether a release has what 0.4.0 added, such as cluster IDs, the issuer, scheduled backups and release lines. */
 export function isSince040({ version }: Release): boolean {
   return gte(version, '0.4.0');
+}
+
+/** Whether a release has what 0.5.0 added, such as chosen settings, key records and backups of the issuer. */
+export function isSince050({ version }: Release): boolean {
+  return gte(version, '0.5.0');
 }

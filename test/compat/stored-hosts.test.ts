@@ -3,7 +3,16 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fixedClock, systemRandom } from '@hypersync/base';
 import { authorityHash, parseInvitation } from '@hypersync/base/enrollment';
-import { IssuerFolder, listInvitations, listIssued, Signer, type ClusterAccess } from '@hypersync/enrollment';
+import {
+  caChangeOf,
+  IssuerFolder,
+  listInvitations,
+  listIssued,
+  readBackup,
+  restoreBackup,
+  Signer,
+  type ClusterAccess,
+} from '@hypersync/enrollment';
 import { openClusterFile } from '@hypersync/host';
 import { publicKeyOf, readBackupStatus } from '@hypersync/server/configuration';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -17,7 +26,7 @@ import { readJson } from './harness/checkout.ts';
 import { currentInstallation } from './harness/deployment.ts';
 import { fixture, Scratch } from './harness/fixture.ts';
 import { output, runtimeOf, Shell } from './harness/programs.ts';
-import { isSince040, RELEASES } from './releases.ts';
+import { isSince040, isSince050, RELEASES } from './releases.ts';
 
 const ISSUER = 'h1/var/lib/hypersync-issuer';
 const HALF_A_YEAR_MS = 183 * 86_400_000;
@@ -130,5 +139,22 @@ describe.for(RELEASES.filter(isSince040))('the files that init and join of $vers
     expect(readBackupStatus(join(home, 'status.json'))).toEqual(readJson(home, 'status.json'));
     const { backups } = await output(runtimeOf(await currentInstallation()), 'backups', 'list', '--from', home);
     expect(backups.at(-1)).toMatchObject({ member: 'h1', entries: 1 });
+  });
+});
+
+describe.for(RELEASES.filter(isSince050))("the issuer's files that $version added", (release) => {
+  it('its backup restores the CA and the certificates that it has issued', async () => {
+    const stored = await fixture(release, 'hosts');
+    using scratch = new Scratch();
+    const [original, restored] = [new IssuerFolder(join(stored, ISSUER)), new IssuerFolder(scratch.path)];
+    restoreBackup(restored, readBackup(join(stored, 'issuer.backup')));
+    expect(restored.readAuthority()).toEqual(original.readAuthority());
+    expect(listIssued(restored)).toEqual(listIssued(original));
+    expect(listIssued(restored).map(({ name }) => name)).toContain('shop');
+  });
+
+  it('a change of the CA continues in its first phase', async () => {
+    const folder = new IssuerFolder(join(await fixture(release, 'hosts'), 'new-ca/hypersync-issuer'));
+    expect(caChangeOf(folder)).toMatchObject({ phase: 'trusting', untrusting: expect.arrayContaining(['h2']) });
   });
 });

@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import type { Client } from '@hypersync/client';
 import { openClusterFile, type Host } from '@hypersync/host';
 import { afterAll, beforeAll, describe, expect, it, type TestContext } from 'vitest';
+import { bytes, TestClient, tlsChannel } from '../../packages/runtime/etcd-api/test/client.ts';
+import { freePort } from '../../packages/runtime/network/src/index.ts';
 import type { Run } from '../e2e/harness/vendor.ts';
 import * as content from './content.ts';
 import { serveBucket } from './harness/bucket.ts';
@@ -12,7 +14,7 @@ import { currentInstallation } from './harness/deployment.ts';
 import { explainFailure } from './harness/explain-failure.ts';
 import { fixture } from './harness/fixture.ts';
 import { openInstallation, outputInProcess, startInProcess } from './harness/in-process.ts';
-import { isSince040, RELEASES, type Release } from './releases.ts';
+import { isSince040, isSince050, RELEASES, type Release } from './releases.ts';
 
 let host: Host;
 beforeAll(async () => void (host = await openInstallation(await currentInstallation())));
@@ -150,5 +152,36 @@ describe.for(RELEASES.filter(isSince040))('the additions of feature version 4 th
       await ask('backups', 'run');
       expect((await ask('backups', 'list')).backups).toMatchObject([{ number: 1 }, { number: 2 }]);
     }
+  });
+});
+
+describe.for(RELEASES.filter(isSince050))('the additions of feature version 5 that $version stored', (release) => {
+  it('the cluster keeps its chosen settings, colliding etcd leases and members files', async (test) => {
+    await using cluster = await open(test, release, 'chosen');
+    const etcdAddress = `127.0.0.1:${await freePort()}`;
+    await startInProcess(host, cluster, cluster.ids, '--etcd-address', etcdAddress);
+    const { inForce } = recordedOutput(cluster).info;
+    expect(JSON.stringify(inForce)).toContain(`${content.CHOSEN.config.electionTimeoutMs}`);
+    expect((await commandsOn(cluster)('info', 'raft')).inForce).toMatchObject(inForce);
+
+    using etcd = new TestClient(etcdAddress, {}, tlsChannel(cluster.credentials()));
+    for (const [key, lease] of Object.entries(content.CHOSEN.leases))
+      expect((await etcd.range({ key: bytes(key) })).kvs).toMatchObject([{ lease }]);
+
+    const stored = (name: string): string => join(cluster.directory, 'n1/data/certificates', name);
+    const members = ['--members', stored('members-2.txt'), '--trusted', join(cluster.directory, 'members.txt')];
+    await hypersync('multisig', 'verify', stored('epoch-2.json'), ...members);
+  });
+
+  it("one member's own copy restores into a new cluster", async (test) => {
+    const empty = await Cluster.configure(await currentInstallation(), 'quorum', 1, hypersync);
+    await using target = explainFailure(test, empty);
+    await startInProcess(host, target);
+    await commandsOn(target)(
+      'snapshot',
+      'restore',
+      join(await fixture(release, 'operations'), 'quorum/local.snapshot'),
+    );
+    await expectContentEverywhere(target, 'quorum');
   });
 });

@@ -14,6 +14,8 @@ export async function writeChart(release: Release, directory: string): Promise<v
   const objects = renderChart(checkout);
   for (const object of Object.values(objects)) if (object.kind === 'Job') object.status = {};
   const set = objects[`statefulsets/${NAME}`];
+  // A chart that leaves the replicas to its rollout declares none.
+  set.spec.replicas ??= 3;
   Object.assign(set.metadata, { uid: 'uid-of-the-set', generation: 1 });
   set.status = { observedGeneration: 1, updateRevision: REVISION };
   for (let i = 0; i < set.spec.replicas; i++) objects[`pods/${NAME}-${i}`] = blankPod(set, `${NAME}-${i}`);

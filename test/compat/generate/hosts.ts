@@ -6,7 +6,7 @@ import { checkOut } from '../harness/checkout.ts';
 import { Deployment } from '../harness/deployment.ts';
 import { Scratch } from '../harness/fixture.ts';
 import { Shell } from '../harness/programs.ts';
-import type { Release } from '../releases.ts';
+import { isSince050, type Release } from '../releases.ts';
 
 const FOLDERS = {
   h1: ['/etc/hypersync/h1', '/var/lib/hypersync-issuer', '/var/lib/hypersync-clusters', '/var/lib/hypersync-backups'],
@@ -47,6 +47,12 @@ export async function writeHosts(release: Release, directory: string): Promise<v
       await host.get(folder, target);
     }
   }
+  if (!isSince050(release)) return;
+
+  await h1.run('hypersync issuer backup issuer.backup && hypersync issuer start --new-ca');
+  await h1.get('/root/issuer.backup', directory);
+  mkdirSync(join(directory, 'new-ca'));
+  await h1.get('/var/lib/hypersync-issuer', join(directory, 'new-ca'));
 }
 
 /** The hosts run on the real clock, so they cannot use the vendor of the `delivery` archive. */

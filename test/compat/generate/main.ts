@@ -34,7 +34,7 @@ async function generate(release: Release): Promise<void> {
   if (isSince030(release)) await write('rollout', (directory) => writeRollout(release, directory));
   if (isSince040(release)) {
     await write('lines', (directory) => writeLines(release, directory));
-    await write('operations', (directory) => writeOperations(root, directory));
+    await write('operations', (directory) => writeOperations(release, root, directory));
     await write('chart', (directory) => writeChart(release, directory));
     await write('hosts', (directory) => writeHosts(release, directory));
   }

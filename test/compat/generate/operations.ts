@@ -1,15 +1,18 @@
-/** @file Writes what feature version 4 adds to the data directories, and the backups of 0.4.0. */
+/** @file Writes what feature versions 4 and 5 add to the data directories, and their backups. */
 import assert from 'node:assert/strict';
-import { copyFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Client } from '@hypersync/client';
-import { copyTree, type Run } from '../../e2e/harness/vendor.ts';
+import { bytes, TestClient, tlsChannel } from '../../../packages/runtime/etcd-api/test/client.ts';
+import { freePort } from '../../../packages/runtime/network/src/index.ts';
+import { copyTree, run, type Run } from '../../e2e/harness/vendor.ts';
 import * as content from '../content.ts';
 import { serveBucket } from '../harness/bucket.ts';
 import { Cluster, eventually } from '../harness/cluster.ts';
 import { output, runtimeOf, Shell } from '../harness/programs.ts';
+import { isSince050, type Release } from '../releases.ts';
 
-export async function writeOperations(root: string, directory: string): Promise<void> {
+export async function writeOperations(release: Release, root: string, directory: string): Promise<void> {
   const store = async (name: string, mechanism: string, size: number, fill: typeof fillMoved): Promise<void> => {
     await using cluster = await Cluster.configure(root, mechanism, size);
     await cluster.start(cluster.ids, root);
@@ -23,8 +26,14 @@ export async function writeOperations(root: string, directory: string): Promise<
   };
   await store('moved', 'raft', 1, fillMoved);
   await store('rejoined', 'raft', 3, fillRejoined);
+  if (isSince050(release)) await store('chosen', 'raft', 1, fillChosen);
   for (const [mechanism, size] of Object.entries(content.WITHOUT_TOTAL_ORDER)) {
-    await store(mechanism, mechanism, size, (cluster) => fillWithoutTotalOrder(cluster, root, mechanism));
+    await store(mechanism, mechanism, size, async (cluster) => {
+      const recorded = await fillWithoutTotalOrder(cluster, root, mechanism);
+      if (isSince050(release) && mechanism === 'quorum')
+        await commandsOn(cluster, root)('snapshot', 'save', '--local', join(cluster.directory, 'local.snapshot'));
+      return recorded;
+    });
   }
 }
 
@@ -38,6 +47,27 @@ async function fillMoved(cluster: Cluster, root: string): Promise<object> {
   await hypersync('members', 'update', `n1=${content.MOVED_ADDRESS}`);
   await hypersync('clients', 'revoke', '--file', join(cluster.directory, 'clients/shop/client.crt'), '--yes');
   return { members: await hypersync('members'), access: await hypersync('access', 'show') };
+}
+
+/** Chooses a setting, certifies the epochs with ML-DSA, and grants colliding etcd leases. */
+async function fillChosen(cluster: Cluster, root: string): Promise<object> {
+  const hypersync = commandsOn(cluster, root);
+  const path = (name: string): string => join(cluster.directory, name);
+  const keygen = await run(process.execPath, [runtimeOf(root), 'multisig', 'keygen', 'n1', path('n1/ml-dsa.key')]);
+  writeFileSync(path('members.txt'), keygen.stdout);
+  appendFileSync(path('n1/node.yaml'), '  multi_signatures: { key_file: ml-dsa.key, members_file: ../members.txt }\n');
+  const etcdAddress = `127.0.0.1:${await freePort()}`;
+  await cluster.stop(cluster.ids);
+  await cluster.start(cluster.ids, root, '--etcd-address', etcdAddress);
+
+  using etcd = new TestClient(etcdAddress, {}, tlsChannel(cluster.credentials()));
+  for (const [key, lease] of Object.entries(content.CHOSEN.leases)) {
+    await etcd.grant({ id: lease, ttl: BigInt(content.LEASE_SECONDS) });
+    await etcd.put({ key: bytes(key), value: bytes(key), lease });
+  }
+  await hypersync('migrate', 'start', '--to', 'raft', '--protocol-config', JSON.stringify(content.CHOSEN.config));
+  await eventually(() => assert.ok(existsSync(path('n1/data/certificates/members-2.txt'))));
+  return { info: await hypersync('info', 'raft') };
 }
 
 /** Lets n3 rejoin without its data, and takes scheduled backups on n1 into a folder and on n2 into a bucket. */

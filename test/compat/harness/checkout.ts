@@ -1,6 +1,16 @@
 /** @file Source trees that the suite compares: the working tree, and a released commit built from git history. */
 import { execFile } from 'node:child_process';
-import { globSync, mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+} from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -79,6 +89,9 @@ export async function checkOut({ version, commit }: Release): Promise<Checkout> 
     await execute('tar', ['-xf', archive], { cwd: directory });
     rmSync(archive);
     await installDependencies(directory);
+    // Git does not hold the generated sources of every release.
+    const generator = join(directory, 'deployment/generate.ts');
+    if (existsSync(generator)) await execute(process.execPath, [generator], { cwd: directory });
   });
   return new Checkout(root);
 }

@@ -1,6 +1,6 @@
 /** @file A cluster of processes on loopback in which each node can run from a different installation. */
 import assert from 'node:assert/strict';
-import { globSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
@@ -28,6 +28,8 @@ const DESCRIBED_LOG_LINES = 25;
 const STATUS_TIMEOUT_MS = 5000;
 
 const ADDRESS = /127\.0\.0\.1:\d+/g;
+/** The setting with which `certs` closes the REST API. The tests call that of every release over plain HTTP. */
+const EMPTY_TOKEN_FILE = '    api_tokens_file: api.tokens\n';
 
 /** Repeats an assertion until it holds. The fixture generator uses it too, so it does not depend on Vitest. */
 export async function eventually(check: () => unknown): Promise<void> {
@@ -89,6 +91,9 @@ export class Cluster implements AsyncDisposable {
     };
     for (const [id, pair] of nodes) replace(id, 'node', pair);
     for (const [name, pair] of clients) replace(`clients/${name}`, 'client', pair);
+    // This is the changelog's upgrade step for a policy file without the key.
+    const policy = join(cluster.directory, 'policy.yaml');
+    if (existsSync(policy)) appendFileSync(policy, 'unlisted: credential-role\n');
     await cluster.#assignPorts(ids);
     return cluster;
   }
@@ -102,7 +107,7 @@ export class Cluster implements AsyncDisposable {
       for (const [address] of old.matchAll(ADDRESS)) {
         if (!replacements.has(address)) replacements.set(address, `127.0.0.1:${await freePort()}`);
       }
-      const text = old.replaceAll(ADDRESS, (address) => replacements.get(address)!);
+      const text = old.replaceAll(ADDRESS, (address) => replacements.get(address)!).replace(EMPTY_TOKEN_FILE, '');
       writeFileSync(config, text);
       const setting = (name: string): string => new RegExp(`${name}: "?([\\d.:]+)`).exec(text)![1]!;
       this.#members.set(id, { config, clientAddress: setting('client_address'), apiAddress: setting('api_address') });

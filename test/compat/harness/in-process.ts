@@ -7,7 +7,7 @@ import type { Environment } from '../../../packages/cli/src/environment.ts';
 import { programWith, type Finished } from '../../../packages/cli/test/program.ts';
 import { UNSANDBOXED } from '../../../packages/runtime/host/test/unsandboxed.ts';
 import type { Cluster } from './cluster.ts';
-import type { Server } from './programs.ts';
+import { OPEN_API, type Server } from './programs.ts';
 
 /** Verifies and opens an installation with the trust anchor of its own runtime. Its plugins run on this thread. */
 export async function openInstallation(root: string): Promise<Host> {
@@ -59,5 +59,5 @@ export async function serveInProcess(host: Host, ...args: readonly string[]): Pr
 /** Runs a command line on the real clock. The commands share `host`, so none may close it. */
 function run(host: Host, args: readonly string[], changes: Partial<Environment> = {}): Promise<Finished> {
   const shared = Promise.resolve({ ...host, close() {} });
-  return programWith({ clock: systemClock, random: systemRandom, ...changes }, shared, ...args);
+  return programWith({ clock: systemClock, random: systemRandom, env: OPEN_API, ...changes }, shared, ...args);
 }

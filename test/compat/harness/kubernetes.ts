@@ -23,7 +23,8 @@ const MEMBER_PORT = 8443;
 
 /** Returns the objects of a checkout's chart with its default values. It needs `helm`. */
 export function renderChart({ root }: Checkout): Objects {
-  const text = execFileSync('helm', ['template', NAME, join(root, 'deployment/helm'), '--namespace=default']);
+  const chart = join(root, 'deployment/helm');
+  const text = execFileSync('helm', ['template', NAME, chart, '--namespace=default', '--set=replicas=3']);
   const objects = parseAllDocuments(text.toString(), { version: '1.1' }).map((one) => one.toJS());
   return Object.fromEntries(objects.map((one) => [`${one.kind.toLowerCase()}s/${one.metadata.name}`, one]));
 }

@@ -18,6 +18,9 @@ export interface Server {
   readonly output: () => string;
 }
 
+/** Keeps a REST API on loopback open. It is a variable, because the releases refuse an unknown key in `node.yaml`. */
+export const OPEN_API = { CONSENSUS_OPEN_API: 'true' };
+
 const IN_PROCESS = { 'hyper-publish': publisherInProcess, 'hyper-registry': registryInProcess };
 
 /** Runs programs with additional environment variables, and with a wall clock that is ahead by `offsetMs`. */
@@ -27,7 +30,7 @@ export class Shell {
 
   constructor(env: Readonly<Record<string, string>> = {}, offsetMs = 0) {
     this.#offsetMs = offsetMs;
-    this.#surroundings = { env, clock: { now: () => Date.now() + offsetMs } };
+    this.#surroundings = { env: { ...OPEN_API, ...env }, clock: { now: () => Date.now() + offsetMs } };
   }
 
   /**

@@ -15,7 +15,7 @@ import { currentInstallation, releasedDeployment } from '../harness/deployment.t
 import { openInstallation, outputInProcess, startInProcess } from '../harness/in-process.ts';
 import { runtimeOf } from '../harness/programs.ts';
 import { unpackSdk } from '../harness/sdk.ts';
-import { isSince020, RELEASES, type Release } from '../releases.ts';
+import { isSampled, isSince020, NEWEST, RELEASES, type Release } from '../releases.ts';
 import { fieldsOf } from '../surface/json.ts';
 import { missing } from '../surface/missing.ts';
 
@@ -126,7 +126,7 @@ async function upgradeUnderWrites(cluster: Cluster, release: Release, mechanism:
   for (const id of ids) {
     // Released and upgraded nodes must form a quorum together while this one is down.
     await writers.expectProgress(() => cluster.stop([id]));
-    const isProcess = release === RELEASES.at(-1) && mechanism === 'raft' && id === 'n1';
+    const isProcess = release === NEWEST && mechanism === 'raft' && id === 'n1';
     await (isProcess ? cluster.start([id], await currentInstallation()) : startInProcess(host, cluster, [id]));
     expect(await (await cluster.get(id, '/v1/cluster/mechanism')).json()).toMatchObject({ mechanism, version });
     await cluster.expectEntries([id], new Map(writers.acknowledged));
@@ -212,33 +212,41 @@ async function rollBackAndRaise(cluster: Cluster, release: Release, written: Ent
 /** The newest release runs every mechanism. Each other release runs PBFT, and the seed gives it one more. */
 function mechanismsOf(release: Release): readonly Mechanism[] {
   const all = Object.keys(SIZES) as Mechanism[];
-  if (IS_LONG || release === RELEASES.at(-1)) return all;
+  if (IS_LONG || release === NEWEST) return all;
   const chosen = all[(SEED + RELEASES.indexOf(release)) % all.length]!;
   return [chosen === 'pbft' ? 'raft' : chosen, 'pbft'];
 }
 
-describe.for(RELEASES)('a rolling upgrade from $version under writes from its client', (release) => {
-  async function startReleased(mechanism: Mechanism): Promise<Cluster> {
-    const { root } = await releasedDeployment(release);
-    const cluster = await Cluster.configure(root, mechanism, SIZES[mechanism]);
-    onTestFinished(() => cluster[Symbol.asyncDispose]());
-    await cluster.start(cluster.ids, root);
-    return cluster;
-  }
-
-  for (const mechanism of mechanismsOf(release)) {
-    if (mechanism === 'crdt' || release.featureVersion === FEATURE_VERSION) {
-      it(`loses no write and no metric with ${mechanism}`, async () => {
-        await upgradeUnderWrites(await startReleased(mechanism), release, mechanism);
-      });
-      continue;
+describe.for(RELEASES.filter((one) => isSampled(one, 'later') || isSampled(one, 'oldest')))(
+  'a rolling upgrade from $version under writes from its client',
+  (release) => {
+    async function startReleased(mechanism: Mechanism): Promise<Cluster> {
+      const { root } = await releasedDeployment(release);
+      const cluster = await Cluster.configure(root, mechanism, SIZES[mechanism]);
+      onTestFinished(() => cluster[Symbol.asyncDispose]());
+      await cluster.start(cluster.ids, root);
+      return cluster;
     }
-    it(`loses no write and no metric with ${mechanism}, and can be rolled back until the raise`, async () => {
-      const cluster = await startReleased(mechanism);
-      const before = await writePastSnapshot(cluster, 'released');
-      expect(await hypersync(cluster, 'feature-version')).toMatchObject({ reason: expect.stringContaining('"n1"') });
-      const during = await upgradeUnderWrites(cluster, release, mechanism);
-      await rollBackAndRaise(cluster, release, new Map([...before, ...during]));
-    });
-  }
-});
+
+    for (const mechanism of mechanismsOf(release)) {
+      if (mechanism === 'crdt' || release.featureVersion === FEATURE_VERSION) {
+        it(`loses no write and no metric with ${mechanism}`, async () => {
+          const cluster = await startReleased(mechanism);
+          const written = await upgradeUnderWrites(cluster, release, mechanism);
+          if (release !== NEWEST) return;
+          await cluster.stop(['n1']);
+          await cluster.start(['n1'], (await releasedDeployment(release)).root);
+          await cluster.expectEntries(['n1'], written);
+        });
+        continue;
+      }
+      it(`loses no write and no metric with ${mechanism}, and can be rolled back until the raise`, async () => {
+        const cluster = await startReleased(mechanism);
+        const before = await writePastSnapshot(cluster, 'released');
+        expect(await hypersync(cluster, 'feature-version')).toMatchObject({ reason: expect.stringContaining('"n1"') });
+        const during = await upgradeUnderWrites(cluster, release, mechanism);
+        await rollBackAndRaise(cluster, release, new Map([...before, ...during]));
+      });
+    }
+  },
+);

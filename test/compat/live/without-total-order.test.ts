@@ -59,7 +59,7 @@ it.for(['gossip', 'vector-clock', 'crdt', 'merkle-tree', 'quorum'])(
   },
 );
 
-it.for([RELEASES[0]!, RELEASES.at(-1)!])(
+it.for([RELEASES[0]!, RELEASES[3]!])(
   'quorum changes its epoch beside members of release $version, which do not vote on that',
   async (release) => {
     const released = await releasedDeployment(release);

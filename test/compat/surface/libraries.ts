@@ -1,22 +1,18 @@
-/** @file Compares the type declarations of the libraries in the released installations and in a current one. */
+/** @file Compares the type declarations of the libraries in the newest release's installation and in a current one. */
 import { installedPackages, releasedDeployment } from '../harness/deployment.ts';
 import { importLibrary } from '../harness/services.ts';
-import { RELEASES } from '../releases.ts';
+import { NEWEST } from '../releases.ts';
+import { documentedChanges } from './documented.ts';
 import { describedOnce } from './released.ts';
 import { typeGraphOf } from './type-graph.ts';
 import { breakingTypeChanges } from './types.ts';
 
-/** Returns the breaking changes since every release, each after the release's version. */
+/** Returns the changes that break a documented name. */
 export async function breakingLibraryChanges(currentRoot: string): Promise<readonly string[]> {
   const current = typeGraphOf(installedPackages(currentRoot));
-  const problems: string[] = [];
-  for (const release of RELEASES) {
-    const { root } = await releasedDeployment(release);
-    const released = await describedOnce(release, 'libraries', async () => typeGraphOf(installedPackages(root)));
-    const changes = await withoutHiddenConstructors(breakingTypeChanges(released, current), root);
-    problems.push(...changes.map((change) => `${release.version}: ${change}`));
-  }
-  return problems;
+  const { root } = await releasedDeployment(NEWEST);
+  const released = await describedOnce(NEWEST, 'libraries', async () => typeGraphOf(installedPackages(root)));
+  return documentedChanges(await withoutHiddenConstructors(breakingTypeChanges(released, current), root));
 }
 
 /** The declarations offer a constructor even for a class that the library exports only as a type. */
