@@ -133,7 +133,6 @@ case ${1:-} in
     ;;
   node)
     export CONSENSUS_CLUSTER_FILE="${CONSENSUS_CLUSTER_FILE:-/var/lib/hypersync-clusters/$2.json}"
-    export CONSENSUS_REFOUND="${CONSENSUS_REFOUND:-false}"
     # deploy.sh reads from this copy what the node has started with.
     cp "$deployed" /tmp/container-deployed 2>/dev/null || true
     shift 2

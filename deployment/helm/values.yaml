@@ -7,8 +7,9 @@ image: { repository: hypersync, tag: "0.6.0", pullPolicy: IfNotPresent, pullSecr
 # named after it, so it cannot change later.
 fullnameOverride: ""
 
-# The number of members. The rollout scales the cluster and the StatefulSet to it.
-replicas: 3
+# The number of members. The rollout scales the cluster and the StatefulSet to it. CORE needs four for a total order,
+# and three are enough for raft in the other tiers.
+replicas: 4
 
 # The tier to install on each node. A new revision number starts a rolling upgrade to the newest release.
 tier: CORE
@@ -40,11 +41,12 @@ install:
   # The path of an offline bundle, in the image or in one of extraVolumeMounts.
   offline: ""
 
-# The mechanism of a new cluster. The default has the strongest guarantee that the tier offers for these replicas.
+# The mechanism of a new cluster. The default has the strongest guarantee that the tier offers for these replicas. One
+# without linearizable reads, such as vector-clock, must be named here.
 mechanism: ""
 # Further settings under consensus in node.yaml, such as { log_level: debug, state: { quota: 4GiB } }.
 config: {}
-# The access policy, as in --set-file policy=policy.yaml. With generated identities, it must have the key unlisted.
+# The access policy, as in --set-file policy=policy.yaml. It must have the key unlisted.
 policy: ""
 # Other files to put beside node.yaml, by name. They are stored in a ConfigMap, so mount secret ones in extraVolumes.
 files: {}

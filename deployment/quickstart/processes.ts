@@ -27,7 +27,7 @@ export async function realCluster(progress: Progress, chain: Chain, root: string
   const [a, , c] = members;
   await progress.step('run a three-process cluster with mutual TLS and separate data directories', async (note) => {
     const addresses = await Promise.all(members.map(async ({ id }) => `${id}=127.0.0.1:${await freePort()}`));
-    const certs = ['certs', '--nodes', addresses.join(), '--mechanism', 'raft', '--out', CLUSTER_DIR];
+    const certs = ['certs', '--nodes', addresses.join(), '--mechanism', 'raft', '--open-api', '--out', CLUSTER_DIR];
     json(expectExit('hypersync certs', await chain.runtime(root, ...certs), 0));
     for (const one of members) await one.start();
     for (const one of members) await waitFor(one, 'start', () => one.log.includes('is running raft'));

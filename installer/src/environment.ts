@@ -1,3 +1,4 @@
+import type { Launch } from '@hypersync/base/platform';
 import type { Clock } from '@hypersync/base';
 import type { Registry, RegistryOptions } from '@hypersync/registry-client';
 import type { FileSystem, LockFiles } from '@hypersync/store';
@@ -111,6 +112,8 @@ export interface InstallerEnvironment {
   readonly spawnSelfTest: (request: SelfTestRequest) => Promise<SelfTestOutcome>;
   /** Returns the data directories of the installation's running nodes. */
   readonly runningDataDirs?: (root: string) => Promise<readonly string[]>;
+  /** Returns how each of those nodes was started. */
+  readonly nodeLaunches?: (root: string) => Promise<readonly Launch[]>;
   /** Returns how long each of those nodes has been running, in ms. */
   readonly nodeUptimes?: (root: string) => Promise<readonly number[]>;
   /** Checks whether a program is on the PATH. The default assumes so. */

@@ -54,6 +54,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
         (await import('@hypersync/registry-client')).openRegistry(options, unpack),
       spawnSelfTest: async (request) => (await import('./activation/spawn-self-test.ts')).spawnSelfTest(request),
       nodeUptimes: async (root) => (await import('./nodes/processes.ts')).nodeUptimes(root),
+      nodeLaunches: async (root) => (await import('./nodes/processes.ts')).nodeLaunches(root),
       runningDataDirs: async (root) => (await import('./nodes/processes.ts')).runningDataDirs(root),
       hasProgram,
       runProgram: async (program, args) => (await import('./services/run-program.ts')).runProgram(program, args),

@@ -1,7 +1,10 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { formatFiles } from '@hypersync/manifest/builds';
 import { frame } from '@hypersync/storage';
 import { createFakeVendor } from '@hypersync/testkit';
-import { expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { pluginFiles } from '../../packages/sdk/testkit/src/fakes/vendor-artifacts.ts';
 import { AbiWriter } from '../../packages/sdk/interface/src/index.ts';
 import { encodeGenesis, type Epoch } from '../../packages/runtime/host/src/epoch/epoch.ts';
@@ -191,4 +194,56 @@ it('mentions the running nodes after a change of tier, and suggests no rollback 
   const { stdout } = await host.run('--tier', 'basic', '--license', basic, '--yes');
   expect(stdout).toContain('from their next start');
   expect(stdout).not.toContain('rollback');
+});
+
+describe('an upgrade to a runtime with safe defaults', () => {
+  const TLS = { cert_file: 'node.crt', key_file: 'node.key', ca_file: 'ca.crt' };
+
+  async function hostWithNode(consensus: object, { words = [] as string[], variables = {} } = {}): Promise<Host> {
+    const cwd = mkdtempSync(join(tmpdir(), 'hypersync node '));
+    onTestFinished(() => rmSync(cwd, { recursive: true }));
+    writeFileSync(
+      join(cwd, 'node.yaml'),
+      JSON.stringify({ consensus: { node_id: 'n1', security: TLS, ...consensus } }),
+    );
+    writeFileSync(join(cwd, 'policy.yaml'), 'version: 1\nprincipals: { shop: { tenant: acme } }\n');
+    const host = await hostThatRan('0.3.0');
+    const launch = {
+      words: ['serve', '--config', 'node.yaml', ...words],
+      variables: new Map(Object.entries<string>(variables)),
+      cwd,
+    };
+    host.overrides = { nodeLaunches: async () => [launch] };
+    await host.publishRuntime('0.6.0', 'feature-version-5', 'safe-defaults');
+    return host;
+  }
+
+  it('names an open REST API in the plan and in the upgrade, but not afterwards', async () => {
+    const host = await hostWithNode({ api_address: '127.0.0.1:8001' });
+    const warning = /node "n1" is affected.*node\.yaml.*127\.0\.0\.1:8001 is open.*api_tokens_file/;
+    expect((await host.run('plan')).stderr).toMatch(warning);
+    expect(await host.run('upgrade', '--yes')).toMatchObject({ code: 0, stderr: expect.stringMatching(warning) });
+    await host.publishRuntime('0.6.1', 'feature-version-5', 'safe-defaults');
+    expect((await host.run('plan')).stderr).not.toContain('"n1"');
+  });
+
+  it.each([{ words: ['--api-tokens', 'tokens'] }, { variables: { CONSENSUS_OPEN_API: 'true' } }])(
+    'does not name a node that was started with %o',
+    async (launch) => {
+      const host = await hostWithNode({ api_address: '127.0.0.1:8001' }, launch);
+      expect((await host.run('plan')).stderr).not.toContain('"n1"');
+    },
+  );
+
+  it.each([
+    [{ refound: true }, 'Remove refound'],
+    [{ security: { ...TLS, access_policy_file: 'policy.yaml' } }, 'Set unlisted: deny'],
+  ])('is refused for a node with %o', async (consensus, step) => {
+    const host = await hostWithNode(consensus);
+    const { stderr } = await host.run('upgrade', '--yes');
+    expect([stderr, host.current]).toEqual([
+      expect.stringMatching(new RegExp(`HS-1652.*${step}`, 's')),
+      'generations/1',
+    ]);
+  });
 });

@@ -72,7 +72,16 @@ export class HostCluster {
   /** Runs `hypersync certs` to create keys and configurations. Hosts that already have them get new certificates. */
   async configure(mechanism: string, hosts = this.hosts): Promise<void> {
     const nodes = hosts.map((host) => `${host}=${this.peerAddressOf(host)}`).join();
-    const args = ['certs', '--nodes', nodes, '--mechanism', mechanism, '--out', this.#vendor.path('cluster')];
+    const args = [
+      'certs',
+      '--nodes',
+      nodes,
+      '--mechanism',
+      mechanism,
+      '--open-api',
+      '--out',
+      this.#vendor.path('cluster'),
+    ];
     await this.#runOn(this.hosts[0]!, [process.execPath, this.#programOf(this.hosts[0]!), ...args]);
     for (const host of hosts) {
       const file = this.fileOf(host, 'node.yaml');

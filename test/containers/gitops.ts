@@ -21,7 +21,7 @@ export async function checkHandover(release: Release, earlierChart: string): Pro
     // The service account is missing, so no pod is created.
     const applyChart = (chart: string, options = '') =>
       release.run(`
-        helm template hypersync ${chart} --show-only templates/statefulset.yaml |
+        helm template hypersync ${chart} --set replicas=3 --show-only templates/statefulset.yaml |
           ${apply} ${options} --filename - --output 'jsonpath={.spec.replicas}'`);
     await applyChart(earlierChart);
     await release.until('kubectl wait statefulset/hypersync --for jsonpath={.status.observedGeneration}=1');

@@ -83,7 +83,7 @@ export const PACKAGES: readonly PackageRules[] = [
     'base schemas manifest trust entitlement object-store http-server',
     'fastify commander lru-cache pino tar @prometheus-io/client',
   ),
-  rules(7, 'installer', 'base manifest trust entitlement registry-client store', 'commander tar'),
+  rules(7, 'installer', 'base manifest trust entitlement registry-client store settings', 'commander tar'),
   rules(
     5,
     'packages/runtime/network',

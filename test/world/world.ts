@@ -456,14 +456,14 @@ export class World {
   }
 
   #identityOf(host: SimulatedHost, nodeRun: NodeRun): IdentitySettings {
-    const { hasFiles = true, rejoins = true, refounds = true, listensFirst = false } = this.#options.identity!;
+    const { hasFiles = true, rejoins = true, listensFirst = false } = this.#options.identity!;
     const write = async (cluster: RememberedCluster | null) => {
       await this.simulation.take('disk');
       nodeRun.step('before it writes its cluster file');
       if (!nodeRun.isOver) host.clusterFile = cluster;
     };
     const file = { found: host.clusterFile, forgotten: host.forgotten, isWritable: true, write };
-    return { clusterFile: hasFiles ? file : NO_CLUSTER_FILE, rejoins, refounds, listensFirst };
+    return { clusterFile: hasFiles ? file : NO_CLUSTER_FILE, rejoins, listensFirst };
   }
 
   #step(id: NodeId, nodeRun: NodeRun, what: string, about?: string, sent?: SentMessage): void {

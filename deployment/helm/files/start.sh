@@ -9,10 +9,6 @@ if [ -d /record ]; then
   node /settings/configure.mjs >"$home/role" &
   wait "$!"
   [ "$(cat "$home/role")" = founds ] || export CONSENSUS_JOIN=true
-  # Only a generated node.yaml gets this default. It is a variable, because an older runtime refuses an unknown key.
-  if [ ! -e /settings/node.yaml ] && ! grep -q '"explicit_policy"' "$home/node.yaml"; then
-    export CONSENSUS_EXPLICIT_POLICY="${CONSENSUS_EXPLICIT_POLICY:-true}"
-  fi
 fi
 if [ -e "$home/recover" ]; then
   flags=$(cat "$home/recover")

@@ -79,7 +79,6 @@ envFrom: {{ toJson . }}
 - { name: CONSENSUS_API_TOKENS, value: /etc/hypersync/api.tokens }
 {{- if .Values.rollout.job }}
 - { name: CONSENSUS_CLUSTER_FILE, value: /run/hypersync/cluster.json }
-- { name: CONSENSUS_REFOUND, value: "false" }
 {{- end }}
 {{- if .Values.endpointSlices }}
 - { name: CONSENSUS_DISCOVERY, value: "kubernetes:{{ include "hypersync.name" . }}-peers" }

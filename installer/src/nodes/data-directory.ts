@@ -12,6 +12,8 @@ export interface LocalNode {
   readonly featureVersion: number;
   /** The mechanism's own format. */
   readonly format: number;
+  /** Whether the cluster decides the security settings, so that the node's policy file has no effect. */
+  readonly hasAdoptedSecurity: boolean;
 }
 
 /** A durable file is a header and its content, in sectors that each end with a marker byte. */
@@ -35,7 +37,7 @@ export function readLocalNode(fs: FileSystem, dataDir: string): LocalNode | null
   if (genesisPath === undefined) return null;
   const genesis = lengthPrefixed(readContentStart(fs, genesisPath));
   const record = JSON.parse(lengthPrefixed(genesis).toString()) as Record<string, unknown>;
-  const { mechanism, members, format = 1 } = (record['epoch'] ?? record) as Record<string, unknown>;
+  const { mechanism, members, security, format = 1 } = (record['epoch'] ?? record) as Record<string, unknown>;
   const { featureVersion = 1 } = record;
   if (typeof mechanism !== 'string' || !Array.isArray(members) || !count(format) || !count(featureVersion))
     throw new HyperSyncError(codes.invalidEpoch, `${genesisPath} does not contain a valid epoch record.`);
@@ -47,6 +49,7 @@ export function readLocalNode(fs: FileSystem, dataDir: string): LocalNode | null
     mechanism: mechanism.replaceAll(/\p{Cc}/gu, ''),
     members: members.length,
     format,
+    hasAdoptedSecurity: security !== undefined,
     featureVersion: Math.max(featureVersion, Number(ownerVersion)),
   };
 }

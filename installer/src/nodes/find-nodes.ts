@@ -4,7 +4,7 @@ import type { Context } from '../context.ts';
 import { readLocalNode, type LocalNode } from './data-directory.ts';
 
 /** The paths in the shipped systemd units. */
-const UNITS_ROOT = '/var/lib/hypersync';
+export const UNITS_ROOT = '/var/lib/hypersync';
 const UNITS_DATA = '/var/lib/hypersync-nodes';
 
 /** The nodes that use an installation. */

@@ -1,6 +1,6 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { listProcesses, openFilesOf, uptimeOf } from '@hypersync/base/platform';
+import { launchOf, listProcesses, openFilesOf, uptimeOf, type Launch } from '@hypersync/base/platform';
 
 const RUNTIME_PATH = /(^|\/)(current|generations\/\d+)\/runtime\//;
 
@@ -13,6 +13,11 @@ export function runningDataDirs(root: string): readonly string[] {
     .flatMap(openFilesOf)
     .filter((path) => path.endsWith('/lock'))
     .map((path) => dirname(path));
+}
+
+/** Returns how each of this installation's `serve` processes was started, as far as this user may inspect them. */
+export function nodeLaunches(root: string): readonly Launch[] {
+  return nodeProcesses(root).flatMap((pid) => launchOf(pid) ?? []);
 }
 
 /** Returns how long each of this installation's `serve` processes has been running, in ms. */

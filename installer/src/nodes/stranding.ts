@@ -13,6 +13,7 @@ import { declaredFormats, runtimeCapabilities } from '@hypersync/manifest/builds
 import { type Context } from '../context.ts';
 import { activeManifest } from '../installed.ts';
 import { newestRevocations, storedCatalog } from '../sources/revocations.ts';
+import { checkConfigurations, describeEffect } from './configurations.ts';
 import type { LocalNode } from './data-directory.ts';
 import { findNodes } from './find-nodes.ts';
 
@@ -54,23 +55,31 @@ export async function refuseStranding(context: Context, target: Target): Promise
  */
 export async function checkNodes(context: Context, target: Target): Promise<NodeCheck> {
   const { nodes, unreadable } = await findNodes(context);
-  const warnings = unreadable.map((place) => `cannot check whether a node could still start: ${place}`);
-  if (nodes.length === 0) return { refusal: null, warnings };
+  const configured = await checkConfigurations(context, target.manifest, nodes);
+  const warnings = [...unreadable, ...configured.unreadable].map(
+    (place) => `cannot check whether a node could still start: ${place}`,
+  );
+  const isAbandoned = (name: string): boolean => context.settings.abandonedNodes?.includes(name) === true;
+  const refused: { name: string; text: string; remedy: string }[] = [];
+  for (const effect of configured.effects) {
+    const { node: name, stopsNode, problem, step: remedy } = effect;
+    if (!stopsNode || isAbandoned(name)) warnings.push(describeEffect(effect));
+    else refused.push({ name, text: `Node "${name}" could not start after this change. ${problem}`, remedy });
+  }
+  if (nodes.length + refused.length === 0) return { refusal: null, warnings };
   const saved = await readSavedLicense(context);
   const revocations = target.revocations ?? (await newestRevocations(context));
   const present = activeTarget(context, saved, revocations);
-  const refused: { node: LocalNode; text: string; remedy: string }[] = [];
   for (const node of nodes) {
     const known = present === null ? null : obstaclesOf(node, present).map(({ kind }) => kind);
-    const isAbandoned = context.settings.abandonedNodes?.includes(node.name) === true;
     for (const { kind, reason, remedy } of obstaclesOf(node, { license: saved, ...target })) {
       const text = `"${node.name}" (${node.dataDir}) could not start after this change: ${reason}.`;
-      if (isAbandoned || known === null || known.includes(kind)) warnings.push(`node ${text} ${remedy}`);
-      else refused.push({ node, text: `Node ${text}`, remedy });
+      if (isAbandoned(node.name) || known === null || known.includes(kind)) warnings.push(`node ${text} ${remedy}`);
+      else refused.push({ name: node.name, text: `Node ${text}`, remedy });
     }
   }
   if (refused.length === 0) return { refusal: null, warnings };
-  const names = [...new Set(refused.map(({ node }) => node.name))];
+  const names = [...new Set(refused.map(({ name }) => name))];
   const remedies = [...new Set(refused.map(({ remedy }) => remedy))].join(' ');
   const refusal = new HyperSyncError(codes.nodeWouldBeStranded, refused.map(({ text }) => text).join(' '), {
     hint: `${remedies} To go ahead although the node cannot start again, pass --abandon-nodes ${names.join(',')}.`,

@@ -20,6 +20,8 @@ import { hasConsentFile } from '../reports/consent-file.ts';
 import { watchCommand } from '../reports/watch.ts';
 import { LOCK_WAIT_MS } from '../services/follow.ts';
 import { openOrigin, type Origin } from '../sources/origin.ts';
+import { checkConfigurations, describeEffect } from '../nodes/configurations.ts';
+import { findNodes } from '../nodes/find-nodes.ts';
 import { checkNode } from './check-node.ts';
 import type { Job, NodePaths } from './journal.ts';
 import { refuseRecalled } from './recalls.ts';
@@ -62,9 +64,15 @@ export class HostInstallation implements Installation {
         runs: contentsOf(this.#context, findLock(this.#context, this.#running())) ?? undefined,
         changes: plan.changes.filter(({ action }) => action !== 'keep').map(({ id, from, to }) => ({ id, from, to })),
         recalls: recalled.map((one) => ({ id: one.id, description: shape.clip(describeWithdrawal(one)) })),
-        warnings: plan.warnings.map((warning) => shape.clip(warning)),
+        warnings: [...(await this.#configurationWarnings(origin)), ...plan.warnings].map((text) => shape.clip(text)),
       };
     });
+  }
+
+  async #configurationWarnings({ manifest: { manifest } }: Origin): Promise<readonly string[]> {
+    const { nodes } = await findNodes(this.#context);
+    const { effects } = await checkConfigurations(this.#context, manifest, nodes, this.#node.nodeFile);
+    return effects.map(describeEffect);
   }
 
   /** Returns the node's generation if a restart with the planned release would change nothing that it runs. */

@@ -32,8 +32,8 @@ export function clusterFiles(options: {
   /** Further names for the certificate of every member. */
   readonly dnsNames?: readonly string[];
   readonly mechanism: string;
-  /** Whether the REST APIs demand credentials, although they listen on loopback. */
-  readonly closedApi?: boolean;
+  /** Whether the REST APIs serve every user of their host without credentials. */
+  readonly openApi?: boolean;
   /** Existing CA; null to generate one. */
   readonly authority: KeyPair | null;
   /** The files that `authority` was read from, for error messages. */
@@ -41,7 +41,7 @@ export function clusterFiles(options: {
   readonly clock: Clock;
   readonly random: Random;
 }): ReadonlyMap<string, ClusterFile> {
-  const { members, clients = [], dnsNames = [], mechanism, closedApi = false, authority: known, ...issuing } = options;
+  const { members, clients = [], dnsNames = [], mechanism, openApi = false, authority: known, ...issuing } = options;
   const signing = members.map((member) => {
     const key = member.signingKey ?? newSigningKey();
     return { ...member, key, publicKey: publicKeyOf(key) };
@@ -68,8 +68,8 @@ export function clusterFiles(options: {
     files.set(`${id}/node.crt`, { text: certificate, secret: false });
     files.set(`${id}/node.key`, { text: tlsKey, secret: true });
     files.set(`${id}/signing.key`, { text: key, secret: true });
-    files.set(`${id}/node.yaml`, { text: configurationText(member, mechanism, peers, closedApi), secret: false });
-    if (closedApi) files.set(`${id}/api.tokens`, { text: '', secret: true });
+    files.set(`${id}/node.yaml`, { text: configurationText(member, mechanism, peers, openApi), secret: false });
+    if (!openApi) files.set(`${id}/api.tokens`, { text: '', secret: true });
   }
   for (const [name, { certificate, key }] of issued.clients) {
     files.set(`clients/${name}/ca.crt`, { text: authority.certificate, secret: false });
@@ -79,7 +79,7 @@ export function clusterFiles(options: {
   return files;
 }
 
-function configurationText(member: NewMember, mechanism: string, peers: readonly string[], closedApi: boolean): string {
+function configurationText(member: NewMember, mechanism: string, peers: readonly string[], openApi: boolean): string {
   const { id, address, clientAddress, apiAddress } = member;
   return [
     '# Start this node with: hypersync serve --config node.yaml',
@@ -92,7 +92,7 @@ function configurationText(member: NewMember, mechanism: string, peers: readonly
     '  data_dir: data',
     ...(member.joins ? ['  join: true # wait to be added with hypersync members add'] : []),
     ...memberSettingLines(peers, mechanism),
-    ...(closedApi ? ['    api_tokens_file: api.tokens'] : []),
+    openApi ? '    open_api: true # every user of this host is an administrator' : '    api_tokens_file: api.tokens',
     '',
   ].join('\n');
 }

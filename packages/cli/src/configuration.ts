@@ -7,6 +7,7 @@ import {
   type SettingSources,
 } from '@hypersync/settings';
 import type { Context } from './context.ts';
+import { defaultMechanism, installedOn } from './default-mechanism.ts';
 import { findConfiguration } from './host-nodes.ts';
 
 export { findConfiguration };
@@ -50,13 +51,16 @@ const kebab = (name: string): string => name.replaceAll(/[A-Z]/g, (letter) => `-
  */
 export function offerOf(host: Host, { environment }: Context): MechanismOffer {
   const mechanisms = host.manifest.plugins.map(({ mechanism, config }) => [mechanism.id, config] as const);
-  return { mechanisms: new Map(mechanisms), rules: environment.catalog().rules };
+  const catalog = environment.catalog();
+  const defaultFor = (nodes: number): string | null => defaultMechanism(installedOn(catalog, host), nodes);
+  return { mechanisms: new Map(mechanisms), rules: catalog.rules, defaultFor };
 }
 
 /** Returns the vendor's mechanisms and defaults, for commands that need no installation. */
 export function offerOfVendor({ environment }: Context): MechanismOffer {
-  const { mechanisms, rules } = environment.catalog();
-  return { mechanisms: new Map(mechanisms.map(({ id, defaults }) => [id, defaults])), rules };
+  const catalog = environment.catalog();
+  const mechanisms = new Map(catalog.mechanisms.map(({ id, defaults }) => [id, defaults]));
+  return { mechanisms, rules: catalog.rules, defaultFor: (nodes) => defaultMechanism(catalog, nodes) };
 }
 
 /** Accepts any mechanism, for commands that read a node's file only for its addresses and credentials. */

@@ -68,7 +68,7 @@ it('does not mistake another node with the same certificate for itself', async (
   expect(await node.stop()).toBe(0);
 });
 
-it('runs without a default listener whose port is taken', async () => {
+it('does not start if the default port of a listener is taken', async () => {
   const space = new Workspace(host);
   const port = await peerPort();
   for (const offset of [100, 1000]) {
@@ -80,8 +80,8 @@ it('runs without a default listener whose port is taken', async () => {
     CONSENSUS_BIND_ADDRESS: `127.0.0.1:${port}`,
     CONSENSUS_TLS_ENABLED: 'false',
   });
-  expect(await node.started).toContain('is running raft');
-  expect(node.log()).toMatch(/Set api_address to a free address.*Set client_address to a free address/s);
+  expect((await node.ended).code).not.toBe(0);
+  expect(node.log()).toMatch(/HS-2313.*api_address/s);
 });
 
 it('reloads on SIGHUP while it waits for a selection, and takes settings in snake_case', async () => {

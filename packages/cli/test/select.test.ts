@@ -16,7 +16,9 @@ let ended: ReturnType<typeof program>;
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'hypersync select '));
   const nodes = `n1=127.0.0.1:${await freePort()},n2=127.0.0.1:1,n3=127.0.0.1:2`;
-  expect(await programWith({ clock: systemClock }, null, 'certs', '--nodes', nodes, '--out', folder)).toMatchObject({
+  expect(
+    await programWith({ clock: systemClock }, null, 'certs', '--nodes', nodes, '--open-api', '--out', folder),
+  ).toMatchObject({
     code: 0,
   });
   const configuration = join(folder, 'n1/node.yaml');

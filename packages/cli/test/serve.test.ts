@@ -27,7 +27,9 @@ afterEach(() => rmSync(folder, { recursive: true }));
 /** Issues or renews certificates as if it were this many days from now. */
 async function certify(nodes: string, days = 0): Promise<void> {
   const clock = fixedClock(systemClock.now() + days * 86_400_000);
-  expect(await programWith({ clock }, null, 'certs', '--nodes', nodes, '--out', folder)).toMatchObject({ code: 0 });
+  expect(await programWith({ clock }, null, 'certs', '--nodes', nodes, '--open-api', '--out', folder)).toMatchObject({
+    code: 0,
+  });
 }
 
 interface Served {

@@ -46,10 +46,13 @@ export class Workspace {
   }
 
   /** Runs `certs` for these nodes, moves their services to free ports, and returns what it printed. */
-  async certify(ids: readonly string[], mechanism: string): Promise<string> {
+  async certify(ids: readonly string[], mechanism: string, api = '--open-api'): Promise<string> {
     const nodes = [];
     for (const id of ids) nodes.push(`${id}=127.0.0.1:${await freePort()}`);
-    const { out } = await this.succeed({}, `certs --nodes ${nodes.join(',')} --mechanism ${mechanism} --out cluster`);
+    const { out } = await this.succeed(
+      {},
+      `certs --nodes ${nodes.join(',')} --mechanism ${mechanism} ${api} --out cluster`,
+    );
     for (const id of ids) {
       const path = this.on(id)['CONSENSUS_CONFIG']!;
       const text = readFileSync(path, 'utf8')

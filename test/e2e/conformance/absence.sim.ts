@@ -4,6 +4,7 @@ import { eventually } from '../../world/member.ts';
 import { inServedCluster } from '../../world/served-cluster.ts';
 
 const POLICY = `version: 1
+unlisted: credential-role
 rules: [{ name: frozen, effect: deny, actions: ["keys:write"], prefixes: [frozen/] }]
 `;
 

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { startInProcess } from './cluster.ts';
 
 const POLICY = `version: 1
+unlisted: credential-role
 rules: [{ name: hidden, effect: deny, actions: ["keys:read"], prefixes: [secret] }]
 `;
 

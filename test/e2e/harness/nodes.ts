@@ -84,7 +84,8 @@ export class NodeHost {
     const nodes = (await Promise.all(ids.map(async (id) => `${id}=127.0.0.1:${await freePort()}`))).join();
     const out = join(this.folder, cluster);
     const clients = role === null ? [] : ['--clients', `app=${role}`];
-    const made = await this.hypersync('certs', '--nodes', nodes, ...clients, '--mechanism', mechanism, '--out', out);
+    const flags = ['--nodes', nodes, ...clients, '--mechanism', mechanism, '--open-api'];
+    const made = await this.hypersync('certs', ...flags, '--out', out);
     const { configurations } = made.json as { readonly configurations: readonly string[] };
     // By default the client port is the peer port plus 100, which another test's cluster may be using.
     for (const path of configurations) {

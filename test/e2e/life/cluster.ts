@@ -182,9 +182,9 @@ export class Cluster {
       .replace(/(?<=client_address: ).*/, `"${addresses.grpc}"`)
       .replace(/(?<=api_address: ).*/, `"${addresses.rest}"\n  etcd_address: "${addresses.etcd}"`);
     writeFileSync(host.config, generated);
-    member.writeFile('tokens', tokensFile(this.token));
+    member.writeFile('api.tokens', tokensFile(this.token));
     // The generated file ends in the section `security`.
-    appendFileSync(host.config, `    api_tokens_file: tokens\n${this.#configure(member)}`);
+    appendFileSync(host.config, this.#configure(member));
     if (this.members.length === 0) appendFileSync(host.config, `  feature_version: ${this.featureVersion}\n`);
     return member;
   }

@@ -87,7 +87,7 @@ export async function startCluster(launcher: string, cleanup: AsyncDisposableSta
   cleanup.defer(() => rmSync(folder, { recursive: true }));
   const peers = await Promise.all(IDS.map(async (id) => `${id}=${await freeAddress()}`));
   const flags = ['--nodes', peers.join(), '--clients', 'greedy=admin,modest=write', '--mechanism', 'raft'];
-  const made = await runToCompletion(launcher, ['certs', ...flags, '--out', folder]);
+  const made = await runToCompletion(launcher, ['certs', ...flags, '--open-api', '--out', folder]);
   if (made.code !== 0) throw new Error(made.stderr);
 
   const nodes: LimitedNode[] = [];

@@ -163,7 +163,8 @@ export interface ClusterOptions {
 export async function startHosts(vendor: Vendor, { name, mechanism, ids, source }: ClusterOptions): Promise<Host[]> {
   const nodes = await Promise.all(ids.map(async (id) => `${id}=127.0.0.1:${await freePort()}`));
   const out = vendor.path(name);
-  const made = await vendor.runtime('root', 'certs', '--nodes', nodes.join(), '--mechanism', mechanism, '--out', out);
+  const flags = ['--nodes', nodes.join(), '--mechanism', mechanism, '--open-api'];
+  const made = await vendor.runtime('root', 'certs', ...flags, '--out', out);
   const hosts: Host[] = [];
   for (const [i, id] of ids.entries()) {
     const config: string = made.json.configurations[i];

@@ -109,7 +109,7 @@ export function meetForeigner(before: Host): Host {
 function start(host: Draft, { configured, descriptorOf, joins }: Configuration): Host {
   const { name: self, disk, file } = host;
   const clusterFile = { ...NO_CLUSTER_FILE, found: file, isWritable: true };
-  const identity = { clusterFile, rejoins: true, refounds: false, listensFirst: false };
+  const identity = { clusterFile, rejoins: true, listensFirst: false };
   const process = Buffer.from(newId(host)).toString('hex');
   const setup = {
     self,
@@ -227,7 +227,6 @@ function carryOut(host: Draft, effect: Effect): LifecycleEvent | undefined {
       host.proposal = withIdentity({ ...record, number: record.number + 1 }, { ...record, clusterId }, storageIds);
       return undefined;
     }
-    case 'bootstrap':
     case 'correct':
     case 'verify':
       throw new Error(`The explorer has no model of the effect ${effect.kind}.`);

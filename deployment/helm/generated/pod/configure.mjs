@@ -36,12 +36,7 @@ async function awaitRecord() {
 	}
 }
 function recommend(size) {
-	for (const consistency of [
-		"order",
-		"linearizable",
-		"causal",
-		"eventual"
-	]) {
+	for (const consistency of ["order", "linearizable"]) {
 		const needs = [
 			`--nodes=${size}`,
 			`--failures=${size > 2 ? 1 : 0}`,
@@ -60,7 +55,7 @@ function recommend(size) {
 		const best = mechanisms.find(({ fits }) => fits);
 		if (best !== void 0) return best.mechanism;
 	}
-	console.error(`error: The tier ${values.tier} has no mechanism for ${size} members. Change replicas or tier.`);
+	console.error(`error: The tier ${values.tier} has no mechanism with linearizable reads for ${size} members. Change replicas or tier, or set mechanism.`);
 	return process.exit(EX_CONFIG);
 }
 function peersOf({ founders, founded, candidates }, founds) {

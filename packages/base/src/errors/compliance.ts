@@ -76,7 +76,7 @@ export const COMPLIANCE_ERRORS = {
   'HS-2629': {
     title: 'Policy may leave a client unconfined',
     cause:
-      'The policy has warnings and --strict was given, or the node has security.explicit_policy and the policy omits unlisted or the roles of a principal that it confines.',
+      'The policy omits unlisted, gives all keys to a principal that has a tenant or its own prefixes, has a prefix that looks like a pattern, or nearly names a client that keeps all keys.',
     hint: 'Correct the policy. With unlisted: deny, also list your administrators, each member and, in a cluster from init, the issuer, as in "issuer: {}".',
     exit: 65,
     http: 409,

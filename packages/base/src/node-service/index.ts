@@ -34,7 +34,7 @@ export function serviceWithCopyOf(file: string, systemRoot = ''): NodeService | 
 }
 
 /** Lists the instances that are enabled or have been started. Having the unit's template makes no node a service. */
-function nodeServices(systemRoot: string): readonly NodeService[] {
+export function nodeServices(systemRoot: string): readonly NodeService[] {
   const enabled = namesIn(`${systemRoot}/etc/systemd/system/multi-user.target.wants`).flatMap(
     (name) => /^hypersync@(.+)\.service$/.exec(name)?.[1] ?? [],
   );

@@ -16,6 +16,6 @@ export {
   SELINUX_MODE_FILE,
   tcpTable,
 } from './kernel.ts';
-export { interpreter, listProcesses, openFilesOf, uptimeOf } from './processes.ts';
+export { interpreter, launchOf, listProcesses, type Launch, openFilesOf, uptimeOf } from './processes.ts';
 export { reserveName, unixSocketAddress, type SocketAddress } from './sockets.ts';
 export { describePlatform, IS_LINUX, requireLinux } from './support.ts';

@@ -52,6 +52,22 @@ export function openFilesOf(pid: number): readonly string[] {
   return descriptors.flatMap((fd) => orElse(() => [readlinkSync(`/proc/${pid}/fd/${fd}`)], []));
 }
 
+/** How a process is started. */
+export interface Launch {
+  readonly words: readonly string[];
+  readonly variables: ReadonlyMap<string, string>;
+  readonly cwd: string;
+}
+
+/** Returns how a process was started; null if it has ended or belongs to another user, and on other systems than Linux. */
+export function launchOf(pid: number): Launch | null {
+  const cwd = orElse(() => readlinkSync(`/proc/${pid}/cwd`), null);
+  if (cwd === null) return null;
+  const pairs = readProc(`${pid}/environ`).matchAll(/([^=\0]+)=([^\0]*)/g);
+  const variables = new Map(Array.from(pairs, ([, name = '', value = '']) => [name, value]));
+  return { words: readProc(`${pid}/cmdline`).split('\0'), variables, cwd };
+}
+
 /** Returns how long a process has been running, in ms; null if it has ended. */
 export function uptimeOf(pid: number): number | null {
   if (!IS_LINUX) return parseElapsed(outputOf('ps', '-o', 'etime=', '-p', String(pid)));

@@ -72,7 +72,7 @@ export async function ours(root: string, folder: string, options: OurOptions = {
   const etcdClients = await freeAddresses(names.length);
   const program = join(root, 'bin/hypersync');
   const nodes = members.map((node, i) => `${node}=${peers[i]}`).join();
-  mustRun([program, 'certs', '--nodes', nodes, '--mechanism', mechanism, '--out', folder]);
+  mustRun([program, 'certs', '--nodes', nodes, '--mechanism', mechanism, '--open-api', '--out', folder]);
   const credentials = join(folder, names[0]!);
   const apis = new Map<number, string>();
   const leaderAt = async (api: string): Promise<string | null> =>
@@ -107,7 +107,9 @@ export async function ours(root: string, folder: string, options: OurOptions = {
     api: (memberIndex) => apis.get(memberIndex)!,
     async join() {
       const member = `joiner=${peers[JOINER]}`;
-      const [, key] = /--public-key (\w+)/.exec(mustRun([program, 'certs', '--nodes', member, '--out', folder]))!;
+      const [, key] = /--public-key (\w+)/.exec(
+        mustRun([program, 'certs', '--nodes', member, '--open-api', '--out', folder]),
+      )!;
       const child = await start(JOINER);
       await promisify(execFile)(program, ['members', 'add', member, '--public-key', key!, '--api', apis.get(0)!]);
       return child;

@@ -88,7 +88,7 @@ async function policyRow(change: Change, clients: readonly Client[]): Promise<Be
   const delays: number[] = [];
   for (let i = 0; i < CHANGES; i++) {
     const prefix = `closed-${i}/`;
-    const policy = `version: 1\nrules: [{ name: closed, effect: deny, actions: ["keys:read"], prefixes: [${prefix}] }]`;
+    const policy = `version: 1\nunlisted: credential-role\nrules: [{ name: closed, effect: deny, actions: ["keys:read"], prefixes: [${prefix}] }]`;
     await setTimeout(WARM_UP_MS);
     const began = performance.now();
     const denied = Promise.all(clients.map((client) => untilDenied(client, prefix)));

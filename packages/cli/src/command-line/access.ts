@@ -1,7 +1,7 @@
 import { Option, type Command } from 'commander';
 import type { ChangeFlags } from '../commands/access/change.ts';
 import type { ExplainFlags } from '../commands/access/explain.ts';
-import type { ApplyFlags, SetFlags, ShowFlags } from '../commands/access/settings.ts';
+import type { SetFlags, ShowFlags } from '../commands/access/settings.ts';
 import type { Add, AddGroup } from './add.ts';
 import { PARTIAL, viaApi } from './cluster.ts';
 
@@ -46,9 +46,9 @@ function addSettings(add: Add): void {
     ).option('--policy', 'print only the text of the policy'),
   ).addHelpText('after', SHOW);
   changing(
-    add<ApplyFlags>('apply <file>', 'put a policy in force on all members', async (context, flags, [file]) =>
+    add<ChangeFlags>('apply <file>', 'put a policy in force on all members', async (context, flags, [file]) =>
       (await settings()).apply(context, flags, file!),
-    ).option('--strict', 'refuse an access policy that has warnings, such as a client that keeps all keys'),
+    ).option('--strict', 'refuse an access policy that may leave a client unconfined, which is the default'),
   ).addHelpText('after', APPLY);
   changing(
     add<ChangeFlags>('adopt', "make this node's security settings those of the cluster", async (context, flags) =>
@@ -94,7 +94,7 @@ Examples:
 const APPLY = `
 Examples:
   hypersync access apply policy.yaml --dry-run
-  hypersync access apply policy.yaml --strict
+  hypersync access apply policy.yaml
 `;
 
 const ADOPT = `

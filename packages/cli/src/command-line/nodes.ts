@@ -1,7 +1,7 @@
+import { Option } from 'commander';
 import { examples } from '@hypersync/base/command-line';
 import type { CertsFlags } from '../commands/certs.ts';
 import type { DemoFlags } from '../commands/demo.ts';
-import type { ValidateFlags } from '../commands/validate.ts';
 import type { ConfigurationFlags } from '../configuration.ts';
 import { NUMERIC_DURATIONS, SERVE_FLAGS } from '../generated/serve-flags.ts';
 import type { Add } from './add.ts';
@@ -25,19 +25,27 @@ export function addNodes(add: Add): void {
       '--dns-names <list>',
       "comma-separated further names or IP addresses for every node, such as a load balancer's",
     )
-    .option('--closed-api', "require credentials on each node's REST API (default: open to the users of its host)")
+    .option('--open-api', "let every user of a node's host use its REST API as an administrator, for a trial")
+    .addOption(
+      new Option('--closed-api', "require credentials on each node's REST API, which is the default").conflicts(
+        'openApi',
+      ),
+    )
     .option('--out <dir>', 'output directory', 'cluster')
-    .option('--mechanism <id>', 'initial mechanism (default: the recommended one for the cluster size)')
+    .option(
+      '--mechanism <id>',
+      'initial mechanism (default: the one with the strongest guarantee for the cluster size)',
+    )
     .addHelpText(
       'after',
       examples('hypersync certs --nodes a=10.0.0.1:7000,b=10.0.0.2:7000,c=10.0.0.3:7000 --clients shop=write'),
     );
-  add<ValidateFlags>(
+  add(
     'validate [file]',
     'check a configuration file, and the keys and certificates that it names',
-    async (context, flags, [file]) => (await import('../commands/online.ts')).validate(context, file, flags),
+    async (context, _flags, [file]) => (await import('../commands/online.ts')).validate(context, file),
   )
-    .option('--strict', 'refuse an access policy that has warnings, such as a client that keeps all keys')
+    .option('--strict', 'refuse an access policy that may leave a client unconfined, which is the default')
     .addHelpText('after', examples('hypersync validate cluster/a/node.yaml'));
   const serve = add<ConfigurationFlags>(
     'serve',

@@ -1,17 +1,18 @@
 import { chmodSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { dirname, join } from 'node:path';
-import { cannotWrite, LIMITS, readUserText } from '@hypersync/base';
+import { cannotWrite, LIMITS, readUserText, type HyperSyncError } from '@hypersync/base';
 import { pathExists } from '@hypersync/base/platform';
-import { GUARANTEE_NAMES, offeredMechanism } from '@hypersync/manifest';
+import { offeredMechanism } from '@hypersync/manifest';
 import { formatAddress, isGeneratedAuthority, loopbackHost, splitAddress } from '@hypersync/network';
 import { ROLES, type ClientIdentity } from '@hypersync/access';
 import { publicKeyOf } from '@hypersync/server/configuration';
+import { readNodeConfiguration } from '@hypersync/settings';
 import { activeCatalog } from '../catalog.ts';
 import { clusterFiles, listeningAt, type ClusterFile, type NewMember } from '../cluster-files.ts';
 import { membersIn } from '../stored-members.ts';
-import { defaultActiveMechanism, defaultMechanism } from '../default-mechanism.ts';
-import { uncheckedOffer } from '../configuration.ts';
+import { installedIn, requireDefaultMechanism } from '../default-mechanism.ts';
+import { settingSources, uncheckedOffer } from '../configuration.ts';
 import { absolute, usageError, type Context } from '../context.ts';
 
 export interface CertsFlags {
@@ -20,6 +21,7 @@ export interface CertsFlags {
   readonly dnsNames?: string;
   readonly out: string;
   readonly mechanism?: string;
+  readonly openApi?: boolean;
   readonly closedApi?: boolean;
 }
 
@@ -31,28 +33,39 @@ export interface CertsFlags {
 export async function certs(context: Context, flags: CertsFlags): Promise<number> {
   const wanted = parseRequest(context, flags);
   const { folder, members } = wanted;
+  for (const { id } of members) refuseChangeOfKept(context, flags, join(folder, id, 'node.yaml'));
   const { mechanism, ...made } = make(context, wanted);
   const newcomers = members.filter(({ id, joins }) => joins && !made.kept.includes(`${id}/node.yaml`));
   const addCommands = newcomers.map((one) => addMemberCommand(folder, one));
   const isSmall = members.length > 0 && members.length < 3 && members.every(({ joins }) => !joins);
   context.report.result(
     { schemaVersion: 1, kind: 'certificates', mechanism: members.length === 0 ? null : mechanism, ...made },
-    [textOf(made, addCommands), ...apiAdvice(wanted, made), ...(isSmall ? [SMALL_CLUSTER] : [])].join('\n'),
+    [textOf(made, addCommands), ...(wanted.openApi ? [OPEN_API] : []), ...(isSmall ? [SMALL_CLUSTER] : [])].join('\n'),
   );
   return 0;
 }
 
 const SMALL_CLUSTER = 'A cluster of fewer than three nodes tolerates no failure. Use it for development only.';
 
-/** Says which configurations have an open API, or may still have one. */
-function apiAdvice({ members, closedApi }: CertsRequest, { kept }: Made): readonly string[] {
-  if (closedApi && kept.length > 0)
-    return [
-      '--closed-api does not change a file that was kept. Unless it has security.api_tokens_file, set that to api.tokens and restart the node.',
-    ];
-  const isOpen = members.some(({ id, apiAddress }) => apiAddress !== null && !kept.includes(`${id}/node.yaml`));
-  if (closedApi || !isOpen) return [];
-  return ["Each node's REST API is open to every user of its host. Files made with --closed-api require credentials."];
+const OPEN_API = "Each node's REST API is open to every user of its host. Use these files only for a trial.";
+
+/**
+ * Checks that a configuration that will be kept already says what the flags ask for.
+ * @throws HS-1002 if it does not.
+ */
+function refuseChangeOfKept(context: Context, { mechanism, openApi, closedApi }: CertsFlags, path: string): void {
+  if ((mechanism ?? openApi ?? closedApi) === undefined || !pathExists(path)) return;
+  const sources = settingSources({ ...context.environment, env: {} }, path, {});
+  const { protocol, isApiOpen } = readNodeConfiguration(sources, uncheckedOffer(context));
+  const refusal = (flag: string, step: string): HyperSyncError =>
+    usageError(`${flag} cannot apply to ${path}, because an existing configuration is kept.`, step);
+  if (mechanism !== undefined && mechanism !== protocol.type)
+    throw refusal('--mechanism', 'Leave the flag out. To change the mechanism, run hypersync migrate start.');
+  if (isApiOpen ? closedApi : openApi)
+    throw refusal(
+      isApiOpen ? '--closed-api' : '--open-api',
+      'Leave the flag out, and change security.open_api and security.api_tokens_file in that file.',
+    );
 }
 
 /** The nodes and clients to generate files for. */
@@ -63,7 +76,7 @@ interface CertsRequest {
   readonly members: readonly NewMember[];
   readonly clients: readonly ClientIdentity[];
   readonly dnsNames: readonly string[];
-  readonly closedApi: boolean;
+  readonly openApi: boolean;
   /** Null if `--mechanism` was not given. */
   readonly mechanism: string | null;
 }
@@ -84,14 +97,15 @@ function parseRequest(context: Context, flags: CertsFlags): CertsRequest {
     );
   if (nodes === undefined && (clients.length === 0 || !hasAuthority))
     throw usageError(`--nodes is required, unless you only add --clients to a cluster whose ca.key is in ${folder}.`);
-  const closedApi = flags.closedApi === true;
-  if (closedApi && nodes === undefined)
-    throw usageError('--closed-api needs --nodes, because it applies to their configurations.');
+  const openApi = flags.openApi === true;
+  const members = nodes === undefined ? [] : membersOf(nodes, folder);
+  if (openApi && members.length === 0)
+    throw usageError('--open-api needs --nodes, because it applies to their configurations.');
   return {
     folder,
     hasAuthority,
-    closedApi,
-    members: nodes === undefined ? [] : membersOf(nodes, folder),
+    openApi,
+    members,
     clients,
     dnsNames: dnsNamesOf(flags),
     mechanism: mechanism === undefined ? null : offeredMechanism(activeCatalog(context), mechanism).id,
@@ -107,7 +121,7 @@ interface Made {
 
 /** Writes the requested files, and leaves those of other members unchanged. */
 function make(context: Context, wanted: CertsRequest): Made & { readonly mechanism: string } {
-  const { folder, hasAuthority, members, clients, closedApi } = wanted;
+  const { folder, hasAuthority, members, clients, openApi } = wanted;
   const { clock, random } = context.environment;
   const others =
     hasAuthority && members.length > 0
@@ -119,7 +133,7 @@ function make(context: Context, wanted: CertsRequest): Made & { readonly mechani
     ? { certificate: read(authoritySources.certificate), key: read(authoritySources.key) }
     : null;
   const issuing = { dnsNames: wanted.dnsNames, authority, authoritySources, clock, random };
-  const all = clusterFiles({ members: [...others.members, ...members], clients, mechanism, closedApi, ...issuing });
+  const all = clusterFiles({ members: [...others.members, ...members], clients, mechanism, openApi, ...issuing });
   const isTheirs = (path: string): boolean => others.members.some(({ id }) => path.startsWith(`${id}/`));
   return {
     mechanism,
@@ -136,14 +150,11 @@ function make(context: Context, wanted: CertsRequest): Made & { readonly mechani
  */
 function chooseMechanism(context: Context, members: readonly NewMember[]): string {
   const catalog = activeCatalog(context);
-  const recommended = defaultMechanism(catalog, members.length);
-  const installed = defaultActiveMechanism(catalog, members.length);
-  if (installed !== recommended && members.some(({ joins }) => !joins)) {
-    const guarantee = GUARANTEE_NAMES[offeredMechanism(catalog, installed).guarantee];
+  const recommended = requireDefaultMechanism(catalog, Math.max(1, members.length));
+  if (!installedIn(catalog).mechanisms.some(({ id }) => id === recommended) && members.some(({ joins }) => !joins))
     context.report.warn(
-      `The nodes will need ${recommended}, which is not installed here. For this installation, pass --mechanism ${installed} (${guarantee}) and an empty --out directory.`,
+      `The nodes will need ${recommended}, which is not installed here. For this installation, pass an empty --out directory, and --mechanism with one that hypersync list shows as installed.`,
     );
-  }
   return recommended;
 }
 

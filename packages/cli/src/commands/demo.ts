@@ -12,7 +12,7 @@ import { aborted, integerFlag, type Context } from '../context.ts';
 import { withInstallation } from '../installation.ts';
 import { Remote } from '../remote/remote.ts';
 import { table } from '../report.ts';
-import { defaultInstalledMechanism } from '../default-mechanism.ts';
+import { installedOn, requireDefaultMechanism, sizeWithDefault } from '../default-mechanism.ts';
 import { writeFiles } from './certs.ts';
 
 export interface DemoFlags {
@@ -85,7 +85,9 @@ function chooseCluster(
   return withInstallation(context, undefined, async (host) => {
     const { byTier, byLicense } = host.limits;
     const usual = Math.min(USUAL_NODES, ...[byTier, byLicense ?? 0].filter((limit) => limit > 0));
-    const chosen = flags.mechanism ?? defaultInstalledMechanism(context.environment.catalog(), host, asked ?? usual);
+    const catalog = installedOn(context.environment.catalog(), host);
+    const size = asked ?? sizeWithDefault(catalog, usual) ?? usual;
+    const chosen = flags.mechanism ?? requireDefaultMechanism(catalog, size, '--nodes');
     const { id, entry } = host.plugin(chosen);
     const count = asked ?? Math.max(usual, entry.profile.minNodes);
     checkNodes(count, entry, host.limits);
@@ -108,7 +110,7 @@ async function writeCluster(
   }));
   const { clock, random } = environment;
   const clients = [{ name: 'app', role: 'write' }] as const;
-  writeFiles(folder, clusterFiles({ members, clients, mechanism, authority: null, clock, random }));
+  writeFiles(folder, clusterFiles({ members, clients, mechanism, openApi: true, authority: null, clock, random }));
   return members;
 }
 

@@ -1,10 +1,11 @@
+import { shellWord } from '@hypersync/base';
 import { durationFlag } from '@hypersync/base/duration-flag';
 import { checkDataDirectory, type Host, type Log, type Node } from '@hypersync/host';
 import { startStandaloneNode, type StandaloneNode } from '@hypersync/server';
 import { checkConfiguration } from '@hypersync/server/configuration';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { catalogOfHost } from '../catalog.ts';
-import { offerOf, type ConfigurationFlags } from '../configuration.ts';
+import { findConfiguration, offerOf, type ConfigurationFlags } from '../configuration.ts';
 import { aborted, type Context } from '../context.ts';
 import { openEventLog } from '../event-log.ts';
 import { NUMERIC_DURATIONS } from '../generated/serve-flags.ts';
@@ -52,7 +53,10 @@ async function runNode(context: Context, flags: ConfigurationFlags, host: Host, 
     signal: environment.interrupted,
     onReload: environment.onHangUp,
     onAwaitingSelection: async (apiUrl) => {
-      const line = `No mechanism is selected yet. Run: hypersync select <mechanism> --api ${apiUrl}`;
+      const file = findConfiguration(context, flags);
+      const own = file === null ? "with the node's variables" : `--config ${shellWord(file)}`;
+      const target = apiUrl.startsWith('https:') ? own : `--api ${apiUrl}`;
+      const line = `No mechanism is selected yet. Run: hypersync select <mechanism> ${target}`;
       report.note(line);
       service.waiting(line);
     },

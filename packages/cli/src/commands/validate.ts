@@ -1,28 +1,19 @@
 import { existsSync, lstatSync, statSync } from 'node:fs';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { hasSystemCode, isMissingFile } from '@hypersync/base/system-error';
-import { checkConfiguration, checkMechanism, configuredSelection } from '@hypersync/server/configuration';
+import { checkConfiguration, checkMechanism, configuredSelection, readTokens } from '@hypersync/server/configuration';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { findConfiguration, offerOf, offerOfVendor } from '../configuration.ts';
 import { usageError, type Context } from '../context.ts';
 import { withInstallation } from '../installation.ts';
-import { refuseWarnings } from './access/strict.ts';
 import { locateNode } from './data-directory/locate.ts';
 import { checkGovernable, loneQuorumWarning } from './governance/check-configuration.ts';
-
-export interface ValidateFlags {
-  readonly strict?: boolean;
-}
 
 /**
  * Checks for anything that would prevent `serve` from starting with a file, or with the environment alone. If the
  * plugin is installed, it validates its own configuration too.
  */
-export async function validate(
-  context: Context,
-  file: string | undefined,
-  { strict }: ValidateFlags = {},
-): Promise<number> {
+export async function validate(context: Context, file: string | undefined): Promise<number> {
   const flags = file === undefined ? {} : { config: file };
   const path = findConfiguration(context, flags);
   if (path === null && context.environment.env['CONSENSUS_NODE_ID'] === undefined)
@@ -36,7 +27,7 @@ export async function validate(
   const { nodeId: node, protocol, peers } = configuration;
   const members = peers.length + 1;
   const loneQuorum = loneQuorumWarning(context, configuration);
-  const warnings = [...(loneQuorum === null ? [] : [loneQuorum]), ...(await accessWarnings(configuration, strict))];
+  const warnings = [...(loneQuorum === null ? [] : [loneQuorum]), ...(await checkPolicy(configuration))];
   for (const warning of warnings) warn(warning);
   const body = {
     schemaVersion: 1,
@@ -57,12 +48,13 @@ export async function validate(
   return 0;
 }
 
-async function accessWarnings(configuration: NodeConfiguration, strict = false): Promise<readonly string[]> {
+/** Checks the policy file against the node's clients, and returns the warnings about it. */
+async function checkPolicy(configuration: NodeConfiguration): Promise<readonly string[]> {
   if (configuration.accessPolicy === undefined) return [];
-  const { readPolicy, warningsAbout } = await import('@hypersync/server/policy');
-  const warnings = warningsAbout(await readPolicy(configuration.accessPolicy), configuration);
-  if (strict) refuseWarnings(configuration.accessPolicy, warnings);
-  return warnings;
+  const { openApiWarnings, readPolicy, requireListedTokens } = await import('@hypersync/server/policy');
+  const policy = await readPolicy(configuration.accessPolicy);
+  requireListedTokens(policy, readTokens(configuration) ?? []);
+  return configuration.isApiOpen ? openApiWarnings(policy) : [];
 }
 
 interface Examined {

@@ -1,6 +1,6 @@
 import { LIMITS, readUserText, tokenIn, type HyperSyncError } from '@hypersync/base';
 import { connect, type Client, type ConnectOptions } from '@hypersync/client';
-import { isApiGuarded, readCredentials } from '@hypersync/server/configuration';
+import { readCredentials } from '@hypersync/server/configuration';
 import type { NodeConfiguration } from '@hypersync/settings';
 import {
   formatAddress,
@@ -41,7 +41,7 @@ export function remoteOf(context: Context, flags: NodeFlags): Remote {
   const configuration = named === undefined ? ownNode(context, flags) : null;
   const address = named ?? configuration?.apiAddress;
   if (address == null) throw noNode(configuration, 'neither --api nor a configuration with api_address');
-  const isTls = configuration?.tls != null && isApiGuarded(configuration);
+  const isTls = configuration?.tls != null && !configuration.isApiOpen;
   const api = named === undefined ? `${isTls ? 'https' : 'http'}://${reachable(address)}` : urlOf(named);
   const token = tokenOf(context, flags);
   const namesCertificate = flags.cert !== undefined;
@@ -51,14 +51,6 @@ export function remoteOf(context: Context, flags: NodeFlags): Remote {
     credentials: credentialsOf(context, flags, configuration),
     namesCertificate,
     nodeCertificate: configuration === null ? undefined : readCredentials(configuration)?.certificate,
-    lacksTokens: configuration !== null && !isApiGuarded(configuration),
-    credentialIgnored: (reason) => {
-      if (token !== null || namesCertificate)
-        warnOnce(
-          context,
-          `The ${token === null ? 'client certificate' : 'token'} is not used by the API at ${api}, because ${reason}. An open API serves such requests as the administrator "local". To make it check credentials, set security.api_tokens_file, which may be empty, and restart the node.`,
-        );
-    },
     interrupted: environment.interrupted,
   });
 }

@@ -33,12 +33,8 @@ export interface RemoteOptions {
   readonly credentials: ClientCredentials | null;
   /** The certificate of the local node, which is trusted under any host name. */
   readonly nodeCertificate?: string | undefined;
-  /** Whether the user has named the certificate. It is then presented to an `http:` URL too, if the node allows. */
+  /** Whether the user has named the certificate. It is then presented to an `http:` URL too. */
   readonly namesCertificate?: boolean;
-  /** Whether the node is known to have no token file. Before release 0.3.0, a node ignores a token silently. */
-  readonly lacksTokens?: boolean;
-  /** Called if the node does not use the token or the named certificate, with a clause that says why. */
-  readonly credentialIgnored?: (reason: string) => void;
   readonly interrupted: AbortSignal;
   /** Lowers the idle timeout to this many ms. */
   readonly timeoutMs?: number;
@@ -55,9 +51,6 @@ const LOCAL_TIMEOUT_MS = 10_000;
  * every member.
  */
 const CLUSTER_TIMEOUT_MS = 60_000;
-
-/** Says in a request that a certificate could not be presented, and in a response that the credential was ignored. */
-const CREDENTIAL_HEADER = 'hypersync-credential';
 
 /** Every error response of a node is a JSON object. */
 const OPENING_BRACE = 0x7b;
@@ -150,7 +143,6 @@ export class Remote {
       ...(socket !== null && { createConnection: () => socket }),
       headers: {
         ...headers,
-        ...(triesTls && socket === null && { [CREDENTIAL_HEADER]: 'certificate' }),
         ...(token === null ? {} : { authorization: `Bearer ${token}` }),
         ...(body === null ? {} : { 'content-length': Buffer.byteLength(body) }),
       },
@@ -163,31 +155,26 @@ export class Remote {
       sent.once('response', resolve).on('error', reject);
     });
     sent.end(body ?? undefined);
-    const answer = await timeout
+    return timeout
       .with(answered, sent)
       .catch((error: HyperSyncError) =>
         rethrowWithCause(error, url, url.protocol === 'http:' && socket === null && !sent.reusedSocket),
       );
-    if (!triesTls || socket !== null) this.#reportIfIgnored(answer);
-    return answer;
   }
 
-  /** Returns a TLS connection to a plain API. If the handshake fails, it reports why and returns null. */
-  async #presentCertificate(url: URL, timeout: IdleTimeout): Promise<TLSSocket | null> {
-    const { interrupted: signal, credentialIgnored } = this.#options;
-    const options = { ...tlsOf(this.#options), signal };
+  /**
+   * Returns a TLS connection to a plain API.
+   * @throws HS-2301 if the handshake fails, because the request would otherwise run as the administrator `local`.
+   */
+  async #presentCertificate(url: URL, timeout: IdleTimeout): Promise<TLSSocket> {
+    const options = { ...tlsOf(this.#options), signal: this.#options.interrupted };
     const handshake: Handshake = await tryHandshake(url, options, (next, socket) => timeout.with(next, socket));
     if ('socket' in handshake) return handshake.socket;
-    credentialIgnored?.(handshake.problem);
-    return null;
-  }
-
-  #reportIfIgnored({ headers, statusCode }: IncomingMessage): void {
-    const { token, lacksTokens, credentialIgnored } = this.#options;
-    const isIgnored = headers[CREDENTIAL_HEADER] === 'ignored';
-    if (token !== null && (isIgnored || (lacksTokens === true && statusCode !== 401)))
-      credentialIgnored?.('the node has no token file');
-    else if (isIgnored) credentialIgnored?.('the certificate is invalid or its role does not allow the request');
+    throw new HyperSyncError(
+      codes.apiUnauthenticated,
+      `The client certificate cannot be presented to the API at ${this.address}, because ${handshake.problem}.`,
+      { hint: "Pass the cluster's CA with --ca. For a node without TLS, leave out --cert and --key." },
+    );
   }
 }
 

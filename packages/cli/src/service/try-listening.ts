@@ -8,8 +8,6 @@ export interface WantedAddress {
   readonly key: string;
   readonly host: string;
   readonly port: number;
-  /** Whether the process runs without it if the port is taken. */
-  readonly isOptional?: boolean;
 }
 
 const PROBLEMS: Readonly<Record<string, string>> = {
@@ -24,13 +22,12 @@ const PROBLEMS: Readonly<Record<string, string>> = {
  * Listens on an address for a moment, which costs much less than a start that fails.
  * @throws HS-2201 if that is not possible.
  */
-export async function tryListening({ key, host, port, isOptional = false }: WantedAddress): Promise<void> {
+export async function tryListening({ key, host, port }: WantedAddress): Promise<void> {
   const server = createServer((socket) => socket.destroy());
   try {
     await once(server.listen({ host, port }), 'listening');
   } catch (cause) {
     const { code = 'unknown error' } = cause as NodeJS.ErrnoException;
-    if (isOptional && code === 'EADDRINUSE') return;
     const problem = code in PROBLEMS ? `${PROBLEMS[code]} (${code})` : code;
     throw new HyperSyncError(codes.invalidAddress, `Cannot listen on ${formatAddress({ host, port })}: ${problem}.`, {
       cause,

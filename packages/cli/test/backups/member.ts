@@ -37,11 +37,8 @@ export class Member {
   /** Founds a new cluster of one member under the same name and CA. */
   async rebuild(): Promise<void> {
     await this.stop();
-    for (const path of [
-      join(this.workspace.folder, 'nodes'),
-      join(this.folder, 'data'),
-      join(this.folder, 'cluster.json'),
-    ])
+    await this.succeed('wipe --force --forget-cluster');
+    for (const path of [join(this.workspace.folder, 'nodes'), join(this.folder, 'data')])
       rmSync(path, { recursive: true, force: true });
     await this.start();
     await this.succeed('status --wait 60');

@@ -15,6 +15,7 @@ import { serveNode } from '../../src/library/serve-node.ts';
 import { program } from '../program.ts';
 
 const POLICY = `version: 1
+unlisted: credential-role
 principals:
   shop: { tenant: acme, roles: [] }
 rules:
@@ -189,7 +190,7 @@ describe('hypersync access explain', () => {
   it('names the deciding rule and its line', async () => {
     const { code, out } = await explain('keys:watch', '--prefix', 'acme/', '--output', 'json');
     checkOutput(JSON.parse(out));
-    expect([code, JSON.parse(out).checks[0]]).toMatchObject([77, { rule: 'secrets', origin: `${path}:8:5` }]);
+    expect([code, JSON.parse(out).checks[0]]).toMatchObject([77, { rule: 'secrets', origin: `${path}:9:5` }]);
     expect(await explain('keys:write', '--key', 'in/a')).toMatchObject({
       code: 0,
       out: expect.stringContaining('drop-box'),
@@ -232,8 +233,6 @@ it('is checked against the token file by hypersync validate', async () => {
   writeFileSync(join(folder, 'tokens'), `write shopp ${sha256Hex(toUtf8('secret'))}\n`);
   const security = { tls_enabled: false, api_tokens_file: 'tokens', access_policy_file: 'validated.yaml' };
   writeFileSync(path, JSON.stringify({ consensus: { node_id: 'n1', bind_address: '127.0.0.1:7000', security } }));
-  const { code, out, err } = await program(null, 'validate', path, '--output', 'json');
-  expect(code, err).toBe(0);
-  checkOutput(JSON.parse(out));
-  expect(JSON.parse(out).warnings).toEqual([expect.stringMatching(/"shopp".*all keys.*"shop" matches no token/)]);
+  const { code, err } = await program(null, 'validate', path);
+  expect([code, err]).toEqual([65, expect.stringMatching(/"shopp".*all keys.*"shop" matches no token/)]);
 });

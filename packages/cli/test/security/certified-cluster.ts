@@ -5,7 +5,7 @@ export const certificateOf = (name: string): string =>
   `--cert cluster/clients/${name}/client.crt --key cluster/clients/${name}/client.key`;
 
 /**
- * A cluster with the configuration that `certs` writes, which has an open REST API and no token file. `shop`, `rival`
+ * A cluster with the configuration that `certs --open-api` writes, which has an open REST API and no token file. `shop`, `rival`
  * and `ops` have certificates.
  */
 export class CertifiedCluster extends SecuredCluster {

@@ -48,7 +48,7 @@ it('writes a folder for every node that can be copied to its host as it is', asy
 });
 
 it.each([
-  ['core', ['gossip', 'crdt'], /raft, which is not installed.*--mechanism crdt.*eventual consistency/],
+  ['core', ['gossip', 'crdt'], /raft, which is not installed.*--mechanism/],
   ['basic', ['crdt', 'raft'], /^$/],
 ] as const)('warns only if the default mechanism is not installed: %s with %j', async (tier, ids, note) => {
   const plugins = await Promise.all(ids.map((id) => realMechanism(id)));

@@ -3,10 +3,10 @@ import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { CertifiedCluster, certificateOf } from './certified-cluster.ts';
-import { SecuredCluster, TENANTS } from './secured-cluster.ts';
+import { SecuredCluster, tenantsAnd } from './secured-cluster.ts';
 
 const PAGE = readFileSync(new URL('../../../docs/operations/disaster-recovery.md', import.meta.url), 'utf8');
-const POLICY = `${TENANTS.replace('principals:\n', '$&  ops: { roles: [admin] }\n')}unlisted: deny\n`;
+const POLICY = tenantsAnd('  ops: { roles: [admin] }\n');
 const AS_OPS = '--token-file ops.token';
 
 function commandsUnder(heading: string): string[] {

@@ -12,6 +12,7 @@ import * as pb from '../../../runtime/etcd-api/src/generated/rpc_pb.ts';
 import { GRPC_STATUS, openListeners, outcome } from './listeners.ts';
 
 const POLICY = `version: 1
+unlisted: credential-role
 roles: { app: {} }
 principals:
   shop: { tenant: acme, roles: [app] }

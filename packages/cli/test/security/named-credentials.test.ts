@@ -1,7 +1,6 @@
 // @module-tag slow
 import { readFileSync } from 'node:fs';
-import { createServer, type IncomingHttpHeaders } from 'node:http';
-import { connect, type AddressInfo } from 'node:net';
+import { connect } from 'node:net';
 import { once } from 'node:events';
 import { connect as connectTls } from 'node:tls';
 import { text } from 'node:stream/consumers';
@@ -11,6 +10,7 @@ import { CertifiedCluster, certificateOf } from './certified-cluster.ts';
 import { SecuredCluster } from './secured-cluster.ts';
 
 const POLICY = `version: 1
+unlisted: credential-role
 roles: { application: {} }
 principals:
   shop: { tenant: acme, roles: [application] }
@@ -18,7 +18,7 @@ principals:
 rules:
   - { name: own, effect: allow, roles: [application], actions: ["personal-data:*", "cluster:read"] }
 `;
-const NOT_USED = /Warning: .* not used.*api_tokens_file/;
+const DENYING = POLICY.replace('credential-role', 'deny');
 
 async function oneNode(policy?: string): Promise<CertifiedCluster> {
   const cluster = new CertifiedCluster();
@@ -60,8 +60,8 @@ it('tells a denied caller without credentials to pass a certificate', async () =
   await cluster.succeed(cluster.on('n1'), 'members --cert cluster/n1/node.crt --key cluster/n1/node.key');
 });
 
-it('refuses a credential that an open API cannot verify while a policy is in force', async () => {
-  const cluster = await oneNode(POLICY);
+it('refuses a credential that an open API cannot verify', async () => {
+  const cluster = await oneNode();
   const foreign = await foreignCertificate(cluster);
   const distrusting = `${certificateOf('ops')} --ca other/ca.crt`;
   for (const flags of ['--token-file unknown.token', foreign, distrusting]) {
@@ -79,33 +79,13 @@ it('refuses a credential that an open API cannot verify while a policy is in for
   expect((await fetch(`${api}/v1/cluster`)).status).toBe(200);
 });
 
-it('serves every command without a policy, and warns once if the credential was not used', async () => {
+it('gives a certificate on an open API its own role, and refuses it once it is revoked', async () => {
   const cluster = await oneNode();
-  const run = (line: string) => cluster.succeed(cluster.on('n1'), line);
-  expect((await run(`access show ${certificateOf('ops')}`)).err).toBe('');
-  expect((await run(`members ${certificateOf('shop')}`)).err).toBe('');
-  const byUrl = `--token-file unknown.token --api ${cluster.address('n1', 'api_address')}`;
-  for (const flags of [certificateOf('shop'), await foreignCertificate(cluster), '--token-file unknown.token', byUrl]) {
-    const { err } = await run(`access set --audit-retention-days 9 --dry-run ${flags}`);
-    expect(err, flags).toMatch(NOT_USED);
-    expect(err.match(/Warning/g)).toHaveLength(1);
-  }
-});
-
-it('warns if a node of an older release cannot take the credential', async () => {
-  const cluster = new CertifiedCluster();
-  await cluster.prepare(['n1']);
-  const received: IncomingHttpHeaders[] = [];
-  const older = createServer((request, response) => {
-    received.push(request.headers);
-    response.end('{"epoch":1,"members":[],"mayStillFail":0}');
-  });
-  onTestFinished(() => void older.close());
-  await once(older.listen(0, '127.0.0.1'), 'listening');
-  const env = { ...cluster.on('n1'), CONSENSUS_API_ADDRESS: `127.0.0.1:${(older.address() as AddressInfo).port}` };
-  for (const flags of [certificateOf('ops'), `--token-file ${cluster.write('t', 'secret')}`])
-    expect((await cluster.succeed(env, `members ${flags}`)).err).toMatch(NOT_USED);
-  expect(received).toHaveLength(2);
+  const run = (line: string) => cluster.run(cluster.on('n1'), line);
+  expect(await run(`members ${certificateOf('shop')}`)).toMatchObject({ code: 0, err: '' });
+  expect((await run(`access show ${certificateOf('shop')}`)).err).toContain('HS-2302');
+  await cluster.succeed(cluster.on('n1'), 'clients revoke --file cluster/clients/shop/client.crt --yes');
+  expect((await run(`members ${certificateOf('shop')}`)).err).toContain('HS-2301');
 });
 
 it('refuses a token beside a named certificate, and a credential that is empty', async () => {
@@ -154,7 +134,7 @@ it('serves a renewed certificate on an open API, and stops despite silent connec
 it('reads a large first request intact, with and without TLS', async () => {
   const cluster = await oneNode();
   const comments = Array.from({ length: 2000 }, (_, i) => `# ${i} ${'x'.repeat(100)}\n`);
-  const policy = `version: 1\n${comments.join('')}`;
+  const policy = `version: 1\nunlisted: credential-role\n${comments.join('')}`;
   const body = JSON.stringify({ settings: { policy } });
   const [host, port] = cluster.address('n1', 'api_address').split(':') as [string, string];
   const head = `POST /v1/cluster/security/plan HTTP/1.0\r\nHost: ${host}\r\nContent-Type: application/json\r\nContent-Length: ${body.length}`;
@@ -171,11 +151,11 @@ it('warns of an open API beside a policy, unless the policy shuts its callers ou
   await cluster.prepare(['n1']);
   cluster.secure('n1', `access_policy_file: ${cluster.write('p.yaml', POLICY)}`);
   const validate = async (): Promise<string> => (await cluster.succeed(cluster.on('n1'), 'validate')).err;
-  const open = /needs no credentials.*every user of this host.*api_tokens_file/;
+  const open = /is open.*every user of this host.*api_tokens_file/;
   expect(await validate()).toMatch(open);
-  cluster.write('p.yaml', `${POLICY.replace('principals:\n', '$&  local: { roles: [admin] }\n')}unlisted: deny\n`);
+  cluster.write('p.yaml', DENYING.replace('principals:\n', '$&  local: { roles: [admin] }\n'));
   expect(await validate()).toMatch(open);
-  cluster.write('p.yaml', `${POLICY}unlisted: deny\n`);
+  cluster.write('p.yaml', DENYING);
   expect(await validate()).toBe('');
   cluster.write('p.yaml', POLICY);
   cluster.secure('n1', `api_tokens_file: ${cluster.write('tokens', '')}`);

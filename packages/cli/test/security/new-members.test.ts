@@ -3,10 +3,10 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { CertifiedCluster, certificateOf } from './certified-cluster.ts';
-import { SecuredCluster, TENANTS } from './secured-cluster.ts';
+import { SecuredCluster, tenantsAnd } from './secured-cluster.ts';
 
 const policyListing = (...ids: readonly string[]): string =>
-  `${TENANTS.replace('principals:\n', `$&  ops: { roles: [admin] }\n${ids.map((id) => `  ${id}: {}\n`).join('')}`)}unlisted: deny\n`;
+  tenantsAnd(`  ops: { roles: [admin] }\n${ids.map((id) => `  ${id}: {}\n`).join('')}`);
 
 it('members add warns if the policy denies the new member as a client', async () => {
   const cluster = new CertifiedCluster();

@@ -8,6 +8,7 @@ import { hostWith } from '../../../runtime/api/test/running.ts';
 import { Workspace, type ServedNode } from '../served-nodes.ts';
 
 export const TENANTS = `version: 1
+unlisted: credential-role
 roles: { application: {} }
 principals:
   shop: { tenant: acme, roles: [application] }
@@ -15,6 +16,10 @@ principals:
 rules:
   - { name: own, effect: allow, roles: [application], actions: ["keys:*"], prefixes: ["\${tenant}/"] }
 `;
+
+/** Returns {@link TENANTS} with further principals, and with every other client denied. */
+export const tenantsAnd = (principals: string): string =>
+  TENANTS.replace('principals:\n', `$&${principals}`).replace('credential-role', 'deny');
 
 const ROLES = { shop: 'write', rival: 'write', ops: 'admin' };
 const TOKENS = Object.entries(ROLES)

@@ -124,10 +124,10 @@ describe('when the cluster decides', () => {
     await cluster.succeed(cluster.on('n1'), 'personal-data put alice billing city Trieste');
     const refusalOf = async (line: string) => (await cluster.run(cluster.on('n1'), line)).err;
     for (const lockOut of [
-      'unlisted: deny\n',
-      '  - { name: office, effect: deny, actions: ["access:*"], except_networks: [10.0.0.0/8] }\n',
+      TENANTS.replace('credential-role', 'deny'),
+      `${TENANTS}  - { name: office, effect: deny, actions: ["access:*"], except_networks: [10.0.0.0/8] }\n`,
     ])
-      expect(await refusalOf(`access apply ${cluster.write('policy.yaml', TENANTS + lockOut)}`)).toContain('HS-2625');
+      expect(await refusalOf(`access apply ${cluster.write('policy.yaml', lockOut)}`)).toContain('HS-2625');
     expect(await refusalOf(`access apply ${cluster.write('policy.yaml', 'version: 2')}`)).toContain('policy.yaml:1');
     expect(await refusalOf('access set --personal-data off')).toContain('holds 1 data keys');
     expect(await refusalOf('access set --multi-signatures on')).toContain('has no key');
@@ -139,6 +139,7 @@ describe('when the cluster decides', () => {
   it('does not let a client without rights to personal data destroy it with a restore', async () => {
     const cluster = new SecuredCluster();
     const policy = `version: 1
+unlisted: credential-role
 principals: { ops: {} }
 rules: [{ name: blind, effect: deny, principals: [ops], actions: ["personal-data:*"] }]`;
     await cluster.form(['n1'], { policy });
@@ -153,6 +154,7 @@ rules: [{ name: blind, effect: deny, principals: [ops], actions: ["personal-data
     await cluster.form(['n1']);
     const notAfter = new Date(Date.now() + 4000).toISOString().replace(/\.\d+/, '');
     const expiring = `version: 1
+unlisted: credential-role
 principals: { n1: { roles: [] } }
 rules: [{ name: until, effect: allow, actions: ["*"], time: { not_after: "${notAfter}" } }]`;
     await cluster.succeed(cluster.on('n1'), `access apply ${cluster.write('policy.yaml', expiring)}`);

@@ -11,14 +11,7 @@ import {
   requireSameOrigin,
   type CertificateCheck,
 } from '@hypersync/network/server';
-import {
-  type ClientIdentity,
-  type Role,
-  AccessGuard,
-  DEFAULT_POLICY,
-  type DecisionPoint,
-  ROLES,
-} from '@hypersync/access';
+import { type ClientIdentity, type Role, AccessGuard, DEFAULT_POLICY, type DecisionPoint } from '@hypersync/access';
 import { RateLimit } from './rate-limit.ts';
 import { identify, LOCAL_CALLER } from './tokens.ts';
 
@@ -27,12 +20,6 @@ import { identify, LOCAL_CALLER } from './tokens.ts';
  * balancer health probes come from the same address.
  */
 const FAILED_AUTH_COST = 100;
-
-/**
- * In a request, this header says that the caller has a certificate that it could not present. In a response, it says
- * that an open API has served the request as `local` instead of using the caller's credential.
- */
-export const CREDENTIAL_HEADER = 'hypersync-credential';
 
 /** The parts of a request that are available before its body is read. */
 interface RequestHead {
@@ -92,16 +79,6 @@ export class Authenticator {
     }
   }
 
-  /**
-   * Whether a request that `admit` has accepted runs as `local` although it has a credential.
-   * @throws HS-2301 if the credential is ignored, but a policy has come into force since the request was accepted.
-   */
-  ignoresCredential(request: RequestHead, caller: ClientIdentity): boolean {
-    if (caller !== LOCAL_CALLER || !hasCredential(request)) return false;
-    if (this.#isPolicyInForce) throw unverifiable(request);
-    return true;
-  }
-
   /** Returns the guard for a caller's request. It throws HS-2302 for what the policy denies, and counts that. */
   guardOf(caller: ClientIdentity, address: string): AccessGuard {
     const code = codes.apiForbidden;
@@ -115,7 +92,7 @@ export class Authenticator {
     if (this.#tokens === null) {
       this.#rate.take(address);
       requireLoopbackHost(headers.host);
-      return role === null ? LOCAL_CALLER : this.#identifyIfPossible(request, role);
+      return role === null ? LOCAL_CALLER : this.#identifyIfPossible(request);
     }
     if (role === null) {
       this.#rate.take(address);
@@ -126,24 +103,20 @@ export class Authenticator {
     return caller;
   }
 
-  /** Unlike `hasPolicy`, this follows a decision point that switches between a policy and the fixed roles. */
-  get #isPolicyInForce(): boolean {
-    return this.#policy.allowedKeys?.({ ...LOCAL_CALLER, address: undefined }, 'keys:read') !== undefined;
-  }
-
-  /**
-   * Identifies the caller of an open API, which knows no tokens. Under a policy, a credential is used or refused.
-   * Without a policy, a credential never reduces a caller's rights, because released programs rely on that.
-   */
-  #identifyIfPossible(request: RequestHead, role: Role): ClientIdentity {
-    if (!hasCredential(request)) return LOCAL_CALLER;
-    const { headers, socket } = request;
-    const isCertified = headers.authorization === undefined && socket instanceof TLSSocket;
-    const certified = isCertified ? judgeCertificate(socket, this.#revoked, this.#roster, this.#check).client : null;
-    if (!this.#isPolicyInForce)
-      return certified !== null && ROLES.indexOf(certified.role) >= ROLES.indexOf(role) ? certified : LOCAL_CALLER;
-    if (certified === null) throw unverifiable(request);
-    return certified;
+  /** Identifies the caller of an open API, which knows no tokens. A credential is used or refused. */
+  #identifyIfPossible({ headers, socket }: RequestHead): ClientIdentity {
+    if (headers.authorization !== undefined)
+      throw new HyperSyncError(codes.apiUnauthenticated, 'The token is unknown, because the node has no token file.', {
+        hint: 'List the token in security.api_tokens_file and restart the node, or send no token.',
+      });
+    if (!(socket instanceof TLSSocket) || presentedOn(socket) === null) return LOCAL_CALLER;
+    const { client, refusal } = judgeCertificate(socket, this.#revoked, this.#roster, this.#check);
+    if (client !== null) return client;
+    throw new HyperSyncError(
+      codes.apiUnauthenticated,
+      refusal ?? "The client certificate has no role, has expired or is not from the cluster's CA.",
+      { hint: `Use another certificate: ${steps().issueClient}.` },
+    );
   }
 
   /** Identifies the caller by bearer token if one is sent, and otherwise by client certificate. */
@@ -161,29 +134,4 @@ export class Authenticator {
       throw error;
     }
   }
-}
-
-function hasCredential({ headers, socket }: RequestHead): boolean {
-  if (headers.authorization !== undefined || headers[CREDENTIAL_HEADER] !== undefined) return true;
-  return socket instanceof TLSSocket && presentedOn(socket) !== null;
-}
-
-/** Returns the error for a credential that an open API cannot verify. */
-function unverifiable({ headers, socket }: RequestHead): HyperSyncError {
-  const refusal = (message: string, hint: string): HyperSyncError =>
-    new HyperSyncError(codes.apiUnauthenticated, `An access policy is in force, and ${message}`, { hint });
-  if (headers.authorization !== undefined)
-    return refusal(
-      'the token is unknown, because the node has no token file.',
-      'List the token in security.api_tokens_file and restart the node, or use a client certificate.',
-    );
-  if (socket instanceof TLSSocket)
-    return refusal(
-      "the client certificate has no role, has expired or is not from the cluster's CA.",
-      `Give this certificate a role in security.api_tokens_file and restart the node, or use another one: ${steps().issueClient}.`,
-    );
-  return refusal(
-    'the client certificate could not be presented.',
-    "Pass the cluster's CA with --ca. A node without TLS accepts only the tokens in security.api_tokens_file.",
-  );
 }

@@ -21,14 +21,6 @@ function parseListen(text: string): ListenAddress {
 }
 
 /**
- * Whether other machines can reach an API that listens on this address.
- * @throws HS-1007 for an invalid address.
- */
-export function isBeyondLoopback(text: string): boolean {
-  return !isLoopback(parseListen(text).host);
-}
-
-/**
  * Parses the API's listen address and checks that it is safe to use.
  * @throws HS-1007 for an invalid address, HS-2312 for a non-loopback address without both tokens and TLS.
  */

@@ -22,7 +22,7 @@ import { RequestValidator } from './contract/request-validator.ts';
 import { errorsOf, permissionsOf, restParameterOf, type Operation } from './contract/operation.ts';
 import { OPERATIONS, type OperationId } from './contract/operations/index.ts';
 import { CertifiedConnections } from './certified-connections.ts';
-import { CREDENTIAL_HEADER, type Authenticator } from './auth.ts';
+import type { Authenticator } from './auth.ts';
 import { guard } from './guards.ts';
 import { cannotRecognizeRetry, IdempotencyCache, requestOf, requireRecognizedRetries } from './idempotency.ts';
 import { PAGE_FILES } from './generated/dashboard-files.ts';
@@ -152,8 +152,6 @@ export function createServer(deps: ServerDeps): ApiServer {
         checkBodyLength(request, operation, context);
       },
       handler: async (request, reply) => {
-        if (operation.role !== null && pipeline.ignoresCredential(request))
-          void reply.header(CREDENTIAL_HEADER, 'ignored');
         const memory = pipeline.memoryOf(request);
         return send(reply, await memory.during(() => pipeline.answer(request, id, operation, HANDLERS[id])), memory);
       },
@@ -240,12 +238,6 @@ class Pipeline {
 
   memoryOf(request: FastifyRequest): CallMemory {
     return this.#callers.get(request)!.memory;
-  }
-
-  /** @throws HS-2301 if a policy that forbids this has come into force while the body arrived. */
-  ignoresCredential(request: FastifyRequest): boolean {
-    const { headers, ip, socket } = request;
-    return this.#authenticator.ignoresCredential({ headers, address: ip, socket }, this.#callers.get(request)!.caller);
   }
 
   async answer(request: FastifyRequest, id: OperationId, operation: Operation, handler: Handler): Promise<unknown> {

@@ -27,7 +27,7 @@ describe('the contract', () => {
   beforeAll(async () => {
     running = await startRunning({ mechanisms: ['raft', 'paxos'], personalData: true });
     running.nodes[0]!.upgrades = new FakeUpgrades();
-    security = await openEmbeddedSecurity(running.nodes[0]!, undefined, null);
+    security = await openEmbeddedSecurity(running.nodes[0]!, undefined, null, { isApiOpen: false, tokens: () => [] });
     await running.nodes[0]!.propose({ key: 'color', value: 'red' }, { timeoutMs: 20_000 });
   });
   afterAll(async () => {

@@ -7,7 +7,7 @@ import { openTransport, type Credentials, type DiscoverySource, type GrpcTranspo
 import { CertificateCheck } from '@hypersync/network/server';
 import { KeyValue, type StateMachine } from '@hypersync/state';
 import { auditScrub } from './audit/scrub-audit.ts';
-import { openClusterFile, readClusterFile } from './datadir/cluster-file.ts';
+import { clusterFileOf, openClusterFile, readClusterFile } from './datadir/cluster-file.ts';
 import { claimForMachine, durableStorage, lockDataFolder } from './datadir/durable-storage.ts';
 import { isLogLost } from './datadir/recovery-steps.ts';
 import { canRejoin, isBeingSetAside, setAside, withSetAside } from './datadir/set-aside.ts';
@@ -56,15 +56,11 @@ export interface CreateNodeOptions extends BootstrapOptions {
   readonly joins?: boolean;
   /**
    * A file outside the data directory, in which the node remembers its cluster. With it, a node that has lost its data
-   * founds no second cluster even while its peers are unreachable.
+   * founds no second cluster. The default is `dataDir` with the suffix `.cluster.json`, and `null` means no file.
    */
-  readonly clusterFile?: string;
+  readonly clusterFile?: string | null;
   /** Whether the node asks to be readmitted after it has lost its data or its log is damaged. @default true */
   readonly rejoins?: boolean;
-  /** Whether it founds a new cluster once all members in its cluster file have lost their data. @default true */
-  readonly refounds?: boolean;
-  /** Listens for up to 6 s for members that `peers` lacks, before it founds a cluster. @default false */
-  readonly listensFirst?: boolean;
   /** The mechanism with which to bootstrap the cluster. A running cluster changes its mechanism by migration. */
   readonly mechanism: string;
   /**
@@ -250,7 +246,7 @@ async function startOrRejoin(options: StartOptions, machine: StateMachine, hooks
     return await start(options, machine, hooks);
   } catch (thrown) {
     if (!rejoins || !isLogLost(thrown)) throw thrown;
-    const { found: remembered } = await readClusterFile(options.clusterFile);
+    const { found: remembered } = await readClusterFile(clusterFileOf(options));
     if (!(await canRejoin(dataDir, self, { remembered, hasPeers: peers.some(({ id }) => id !== self) }))) throw thrown;
 
     const directory = await setAside(dataDir, self);
@@ -261,9 +257,10 @@ async function startOrRejoin(options: StartOptions, machine: StateMachine, hooks
 }
 
 async function identitySettingsOf(options: CreateNodeOptions, isBlank: boolean): Promise<IdentitySettings> {
-  const { rejoins = true, refounds = true, listensFirst = false } = options;
-  const clusterFile = await openClusterFile(options.clusterFile, isBlank);
-  return { clusterFile, rejoins, refounds, listensFirst };
+  const { rejoins = true, credentials } = options;
+  const clusterFile = await openClusterFile(clusterFileOf(options), isBlank);
+  // Without TLS, all members are on this host, as in a trial.
+  return { clusterFile, rejoins, listensFirst: credentials !== null };
 }
 
 async function start(

@@ -153,9 +153,14 @@ export { quorumOf } from './epoch/quorum.ts';
 export type * from './upgrade/api.ts';
 export { UpdaterLink } from './upgrade/updater-link.ts';
 export { startUpgrades } from './node/start-upgrades.ts';
-export { checkDataDirectory, hasAdoptedSecurity } from './node/check-data.ts';
+export { checkDataDirectory, hasAdoptedSecurity, storedMechanism } from './node/check-data.ts';
 export { LOSS_KINDS, type DataLoss } from './migration/data/losses.ts';
 export { wipeNode, type WipeOptions } from './recovery/wipe-node.ts';
-export { forgetCluster, openExportedClusterFile as openClusterFile, readClusterFile } from './datadir/cluster-file.ts';
+export {
+  clusterFileOf,
+  forgetCluster,
+  openExportedClusterFile as openClusterFile,
+  readClusterFile,
+} from './datadir/cluster-file.ts';
 export type { IdentityStatus } from './node/identity-status.ts';
 export type { TransferProgress } from './transfer/progress.ts';

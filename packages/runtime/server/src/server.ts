@@ -1,7 +1,7 @@
 /** @file The listeners of a node: the REST API, the client port and the etcd API. */
 import type { DecisionPoint } from '@hypersync/access';
 import { openApi, type Api, type ApiOptions } from '@hypersync/api';
-import { errorFrom, type ErrorCode } from '@hypersync/base';
+import type { ErrorCode } from '@hypersync/base';
 import type { PersonalDataService } from '@hypersync/compliance/personal-data';
 import type { EtcdApi, EtcdApiOptions } from '@hypersync/etcd-api';
 import { clientHandler, reportRefusals, type AuditLog, type Host, type Log, type Node } from '@hypersync/host';
@@ -40,8 +40,6 @@ export interface ServerConfiguration {
 interface Listener {
   /** The `host:port` to listen on. */
   readonly listen: string;
-  /** Whether the node runs without the listener if its port is taken. */
-  readonly isOptional?: boolean;
 }
 
 interface ApiListener extends Listener, Pick<ApiOptions, 'select' | 'certificates' | 'backups'> {
@@ -89,7 +87,7 @@ export async function openServer(configuration: ServerConfiguration, log: Log): 
       api?.attachPersonalData?.(personalData());
 
       await using opened = new AsyncDisposableStack();
-      const clients = await openClientPort(served, configuration, log);
+      const clients = await openClientPort(served, configuration);
       opened.defer(() => clients?.close());
       const etcd = await openEtcd(node, configuration, log);
       opened.defer(() => etcd?.close());
@@ -108,9 +106,9 @@ export async function openServer(configuration: ServerConfiguration, log: Log): 
 async function openRestApi(configuration: ServerConfiguration, log: Log): Promise<Api | null> {
   const { api, host, catalog, access, policy, audit, roster, memory } = configuration;
   if (api === null) return null;
-  const { isGuarded, isOptional = false, ...options } = api;
+  const { isGuarded, ...options } = api;
   const { credentials } = access;
-  const opening = openApi({
+  return openApi({
     ...options,
     host,
     catalog,
@@ -124,20 +122,16 @@ async function openRestApi(configuration: ServerConfiguration, log: Log): Promis
     ...(credentials !== null && (isGuarded ? { tls: credentials } : { optionalTls: credentials })),
     ...(audit !== null && { audit }),
   });
-  return isOptional ? skipIfPortIsTaken(opening, 'api_address', log) : opening;
 }
 
 async function openClientPort(
   { node, personalData }: ServedNode,
   configuration: ServerConfiguration,
-  log: Log,
 ): Promise<ClientService | null> {
   const { clients, audit } = configuration;
   if (clients === null) return null;
-  const { listen, isOptional = false } = clients;
   const handler = clientHandler(node, audit, personalData);
-  const opening = openClientService({ ...grpcOptions(configuration), listen, handler });
-  return isOptional ? skipIfPortIsTaken(opening, 'client_address', log) : opening;
+  return openClientService({ ...grpcOptions(configuration), listen: clients.listen, handler });
 }
 
 async function openEtcd(node: Node, configuration: ServerConfiguration, log: Log): Promise<EtcdApi | null> {
@@ -167,17 +161,6 @@ type GrpcOptions = Pick<
 function grpcOptions({ access, policy, roster, memory }: ServerConfiguration): GrpcOptions {
   const { credentials, tokens, check } = access;
   return { tokens, policy, roster, check, memory, ...(credentials === null ? { insecure: true } : { credentials }) };
-}
-
-async function skipIfPortIsTaken<T>(opening: Promise<T>, setting: string, log: Log): Promise<T | null> {
-  try {
-    return await opening;
-  } catch (thrown) {
-    const { code, message, cause } = errorFrom(thrown);
-    if ((cause as NodeJS.ErrnoException | undefined)?.syscall !== 'listen') throw thrown;
-    log.warn({ event: 'listener.skipped', code }, `${message} Set ${setting} to a free address, or to off.`);
-    return null;
-  }
 }
 
 /** Reports each listener's refusals to the log and the audit log. Returns a function that stops reporting. */

@@ -11,6 +11,7 @@ import { AccessReloader } from '../src/standalone/access-reloader.ts';
 const DAY_MS = 86_400_000;
 const { authority } = issueCertificates({ nodes: [] });
 const tokenLine = (name: string): string => `write ${name} ${sha256Hex(toUtf8(name))}\n`;
+const BOTH = tokenLine('shop') + tokenLine('eye');
 
 function issue(id = 'n1', at = Date.now()): Record<string, string> {
   const { nodes } = issueCertificates({ nodes: [{ id, hosts: [] }], authority, days: 100, clock: { now: () => at } });
@@ -31,7 +32,7 @@ function updateSecret(changes: Readonly<Record<string, string>>): void {
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'hypersync secret '));
-  updateSecret({ ...issue(), 'ca.crt': authority.certificate, tokens: tokenLine('shop') + tokenLine('eye') });
+  updateSecret({ ...issue(), 'ca.crt': authority.certificate, tokens: BOTH });
   for (const name of Object.keys(files)) symlinkSync(join('..data', name), join(folder, name));
 });
 afterEach(() => rmSync(folder, { recursive: true }));
@@ -76,14 +77,14 @@ it.each<[string, () => Record<string, string>]>([
   ['tls.crt must identify node "n1"', () => issue('n2')],
   ['tls.crt expired', () => issue('n1', Date.now() - 200 * DAY_MS)],
   ['ca.crt contains no certificate', () => ({ 'ca.crt': '' })],
-  ['tokens:1 is not a valid token entry', () => ({ ...issue(), tokens: 'write shop' })],
-])('keeps the old files and logs once that %s', async (cause, corrupt) => {
+])('keeps the old certificate, withdraws a token, and logs once that %s', async (cause, corrupt) => {
   const { access, api, lines, settle } = start();
   const [good, before] = [files, access.credentials];
   updateSecret({ tokens: tokenLine('eye'), ...corrupt() });
   await settle();
   expect(lines).toEqual([expect.stringMatching(`^access.refused .*${cause}`)]);
-  expect([api.reload.mock.calls, api.changeTokens.mock.calls, access.credentials]).toEqual([[], [], before]);
+  expect([api.reload.mock.calls, access.credentials]).toEqual([[], before]);
+  expect(api.changeTokens.mock.calls).toMatchObject([[[{ name: 'eye' }]]]);
   updateSecret({ ...good, ...issue() });
   await settle();
   expect(access.credentials?.certificate).toBe(files['tls.crt']);
@@ -181,4 +182,21 @@ it("lets no line of the file override the cluster's revocations", async () => {
     ['write shop', 'none eye'],
     ['write new', 'none eye'],
   ]);
+});
+
+it.each([
+  ['a removed line', `${tokenLine('eye')}oops\n`, ['write eye']],
+  ['a revocation', `${BOTH}${tokenLine('shop').replace('write', 'none')}oops`, ['none shop', 'write eye', 'none shop']],
+  [
+    'a misspelled revocation',
+    `${BOTH}${tokenLine('shop').replace('write', 'non')}`,
+    ['none shop', 'write eye', 'none invalid'],
+  ],
+  ['no new token', `${BOTH}${tokenLine('new')}oops`, ['write shop', 'write eye']],
+])('takes %s from an invalid token file', async (_, tokens, expected) => {
+  const { access, lines, settle } = start();
+  updateSecret({ tokens });
+  await settle();
+  expect(access.tokens!.map(({ role, name }) => `${role} ${name}`)).toEqual(expected);
+  expect(lines).toEqual([expect.stringMatching(/^access.refused .*is not a valid token entry/)]);
 });

@@ -91,13 +91,22 @@ describe('a standalone node', () => {
     await expect(takeOver()).resolves.toBeUndefined();
   });
 
-  it('runs without a listener whose port is taken only if that port is a default', async () => {
+  it('does not run without a listener whose port is taken', async () => {
     await using _ = await occupy(configuration.apiAddress!);
     await expect(start()).rejects.toMatchObject({ code: codes.apiListenFailed });
-    await using running = await start({ derived: ['api_address'] });
-    expect(running?.addresses.api).toBeNull();
-    expect(log.events).toContain('listener.skipped');
   });
+
+  it.for([{}, { clusterFile: null }])(
+    'resumes its cluster if the default mechanism is gone, with %o',
+    async (identity) => {
+      {
+        await using running = await start({ identity });
+        await running!.node.propose({ key: 'color', value: 'red' });
+      }
+      await using running = await start({ identity, protocol: { ...configuration.protocol, type: null } });
+      expect(running?.node.descriptor.id).toBe('raft');
+    },
+  );
 });
 
 describe('a node without a mechanism', () => {

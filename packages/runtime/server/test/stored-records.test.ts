@@ -17,9 +17,12 @@ function nodeWith(name: string, content: string): NodeConfiguration & { readonly
 
 const DAMAGED = expect.objectContaining({ code: codes.storageCorrupt }) as Error;
 
-it.each(['null', '{"config":{}}', '{"mechanism":"raft","config":[]}'])('refuses the stored selection %s', (content) => {
-  expect(() => initialSelection(null, nodeWith('selection.json', content))).toThrow(DAMAGED);
-});
+it.each(['null', '{"config":{}}', '{"mechanism":"raft","config":[]}'])(
+  'refuses the stored selection %s',
+  async (content) => {
+    await expect(initialSelection(null, nodeWith('selection.json', content))).rejects.toThrow(DAMAGED);
+  },
+);
 
 it.each(['null', '{"127.0.0.1:7000":1}'])('refuses the stored names of peers %s', (content) => {
   const node = nodeWith('peer-names.json', content);

@@ -76,6 +76,7 @@ export interface NodeConfigurationFile {
       readonly key_file?: string;
       readonly ca_file?: string;
       readonly api_tokens_file?: string;
+      readonly open_api?: boolean;
       readonly access_policy_file?: string;
       readonly explicit_policy?: boolean;
       readonly recovery_admin?: string;

@@ -2,11 +2,12 @@ import { isIP } from 'node:net';
 import type { HyperSyncError } from '@hypersync/base';
 import { type Config, canonicalSetting, canonicalSettings } from './mechanism-settings.ts';
 import { nearestOf } from '@hypersync/document-parser';
-import { defaultMechanismIn, isLoopback, loopbackBeside, PORT_OFFSETS } from './node-defaults.ts';
+import { isApiOpen, isLoopback, loopbackBeside, PORT_OFFSETS } from './node-defaults.ts';
 import { boundedDuration, milliseconds } from './duration.ts';
 import { etcdOf, type EtcdConfiguration } from './node-etcd.ts';
 import { featuresOf, type FeatureConfiguration } from './node-features.ts';
 import { NodeSettings } from './node-settings.ts';
+import { refusedSettings } from './refused-settings.ts';
 import type { SettingSources } from './sources.ts';
 import { configurationProblems, type ConfigurationRules } from './configuration-rules.ts';
 import type { LogLevel, AuditFullAction } from './node-configuration-file.ts';
@@ -23,8 +24,6 @@ export interface NodeConfiguration {
   /** Where etcd clients reach this node. Absent if it follows from `etcdAddress`. */
   readonly etcdAdvertisedAddress?: string;
   readonly etcd?: EtcdConfiguration;
-  /** The settings that were left out and got a default derived from the others. */
-  readonly derived?: readonly DerivedSetting[];
   /** This node's address according to the member list. */
   readonly advertisedAddress?: string | null;
   readonly dataDir: string | null;
@@ -32,8 +31,8 @@ export interface NodeConfiguration {
   readonly tracesEndpoint: string | null;
   readonly records: boolean;
   readonly joins: boolean;
-  /** The cluster file, and whether a node without data may rejoin its cluster or found it again. */
-  readonly identity?: { readonly clusterFile?: string; readonly rejoins?: boolean; readonly refounds?: boolean };
+  /** The cluster file, which is null if it is off, and whether a node without data may rejoin its cluster. */
+  readonly identity?: { readonly clusterFile?: string | null; readonly rejoins?: boolean };
   /** The feature version and the settings of the built-in store with which to bootstrap, as far as they are set. */
   readonly features?: FeatureConfiguration;
   /** Present if personal data is enabled. Without `keyDir`, the keys are in the data directory. */
@@ -51,6 +50,8 @@ export interface NodeConfiguration {
   readonly protocol: {
     /** Null if the mechanism is to be selected later. */
     readonly type: string | null;
+    /** Set if the configuration names no mechanism, and `type` is the default for a new cluster. */
+    readonly isDefault?: true;
     readonly timeoutMs: number;
     readonly retries: number;
     /** Only the keys that override the defaults. */
@@ -60,10 +61,10 @@ export interface NodeConfiguration {
   readonly tls: { readonly certificate: string; readonly key: string; readonly ca: string } | null;
   readonly signingKey: string | null;
   readonly apiTokens: string | null;
+  /** Whether the REST API serves callers without credentials. */
+  readonly isApiOpen: boolean;
   /** The path of the access policy, if there is one. */
   readonly accessPolicy?: string;
-  /** Set if this node refuses a new policy that grants access by omission. */
-  readonly explicitPolicy?: true;
   /** The client that may change the policy through this node, whatever the policy says. */
   readonly recoveryAdmin?: string;
   readonly audit?: AuditConfiguration;
@@ -84,7 +85,6 @@ export interface AuditConfiguration {
 }
 
 type ServiceKey = keyof typeof PORT_OFFSETS;
-type DerivedSetting = ServiceKey | 'protocol.type';
 
 /** The source from which member addresses are discovered. */
 export type DiscoveryConfiguration =
@@ -103,17 +103,13 @@ export interface PeerConfiguration {
   readonly isUnnamed?: true;
 }
 
-/**
- * The schema's defaults, which replace a configured zero. A node cannot work with a zero, but released runtimes accept
- * one, so it cannot be refused.
- */
-const INSTEAD_OF_ZERO = { timeoutMs: 5000, heartbeatIntervalMs: 1000 };
-
 /** The mechanisms that `protocol` can select, and the rules for their configuration. */
 export interface MechanismOffer {
   /** The default configuration of each mechanism, by ID. */
   readonly mechanisms: ReadonlyMap<string, Config>;
   readonly rules: ConfigurationRules;
+  /** Returns the mechanism for a new cluster of this size whose operator names none; null if none is suitable. */
+  readonly defaultFor?: (nodes: number) => string | null;
   /** Leaves the mechanism and its settings unchecked, because the node may run one that this program does not know. */
   readonly acceptsAny?: boolean;
 }
@@ -125,13 +121,16 @@ export interface MechanismOffer {
  */
 export function readNodeConfiguration(sources: SettingSources, offer: MechanismOffer): NodeConfiguration {
   const settings = new NodeSettings(sources);
+  const [refusal] = refusedSettings(settings, sources);
+  if (refusal !== undefined) throw refusal;
   const { consensus } = settings.document;
   const { node_id: nodeId, protocol, security, fault_tolerance: faults } = consensus;
+  const members = membersOf(settings);
+  const peers = members.filter(({ id }) => id !== nodeId);
   // With an explicit API address, the node waits for `hypersync select` instead.
   const mayChoose = consensus.api_address === undefined || consensus.api_address === DISABLED;
-  const type = protocol.type ?? (mayChoose ? defaultMechanismIn(offer.mechanisms) : null);
+  const type = protocol.type ?? (mayChoose ? (offer.defaultFor?.(peers.length + 1) ?? null) : null);
   if (type !== null && offer.acceptsAny !== true) checkProtocol(settings, type, offer);
-  const members = membersOf(settings);
   const own = members.find(({ id }) => id === nodeId);
   const file = (key: FileKey): string | null => {
     const path = security[key];
@@ -151,10 +150,6 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
       etcdAdvertisedAddress: consensus.etcd_advertised_address,
     }),
     ...(consensus.etcd !== undefined && { etcd: etcdOf(settings) }),
-    derived: [
-      ...(['client_address', 'api_address'] as const).filter((key) => consensus[key] === undefined),
-      ...(protocol.type === undefined && type !== null ? (['protocol.type'] as const) : []),
-    ],
     advertisedAddress: own?.address ?? null,
     dataDir: dataDir === undefined ? null : settings.absolute(['consensus', 'data_dir'], dataDir),
     logLevel: consensus.log_level,
@@ -166,34 +161,36 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
     ...servicesOf(settings),
     weight: own?.weight ?? 1,
     publicKey: own?.publicKey ?? null,
-    peers: members.filter(({ id }) => id !== nodeId),
+    peers,
     discovery: discoveryOf(consensus.discovery),
     protocol: {
       type,
-      timeoutMs: milliseconds(protocol.timeout) || INSTEAD_OF_ZERO.timeoutMs,
+      ...(protocol.type === undefined && type !== null && { isDefault: true }),
+      timeoutMs: milliseconds(protocol.timeout),
       retries: protocol.retries,
       config: canonicalSettings(protocol.config),
     },
     tls: security.tls_enabled ? tlsFiles(settings, file) : null,
     signingKey: file('signing_key_file'),
     apiTokens: file('api_tokens_file'),
+    isApiOpen: isApiOpen(consensus),
     ...(security.access_policy_file !== undefined && { accessPolicy: file('access_policy_file')! }),
-    ...(security.explicit_policy === true && { explicitPolicy: true }),
     ...(security.recovery_admin !== undefined && { recoveryAdmin: security.recovery_admin }),
     ...(consensus.audit !== undefined && { audit: auditOf(settings) }),
     suspectThreshold: faults.suspect_threshold,
-    heartbeatIntervalMs: milliseconds(faults.heartbeat_interval) || INSTEAD_OF_ZERO.heartbeatIntervalMs,
+    heartbeatIntervalMs: milliseconds(faults.heartbeat_interval),
     maxClockErrorMs: milliseconds(faults.max_clock_error),
   };
 }
 
 function identityOf(settings: NodeSettings, { file }: SettingSources): NonNullable<NodeConfiguration['identity']> {
-  const { node_id: nodeId, cluster_file: named, rejoin, refound } = settings.document.consensus;
-  const path = named ?? (file === null ? DISABLED : `${nodeId}.cluster.json`);
+  const { node_id: nodeId, cluster_file: named, rejoin } = settings.document.consensus;
+  const path = named ?? (file === null ? undefined : `${nodeId}.cluster.json`);
   return {
-    ...(path !== DISABLED && { clusterFile: settings.absolute(['consensus', 'cluster_file'], path) }),
+    ...(path !== undefined && {
+      clusterFile: path === DISABLED ? null : settings.absolute(['consensus', 'cluster_file'], path),
+    }),
     ...(rejoin !== undefined && { rejoins: rejoin }),
-    ...(refound !== undefined && { refounds: refound }),
   };
 }
 

@@ -1,19 +1,18 @@
-/** @file Defaults of node settings that depend on other settings or on the installation. */
-
-/**
- * The mechanisms that a node may choose by itself, strongest guarantee first. None needs signing keys. The order is
- * fixed, because all members must make the same choice.
- */
-const DEFAULT_MECHANISMS = ['raft', 'paxos', 'quorum', 'vector-clock'];
+/** @file Defaults of node settings that depend on other settings. They hold however the configuration was made. */
+import type { NodeConfigurationFile } from './node-configuration-file.ts';
 
 /** The distance of each service's default port from the peer port. `hypersync certs` uses the same offsets. */
 export const PORT_OFFSETS = { client_address: 100, api_address: 1000 } as const;
 
 const HIGHEST_PORT = 65_535;
 
-/** Returns the mechanism for a configuration that names none; null if no suitable one is available. */
-export function defaultMechanismIn(available: ReadonlyMap<string, unknown>): string | null {
-  return DEFAULT_MECHANISMS.find((id) => available.has(id)) ?? null;
+/**
+ * Whether the REST API serves callers without credentials. The operator must have asked for that, with `open_api` or by
+ * turning TLS off, and it is possible only on loopback and without a token file.
+ */
+export function isApiOpen({ api_address: address, security }: NodeConfigurationFile['consensus']): boolean {
+  if (address === 'off' || security.api_tokens_file !== undefined) return false;
+  return !security.tls_enabled || (security.open_api === true && (address === undefined || isLoopback(address)));
 }
 
 /**

@@ -63,6 +63,7 @@ export const NODE_SETTINGS: readonly NodeSetting[] = [
   setting('tls-key', 'security.key_file'),
   setting('tls-ca', 'security.ca_file'),
   setting('api-tokens', 'security.api_tokens_file'),
+  setting('open-api', 'security.open_api', 'switch'),
   setting('access-policy', 'security.access_policy_file'),
   setting('explicit-policy', 'security.explicit_policy', 'switch'),
   setting('recovery-admin', 'security.recovery_admin'),

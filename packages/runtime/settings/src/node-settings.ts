@@ -31,10 +31,15 @@ export class NodeSettings extends LayeredSettings {
   }
 }
 
+/** Returns the environment variable of a setting. */
+export function variableOf(name: string): string {
+  return `CONSENSUS_${name.toUpperCase().replaceAll('-', '_')}`;
+}
+
 function overrides(): readonly Override[] {
   return NODE_SETTINGS.map(({ name, path, kind }) => ({
     name,
-    variable: `CONSENSUS_${name.toUpperCase().replaceAll('-', '_')}`,
+    variable: variableOf(name),
     path,
     read: kind === 'members' ? readMembers : READERS[kind],
   }));

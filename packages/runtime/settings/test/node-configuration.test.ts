@@ -9,6 +9,7 @@ const catalog = loadCatalog();
 const offer = {
   mechanisms: new Map(catalog.mechanisms.map(({ id, defaults }) => [id, defaults])),
   rules: catalog.rules,
+  defaultFor: (nodes: number) => (nodes === 3 ? 'raft' : null),
 };
 
 interface Given {
@@ -139,8 +140,24 @@ describe('a configuration', () => {
     expect(read(null, { flags: { ...FLAGS, 'heartbeat-interval': text } }).heartbeatIntervalMs).toBe(ms);
   });
 
-  it.each(['0s', '0.1ms'])('a timeout or heartbeat interval of %s means the default', (text) => {
-    const environment = { CONSENSUS_PROTOCOL_TIMEOUT: text, CONSENSUS_HEARTBEAT_INTERVAL: text };
+  it.each([
+    ['CONSENSUS_PROTOCOL_TIMEOUT', '0s', 'Leave it out'],
+    ['CONSENSUS_HEARTBEAT_INTERVAL', '0.1ms', 'Leave it out'],
+    ['CONSENSUS_REFOUND', 'true', '--forget-cluster'],
+    ['CONSENSUS_EXPLICIT_POLICY', 'false', 'set unlisted'],
+    ['CONSENSUS_ACCESS_POLICY_FILE', 'policy.yaml', 'Rename it to CONSENSUS_ACCESS_POLICY,'],
+  ])('refuses %s=%s, which a node cannot honor', (name, text, step) => {
+    const { message, hint } = refusal(null, { flags: FLAGS, environment: { [name]: text } });
+    expect([message, hint]).toEqual([expect.stringContaining(name), expect.stringContaining(step)]);
+  });
+
+  it("accepts the settings that only say what already holds, and Kubernetes' variables for a Service", () => {
+    const environment = {
+      CONSENSUS_REFOUND: 'false',
+      CONSENSUS_EXPLICIT_POLICY: 'true',
+      CONSENSUS_SERVICE_HOST: '10.0.0.1',
+      CONSENSUS_PEERS_PORT_7000_TCP: 'tcp://10.0.0.1:7000',
+    };
     expect(read(null, { flags: FLAGS, environment })).toEqual(read(null, { flags: FLAGS }));
   });
 });
@@ -159,6 +176,17 @@ describe('defaults', () => {
   it('omit a service that is disabled or whose port a local peer uses', () => {
     const flags = { 'api-address': 'off', peers: 'b=127.0.0.1:7100' };
     expect(read(SEED, { flags })).toMatchObject({ clientAddress: null, apiAddress: null });
+  });
+
+  it.each([
+    [{}, false],
+    [{ 'api-address': '127.0.0.1:8000' }, false],
+    [{ 'open-api': 'true' }, true],
+    [{ 'open-api': 'true', 'api-address': '0.0.0.0:8000' }, false],
+    [{ 'open-api': 'true', 'api-tokens': 'tokens' }, false],
+    [{ 'tls-enabled': 'false' }, true],
+  ])('with %o, open the API: %s', (flags, isApiOpen) => {
+    expect(read(SEED, { flags })).toMatchObject({ isApiOpen });
   });
 
   it('choose a mechanism, unless there is an API through which to select one', () => {

@@ -40,7 +40,7 @@ async function replaceToken({ cluster }: Life): Promise<void> {
   const revoked = cluster.identity(GLOBEX.client);
   cluster.token = newToken();
   await forAll(cluster.members, async (member) => {
-    member.writeFile('tokens', tokensFile(cluster.token));
+    member.writeFile('api.tokens', tokensFile(cluster.token));
     member.signal('SIGHUP');
     await until(`"${member.id}" accepts the new token`, () => member.rest(GLOBEX.client).call('GET', '/v1/cluster'));
     const rest = new Rest(member.addresses.rest, revoked);

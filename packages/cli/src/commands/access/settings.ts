@@ -2,21 +2,16 @@
 import { LIMITS, readUserText } from '@hypersync/base';
 import { durationFlag } from '@hypersync/base/duration-flag';
 import { SECURITY_LIMITS, type AuditRequirements, type SecurityChange } from '@hypersync/host';
-import { Policy } from '@hypersync/server/policy';
+import { parseNewPolicy } from '@hypersync/server/policy';
 import { absolute, usageError, type Context } from '../../context.ts';
 import { ENROLLMENT_FILE, serviceNames } from '../../host-nodes.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain, table } from '../../report.ts';
 import { changeSettings, planChange, readSecurity, type ChangeFlags } from './change.ts';
 import { findingLines, revokedLines, settingRows } from './settings-text.ts';
-import { refuseWarnings } from './strict.ts';
 
 export interface ShowFlags extends NodeFlags {
   readonly policy?: boolean;
-}
-
-export interface ApplyFlags extends ChangeFlags {
-  readonly strict?: boolean;
 }
 
 type Switch = 'on' | 'off';
@@ -57,19 +52,17 @@ const ISSUER_DENIED =
   'The policy does not list the issuer, which admits hosts and renews certificates. Add "issuer: {}" to principals.';
 
 /** Runs `access apply`, which puts the access policy in a file in force on all members. */
-export async function apply(context: Context, flags: ApplyFlags, name: string): Promise<number> {
+export async function apply(context: Context, flags: ChangeFlags, name: string): Promise<number> {
   const file = absolute(context.environment, name);
   const policy = readUserText(file, LIMITS.configBytes);
   // The node checks it too, but does not know the name of the file.
-  const { ruleSet } = await Policy.parse(policy, file);
+  const { ruleSet } = await parseNewPolicy(policy, file);
   const plan = await planChange(context, flags, { policy });
-  const { strict } = flags;
-  if (strict === true) refuseWarnings(file, plan.policyWarnings ?? plan.warnings);
 
   const hasIssuer = serviceNames(ENROLLMENT_FILE).length > 0;
   const deniesIssuer = hasIssuer && ruleSet.deniesUnlisted && !ruleSet.principals.has('issuer');
   const warnings = [...plan.warnings, ...(deniesIssuer ? [ISSUER_DENIED] : [])];
-  return changeSettings(context, flags, { words: ['access', 'apply', name], flags: { strict } }, { ...plan, warnings });
+  return changeSettings(context, flags, { words: ['access', 'apply', name], flags: {} }, { ...plan, warnings });
 }
 
 /** Runs `access adopt`, which makes one node's security settings those of the cluster. */

@@ -27,7 +27,7 @@ export function checkLeftBehind(context: Context, flags: ConfigurationFlags, nod
 
   // The audit log and the cluster file outlast a wipe, after which the node must rejoin and not take older data.
   const clusterFile = service.clusterFile === null ? undefined : configuration.identity?.clusterFile;
-  const hasClusterFile = clusterFile !== undefined && existsSync(clusterFile);
+  const hasClusterFile = clusterFile != null && existsSync(clusterFile);
   if (hasEpochs(dataDir) || existsSync(`${dataDir}/audit`) || hasClusterFile) {
     const finding = contents.kind === 'data' ? 'holds' : 'cannot be read, and may hold';
     return `${other} ${finding} data of an earlier run, which is not used. This node's data is in ${dataDir}.`;

@@ -61,7 +61,7 @@ export function locateData(context: Context, flags: ConfigurationFlags, offer: M
 /** The record of mounts lies beside the cluster file, in the node's only other writable directory. */
 export function mountsOf({ environment }: Context, { configuration, dataDir }: LocatedNode): MountCheck {
   const { identity, dataKeyDir, nodeId } = configuration;
-  const clusterDir = identity?.clusterFile === undefined ? undefined : dirname(identity.clusterFile);
+  const clusterDir = identity?.clusterFile == null ? undefined : dirname(identity.clusterFile);
   return {
     directories: [dataDir, clusterDir, dataKeyDir].filter((one) => one != null),
     record: clusterDir === undefined ? null : `${clusterDir}/${nodeId}.mounts.json`,

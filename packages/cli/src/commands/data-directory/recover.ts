@@ -74,7 +74,7 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
       hasStalePeers,
     });
     const ids = epoch.members.map(({ id }) => id);
-    const isNamed = configuration.protocol.type !== null && !configuration.derived?.includes('protocol.type');
+    const isNamed = configuration.protocol.type !== null && configuration.protocol.isDefault !== true;
     const namesMechanism = isNamed && (departure === undefined || configuration.protocol.type === epoch.mechanism);
     const body = {
       schemaVersion: 1,

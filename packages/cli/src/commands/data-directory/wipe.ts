@@ -2,7 +2,7 @@ import { dirname, join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { asOwnerOf } from '@hypersync/base/foreign-folder';
 import { pathExists } from '@hypersync/base/platform';
-import { forgetCluster, readClusterFile, wipeNode, type WipeOptions } from '@hypersync/host';
+import { clusterFileOf, forgetCluster, readClusterFile, wipeNode, type WipeOptions } from '@hypersync/host';
 import { offerOf, type ConfigurationFlags } from '../../configuration.ts';
 import type { Context } from '../../context.ts';
 import { withInstallation } from '../../installation.ts';
@@ -29,8 +29,8 @@ export function wipe(context: Context, flags: WipeFlags): Promise<number> {
       });
 
     const { hadKeys } = exists ? await wipeAsOwner({ nodeId, dataDir, keyDir, force }) : { hadKeys: false };
-    const clusterFile =
-      identity?.clusterFile !== undefined && pathExists(identity.clusterFile) ? identity.clusterFile : null;
+    const path = clusterFileOf({ dataDir, ...identity });
+    const clusterFile = path !== undefined && pathExists(path) ? path : null;
     if (forgets && clusterFile !== null) await forgetAsOwner(clusterFile);
     const { found, forgotten } = await asOwnerOf(dirname(clusterFile ?? '/'), () =>
       readClusterFile(clusterFile ?? undefined),

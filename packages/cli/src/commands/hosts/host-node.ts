@@ -188,11 +188,9 @@ function configurationText(node: HostNode, { members, mechanism, joins }: Place)
     `  api_address: "${api}" # the issuer and the other members expect it at the peer port + ${API_PORT_OFFSET}`,
     `  data_dir: ${node.dataDir}`,
     `  cluster_file: ${node.clusterFile}`,
-    '  refound: false',
     joins ? JOINS : FOUNDS,
     ...memberSettingLines(peerLines, mechanism),
     '    api_tokens_file: api.tokens',
-    '    explicit_policy: true',
     ...(checkpointDir === null
       ? []
       : ['  audit:', '    checkpoint_key_file: audit.key', `    checkpoint_dir: ${checkpointDir}`]),

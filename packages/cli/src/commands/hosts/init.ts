@@ -9,7 +9,7 @@ import { parseAddress } from '@hypersync/network';
 import { readConfiguration, uncheckedOffer } from '../../configuration.ts';
 import { confirm } from '../../confirm.ts';
 import { absolute, integerFlag, usageError, type Context } from '../../context.ts';
-import { defaultInstalledMechanism } from '../../default-mechanism.ts';
+import { installedOn, requireDefaultMechanism } from '../../default-mechanism.ts';
 import { withInstallation } from '../../installation.ts';
 import { checkWritable, writeForCaller } from './caller-files.ts';
 import { reportOutcome, type Outcome } from './enroll.ts';
@@ -139,8 +139,8 @@ async function discardUnusedIssuer(context: Context): Promise<void> {
 
 function chooseMechanism(context: Context, named: string | undefined, expect: number): Promise<string> {
   return withInstallation(context, undefined, async (host) => {
-    const bestFor = (nodes: number): string => defaultInstalledMechanism(context.environment.catalog(), host, nodes);
-    const id = named ?? bestFor(Math.max(expect, USUAL_SIZE));
+    const catalog = installedOn(context.environment.catalog(), host);
+    const id = named ?? requireDefaultMechanism(catalog, Math.max(expect, USUAL_SIZE), '--expect');
     const { entry } = host.plugin(id);
     const { minNodes } = entry.profile;
     if (expect < minNodes)
@@ -148,12 +148,6 @@ function chooseMechanism(context: Context, named: string | undefined, expect: nu
         hint: `Pass --expect ${minNodes}. The cluster then starts when that many hosts have joined.`,
       });
     checkNodes(expect, entry, host.limits);
-    const stronger = bestFor(USUAL_SIZE + 1);
-    const needsMore = host.plugin(stronger).entry.profile.minNodes > expect;
-    if (named === undefined && needsMore)
-      context.report.note(
-        `Note: The cluster will run ${id}, which does not order all writes. For ${stronger}, which does, it needs four members: migrate once they have joined, or run sudo hypersync leave --force and start again with --expect 4.`,
-      );
     return id;
   });
 }

@@ -39,6 +39,11 @@ export function declaredCapabilities({ files }: Build): RuntimeCapabilities | nu
   };
 }
 
+/** Whether a runtime declares the defaults that can affect the configuration of a node that has run without them. */
+export function hasSafeDefaults({ files }: Build): boolean {
+  return files.some(({ path }) => path === capabilityPath('safe-defaults'));
+}
+
 /** Returns the paths with which a plugin's package repeats the formats of its descriptor. Format 1 alone needs none. */
 export function formatFiles({ min, max }: FormatRange): readonly string[] {
   return max === 1 ? [] : [capabilityPath(`formats-${min}-${max}`)];

@@ -5,7 +5,14 @@
 import { declaredCapabilities, type Build, type RuntimeCapabilities } from './declaration.ts';
 import { releasedRuntime } from './released.ts';
 
-export { capabilityPath, declaredFormats, formatFiles, type Build, type RuntimeCapabilities } from './declaration.ts';
+export {
+  capabilityPath,
+  declaredFormats,
+  formatFiles,
+  hasSafeDefaults,
+  type Build,
+  type RuntimeCapabilities,
+} from './declaration.ts';
 export {
   isIdentifyingCall,
   isReleasedFeatureRefusal,

@@ -1,4 +1,3 @@
 /** @file Access policies with roles and conditions, evaluated with casbin. */
 export { AccessController } from './access-controller.ts';
 export { describeVerdict, Policy } from './policy.ts';
-export { policyWarnings, requireExplicit, type KnownClients } from './warnings.ts';

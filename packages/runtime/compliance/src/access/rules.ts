@@ -43,8 +43,6 @@ export interface RuleSet {
   readonly roles: ReadonlyMap<string, readonly string[]>;
   readonly principals: ReadonlyMap<string, Principal>;
   readonly deniesUnlisted: boolean;
-  /** Whether the file has the key `unlisted`. */
-  readonly statesUnlisted?: boolean;
 }
 
 /** The variable in a prefix that stands for the client's tenant. */
@@ -87,13 +85,7 @@ export function parseRules(text: string, source: string): RuleSet {
     return compileRule(file, ['rules', i], entry);
   });
   const deniesUnlisted = file.document.unlisted === 'deny';
-  return {
-    rules: [...rules, ...BUILT_IN_RULES],
-    roles,
-    principals,
-    deniesUnlisted,
-    statesUnlisted: file.isGiven(['unlisted']),
-  };
+  return { rules: [...rules, ...BUILT_IN_RULES], roles, principals, deniesUnlisted };
 }
 
 function rolesOf(file: AccessPolicyFile): RuleSet['roles'] {

@@ -3,7 +3,7 @@
  * from a lost disk, and this file can.
  */
 import { access, constants, readFile, rename, rm, writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { cannotWrite, codes, HyperSyncError } from '@hypersync/base';
 import { flush } from '@hypersync/base/durable-write';
 import { anyText, count, decode, list, nullable, optional, record } from '@hypersync/base/shape';
@@ -72,6 +72,17 @@ const isStoredCluster = record<StoredCluster>({
 const hasForgotten = record<{ readonly forgotten: ForgottenCluster }>({
   forgotten: record<ForgottenCluster>({ clusterId: isRandomId, members: list(anyText) }),
 });
+
+/**
+ * @internal Returns the path of a node's cluster file, or undefined if it has none. The default lies beside the data
+ * directory, so it remains if that directory is deleted or its volume is not mounted.
+ */
+export function clusterFileOf(node: {
+  readonly dataDir: string;
+  readonly clusterFile?: string | null | undefined;
+}): string | undefined {
+  return node.clusterFile === null ? undefined : (node.clusterFile ?? `${resolve(node.dataDir)}.cluster.json`);
+}
 
 /**
  * Reads the cluster file, and finds out whether the node can write it.

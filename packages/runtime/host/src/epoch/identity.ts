@@ -227,7 +227,6 @@ export interface IdentityAlarm {
 export type IdentityChange =
   | IdentityAlarm
   | { readonly kind: 'founded'; readonly clusterId: string }
-  | { readonly kind: 'all-blank'; readonly formerId: string | null }
   | { readonly kind: 'unrecorded'; readonly problem: string }
   | { readonly kind: 'set-aside'; readonly problem: string; readonly directory: string }
   | { readonly kind: 'kept'; readonly epoch: number }

@@ -34,8 +34,6 @@ export type Effect =
   /** Download this genesis, and cancel any other download. The result is `downloaded` or `genesis-unusable`. */
   | { readonly kind: 'download'; readonly digest: string; readonly isCorrection: boolean }
   | { readonly kind: 'cancel-download' }
-  /** Offer the first epoch of the configuration. */
-  | { readonly kind: 'bootstrap' }
   /**
    * Store and load an epoch. The results are `stored`, `loaded` and `entered`, or `switch-failed`. With `keepsFiles`,
    * the earlier epochs are moved aside instead of being deleted.

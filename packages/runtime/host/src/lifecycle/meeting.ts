@@ -155,20 +155,10 @@ export function onLossReported(node: Draft, from: NodeId, epoch: number): void {
   if (includesHonestMember(knownClusterOf(node), ({ id }) => peerOf(node, id).reportsOurLoss)) withdraw(node);
 }
 
-/** Whether the remembered cluster may have taken writes before it had an ID. Its members then count as founders. */
-function mayBeUnfounded(node: Lifecycle): boolean {
-  const { cluster } = node.memory;
-  return cluster?.epoch === 1 && cluster.clusterId === null && commitsLocally(knownClusterOf(node).descriptor);
-}
-
 /** Records a peer's report, and notices if two processes report under the peer's name. */
 export function recordReport(node: Draft, from: NodeId, report: IdentityReport): void {
-  const { processes, wasBlank } = peerOf(node, from);
-  const { cluster } = node.memory;
-  const hasOldData = cluster?.clusterId == null ? report.epoch > 1 : report.clusterId === cluster.clusterId;
-  const isBlank = report.status === 'blank' || (report.status === 'founding' && !mayBeUnfounded(node));
-  const staysBlank = wasBlank && report.status !== 'lost' && !hasOldData;
-  updatePeer(node, from, { report, hasReportedSinceCall: true, wasBlank: isBlank || staysBlank });
+  const { processes } = peerOf(node, from);
+  updatePeer(node, from, { report, hasReportedSinceCall: true });
   if (processes.at(-1) === report.process) return;
 
   updatePeer(node, from, { processes: [...processes, report.process].slice(-PROCESSES_KEPT) });

@@ -59,8 +59,6 @@ export interface Peer {
   readonly refusedSince: number | null;
   /** When to judge the peer's refusal of this node's calls. */
   readonly refusalDueAt: number | null;
-  /** Whether the peer has been blank since this process started, and has not returned to the remembered cluster. */
-  readonly wasBlank: boolean;
 
   /** The last processes that have reported under its name, oldest first. */
   readonly processes: readonly string[];
@@ -95,7 +93,6 @@ const UNKNOWN: Peer = {
   aheadSince: null,
   refusedSince: null,
   refusalDueAt: null,
-  wasBlank: false,
   processes: [],
   calls: 0,
   hasReportedSinceCall: false,

@@ -7,9 +7,8 @@ import { hasIdentity } from '../epoch/identity.ts';
 import { isOldCopy } from './admission.ts';
 import { restartCatchingUp } from './catching-up.ts';
 import { stateLostError, waitingError } from './errors.ts';
-import { isForeign, statusOf } from './knowledge.ts';
-import { peerOf } from './peer.ts';
-import { moveTo, updateIdentity, updateMemory, votes, type Draft, type Lifecycle } from './state.ts';
+import { statusOf } from './knowledge.ts';
+import { moveTo, updateIdentity, updateMemory, votes, type Draft } from './state.ts';
 
 /**
  * Makes a node stop voting because it has lost votes. Nothing happens in the phases in which the node casts no votes or
@@ -77,28 +76,8 @@ export function waitAfterLoss(node: Draft): void {
 /** Has the node sign its storage ID once the ID is durable. The node's reports then ask the members to readmit it. */
 export function awaitAdmission(node: Draft): void {
   if (node.setup.identity === null) return;
-  if (forgetIfAllBlank(node) && !node.setup.joins) node.effects.push({ kind: 'bootstrap' });
   const { storageId } = node.memory.identity;
   if (node.proof?.storageId === storageId || node.saved.identity.storageId !== storageId) return;
   node.proof = { storageId, signature: null };
   node.effects.push({ kind: 'sign', storageId });
-}
-
-/**
- * Lets the node found a new cluster once all members of its former cluster are blank. Returns whether that is the case.
- */
-export function forgetIfAllBlank(node: Draft): boolean {
-  if (!areAllBlank(node)) return false;
-  node.effects.push({ kind: 'log', change: { kind: 'all-blank', formerId: node.memory.cluster!.clusterId } });
-  updateMemory(node, { cluster: null });
-  return true;
-}
-
-function areAllBlank(node: Lifecycle): boolean {
-  const { setup, epoch, memory } = node;
-  if (memory.cluster === null || memory.cluster.storageId === memory.identity.storageId) return false;
-  if (epoch !== null || statusOf(node) !== 'blank' || setup.identity?.refounds !== true) return false;
-  return memory.cluster.members.every(
-    ({ id }) => id === setup.self || peerOf(node, id).wasBlank || isForeign(node, id),
-  );
 }

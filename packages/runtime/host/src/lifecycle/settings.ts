@@ -5,8 +5,6 @@ export interface IdentitySettings {
   readonly clusterFile: ClusterFile;
   /** Whether the node asks to be readmitted after it has lost its data. */
   readonly rejoins: boolean;
-  /** Whether the node may found a new cluster once all members of its former cluster are blank. */
-  readonly refounds: boolean;
   /** Whether the node listens for calls from members that its configuration lacks, before it founds a cluster. */
   readonly listensFirst: boolean;
 }

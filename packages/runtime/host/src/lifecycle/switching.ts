@@ -11,14 +11,14 @@ import { exclude, leave } from './exclusion.ts';
 import { announcedEpochOf, isMemberOf, isUnfounded } from './knowledge.ts';
 import { checkEarlyHandshakes } from './meeting.ts';
 import { updatePeer } from './peer.ts';
-import { forgetIfAllBlank, waitAfterLoss, withdraw } from './rejoining.ts';
+import { waitAfterLoss, withdraw } from './rejoining.ts';
 import { moveTo, updateIdentity, updateMemory, votes, type Draft, type Lifecycle, type LoadedEpoch } from './state.ts';
 
 /** Takes note of the latest epoch and the exclusion in the data directory. Call it before the node loads that epoch. */
 export function onOpened(node: Draft, stored: Genesis | null, exclusion: StoredExclusion | null): void {
   updateMemory(node, { exclusion });
   node.saved = node.memory;
-  if (stored === null) return void forgetIfAllBlank(node);
+  if (stored === null) return;
   const { identity } = node.memory;
   const isOutdated =
     identity.lostIn >= logEpochOf(stored, node.setup.self) && identity.replacedIdIn !== identity.lostIn;

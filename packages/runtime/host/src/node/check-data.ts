@@ -11,6 +11,11 @@ export async function hasAdoptedSecurity(dataDir: string, self: NodeId): Promise
   return (await readStoredEpoch(dataDir, self))?.security !== undefined;
 }
 
+/** @internal Returns the mechanism of the last epoch in a data directory; null if there is none. */
+export async function storedMechanism(dataDir: string, self: NodeId): Promise<string | null> {
+  return (await readStoredEpoch(dataDir, self))?.mechanism ?? null;
+}
+
 /**
  * Checks that an installation can resume a data directory: its feature version, its mechanism with its settings, and
  * its members under the license. It writes nothing, so the node may be running.

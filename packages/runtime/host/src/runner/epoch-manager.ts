@@ -428,8 +428,6 @@ export class EpochManager {
         return void this.#download.start(effect.digest).catch(this.failures.report);
       case 'cancel-download':
         return this.#download.cancel();
-      case 'bootstrap':
-        return this.enter(this.#deps.bootstrap);
       case 'enter':
         return this.#supervisor.enqueue(() => this.#enter(effect));
       case 'correct':

@@ -17,7 +17,7 @@ import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 /** The effects that concern the node's members and connections. */
 export type EpochEffect = Extract<
   Effect,
-  { kind: 'connect' | 'download' | 'cancel-download' | 'bootstrap' | 'enter' | 'correct' | 'deliver-early' | 'retire' }
+  { kind: 'connect' | 'download' | 'cancel-download' | 'enter' | 'correct' | 'deliver-early' | 'retire' }
 >;
 
 /** The parts of a node that the runner observes and drives. */
@@ -158,7 +158,6 @@ export class LifecycleRunner {
       case 'connect':
       case 'download':
       case 'cancel-download':
-      case 'bootstrap':
       case 'enter':
       case 'correct':
       case 'deliver-early':

@@ -26,11 +26,6 @@ export function describeIdentityChange(change: IdentityChange): EventDescription
       return { id: 'peer.unproven', level: 'error', text: describeAlarm(change), facts };
     case 'founded':
       return { id: 'cluster.founded', level: 'info', text: `The cluster has the ID ${change.clusterId}`, facts };
-    case 'all-blank': {
-      const text =
-        'Every member of the former cluster has an empty data directory, so a new, empty cluster replaces it. It has no access policy and repeats fencing tokens until a backup is restored';
-      return { id: 'cluster.replaced', level: 'warn', text, facts };
-    }
     case 'unrecorded': {
       const text = `The node cannot remember its cluster outside its data directory; set cluster_file to a writable path. ${change.problem}`;
       return { id: 'cluster.unrecorded', level: 'warn', text, facts };

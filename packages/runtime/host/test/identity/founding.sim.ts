@@ -190,30 +190,22 @@ it('a cluster that an operator has rebuilt goes on when one old host returns, an
     expect([await valuesAt(world, 'a'), world.node('c').isReady]).toEqual([['green'], false]);
   }));
 
-it.for([3, 4])('at feature version %i, members that are all blank found a new cluster', (featureVersion) =>
-  inCluster('raft', 'abc', { featureVersion }, async (world) => {
-    await ready(world, 'abc');
+it.for([
+  ['raft', 'abc', 3],
+  ['raft', 'abc', 5],
+  ['raft', 'a', 5],
+  ['crdt', 'ab', 5],
+] as const)('%s with "%s" at feature version %i: members that are all blank wait', ([mechanism, ids, featureVersion]) =>
+  inCluster(mechanism, ids, { featureVersion }, async (world) => {
+    await ready(world, ids);
     await put(world, 'a', 'blue');
-    const before = world.node('a').clusterId;
-    const warnings: unknown[] = [];
-    world.onEvent = (event) =>
-      void (event.type === 'identity' && event.identity.kind === 'all-blank' && warnings.push(event.identity.formerId));
-    for (const id of 'abc') world.wipe(id);
-    world.oracle.forgetCluster();
-    for (const id of 'abc') await world.restart(id);
-    await ready(world, 'abc');
-    expect([warnings, await valuesAt(world, 'c')]).toEqual([[before, before, before], []]);
-    expect(clusterIds(world, 'abc')).toEqual(before === null ? [null] : [expect.not.stringMatching(before)]);
+    await world.simulation.pass(1000);
+    await startBlank(world, ids);
+    await world.simulation.pass(10_000);
+    for (const id of ids) expect(world.node(id).isReady).toBe(false);
+    expect(world.node('a').identity.waiting).toMatch(/No member has its data.*--forget-cluster/);
   }),
 );
-
-it('members that may not found again keep waiting when all are blank', () =>
-  inCluster('raft', 'abc', { identity: { refounds: false } }, async (world) => {
-    await ready(world, 'abc');
-    await startBlank(world, 'abc');
-    await world.simulation.pass(10_000);
-    expect(world.node('a').identity.waiting).toContain('No member has its data');
-  }));
 
 it.for(['raft', 'pbft'])(
   '%s: raising the feature version gives the cluster an ID, and readmits a blank member',

@@ -30,7 +30,7 @@ interface Options {
 /** Starts node "a" in an epoch, connected to all other members. */
 export function memberIn(epoch: Epoch, { newcomers = [], clusterFile }: Options = {}) {
   const others = epoch.members.map(({ id }) => id).filter((id) => id !== 'a');
-  const identity = { clusterFile: NO_CLUSTER_FILE, rejoins: true, refounds: true, listensFirst: false };
+  const identity = { clusterFile: NO_CLUSTER_FILE, rejoins: true, listensFirst: false };
   const configuredPeers = [...others, ...newcomers];
   const stored = { storageId: OWN, clusterId: CLUSTER_ID, foundingVote: null, lostIn: 0, replacedIdIn: null };
   const node = {

@@ -1,6 +1,6 @@
 import { createPrivateKey } from 'node:crypto';
 import { codes, HyperSyncError, LIMITS, readUserText, systemClock } from '@hypersync/base';
-import { isBeyondLoopback, parseTokens, safeListenAddress } from '@hypersync/api';
+import { parseTokens, safeListenAddress } from '@hypersync/api';
 import type { NodeConfiguration } from '@hypersync/settings';
 import {
   checkCredentials,
@@ -23,17 +23,16 @@ export function checkStart(configuration: NodeConfiguration): void {
 
 /** Returns the addresses that the node listens on. */
 export function listenAddressesOf(configuration: NodeConfiguration): readonly Listener[] {
-  const { bindAddress, clientAddress, apiAddress, etcdAddress, derived = [] } = configuration;
+  const { bindAddress, clientAddress, apiAddress, etcdAddress, isApiOpen } = configuration;
   const hasTls = configuration.tls !== null;
-  const listeners = [
+  return [
     { key: 'bind_address', ...listenAddress(bindAddress, hasTls) },
     ...(clientAddress === null ? [] : [{ key: 'client_address', ...listenAddress(clientAddress, hasTls) }]),
     ...(etcdAddress === undefined ? [] : [{ key: 'etcd_address', ...listenAddress(etcdAddress, hasTls) }]),
     ...(apiAddress === null
       ? []
-      : [{ key: 'api_address', ...safeListenAddress(apiAddress, { hasTokens: isApiGuarded(configuration), hasTls }) }]),
+      : [{ key: 'api_address', ...safeListenAddress(apiAddress, { hasTokens: !isApiOpen, hasTls }) }]),
   ];
-  return listeners.map((listener) => ({ ...listener, isOptional: derived.some((key) => key === listener.key) }));
 }
 
 /**
@@ -64,15 +63,6 @@ export function rosterOf(
 ): Roster {
   const others = peers.map(({ id, address }) => ({ id, address: address ?? '' }));
   return { self, members: [{ id: self, address: advertisedAddress ?? bindAddress }, ...others] };
-}
-
-/**
- * Whether REST API callers must authenticate. With TLS, client certificates suffice without a token file. They are then
- * required unless the operator has chosen a loopback address, because an API that nobody asked for must not be open.
- */
-export function isApiGuarded({ apiAddress, apiTokens, tls, derived = [] }: NodeConfiguration): boolean {
-  if (apiTokens !== null) return true;
-  return tls !== null && apiAddress !== null && (isBeyondLoopback(apiAddress) || derived.includes('api_address'));
 }
 
 /** Reads the access list; null if no token file is configured. */
@@ -119,8 +109,6 @@ interface Listener {
   readonly key: string;
   readonly host: string;
   readonly port: number;
-  /** Whether the address is a default. If a default port is taken, the node runs without the listener. */
-  readonly isOptional: boolean;
 }
 
 const WILDCARDS = ['0.0.0.0', '::'];

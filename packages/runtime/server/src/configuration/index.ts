@@ -2,7 +2,7 @@
 export { readBackupStatus, type BackupStatus } from './backup-status.ts';
 export { checkConfiguration } from './check-configuration.ts';
 export { checkMechanism } from './check-mechanism.ts';
-export { isApiGuarded, listenAddressesOf, readTokens } from './check-start.ts';
+export { listenAddressesOf, readTokens } from './check-start.ts';
 export { dataDirOf, hasEpochs, nodesDirOf } from './data-directory.ts';
 export { bootstrapMembersOf, readCredentials } from './key-files.ts';
 export { withStoredPeerNames } from './peer-names.ts';

@@ -4,6 +4,7 @@ import type { Selection } from '@hypersync/api';
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
 import { anyText, flag, isObject, number, record } from '@hypersync/base/shape';
 import { hasSystemCode } from '@hypersync/base/system-error';
+import { clusterFileOf, readClusterFile, storedMechanism } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { dataDirOf, nodesDirOf, writeDurably } from './data-directory.ts';
 
@@ -21,18 +22,27 @@ export function configuredSelection({ protocol: { type, config } }: NodeConfigur
 }
 
 /**
- * Returns the mechanism to bootstrap with: the one named in the configuration, else the one selected for this node or
- * its installation, else the default. Returns null if the node must wait for a selection.
+ * Returns the mechanism to start with: the one named in the configuration, else the one selected for this node, else
+ * that of the cluster that the node remembers, else the one selected for its installation, else the default. Returns
+ * null if the node must wait for a selection.
  */
-export function initialSelection(root: string | null, configuration: NodeConfiguration): Selection | null {
+export async function initialSelection(
+  root: string | null,
+  configuration: NodeConfiguration,
+): Promise<Selection | null> {
+  const { nodeId, protocol, identity } = configuration;
   const configured = configuredSelection(configuration);
-  if (configured !== null && configuration.derived?.includes('protocol.type') !== true) return configured;
-  const own = readSelection(dataDirOf(root, configuration));
+  if (configured !== null && protocol.isDefault !== true) return configured;
+  const dataDir = dataDirOf(root, configuration);
+  const own = readSelection(dataDir);
   if (own !== null) return own;
+  const { found } = await readClusterFile(clusterFileOf({ dataDir, ...identity }));
+  if (found !== null) return { mechanism: found.mechanism, config: {} };
   const shared = readSelection(nodesDirOf(root));
-  return shared === null
-    ? configured
-    : { ...shared, config: { ...shared.config, ...configuration.protocol.config } as Selection['config'] };
+  if (shared !== null) return { ...shared, config: { ...shared.config, ...protocol.config } as Selection['config'] };
+  if (configured !== null) return configured;
+  const stored = await storedMechanism(dataDir, nodeId);
+  return stored === null ? null : { mechanism: stored, config: {} };
 }
 
 /** Reads the mechanism selected for a cluster that has not formed; null if there is none. */

@@ -12,7 +12,7 @@ export async function withoutUnusedPolicy(
   const { accessPolicy, ...rest } = configuration;
   if (accessPolicy === undefined) return configuration;
   try {
-    await (await import('../policy/policy-file.ts')).readPolicy(accessPolicy, rest.explicitPolicy);
+    await (await import('../policy/policy-file.ts')).readPolicy(accessPolicy);
     return configuration;
   } catch (thrown) {
     if (!isHyperSyncError(thrown) || !hasEpochs(dataDir) || !(await hasAdoptedSecurity(dataDir, rest.nodeId)))

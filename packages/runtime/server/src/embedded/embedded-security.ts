@@ -1,7 +1,12 @@
 /** @file The security settings of a node that an application serves with `serveNode`. */
 import { codes, HyperSyncError, sha256Hex, toUtf8 } from '@hypersync/base';
 import { DEFAULT_SECURITY, type AuditLog, type Node } from '@hypersync/host';
-import { ServedSecurity, type OwnPolicy, type SecurityServices } from '../security/served-security.ts';
+import {
+  ServedSecurity,
+  type OwnPolicy,
+  type SecurityDeps,
+  type SecurityServices,
+} from '../security/served-security.ts';
 
 /** The access policy of an embedded node, which the application can replace. */
 export interface EmbeddedSecurity {
@@ -25,13 +30,13 @@ const NO_SERVICES: SecurityServices = {
 
 /**
  * Puts the security settings of an embedded node in force.
- * @throws HS-1007 or HS-1104 if the policy is invalid.
+ * @throws HS-1007 or HS-1104 if the policy is invalid, and HS-2629 if it may leave a client unconfined.
  */
 export async function openEmbeddedSecurity(
   node: Node,
   policy: string | undefined,
   audit: AuditLog | null,
-  { isApiOpen = false }: { readonly isApiOpen?: boolean } = {},
+  callers: Pick<SecurityDeps, 'isApiOpen' | 'tokens'>,
 ): Promise<EmbeddedSecurity> {
   const own = policy === undefined ? null : await openOwnPolicy(policy, audit);
   const security = await ServedSecurity.open({
@@ -39,7 +44,7 @@ export async function openEmbeddedSecurity(
     ownSettings: DEFAULT_SECURITY,
     audit,
     log: null,
-    isApiOpen,
+    ...callers,
   });
   await security.attach(node, NO_SERVICES);
   return {
@@ -65,9 +70,9 @@ interface ChangeablePolicy extends OwnPolicy {
 }
 
 async function openOwnPolicy(first: string, audit: AuditLog | null): Promise<ChangeablePolicy> {
-  const { AccessController, Policy, policyDigest } = await import('../policy/policy-file.ts');
-  const parse = async (text: string): ReturnType<typeof Policy.parse> => {
-    const policy = await Policy.parse(text, 'policy');
+  const { AccessController, parseNewPolicy, policyDigest } = await import('../policy/policy-file.ts');
+  const parse = async (text: string): ReturnType<typeof parseNewPolicy> => {
+    const policy = await parseNewPolicy(text, 'policy');
     audit?.note({ by: 'local', event: 'access.policy-loaded', facts: { sha256: sha256Hex(toUtf8(text)) } });
     return policy;
   };

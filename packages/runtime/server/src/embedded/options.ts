@@ -48,7 +48,7 @@ export interface NodeServices {
   /**
    * Replaces the access policy, also for open watches. It needs listeners that were opened with `policy`.
    *
-   * @throws HS-1007 or HS-1104 if the text is invalid or the cluster decides the policy. The old policy then stays.
+   * @throws HS-1007, HS-1104 or HS-2629 if the text is refused or the cluster decides the policy. The old one stays.
    */
   changePolicy(policy: string): Promise<void>;
   /** Finishes the requests in progress and closes the listeners. The node keeps running. */

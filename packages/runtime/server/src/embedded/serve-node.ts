@@ -17,8 +17,9 @@ export async function serveEmbeddedNode(node: Node, options: ServeOptions, catal
   await using opened = new AsyncDisposableStack();
   const audit = auditDir === undefined ? null : await openAuditLog({ directory: auditDir, node: node.id });
   opened.defer(() => audit?.close());
+  let inForce = tokens ?? [];
   const isApiOpen = apiAddress !== undefined && tokens === null;
-  const security = await openEmbeddedSecurity(node, options.policy, audit, { isApiOpen });
+  const security = await openEmbeddedSecurity(node, options.policy, audit, { isApiOpen, tokens: () => inForce });
   opened.defer(() => security.close());
   const check = createListenerCheck(log);
   const trust = (next: Credentials): void => {
@@ -58,6 +59,7 @@ export async function serveEmbeddedNode(node: Node, options: ServeOptions, catal
     changeTokens: (next) => {
       for (const listener of [clients, server.api]) listener?.changeTokens(next);
       check.setTokens(next);
+      inForce = next;
     },
     changePolicy: (next) => security.changePolicy(next),
     close: () => kept.disposeAsync(),

@@ -7,16 +7,15 @@ import {
   toUtf8,
   type JsonValue,
 } from '@hypersync/base';
-import { AccessController, Policy, requireExplicit } from '@hypersync/compliance/access';
+import { AccessController, Policy } from '@hypersync/compliance/access';
 import type { AuditLog, Log } from '@hypersync/host';
-import { parseAccessPolicyFile } from '@hypersync/settings/access-policy-file';
+import { parseAccessPolicyFile, requireConfinement } from '@hypersync/settings/access-policy-file';
 
 export { AccessController, Policy };
 
 interface PolicyFileDeps {
   readonly log: Pick<Log, 'info' | 'error'>;
   readonly audit: Pick<AuditLog, 'note'>;
-  readonly explicitPolicy?: boolean | undefined;
 }
 
 const POLL_MS = 1000;
@@ -25,15 +24,19 @@ const readText = (path: string): string => readUserText(path, LIMITS.configBytes
 
 /**
  * Reads and parses a policy file.
- * @throws HS-1004 if the file is unreadable, and the errors of `Policy.parse` and `requireExplicit`.
+ * @throws HS-1004 if the file is unreadable, and the errors of `parseNewPolicy`.
  */
-export function readPolicy(path: string, mustBeExplicit = false): Promise<Policy> {
-  return parsePolicy(readText(path), path, mustBeExplicit);
+export function readPolicy(path: string): Promise<Policy> {
+  return parseNewPolicy(readText(path), path);
 }
 
-async function parsePolicy(text: string, path: string, mustBeExplicit = false): Promise<Policy> {
-  const policy = await Policy.parse(text, path);
-  if (mustBeExplicit) requireExplicit(policy, path);
+/**
+ * Parses a policy that the cluster has not recorded yet.
+ * @throws The errors of `Policy.parse`, and HS-2629 if the policy may leave a client unconfined.
+ */
+export async function parseNewPolicy(text: string, source: string): Promise<Policy> {
+  const policy = await Policy.parse(text, source);
+  requireConfinement(parseAccessPolicyFile(text, source), source);
   return policy;
 }
 
@@ -74,7 +77,7 @@ export class PolicyFile {
   /** @throws The errors of `readPolicy`. */
   static async open(path: string, deps: PolicyFileDeps): Promise<PolicyFile> {
     const text = readText(path);
-    return new PolicyFile(path, text, await parsePolicy(text, path, deps.explicitPolicy), deps);
+    return new PolicyFile(path, text, await parseNewPolicy(text, path), deps);
   }
 
   /** Reloads the file now. If it is unusable, the old policy stays in force. Never rejects. */
@@ -112,7 +115,7 @@ export class PolicyFile {
   #adopt(read: () => string): Promise<void> {
     const load = async (): Promise<void> => {
       const text = read();
-      const policy = await parsePolicy(text, this.#path, this.#deps.explicitPolicy);
+      const policy = await parseNewPolicy(text, this.#path);
       this.text = text;
       this.digest = policyDigest(text);
       this.refusal = null;

@@ -27,14 +27,20 @@ export function applyChange(settings: SecuritySettings, change: SecurityChange):
   };
 }
 
-/** Returns a warning for each new audit prefix that looks like a pattern or a list. */
-export function prefixWarnings({ audit: { reads = [], writes = [] } = {} }: SecurityChange): readonly string[] {
-  return [...new Set([...reads, ...writes])]
-    .filter((prefix) => /[*,]|\$\{/.test(prefix))
-    .map(
-      (prefix) =>
-        `The audit prefix ${JSON.stringify(prefix)} is taken literally. It has no wildcards or variables, and several prefixes are separated by spaces.`,
-    );
+/**
+ * Checks the new audit prefixes. One that looks like a pattern or a list would match no key, and so record nothing.
+ *
+ * @throws HS-1007 if there is one.
+ */
+export function requirePlainPrefixes(before: SecuritySettings['audit'], after: SecuritySettings['audit']): void {
+  const known = [...before.reads, ...before.writes];
+  const wrong = [...after.reads, ...after.writes].find((prefix) => !known.includes(prefix) && /[*,]|\$\{/.test(prefix));
+  if (wrong === undefined) return;
+  throw new HyperSyncError(
+    codes.invalidConfiguration,
+    `The audit prefix ${JSON.stringify(wrong)} would be taken literally. Nothing has changed.`,
+    { hint: 'Write it without wildcards or variables, and separate several prefixes by spaces.' },
+  );
 }
 
 /**
@@ -81,7 +87,7 @@ export function memberWarnings({ ruleSet }: Policy, { epoch }: Node): readonly s
 }
 
 const ANONYMOUS_AUTHOR =
-  'A request to an open API runs as "local" unless it has a valid admin certificate. Pass --cert and --key of a client that is an administrator under the policy. A token needs security.api_tokens_file on the node.';
+  'A request to an open API runs as "local" unless it has a certificate. Pass --cert and --key of a client that is an administrator under the policy. A token needs security.api_tokens_file on the node.';
 
 /**
  * Checks a policy, and that its author could change it again.

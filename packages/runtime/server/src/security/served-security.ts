@@ -1,6 +1,5 @@
 import { DEFAULT_POLICY, type DecisionPoint } from '@hypersync/access';
 import { canonicalJson, errorFrom, sha256Hex, toUtf8, type JsonValue } from '@hypersync/base';
-import type { Policy } from '@hypersync/compliance/access';
 import {
   securityDigest,
   SettingsComparison,
@@ -19,13 +18,14 @@ import {
   type SecuritySettings,
   type SettingsSummary,
 } from '@hypersync/host';
+import type { ClientToken } from '@hypersync/network';
 import { buildEnforcement, withoutPolicy, type Enforcement, type EnforcementDeps } from './enforcement.ts';
 import {
   applyChange,
   checkPolicy,
   memberWarnings,
-  prefixWarnings,
   requireAgreement,
+  requirePlainPrefixes,
   requireTotalOrder,
 } from './plan-change.ts';
 import { SwitchedPolicy } from './switched-policy.ts';
@@ -58,12 +58,10 @@ export interface SecurityDeps extends EnforcementDeps {
   readonly isApiOpen: boolean;
   /** Whether commands on a member's host identify themselves with its certificate. */
   readonly hasCertificate?: boolean;
-  /** Whether a new policy must grant nothing by omission. */
-  readonly explicitPolicy?: boolean | undefined;
   /** The digest of the token file. It is absent if an application supplies the access list. */
   readonly tokenFile?: TokenFileDigest;
-  /** Returns the likely mistakes in a policy, for the clients that this node knows. */
-  readonly warningsAbout?: (policy: Policy) => Promise<readonly string[]>;
+  /** Returns the access list in force, against which a new policy is checked. */
+  readonly tokens: () => readonly ClientToken[];
   readonly expiring?: () => readonly ExpiringCertificate[];
   /** Returns the problems that other parts of the node have found. */
   readonly otherProblems?: () => readonly SecurityProblem[];
@@ -175,15 +173,13 @@ export class ServedSecurity implements NodeSecurity, Disposable {
     withSecurity(node.epoch, node.epoch, after);
     if (!options.override) requireAgreement(node.id, differences, change);
     const policy = await checkPolicy(after.policy, author);
-    if (options.fromBackup !== true) await this.#checkNewSettings(node, before, after, policy);
+    if (options.fromBackup !== true) await this.#checkNewSettings(node, before, after);
 
     const isNew = after.policy !== null && (source === 'files' || after.policy !== before.policy);
-    // A commit repeats the policy in force, and must not fail on a token file that is being edited.
-    const isJudged = isNew || (after.policy !== null && Object.keys(change).join() === 'policy');
-    const policyWarnings = isJudged ? ((await this.#deps.warningsAbout?.(policy)) ?? []) : [];
+    const isExposed = this.#deps.isApiOpen && after.policy !== null;
+    const policyWarnings = isExposed ? (await import('../policy/index.ts')).openApiWarnings(policy) : [];
     const warnings = isNew ? [...policyWarnings] : [];
     if (isNew && this.#deps.hasCertificate === true) warnings.push(...memberWarnings(policy, node));
-    warnings.push(...prefixWarnings(change));
     const names = silent.map((id) => `"${id}"`).join(', ');
     if (silent.length > 0) warnings.push(`The files of ${names} could not be compared.`);
     return { source, before, after, warnings, policyWarnings };
@@ -196,16 +192,12 @@ export class ServedSecurity implements NodeSecurity, Disposable {
   }
 
   /** Checks only what changes, so that settings in force never block an adoption or a revocation. */
-  async #checkNewSettings(
-    node: Node,
-    before: SecuritySettings,
-    after: SecuritySettings,
-    policy: Policy,
-  ): Promise<void> {
+  async #checkNewSettings(node: Node, before: SecuritySettings, after: SecuritySettings): Promise<void> {
     if (after.personalData && !before.personalData) requireTotalOrder(node);
-    if (this.#deps.explicitPolicy !== true || after.policy === null || after.policy === before.policy) return;
-    const { requireExplicit } = await import('@hypersync/compliance/access');
-    requireExplicit(policy, 'The policy');
+    requirePlainPrefixes(before.audit, after.audit);
+    if (after.policy === null || after.policy === before.policy) return;
+    const { parseNewPolicy, requireListedTokens } = await import('../policy/index.ts');
+    requireListedTokens(await parseNewPolicy(after.policy, 'The policy'), this.#deps.tokens());
   }
 
   async #prepare({ security }: Epoch, services: SecurityServices): Promise<void> {

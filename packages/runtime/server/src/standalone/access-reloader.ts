@@ -1,6 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Api } from '@hypersync/api';
-import { errorFrom, systemClock, type Clock } from '@hypersync/base';
+import { parseTokens, remainingTokens, type Api } from '@hypersync/api';
+import {
+  errorFrom,
+  isHyperSyncError,
+  LIMITS,
+  readUserText,
+  systemClock,
+  type Clock,
+  type HyperSyncError,
+} from '@hypersync/base';
 import type { AuditLog, ExpiringCertificate, Log, NewNode, Node, SecurityProblem } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
 import type { ClientService, ClientToken, Credentials } from '@hypersync/network';
@@ -12,16 +20,18 @@ import { createListenerCheck } from '../security/listener-check.ts';
 import { TokenFileDigest } from '../security/token-comparison.ts';
 import { ExpiryWarning } from './expiry-warning.ts';
 
-/** The contents of a node's TLS files and token file. Each is null if it is not configured. */
+/** The certificates and the access list. Each is null if it is not configured, or in a change, if it stays. */
 interface Access {
   readonly credentials: Credentials | null;
   readonly tokens: readonly ClientToken[] | null;
 }
 
-/** The result of a poll that could not read the files. */
-interface Unreadable {
-  readonly error: string;
+/** The contents of the TLS files and of the token file. They are read apart, so that neither can block the other. */
+interface Files {
+  readonly credentials: Credentials | HyperSyncError | null;
+  readonly tokens: string | HyperSyncError | null;
 }
+
 /** The listeners that use certificates or tokens. */
 interface Listeners {
   readonly node?: Pick<NewNode, 'reload'>;
@@ -50,7 +60,9 @@ export class AccessReloader {
   #listeners: Listeners = {};
   #current: Access;
   /** What the previous poll found. */
-  #seen: Access | Unreadable;
+  #seen: Files;
+  /** The files that are in force; null if the last reload has failed. */
+  #adopted: Files | null;
   /** The last failure that was logged, so that polling does not repeat it. */
   #refusal: string | null = null;
   #tokens: readonly ClientToken[] | null = null;
@@ -63,7 +75,8 @@ export class AccessReloader {
     this.#configuration = configuration;
     this.#deps = { log, audit, clock };
     this.#expiry = new ExpiryWarning(configuration, log);
-    this.#seen = this.#current = this.#read();
+    this.#seen = this.#adopted = this.#read();
+    this.#current = { credentials: readCredentials(configuration), tokens: readTokens(configuration) };
     this.tokenFile.update(this.#current.tokens ?? []);
     this.check = createListenerCheck(log, clock);
     this.check.onChange(() => this.#updateTokens());
@@ -117,7 +130,7 @@ export class AccessReloader {
     };
   }
 
-  /** Reloads the files now and logs the result. If any of them is invalid, nothing changes. Never rejects. */
+  /** Reloads the files now and logs the result. Never rejects. */
   reload(): Promise<void> {
     return this.#enqueue(async () => {
       this.#refusal = null;
@@ -133,16 +146,8 @@ export class AccessReloader {
     return this.#enqueue(async () => {
       this.#expiry.check(this.credentials, this.#deps.clock.now());
       const before = this.#seen;
-      try {
-        this.#seen = this.#read();
-      } catch (thrown) {
-        this.#seen = { error: errorFrom(thrown).message };
-        if (isDeepStrictEqual(this.#seen, before)) throw thrown;
-        return;
-      }
-      if (!isDeepStrictEqual(this.#seen, before)) return;
-      if (isDeepStrictEqual(this.#seen, this.#current)) this.#refusal = null;
-      else await this.#adopt(this.#seen);
+      this.#seen = this.#read();
+      if (isSame(this.#seen, before) && !isSame(this.#seen, this.#adopted)) await this.#adopt(this.#seen);
     });
   }
 
@@ -151,27 +156,52 @@ export class AccessReloader {
     return this.#queue;
   }
 
-  #read(): Access {
-    return { credentials: readCredentials(this.#configuration), tokens: readTokens(this.#configuration) };
+  #read(): Files {
+    const { apiTokens: path } = this.#configuration;
+    return {
+      credentials: orError(() => readCredentials(this.#configuration)),
+      tokens: path === null ? null : orError(() => readUserText(path, LIMITS.configBytes)),
+    };
   }
 
-  async #adopt(next: Access): Promise<void> {
-    const { log, audit, clock } = this.#deps;
-    // Only what changed is checked and applied. An expired certificate then does not block the revocation of a token,
-    // and a renewal does not end event streams.
-    const changed = <K extends keyof Access>(key: K): Access[K] | null =>
-      isDeepStrictEqual(next[key], this.#current[key]) ? null : next[key];
-    const changes = { credentials: changed('credentials'), tokens: changed('tokens') };
-    checkTls(this.#configuration, changes.credentials, clock.now());
-    await checkHandshake(this.#configuration, changes.credentials);
-    this.#apply(this.#listeners, { ...changes, tokens: null });
-    this.#current = next;
-    this.#updateCheck(changes);
-    if (changes.tokens !== null) this.tokenFile.update(changes.tokens);
+  /**
+   * Applies what has changed, so that a renewal does not end event streams.
+   * @throws The first problem, after everything else has been applied.
+   */
+  async #adopt(files: Files): Promise<void> {
+    const { log, audit } = this.#deps;
+    this.#adopted = null;
+    const problem = this.#adoptTokens(files.tokens);
+    await this.#adoptCredentials(files.credentials);
+    if (problem !== null) throw problem;
+    this.#adopted = files;
     this.#refusal = null;
-    const access = (next.tokens ?? []).map(({ name, role }) => `${role} ${name}`);
+    const access = (this.#current.tokens ?? []).map(({ name, role }) => `${role} ${name}`);
     audit.note({ by: 'local', event: 'access.read', facts: { access } });
     log.info({ event: 'access.read' }, 'The node reloaded its certificates and tokens.');
+  }
+
+  /** Returns why the file is unusable, or null. The revocations in an invalid file take effect all the same. */
+  #adoptTokens(text: Files['tokens']): HyperSyncError | null {
+    if (typeof text !== 'string') return text;
+    const parsed = orError(() => parseTokens(text, this.#configuration.apiTokens!));
+    const tokens = isHyperSyncError(parsed) ? remainingTokens(this.#current.tokens!, text) : parsed;
+    if (!isDeepStrictEqual(tokens, this.#current.tokens)) {
+      this.#current = { ...this.#current, tokens };
+      this.#updateCheck({ credentials: null, tokens });
+      this.tokenFile.update(tokens);
+    }
+    return isHyperSyncError(parsed) ? parsed : null;
+  }
+
+  async #adoptCredentials(credentials: Files['credentials']): Promise<void> {
+    if (isHyperSyncError(credentials)) throw credentials;
+    if (isDeepStrictEqual(credentials, this.#current.credentials)) return;
+    checkTls(this.#configuration, credentials, this.#deps.clock.now());
+    await checkHandshake(this.#configuration, credentials);
+    this.#apply(this.#listeners, { credentials, tokens: null });
+    this.#current = { ...this.#current, credentials };
+    this.#updateCheck({ credentials, tokens: null });
   }
 
   #updateCheck({ credentials, tokens }: Access): void {
@@ -203,9 +233,24 @@ export class AccessReloader {
 
   #logRefusal(thrown: unknown): void {
     const { code, message } = errorFrom(thrown);
-    const refusal = `The reload failed, and the previous certificates and tokens stay in use. ${code}: ${message}`;
+    const refusal = `The reload failed, so the node takes no new certificate or token from the file concerned. ${code}: ${message}`;
     if (refusal === this.#refusal) return;
     this.#refusal = refusal;
     this.#deps.log.error({ event: 'access.refused', code }, refusal);
   }
+}
+
+function orError<T>(read: () => T): T | HyperSyncError {
+  try {
+    return read();
+  } catch (thrown) {
+    return errorFrom(thrown);
+  }
+}
+
+/** Compares the files' contents, and the messages of errors. */
+function isSame(one: Files, other: Files | null): boolean {
+  const valuesOf = (files: Files): readonly unknown[] =>
+    [files.credentials, files.tokens].map((value) => (isHyperSyncError(value) ? [value.message] : value));
+  return other !== null && isDeepStrictEqual(valuesOf(one), valuesOf(other));
 }

@@ -11,7 +11,6 @@ import {
 } from '@hypersync/host';
 import { podApi, type DiscoverySource } from '@hypersync/network';
 import type { NodeConfiguration } from '@hypersync/settings';
-import { isApiGuarded } from '../configuration/check-start.ts';
 import type { ServerConfiguration } from '../server.ts';
 
 /** Environment variables by name. */
@@ -37,8 +36,6 @@ export function nodeOptions(
     record: configuration.records,
     joins: configuration.joins,
     ...configuration.identity,
-    // Without TLS, all members are on this host, as in a trial.
-    listensFirst: configuration.tls !== null,
     ...configuration.features,
     clockErrorMs: configuration.maxClockErrorMs,
     heartbeatIntervalMs: configuration.heartbeatIntervalMs,
@@ -73,18 +70,15 @@ export function openTraces(
   return new Traces({ ...settings, node, failed });
 }
 
-/**
- * Returns the configured listeners. A listener on a default port is optional, because the operator did not ask for it.
- */
+/** Returns the configured listeners. */
 export function listenersOf(
   configuration: NodeConfiguration,
   dataDir: string,
 ): Pick<ServerConfiguration, 'api' | 'clients' | 'etcd'> {
-  const { apiAddress, clientAddress, derived = [] } = configuration;
-  const isGuarded = isApiGuarded(configuration);
+  const { apiAddress, clientAddress, isApiOpen } = configuration;
   return {
-    api: apiAddress === null ? null : { listen: apiAddress, isOptional: derived.includes('api_address'), isGuarded },
-    clients: clientAddress === null ? null : { listen: clientAddress, isOptional: derived.includes('client_address') },
+    api: apiAddress === null ? null : { listen: apiAddress, isGuarded: !isApiOpen },
+    clients: clientAddress === null ? null : { listen: clientAddress },
     etcd: etcdListenerOf(configuration, dataDir),
   };
 }

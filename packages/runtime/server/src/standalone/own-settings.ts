@@ -1,10 +1,9 @@
 /** @file Reads the security settings that a member's own files give it. */
 import { DEFAULT_SECURITY, type AuditLog, type Log, type SecurityProblem } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
-import { isApiGuarded } from '../configuration/check-start.ts';
 import { ServedSecurity, type OwnPolicy, type SecurityDeps } from '../security/served-security.ts';
 
-interface OwnSettingsDeps extends Pick<SecurityDeps, 'expiring' | 'tokenFile'> {
+interface OwnSettingsDeps extends Pick<SecurityDeps, 'expiring' | 'tokenFile' | 'tokens'> {
   readonly audit: AuditLog;
   readonly log: Log;
   readonly opened: AsyncDisposableStack;
@@ -17,11 +16,11 @@ export async function openSecurity(
   configuration: NodeConfiguration,
   { opened, onReload, ...deps }: OwnSettingsDeps,
 ): Promise<ServedSecurity> {
-  const { accessPolicy, explicitPolicy, recoveryAdmin, audit, personalData, multiSignatures } = configuration;
+  const { accessPolicy, isApiOpen, recoveryAdmin, audit, personalData, multiSignatures } = configuration;
   let ownPolicy: OwnPolicy | null = null;
   if (accessPolicy !== undefined) {
     const { PolicyFile } = await import('../policy/policy-file.ts');
-    const file = await PolicyFile.open(accessPolicy, { ...deps, explicitPolicy });
+    const file = await PolicyFile.open(accessPolicy, deps);
     opened.defer(() => file.close());
     opened.defer(onReload(() => void file.reload()));
     ownPolicy = file;
@@ -31,16 +30,6 @@ export async function openSecurity(
     personalData: personalData !== undefined,
     multiSignatures: multiSignatures !== undefined,
   };
-  const warningsAbout: SecurityDeps['warningsAbout'] = async (policy) =>
-    (await import('../policy/warnings.ts')).warningsAbout(policy, configuration);
-  const isApiOpen = configuration.apiAddress !== null && !isApiGuarded(configuration);
-  const own = {
-    ownPolicy,
-    ownSettings,
-    recoveryAdmin,
-    explicitPolicy,
-    isApiOpen,
-    hasCertificate: configuration.tls !== null,
-  };
-  return opened.use(await ServedSecurity.open({ ...deps, ...own, warningsAbout }));
+  const own = { ownPolicy, ownSettings, recoveryAdmin, isApiOpen, hasCertificate: configuration.tls !== null };
+  return opened.use(await ServedSecurity.open({ ...deps, ...own }));
 }

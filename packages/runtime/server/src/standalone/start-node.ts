@@ -1,7 +1,6 @@
 import { ClientMemory } from '@hypersync/network/server';
 import type { Api, Selection } from '@hypersync/api';
 import { codes, HyperSyncError } from '@hypersync/base';
-import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import { planForProcess } from '@hypersync/base/memory-plan';
 import { steps } from '@hypersync/base/steps';
 import {
@@ -10,7 +9,6 @@ import {
   loadClusterKeys,
   lockDataFolder,
   logEvents,
-  readClusterFile,
   pluginsLimitedTo,
   type AuditLog,
   type Host,
@@ -39,14 +37,6 @@ import { pendingSelection, type PendingSelection } from './pending-selection.ts'
 import { logQuarantines } from './quarantine-log.ts';
 import { keepRestartable } from './restartable.ts';
 import { joinUpgrades, openUpdaterLink } from './upgrades.ts';
-
-/**
- * How long a member that has lost its data waits before it selects the mechanism named in its cluster file. The delay
- * lets a script that has wiped all members select a different mechanism.
- */
-const RESELECT_MS = 5_000;
-
-const onSelectFailed = backgroundErrorHandler('Selecting the mechanism of the former cluster');
 
 /** What a standalone node takes from its installation and its process. */
 export interface StandaloneDeps {
@@ -97,7 +87,7 @@ export async function startStandaloneNode(
   const { audit, access, security } = await openAccessControl(configuration, { dataDir, log, opened, onReload });
 
   let node: Node | undefined = undefined;
-  const initial = initialSelection(root, configuration);
+  const initial = await initialSelection(root, configuration);
   const pending = pendingSelection(host, configuration, dataDir);
   const listeners = listenersOf(configuration, dataDir);
   const serverConfiguration: ServerConfiguration = {
@@ -120,7 +110,7 @@ export async function startStandaloneNode(
   const { api } = server;
   access.attach({ api });
 
-  const selection = initial ?? (await awaitSelection(pending, api, deps, options.clusterFile));
+  const selection = initial ?? (await awaitSelection(pending, api, deps));
   if (selection === null) return null;
   const named = await withPeerNames(configuration, { dataDir, log, signal, onWaiting: deps.onWaiting });
   if (named === null) return null;
@@ -187,6 +177,7 @@ async function openAccessControl(
     otherProblems,
     expiring: () => access.expiring,
     tokenFile: access.tokenFile,
+    tokens: () => access.tokens ?? [],
   };
   const security = await openSecurity(configuration, deps);
   return { audit, access, security };
@@ -205,7 +196,6 @@ async function awaitSelection(
   pending: PendingSelection,
   api: Api | null,
   deps: StandaloneDeps,
-  clusterFile: string | undefined,
 ): Promise<Selection | null> {
   if (api === null)
     throw new HyperSyncError(
@@ -214,11 +204,6 @@ async function awaitSelection(
       { hint: 'Set protocol.type, or set api_address and then run hypersync select.' },
     );
   await deps.onAwaitingSelection(api.address);
-  const { found } = await readClusterFile(clusterFile);
-  if (found === null || found.members.length === 1) return pending.wait(deps.signal);
-
-  const rejoin = (): void => void pending.select({ mechanism: found.mechanism, config: {} }).catch(onSelectFailed);
-  using _ = setTimeout(rejoin, RESELECT_MS);
   return await pending.wait(deps.signal);
 }
 

@@ -53,9 +53,9 @@ async function awaitRecord(): Promise<ClusterRecord | null> {
   }
 }
 
-/** Chooses a mechanism as `hypersync init` does: the strongest guarantee that the tier offers for this size. */
+/** Chooses a mechanism as `hypersync init` does. One without linearizable reads must be chosen by name. */
 function recommend(size: number): string {
-  for (const consistency of ['order', 'linearizable', 'causal', 'eventual']) {
+  for (const consistency of ['order', 'linearizable']) {
     const needs = [`--nodes=${size}`, `--failures=${size > 2 ? 1 : 0}`, `--consistency=${consistency}`];
     const answer = execFileSync('hypersync', ['recommend', `--tier=${values.tier}`, ...needs, '--output=json'], {
       encoding: 'utf8',
@@ -65,7 +65,9 @@ function recommend(size: number): string {
     const best = mechanisms.find(({ fits }) => fits);
     if (best !== undefined) return best.mechanism;
   }
-  console.error(`error: The tier ${values.tier} has no mechanism for ${size} members. Change replicas or tier.`);
+  console.error(
+    `error: The tier ${values.tier} has no mechanism with linearizable reads for ${size} members. Change replicas or tier, or set mechanism.`,
+  );
   return process.exit(EX_CONFIG);
 }
 

@@ -39,6 +39,7 @@ const FROM_JOIN = new Set([
   'peers',
   'join',
   'refound',
+  'explicit_policy',
   'feature_version',
   'governance',
   'type',
@@ -154,10 +155,9 @@ async function takeAccessFiles(draft: Draft, node: HostNode, { tokens, policy, c
   }
   if (policy !== null)
     await draft.take('The access policy file', async () => {
-      const isExplicit = sectionOf(consensus, 'security')['explicit_policy'] === true;
       node.write(POLICY_FILE, policy);
-      await readPolicy(node.path(POLICY_FILE), isExplicit);
-      draft.set('security', { access_policy_file: POLICY_FILE, explicit_policy: isExplicit });
+      await readPolicy(node.path(POLICY_FILE));
+      draft.set('security', { access_policy_file: POLICY_FILE });
     });
 }
 
