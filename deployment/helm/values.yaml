@@ -90,6 +90,10 @@ backups:
   to: ""
   every: 1d
   keep: 7
+  # Personal data needs a backup of its data keys. These are paths in extraVolumeMounts: the file with its passphrase,
+  # and a folder for it, which is needed only if `to` is a bucket.
+  passphraseFile: ""
+  keysTo: ""
   # A bucket needs an https:// endpoint. The Secret has AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or
   # AZURE_STORAGE_ACCOUNT and AZURE_STORAGE_KEY. Without a Secret, the pods use the identity of their service account.
   endpoint: ""
@@ -103,7 +107,8 @@ backups:
 
 # The backup from which a new cluster starts. It is never restored into a cluster that exists.
 restore:
-  # A name that hypersync backups list shows, or the old cluster's part of it for the newest one.
+  # A name that hypersync backups list shows, or the old cluster's part of it for the newest one. The restore stops
+  # if a later cluster has newer backups, and names them.
   backup: ""
   # The default is backups.to. A bucket takes the endpoint, the region and the credentials from there.
   from: ""

@@ -237,7 +237,7 @@ describe.for(RELEASES.filter(isSince030))('the additions of feature version 3 th
     appendFileSync(join(target.directory, 'n1/node.yaml'), `  audit: ${JSON.stringify(audit)}\n`);
     await start(target, '--etcd-address', etcdAddress);
     const ask = (...args: string[]): Promise<Run['json']> => hypersync(...args, ...target.configFlags('n1'));
-    await ask('snapshot', 'restore', join(stored, 'backup.snapshot'), '--exact');
+    await ask('snapshot', 'restore', join(stored, 'backup.snapshot'), '--exact', '--allow-weaker');
     await eventually(async () => expect((await ask('personal-data', 'status')).keys.complete).toBe(true));
     const keys = [join(stored, 'keys.backup'), '--passphrase-file', join(stored, 'passphrase'), '--accept-expired'];
     expect(await ask('personal-data', 'keys', 'restore', ...keys)).toMatchObject({

@@ -84,8 +84,8 @@ it('erases a subject from every file, across a lost key file, a stopped member a
 
   const logs = nodes.map(({ log }) => log);
   await nodes[2]!.end('SIGKILL');
-  const erasure = await succeed(`hypersync personal-data erase ${ALICE} --yes --output json`, 1);
-  expect(erasure.json).toMatchObject({ keyIds: [expect.any(String)], unconfirmed: ['n3'] });
+  const erasure = await shell(`hypersync personal-data erase ${ALICE} --yes --output json`, 1);
+  expect(erasure).toMatchObject({ code: 83, json: { keyIds: [expect.any(String)], unconfirmed: ['n3'] } });
   await succeed('hypersync snapshot restore cluster/old.snapshot --exact');
   nodes[2] = await host.serve(configurations[2]!, envOf(2));
   await expect.poll(() => keysOf(2)).toMatchObject({ liveKeys: 1, destroyedKeys: 2 });

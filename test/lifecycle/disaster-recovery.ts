@@ -163,7 +163,7 @@ export class DisasterRecovery {
 /** Sends the requests of `hypersync snapshot restore`. Resolves to whether the restore was exact and atomic. */
 async function restoreInto(node: Node, backup: SavedState, id: number): Promise<boolean> {
   if (node.descriptor.guarantee !== 'total-order') {
-    await node.mechanism.restore(backup, { exact: true });
+    await node.mechanism.restore(backup, { exact: true, allowWeaker: true });
     return false;
   }
   const entries = backup.entries.flatMap(({ key, values }) => values.slice(-1).map((value) => ({ key, value })));

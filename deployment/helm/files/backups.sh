@@ -28,10 +28,12 @@ if [ "$1" = schedule ]; then
   # If a backup has had this container killed, as for its memory, another one at once would make it crash in a loop.
   # The kubelet restarts a container without delay if that has run for ten minutes.
   [ ! -e /tmp/backup-running ] || run sleep 660
-  folder=${2#--to=}
   while :; do
     # The marker tells a disk from its empty mount point, and a pod does not start without its volumes.
-    case $folder in /*) { mkdir -p "$folder" && touch "$folder/.hypersync-backups"; } || true ;; esac
+    for argument; do
+      folder=${argument#*=}
+      case $argument in --to=/* | --keys-to=/*) { mkdir -p "$folder" && touch "$folder/.hypersync-backups"; } || true ;; esac
+    done
     touch /tmp/backup-running || true
     run hypersync backups run --if-due --wait 60 || true
     rm -f /tmp/backup-running

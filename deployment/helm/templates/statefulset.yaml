@@ -147,6 +147,8 @@ spec:
         {{- if .to }}
         - name: backups
           {{- $arguments := list "schedule" (print "--to=" .to) (print "--every=" .every) (print "--keep=" .keep) }}
+          {{- with .keysTo }}{{ $arguments = append $arguments (print "--keys-to=" .) }}{{ end }}
+          {{- with .passphraseFile }}{{ $arguments = append $arguments (print "--passphrase-file=" .) }}{{ end }}
           {{- include "hypersync.backupContainer" (list $ .to $arguments) | nindent 10 }}
         {{- end }}
         {{- end }}
@@ -160,6 +162,8 @@ spec:
             failureThreshold: 43200
           {{- $from := .from | default $.Values.backups.to }}
           {{- $arguments := concat (list "restore" .backup (print "--from=" $from)) (.args | default list | compact) }}
+          {{- with $.Values.backups.keysTo }}{{ $arguments = append $arguments (print "--keys-from=" .) }}{{ end }}
+          {{- with $.Values.backups.passphraseFile }}{{ $arguments = append $arguments (print "--passphrase-file=" .) }}{{ end }}
           {{- include "hypersync.backupContainer" (list $ $from $arguments) | nindent 10 }}
             - { name: data, mountPath: /var/lib/hypersync-node }
         {{- end }}

@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, LIMITS, parseJson, toUtf8 } from '@hypersync/base';
+import { codes, ERRORS, HyperSyncError, LIMITS, parseJson, toUtf8 } from '@hypersync/base';
 import { durationFlag } from '@hypersync/base/duration-flag';
 import type { Environment } from './environment.ts';
 import type { OutputForm, Reporter } from './report.ts';
@@ -70,4 +70,14 @@ export function aborted(signal: AbortSignal): Promise<void> {
     if (signal.aborted) resolve();
     else signal.addEventListener('abort', () => resolve(), { once: true });
   });
+}
+
+/**
+ * Returns the exit code of a command that has printed its result. If the result is only partial, this prints why.
+ * Throwing the error instead would put a second document on standard output.
+ */
+export function exitAfter({ report }: Context, shortfall: HyperSyncError | undefined): number {
+  if (shortfall === undefined) return 0;
+  report.note(`${shortfall.code}: ${shortfall.message} ${shortfall.hint}`.replaceAll(/\p{C}/gu, '?'));
+  return ERRORS[shortfall.code].exit;
 }

@@ -1,6 +1,6 @@
 import type { ErrorTable } from './entry.ts';
 
-/** The errors of scheduled backups. */
+/** The errors of scheduled backups and of restores. */
 export const BACKUP_ERRORS = {
   'HS-2940': {
     title: 'Backup settings damaged',
@@ -55,6 +55,22 @@ export const BACKUP_ERRORS = {
     exit: 75,
     http: 409,
   },
+  'HS-2947': {
+    title: 'Restore needs consent',
+    cause:
+      'The restore would lose a part of the backup, such as leases or security settings, or the backup is empty or outdated. No key was restored.',
+    hint: 'Review the message. To accept a loss, pass --allow-weaker, or set allowWeaker in a program.',
+    exit: 78,
+    http: 409,
+  },
+  'HS-2948': {
+    title: 'Backup lacks the data keys',
+    cause:
+      'The backup was saved, but it holds personal data only as ciphertext, and the schedule has no key backup that could decrypt it.',
+    hint: 'Run hypersync backups schedule --passphrase-file FILE, and keep a copy of that file away from the members. With a bucket, also pass --keys-to FOLDER. The Helm chart has a value for each flag below backups.',
+    exit: 78,
+    http: 409,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -66,4 +82,6 @@ export const BACKUP_CODES = {
   backupNotStored: 'HS-2944',
   notReadyForBackup: 'HS-2945',
   backupRunning: 'HS-2946',
+  restoreNeedsConsent: 'HS-2947',
+  backupLacksDataKeys: 'HS-2948',
 } as const satisfies Record<string, keyof typeof BACKUP_ERRORS>;

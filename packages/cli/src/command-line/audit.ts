@@ -53,7 +53,8 @@ function withFilters(command: Command): Command {
     .option('--prefix <prefix>', 'only reads and writes of keys that start with this')
     .option('--since <time>', 'only entries at or after this date or time')
     .option('--until <time>', 'only entries before this date or time')
-    .option('--after <number>', 'only entries with a higher number');
+    .option('--after <number>', 'only entries with a higher number')
+    .option('--archived', 'accept that files were moved away by hand');
 }
 
 function withHold(command: Command): Command {

@@ -6,7 +6,7 @@ import type { DeleteFlags, RestoreFlags, SourceFlags } from '../commands/backups
 import type { AddGroup } from './add.ts';
 import { viaApi } from './cluster.ts';
 import { withCredentials } from './credentials.ts';
-import { securityOption } from './snapshot.ts';
+import { allowWeakerOption, securityOption } from './snapshot.ts';
 
 const commands = () => import('../commands/backups/index.ts');
 const CONFIG = 'configuration file of the local node';
@@ -27,6 +27,8 @@ export function addBackups(addGroup: AddGroup): void {
     .option('--to <destination>', 'a folder, s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX')
     .option('--every <duration>', 'time between two backups, from 5m to 366d, or off (at first: 1d)')
     .option('--keep <count>', 'number of backups that this member keeps (at first: 7)')
+    .option('--passphrase-file <file>', 'passphrase with which each run saves the data keys of personal data')
+    .option('--keys-to <folder>', 'folder for the data keys (at first: the destination, if that is a folder)')
     .option('--unchecked', 'store the settings without trying the destination or preparing its folder');
   withBucket(schedule)
     .option('--config <file>', CONFIG)
@@ -70,6 +72,10 @@ export function addBackups(addGroup: AddGroup): void {
   );
   viaApi(withSource(verify)).addHelpText('after', NAMES + backupExamples('verify latest', 'verify 5f3a9c01d2e4/h1/12'));
 
+  addRestore(add);
+}
+
+function addRestore(add: ReturnType<AddGroup>): void {
   const restore = add<RestoreFlags>(
     'restore <backup>',
     'restore a stored backup into the cluster',
@@ -77,6 +83,10 @@ export function addBackups(addGroup: AddGroup): void {
   )
     .option('--exact', 'replace all keys and leases with the saved ones, instead of merging')
     .addOption(securityOption())
+    .addOption(allowWeakerOption())
+    .option('--force', 'also restore a backup without keys, or one that a later cluster has superseded')
+    .option('--passphrase-file <file>', 'passphrase of the key backup (default: that of the schedule)')
+    .option('--keys-from <folder>', 'folder of the key backup (default: that of the schedule, or else the source)')
     .option('--clients <list>', 'comma-separated host:port of client services');
   viaApi(withSource(restore)).addHelpText(
     'after',

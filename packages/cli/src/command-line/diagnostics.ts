@@ -46,7 +46,7 @@ export function addDiagnostics(add: Add): void {
     .option('--members <names>', 'members to keep, separated by commas (default: those of the last epoch)')
     .option('--force-new-cluster', 'confirm that the lost members will never return')
     .option('--to <mechanism>', 'start with another mechanism, because the plugin of the present one keeps crashing')
-    .option('--allow-weaker', 'with --to, accept a state without the writes that the plugin cannot read')
+    .option('--allow-weaker', 'accept a removed node or, with --to, the loss of writes that the plugin cannot read')
     .addHelpText('after', RECOVER);
   add<WipeFlags>('wipe', 'destroy the data and the data keys of a removed node', async (context, flags) =>
     (await online()).wipe(context, flags),

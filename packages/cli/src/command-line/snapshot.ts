@@ -12,10 +12,9 @@ export function addSnapshot(addGroup: AddGroup): void {
       (await import('../commands/online.ts')).snapshot(context, flags, name, file!),
     );
   viaApi(
-    action('save', 'write a snapshot to a file or a pipe; - is standard output').option(
-      '--local',
-      "without a quorum: save this member's copy, which may lack acknowledged writes",
-    ),
+    action('save', 'write a snapshot to a file or a pipe; - is standard output')
+      .option('--local', "without a quorum: save this member's copy, which may lack acknowledged writes")
+      .option('--force', 'also replace a file that is not an earlier snapshot of this cluster'),
   ).addHelpText(
     'after',
     examples('hypersync snapshot save monday.snapshot', 'hypersync snapshot save - | gzip > monday.snapshot.gz'),
@@ -29,6 +28,8 @@ export function addSnapshot(addGroup: AddGroup): void {
       .option('--exact', 'replace all keys and leases with the saved ones, instead of merging')
       .option('--skip-unfit', 'for a snapshot of etcd: go on without the keys that the cluster cannot take')
       .addOption(securityOption())
+      .addOption(allowWeakerOption())
+      .option('--force', 'also restore a snapshot without keys')
       .option('--clients <list>', 'comma-separated host:port of client services'),
   ).addHelpText('after', RESTORE);
 }
@@ -43,6 +44,11 @@ Examples:
 
 /** The flag that decides about the security settings in a backup. */
 export function securityOption(): Option {
-  const description = 'take the saved security settings or not (default: only if the cluster has no policy)';
+  const description = 'take the saved security settings or not (default: take them if the cluster has no policy)';
   return new Option('--security <settings>', description).choices(['restore', 'keep']);
+}
+
+/** The flag that accepts a restore that does not give back everything. */
+export function allowWeakerOption(): Option {
+  return new Option('--allow-weaker', 'accept the loss of what the cluster cannot keep, such as leases or siblings');
 }

@@ -45,7 +45,7 @@ export async function replay(context: Context, flags: ReplayFlags, named: readon
       const run = which.incarnation ?? summary.incarnations.at(-1);
       report.note(plain(`${source} contains ${contents(summary)}. Replaying run ${run}:`));
       for await (const call of replayNode(host, record, { decided, ...which })) {
-        if (environment.interrupted.aborted) break;
+        environment.interrupted.throwIfAborted();
         counts[call.verdict]++;
         broken += call.broken.length;
         report.item({ schemaVersion: 1, kind: 'replayed', source, ...call }, replayedText(context, call));
@@ -53,6 +53,8 @@ export async function replay(context: Context, flags: ReplayFlags, named: readon
     }
     const { same, different, unchecked } = counts;
     report.note(`${same} results match the recording, ${different} differ, and ${unchecked} could not be compared.`);
+    if (same + different + broken === 0)
+      throw usageError('The recording has no result that could be compared.', 'Choose another run with --incarnation.');
     report.note(broken === 0 ? 'No guarantee was violated.' : `Guarantee violations: ${broken}.`);
     // Mechanisms are deterministic, so a different result is a bug in the plugin.
     return different === 0 && broken === 0 ? 0 : ERRORS[codes.pluginViolatedInterface].exit;

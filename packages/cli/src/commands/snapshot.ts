@@ -1,11 +1,13 @@
+import { codes, HyperSyncError } from '@hypersync/base';
 import { requireWholeState, type SnapshotHead } from '@hypersync/host';
-import { absolute, usageError, type Context } from '../context.ts';
+import { absolute, exitAfter, usageError, type Context } from '../context.ts';
 import { remoteOf, withClient } from '../remote/endpoints.ts';
 import { keysText, verifyFile, type SnapshotResult } from '../snapshot/file.ts';
 import { withInput, type SnapshotInput } from '../snapshot/input.ts';
 import { detectStream, streamSnapshot } from '../snapshot/output.ts';
+import { refuseEmpty } from '../snapshot/losses.ts';
 import { reportMovedLeases } from '../snapshot/moved-leases.ts';
-import { prepareRestore, restoreSnapshot } from '../snapshot/restore.ts';
+import { checkTarget, prepareRestore, restoreSnapshot } from '../snapshot/restore.ts';
 import { restoreRevocations } from '../snapshot/restore-revocations.ts';
 import { restoreSecurity, type SecurityFlags } from '../snapshot/restore-security.ts';
 import { saveSnapshot, type SaveFlags } from '../snapshot/save.ts';
@@ -18,22 +20,29 @@ export interface SnapshotFlags extends SecurityFlags, SaveFlags {
   readonly skipUnfit?: boolean;
 }
 
+/** A scheduled backup, whose data keys are stored beside it. */
+export interface StoredBackup {
+  readonly name: string;
+  /** Restores the data keys after the values. Returns why personal data stays unreadable, if it does. */
+  restoreDataKeys(): Promise<HyperSyncError | undefined>;
+}
+
 /**
  * Runs a snapshot subcommand: `save` all keys and values, `verify` a file, or `restore` it into a running cluster.
- * @param backup The name of the scheduled backup that the file holds. The result then names it instead of the file.
+ * @param backup The scheduled backup that the file holds. The result then names it instead of the file.
  */
 export async function snapshot(
   context: Context,
   flags: SnapshotFlags,
   action: SnapshotAction,
   name: string,
-  backup?: string,
+  backup?: StoredBackup,
 ): Promise<number> {
   const standard = action === 'save' ? '/dev/stdout' : '/dev/stdin';
   const file = name === '-' ? standard : absolute(context.environment, name);
-  const { head, entries, outcome, fields } = await (action === 'save'
+  const { head, entries, outcome, fields, shortfall } = await (action === 'save'
     ? save(context, flags, file)
-    : read(context, flags, action, file));
+    : read(context, flags, action, file, backup));
   const { mechanism, position, at, revision, localMember } = head;
   if (localMember !== undefined) context.report.warn(localWarning(head));
   context.report.result(
@@ -41,7 +50,7 @@ export async function snapshot(
       schemaVersion: 1,
       kind: 'snapshot',
       action,
-      file: backup ?? file,
+      file: backup?.name ?? file,
       entries,
       mechanism,
       position,
@@ -50,9 +59,9 @@ export async function snapshot(
       localMember,
       ...fields,
     },
-    `${backup === undefined ? file : `Backup ${backup}`} ${outcome}: ${keysText(entries)} as of ${at}.`,
+    `${backup === undefined ? file : `Backup ${backup.name}`} ${outcome}: ${keysText(entries)} as of ${at}.`,
   );
-  return 0;
+  return exitAfter(context, shortfall);
 }
 
 function localWarning({ localMember, position }: SnapshotHead): string {
@@ -85,9 +94,10 @@ function read(
   flags: SnapshotFlags,
   action: 'verify' | 'restore',
   path: string,
+  backup: StoredBackup | undefined,
 ): Promise<SnapshotResult> {
   if (action === 'restore')
-    return withInput(context, { path, isReadOnce: false }, (input) => restore(context, flags, input));
+    return withInput(context, { path, isReadOnce: false }, (input) => restore(context, flags, input, backup));
   refuseRestoreFlags(flags);
   return withInput(context, { path, isReadOnce: true }, (input) => verify(context, input));
 }
@@ -98,19 +108,26 @@ async function verify(context: Context, input: SnapshotInput): Promise<SnapshotR
   return verifyEtcdSnapshot(context, input);
 }
 
-async function restore(context: Context, flags: SnapshotFlags, input: SnapshotInput): Promise<SnapshotResult> {
+async function restore(
+  context: Context,
+  flags: SnapshotFlags,
+  input: SnapshotInput,
+  backup: StoredBackup | undefined,
+): Promise<SnapshotResult> {
   if (input.kind === 'etcd') {
     const { importEtcdSnapshot } = await import('../snapshot/etcd/import.ts');
     return withClient(context, flags, (client) => importEtcdSnapshot(context, client, input, flags));
   }
   if (flags.skipUnfit === true && input.kind === 'snapshot') throw usageError(ONLY_ETCD);
-  const { exact = false } = flags;
+  const { exact = false, allowWeaker = false } = flags;
   const source = await prepareRestore(context, input);
   if (exact) requireWholeState(source.head);
+  refuseEmpty(input, source.entries, flags);
+  const isChecked = await withClient(context, flags, (client) => checkTarget(client, source, flags));
   const security = await restoreSecurity(context, flags, source);
   await restoreRevocations(context, flags, source);
   const { atomic, losses, moved } = await withClient(context, flags, async (client) => {
-    const restored = await restoreSnapshot(context, client, source, exact);
+    const restored = await restoreSnapshot(context, client, source, { exact, allowWeaker, isChecked });
     const isMerge = restored.atomic && !exact;
     return { ...restored, moved: isMerge ? await reportMovedLeases(context, client, source) : {} };
   }).catch((thrown: unknown) => {
@@ -127,6 +144,16 @@ async function restore(context: Context, flags: SnapshotFlags, input: SnapshotIn
       outcome: 'was restored without its personal data',
       fields: { exact, atomic, security, skipped, ...losses },
     };
-  const personal = await reportRestoredValues(context, flags, source.survey.personalValues);
-  return { ...source, outcome: 'was restored', fields: { exact, atomic, security, ...losses, ...moved, ...personal } };
+  const { personalValues } = source.survey;
+  const unreadable = personalValues > 0 ? await backup?.restoreDataKeys() : undefined;
+  const personal = await reportRestoredValues(context, flags, personalValues);
+  const shortfall = unreadable ?? (losses.kept === undefined || allowWeaker ? undefined : keptError(losses.kept));
+  const outcome = shortfall === undefined ? 'was restored' : 'was restored in part';
+  return { ...source, outcome, shortfall, fields: { exact, atomic, security, ...losses, ...moved, ...personal } };
+}
+
+function keptError(count: number): HyperSyncError {
+  return new HyperSyncError(codes.operationRejected, `The saved values of ${keysText(count)} were not restored.`, {
+    hint: 'Delete the keys that hold a typed value, and restore again. To accept the result, pass --allow-weaker.',
+  });
 }

@@ -4,9 +4,11 @@ import type { Client } from '@hypersync/client';
 import type { NodeReport, SnapshotHead } from '@hypersync/host';
 import { hasFeature, rebuiltRevision } from '@hypersync/kv-model';
 import type { Context } from '../context.ts';
+import { requireConsent, type ConsentFlags } from './losses.ts';
 
 const CANNOT_SKIP: ReadonlySet<ErrorCode> = new Set([codes.clientForbidden, codes.unsupportedOperation]);
 
+const AS_ADMIN = 'Restore with the admin role, or into a cluster without keys.';
 const NOT_SKIPPED =
   'The revision was not advanced. If this cluster replaces the saved one, it can repeat its fencing tokens. ' +
   'To prevent that, restore the file atomically, with the admin role.';
@@ -27,14 +29,24 @@ export async function revisionToPass(
   return rebuiltRevision(revision, environment.clock.now(), Date.parse(at));
 }
 
-/** Advances the revision of an empty cluster before its keys are written one by one, or warns that it cannot. */
+/**
+ * Advances the revision of an empty cluster before its keys are written one by one, or warns that it cannot.
+ * @throws HS-2947 if the cluster stays below the saved revision, so that it is certain to repeat fencing tokens.
+ */
 export async function skipRevisions(
   { environment, report }: Context,
   client: Client,
   { revision, at }: SnapshotHead,
+  flags: ConsentFlags,
 ): Promise<void> {
   if (revision === undefined) return;
   const reached = await trySkip(client, rebuiltRevision(revision, environment.clock.now(), Date.parse(at)));
+  if (reached !== null && reached < revision)
+    requireConsent(
+      flags,
+      ['the order of fencing tokens, because this cluster stays below the saved revision'],
+      AS_ADMIN,
+    );
   // An interrupted run has skipped by an earlier time and left keys, so the smallest jump counts.
   if (reached === null || reached < rebuiltRevision(revision, 0)) report.warn(NOT_SKIPPED);
 }

@@ -17,6 +17,8 @@ export interface SnapshotResult extends SnapshotSummary {
   readonly outcome: string;
   /** Further fields of the JSON result. */
   readonly fields?: object;
+  /** Why the result is only partial. It is printed after the result, and decides the exit code. */
+  readonly shortfall?: HyperSyncError | undefined;
 }
 
 /** Yields the lines of a file until the process is interrupted. */

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
-import type { RestoreSummary } from '@hypersync/kv-model';
+import type { RestoreSummary, SnapshotPart } from '@hypersync/kv-model';
 import type { Context } from '../context.ts';
 import { linesIn, progressOf, type SnapshotSummary } from './file.ts';
 import type { SnapshotInput } from './input.ts';
@@ -22,9 +22,9 @@ export async function importState(
   context: Context,
   client: Client,
   source: Source,
-  exact: boolean,
+  options: Pick<SnapshotPart, 'exact' | 'allowWeaker'>,
 ): Promise<ImportResult> {
-  const part = { id: randomUUID(), offset: 0, data: new Uint8Array(), more: true, exact };
+  const part = { id: randomUUID(), offset: 0, data: new Uint8Array(), more: true, ...options };
   try {
     await client.restore(part);
   } catch (thrown) {

@@ -1,20 +1,21 @@
 /** @file Adds the revocations and key records of a backup to the cluster's, whichever settings the cluster keeps. */
 import { isDeepStrictEqual } from 'node:util';
-import { isHyperSyncError } from '@hypersync/base';
+import { HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { KEY_RECORD, mergeKeyRecords, type KeyRecord } from '@hypersync/base/key-records';
 import { list } from '@hypersync/base/shape';
 import { isSecuritySettings } from '@hypersync/host';
 import { commitChange, planChange } from '../commands/access/change.ts';
 import { usageError, type Context } from '../context.ts';
 import { readCredentialRecord } from '../remote/credential-record.ts';
-import { namedApis, remoteOf, type NodeFlags } from '../remote/endpoints.ts';
+import { namedApis, remoteOf } from '../remote/endpoints.ts';
 import { changeEpoch } from '../remote/epoch-change.ts';
+import { KEEP_ADVICE, type SecurityFlags } from './restore-security.ts';
 import type { Restorable } from './restore.ts';
 
-/** A failure is a warning, because restoring keys has never needed the right to change these. */
+/** @throws If the backup has revocations that cannot be compared or applied, unless `--security keep` waives them. */
 export async function restoreRevocations(
   context: Context,
-  flags: NodeFlags,
+  flags: SecurityFlags,
   { head, input }: Restorable,
 ): Promise<void> {
   const now = context.environment.clock.now();
@@ -38,7 +39,14 @@ export async function restoreRevocations(
     await changeEpoch(context, flags, command, 'startMigration', { body: { mechanism, credentials } });
   } catch (thrown) {
     if (!isHyperSyncError(thrown) || context.environment.interrupted.aborted) throw thrown;
-    context.report.warn(
+    const hasRevocations = revoked.length > 0 || keys.some((key) => key.isRevoked === true && key.expires > now);
+    if (hasRevocations && flags.security !== 'keep')
+      throw new HyperSyncError(
+        thrown.code,
+        `The revocations of the backup, and so its keys, were not restored. ${thrown.message}`,
+        { hint: `${thrown.hint} ${KEEP_ADVICE}` },
+      );
+    context.report.note(
       `The backup's record of issued and revoked keys was not restored. That matters only in a cluster that was rebuilt with its old CA. ${thrown.message}`,
     );
   }

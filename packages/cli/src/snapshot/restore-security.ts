@@ -6,31 +6,23 @@ import { commitChange, planChange, readSecurity, type ChangeFlags } from '../com
 import { differenceLines } from '../commands/access/settings-text.ts';
 import type { Context } from '../context.ts';
 import { namedApis, remoteOf, type NodeFlags } from '../remote/endpoints.ts';
+import { requireConsent, type ConsentFlags } from './losses.ts';
 import type { Restorable } from './restore.ts';
 
-export interface SecurityFlags extends NodeFlags {
-  /** By default, the saved settings are restored only into a cluster that has no policy. */
+export interface SecurityFlags extends NodeFlags, ConsentFlags {
+  /** By default, the saved settings are restored into a cluster that has no policy. Another policy needs a choice. */
   readonly security?: 'restore' | 'keep';
 }
 
 /** `absent` means that the backup has only the default settings. */
 export type SecurityOutcome = 'absent' | 'unchanged' | 'restored' | 'kept';
 
-/** If reading the settings fails with these, the restore goes on, because restoring keys has never needed more. */
-const OUT_OF_REACH: ReadonlySet<ErrorCode> = new Set([
-  codes.invalidUsage,
-  codes.connectionLost,
-  codes.apiUnauthenticated,
-  codes.apiForbidden,
-  codes.unsupportedOperation,
-]);
-
 /** The refusals of new settings that do not apply to saved ones. A node that gives them knows `fromBackup`. */
 const WAIVED_FOR_BACKUPS: ReadonlySet<ErrorCode> = new Set([codes.policyUnconfined, codes.securitySettingUnmet]);
 
-const KEEP_ADVICE = "To restore the keys under the cluster's present settings, pass --security keep.";
+export const KEEP_ADVICE = "To restore the keys under the cluster's present settings, pass --security keep.";
 
-/** @throws If the settings should be restored and the cluster refuses them. Nothing has been restored then. */
+/** @throws If the settings cannot be compared or applied, unless `--security keep` waives them. */
 export async function restoreSecurity(
   context: Context,
   flags: SecurityFlags,
@@ -50,21 +42,14 @@ export async function restoreSecurity(
     return await restoreInto(context, flags, saved, target, source.input.name);
   } catch (thrown) {
     const { code, message, hint } = errorFrom(thrown);
-    const isOutOfReach = target === null ? OUT_OF_REACH.has(code) : code === codes.unsupportedOperation;
+    if (code === codes.restoreNeedsConsent) throw thrown;
     // The members' own hint suggests --partial, with which several restores would run at once.
     const advice = target !== null && code === codes.invalidUsage ? 'Name their APIs with --api URL,URL.' : hint;
-    // A node that was not reached has refused nothing, and keeping its settings would leave the keys without a policy.
-    const alternative = target === null && isOutOfReach ? '' : ` ${KEEP_ADVICE}`;
-    if (flags.security === 'restore' || !isOutOfReach)
-      throw new HyperSyncError(
-        code,
-        `The security settings of the backup, and so its keys, were not restored. ${message}`,
-        { hint: `${advice}${alternative}` },
-      );
-    context.report.warn(
-      `The backup has security settings, which were not compared or restored. ${message} If this cluster has no access policy, every client can read all restored keys.`,
+    throw new HyperSyncError(
+      code,
+      `The security settings of the backup, and so its keys, were not restored. ${message}`,
+      { hint: `${advice} ${KEEP_ADVICE}` },
     );
-    return 'kept';
   }
 }
 
@@ -92,12 +77,28 @@ async function restoreInto(
   };
   // No revocation is undone.
   const wanted = withRevocations(merged, saved.revoked ?? [], context.environment.clock.now());
-  if (saved.multiSignatures && !present.multiSignatures) report.warn(needsKeys('multi-signatures'));
-  if (saved.audit.checkpoints && !present.audit.checkpoints) report.warn(needsKeys('audit-checkpoints'));
+  const needKeys = [
+    saved.multiSignatures && !present.multiSignatures && 'multi-signatures',
+    saved.audit.checkpoints && !present.audit.checkpoints && 'audit-checkpoints',
+  ].filter((flag) => flag !== false);
+  const turnOn = `Give every member a key, and run hypersync access set ${needKeys.map((flag) => `--${flag} on`).join(' ')}.`;
+  requireConsent(
+    flags,
+    needKeys.map((flag) => `the setting ${flag}, which is off in this cluster`),
+    turnOn,
+  );
+  if (needKeys.length > 0) report.note(`The saved cluster had ${needKeys.join(' and ')} on. ${turnOn}`);
   const difference = differenceLines(present, wanted);
   if (difference.length === 0) return 'unchanged';
   const hasOwn = present.policy !== null || (source === 'cluster' && saved.policy === null);
   if (flags.security !== 'restore' && hasOwn) {
+    if (saved.policy !== null && saved.policy !== present.policy) {
+      report.note(["The backup's settings differ from the cluster's as follows:", ...difference].join('\n'));
+      const message = 'The backup has another access policy than the cluster. Nothing was restored.';
+      throw new HyperSyncError(codes.restoreNeedsConsent, message, {
+        hint: `To put the saved policy in force, pass --security restore. ${KEEP_ADVICE}`,
+      });
+    }
     const head = 'The cluster keeps its security settings. With --security restore, they would change as follows:';
     report.note([head, ...difference].join('\n'));
     return 'kept';
@@ -114,6 +115,3 @@ async function restoreInto(
   report.note([`The security settings of the backup are in force from epoch ${epoch}:`, ...difference].join('\n'));
   return 'restored';
 }
-
-const needsKeys = (flag: string): string =>
-  `The saved cluster had ${flag} on. Give every member a key, and run hypersync access set --${flag} on.`;

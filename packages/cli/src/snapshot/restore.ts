@@ -26,6 +26,7 @@ import type { SnapshotInput } from './input.ts';
 import { revisionToPass, skipRevisions } from './fencing-tokens.ts';
 import { importState } from './import-state.ts';
 import { LeasedKeys, OmittedKeys } from './live-keys.ts';
+import { lossesOf, requireConsent, type ConsentFlags } from './losses.ts';
 import { Upload } from './upload.ts';
 import { VersionFit } from './version-fit.ts';
 
@@ -42,6 +43,7 @@ class Survey {
   /** The entry whose key and value are the largest together. */
   largest = { key: new Uint8Array(), valueBytes: 0 };
   binaryKeys = 0;
+  withLease = 0;
   withSiblings = 0;
   withTypes = 0;
   /** The keys whose value starts with a control character, as the binary encoding of a data type does. */
@@ -66,6 +68,7 @@ class Survey {
       this.largest = { key: Uint8Array.from(keyBytes), valueBytes: value.length };
     if (!isUtf8(keyBytes)) this.binaryKeys++;
     if (isReserved(key)) this.reservedKeys++;
+    if (lease !== 0) this.withLease++;
     if (values.length > 1) this.withSiblings++;
     if (entry.types !== undefined) this.withTypes++;
     if ((value[0] ?? TAB) < TAB) this.maybeEncoded++;
@@ -100,15 +103,51 @@ type Losses = Partial<Pick<RestoreSummary, 'untyped' | 'flattened' | 'kept'>>;
 const REPEAT_RESTORE =
   'Under approximate agreement, the other members adopt the result once it was restored at f + 1 members, such as 2 of 4.';
 
-/** @param exact Replaces the state instead of merging into it. */
+const SAME_MECHANISM = 'Restore into a cluster that runs the mechanism that saved the file.';
+const ATOMIC = 'Restore with the admin role, into a cluster that runs the mechanism that saved the file.';
+
+export interface RestoreChoices extends ConsentFlags {
+  /** Replaces the state instead of merging into it. */
+  readonly exact: boolean;
+  /** Whether `checkTarget` has judged the losses. Otherwise the node judges them. */
+  readonly isChecked: boolean;
+}
+
+/**
+ * Refuses a restore that the cluster's mechanism or quota rules out, before even its security settings change.
+ * Returns false if this client may not ask the cluster about them.
+ */
+export async function checkTarget(client: Client, source: Restorable, flags: ConsentFlags): Promise<boolean> {
+  const { head, survey, input } = source;
+  const report = await client.status().catch((thrown: unknown) => {
+    if (errorFrom(thrown).code !== codes.clientForbidden) throw thrown;
+    return null;
+  });
+  if (report === null) return false;
+  const { mechanism, state } = report as Pick<NodeReport, 'mechanism' | 'state'>;
+  const store = mechanism.guarantee === 'total-order';
+  const isOwn = !store && mechanism.id === head.mechanism;
+  const kept = { store, types: isOwn, siblings: isOwn || mechanism.guarantee === 'causal' };
+  requireConsent(flags, lossesOf(source, kept), SAME_MECHANISM);
+  if (store && head.revision !== undefined) checkQuota(input, survey, state);
+  return true;
+}
+
+function checkQuota({ name }: SnapshotInput, { bytes }: Survey, state: NodeReport['state']): void {
+  if (state == null || bytes <= state.quotaBytes) return;
+  const message = `${name} holds ${bytes} bytes, and the quota is ${state.quotaBytes}. Nothing was restored.`;
+  throw new HyperSyncError(codes.stateFull, message);
+}
+
 export async function restoreSnapshot(
   context: Context,
   client: Client,
   source: Restorable,
-  exact: boolean,
+  choices: RestoreChoices,
 ): Promise<{ readonly atomic: boolean; readonly losses: Losses }> {
   const { head, survey } = source;
-  const result = await importState(context, client, source, exact);
+  const { exact, isChecked, allowWeaker = false } = choices;
+  const result = await importState(context, client, source, { exact, allowWeaker: allowWeaker || isChecked });
   if (result.kind === 'imported') {
     if (head.position.class === 'approximate') context.report.note(REPEAT_RESTORE);
     else reportNotAtomic(context, survey, 'on this cluster');
@@ -117,23 +156,19 @@ export async function restoreSnapshot(
 
   const needsImport = exact || (head.typed === true && survey.withTypes + survey.withSiblings > 0);
   if (result.kind === 'refused' && needsImport) throw result.error;
-  const { atomic } = await restorePlainValues(context, client, source, exact);
+  requireConsent(choices, lossesOf(source, { store: true, siblings: false, types: false }), SAME_MECHANISM);
+  const { atomic } = await restorePlainValues(context, client, source, choices);
   return {
     atomic,
     losses: reportLosses(context, source, { untyped: survey.withTypes, flattened: survey.withSiblings }),
   };
 }
 
-function reportLosses({ report }: Context, { head, survey }: Restorable, losses: Losses): Losses {
+function reportLosses({ report }: Context, { head }: Restorable, losses: Losses): Losses {
   const { untyped = 0, flattened = 0, kept = 0 } = losses;
   if (flattened > 0) report.note(`Keys with several values: ${flattened}. The last value of each was restored.`);
   if (untyped > 0)
     report.note(`Keys with a data type of ${plain(head.mechanism)}: ${untyped}. They were restored as text or JSON.`);
-  if (head.typed !== true && survey.maybeEncoded > 0 && head.position.class === 'convergent')
-    report.warn(
-      `The file does not record data types, and has binary values under ${keysText(survey.maybeEncoded)}. ` +
-        'Any counter, set, map, list or text among them can only be restored as the plain bytes of its encoding.',
-    );
   if (kept > 0) report.note(`Keys that hold a typed value now, and were therefore left as they are: ${kept}.`);
   return { ...(untyped > 0 && { untyped }), ...(flattened > 0 && { flattened }), ...(kept > 0 && { kept }) };
 }
@@ -146,8 +181,9 @@ async function restorePlainValues(
   context: Context,
   client: Client,
   source: Restorable,
-  exact: boolean,
+  choices: RestoreChoices,
 ): Promise<{ readonly atomic: boolean }> {
+  const { exact } = choices;
   const { head, sha256, survey } = source;
   checkKeyLength(source, LIMITS.storeKeyBytes);
   await survey.versionFit.check(client, source.input.name, head, exact);
@@ -157,7 +193,7 @@ async function restorePlainValues(
   const id = (leases.length === 0 ? 1 : 2) + Number.parseInt(omitted.uploadDigest(sha256).slice(0, 12), 16);
   const revision = await revisionToPass(context, client, source.head, survey.bytes + source.entries * KEY_OVERHEAD);
   const start = await begin(context, client, { type: 'restore-begin', id, exact, revision });
-  if (start.kind === 'key-by-key') await writeEachKey(context, client, source, omitted, start.reason);
+  if (start.kind === 'key-by-key') await writeEachKey(context, client, source, omitted, start.reason, choices);
   else {
     const { offset } = start;
     if (offset > 0) context.report.note('Continuing an interrupted restore of this file.');
@@ -268,19 +304,17 @@ async function writeEachKey(
   source: Restorable,
   omitted: OmittedKeys,
   reason: string,
+  flags: ConsentFlags,
 ): Promise<void> {
   const { input, survey } = source;
+  requireConsent(flags, lossesOf(source, { store: false, siblings: false, types: false }), ATOMIC);
   const needsStore = survey.longestKey > LIMITS.keyBytes || survey.binaryKeys > 0 || survey.oversized !== null;
   const usesStore = needsStore && (await storeTakesLargest(client, source));
   if (!usesStore) checkProposals(source);
   const { state } = (await client.status()) as Pick<NodeReport, 'state'>;
-  if (state != null && survey.bytes > state.quotaBytes)
-    throw new HyperSyncError(
-      codes.stateFull,
-      `${input.name} holds ${survey.bytes} bytes, and the quota is ${state.quotaBytes}. Nothing was restored.`,
-    );
+  checkQuota(input, survey, state);
+  await skipRevisions(context, client, source.head, flags);
   reportNotAtomic(context, survey, reason);
-  await skipRevisions(context, client, source.head);
   await concurrently(entriesIn(context, input, source), async ({ key, keyBytes, values }) => {
     const value = values.at(-1);
     if (value === undefined || isReserved(key) || omitted.has(keyBytes)) return;
@@ -325,7 +359,7 @@ function reportNotAtomic(context: Context, survey: Survey, reason: string): void
   if (survey.usedLeases.size > 0)
     context.report.note('Keys that had a lease are restored without it, and will not expire.');
   if (survey.reservedKeys > 0)
-    context.report.warn(
+    context.report.note(
       `The personal data in the file, ${keysText(survey.reservedKeys)} below ${RESERVED_PREFIX}, is left out. ` +
         'Only an atomic restore, with the admin role and into a total-order cluster, brings it back.',
     );

@@ -1,14 +1,16 @@
 /** @file Downloads a snapshot into `<file>.partial`, and renames that when it is complete and verified. */
 import { createHash } from 'node:crypto';
 import { open, rename, rm, stat, type FileHandle } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { cannotWrite, codes, errorFrom, HyperSyncError, systemClock, type ErrorCode } from '@hypersync/base';
+import { flush } from '@hypersync/base/durable-write';
 import { fallbackIf, isSystemCallError } from '@hypersync/base/system-error';
 import { SnapshotReader } from '@hypersync/host';
-import { usageError, type Context } from '../context.ts';
+import type { Context } from '../context.ts';
 import type { Remote } from '../remote/remote.ts';
-import { detectFileKind, type FileKind } from './file-kind.ts';
 import { keysText, linesIn, progressOf, summaryOf, type SnapshotSummary } from './file.ts';
 import { fileInput } from './input.ts';
+import { judgeReplacement, requireOrdinaryFile, requireSnapshotOrNothing } from './replace.ts';
 
 const WRITE_BYTES = 1024 * 1024;
 /** An older partial file is discarded, so that a scheduled backup does not complete that of the day before. */
@@ -24,9 +26,10 @@ const UNRESUMABLE: ReadonlySet<ErrorCode> = new Set([
   codes.malformedJson,
 ]);
 
-/** Whether a snapshot is of the cluster, or of one member's copy. */
 export interface SaveFlags {
+  /** Saves one member's copy instead of the cluster's state. */
   readonly local?: boolean;
+  readonly force?: boolean;
 }
 
 /** Requests a new snapshot. */
@@ -51,14 +54,29 @@ export async function saveSnapshot(
   flags: SaveFlags = {},
 ): Promise<SnapshotSummary> {
   const partial = `${file}.partial`;
-  const replaced = await checkReplaceable(file);
-  await checkReplaceable(partial);
-  if (replaced === 'other') context.report.warn(`${file} is not a snapshot, and will be replaced.`);
-  if (replaced === 'etcd') context.report.warn(`${file} is a snapshot of etcd, and will be replaced.`);
+  const { force = false } = flags;
+  const kind = await requireOrdinaryFile(file);
+  if (!force) requireSnapshotOrNothing(file, kind);
+  await requireOrdinaryFile(partial);
   const resumed = flags.local === true ? null : await resume(context, remote, partial);
   const summary = resumed ?? (await start(context, remote, partial, flags));
+  try {
+    if (!force && (await judgeReplacement(context, file, summary)) === 'unproven') await keepCopy(context, file);
+  } catch (thrown) {
+    await writing(partial, () => rm(partial, { force: true }));
+    throw thrown;
+  }
   await writing(file, () => rename(partial, file));
+  await writing(file, () => flush(dirname(file)));
   return summary;
+}
+
+async function keepCopy({ report, environment }: Context, file: string): Promise<void> {
+  const copy = `${file}.before-${environment.clock.now()}`;
+  await writing(copy, () => rename(file, copy));
+  report.note(
+    `The earlier ${file} does not name its cluster, so it is kept as ${copy}. Delete it if it is not needed.`,
+  );
 }
 
 /** Writes the lines of a snapshot from `source` to a new private file, and checks them on the way. */
@@ -69,19 +87,6 @@ export function downloadSnapshot(
   file: string,
 ): Promise<SnapshotSummary> {
   return append(context, { partial: file, length: 0, reader: new SnapshotReader(source) }, lines);
-}
-
-async function checkReplaceable(path: string): Promise<FileKind> {
-  const kind = await detectFileKind(path);
-  const hint = 'Name another file for the snapshot.';
-  if (kind === 'key-backup')
-    throw usageError(
-      `${path} is a backup of the data keys, which a snapshot does not contain. It was not replaced.`,
-      hint,
-    );
-  if (kind === 'special')
-    throw new HyperSyncError(codes.fileUnwritable, `${path} is not a regular file. It was not replaced.`, { hint });
-  return kind;
 }
 
 async function start(context: Context, remote: Remote, partial: string, flags: SaveFlags): Promise<SnapshotSummary> {
@@ -171,7 +176,7 @@ async function append(
   await writing(partial, () => out.truncate(length));
   const progress = progressOf(context, 'Saved');
   let buffered = '';
-  const flush = async (): Promise<void> => {
+  const writeBuffered = async (): Promise<void> => {
     const text = buffered;
     buffered = '';
     await writing(partial, () => out.appendFile(text));
@@ -180,11 +185,11 @@ async function append(
     for await (const line of lines) {
       reader.read(line);
       buffered += `${line}\n`;
-      if (buffered.length >= WRITE_BYTES) await flush();
+      if (buffered.length >= WRITE_BYTES) await writeBuffered();
       progress(reader.entries);
     }
   } finally {
-    await flush();
+    await writeBuffered();
   }
   await writing(partial, () => out.sync());
   return summaryOf(reader);

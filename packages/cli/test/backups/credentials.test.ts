@@ -1,5 +1,5 @@
 // These tests open no store, so they ask no metadata service.
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -36,4 +36,11 @@ it.each([
   ["no keys for another provider's store", { ...AMAZON, endpoint: 'https://s3.example' }, {}],
 ])('does not take %s for an identity', async (_, service, env) => {
   await expect(readCredentials(hostWith('', env), undefined, service, null)).rejects.toThrow('AWS_SECRET_ACCESS_KEY');
+});
+
+it("reads the timer's variables itself, because systemd would log a line that it cannot parse", () => {
+  const unit = new URL('../../../../deployment/systemd/hypersync-backup@.service', import.meta.url);
+  expect(readFileSync(unit, 'utf8')).not.toContain('EnvironmentFile');
+  expect(bucketEnvironment(hostWith('export HTTPS_PROXY=proxy\n'), {})).toEqual({ HTTPS_PROXY: 'proxy' });
+  expect(() => bucketEnvironment(hostWith('HTTPS_PROXY hunter2\n'), {})).toThrow(/^Line 1 of \S+ is not of the form/);
 });

@@ -6,7 +6,8 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { pathOf } from '../../src/commands/backups/backup.ts';
 import { FolderDestination } from '../../src/commands/backups/folder.ts';
 import { Remote } from '../../src/remote/remote.ts';
-import { configureMembers, startMember, type Member } from './member.ts';
+import { quickScrypt } from '../security/quick-scrypt.ts';
+import { configureMembers, startMember, type Listed, type Member } from './member.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -144,7 +145,7 @@ describe('retention', () => {
     expect(await metricsOf(member)).toMatchObject({ failing: 0 });
   });
 
-  it("leaves an earlier cluster's backups to a rebuilt one, which restores them by name", async () => {
+  it("leaves an earlier cluster's backups to a rebuilt one, which restores them by name unless they are outdated", async () => {
     const member = await startMember();
     await member.succeed('backups schedule --keep 1');
     await member.succeed('backups run');
@@ -162,6 +163,17 @@ describe('retention', () => {
       `Backup ${old!.name} was restored`,
     );
     expect(await member.succeed('read color')).toMatch(/^blue/);
+
+    const second = (await member.backups()).find(({ cluster, entries }) => cluster !== old!.cluster && entries > 0)!;
+    const later = { ...second, at: '2100-01-01T00:00:00Z' };
+    renameSync(join(member.folder, 'backups', pathOf(second)), join(member.folder, 'backups', pathOf(later)));
+    await member.succeed(`backups restore ${old!.name} --exact`);
+    await member.rebuild();
+    expect(await member.run(`backups restore ${old!.name} --exact`)).toMatchObject({
+      code: 78,
+      err: expect.stringContaining(`newer backup ${second.name}`),
+    });
+    await member.succeed(`backups restore ${old!.name} --exact --force`);
   });
 });
 
@@ -213,11 +225,29 @@ describe('a restore', () => {
   });
 });
 
-it('a cluster with personal data is told that its backups lack the data keys', async () => {
+it('a backup of personal data fails without a passphrase, and with one brings back what is not erased', async () => {
+  onTestFinished(quickScrypt());
   const member = await startMember();
   await member.succeed('access set --personal-data on --yes');
-  expect((await member.run('backups run')).err).toContain('personal-data keys save');
+  for (const subject of ['alice', 'bob']) await member.succeed(`personal-data put ${subject} billing city Trieste`);
+  for (const line of ['backups run', 'backups run --if-due'])
+    expect(await member.json(line)).toMatchObject({ error: { code: 'HS-2948' } });
   expect(await member.json('status')).toMatchObject({ backups: { lacksDataKeys: true } });
+
+  const passphrase = join(member.workspace.folder, 'passphrase');
+  writeFileSync(passphrase, 'a long enough passphrase');
+  await member.succeed(`backups schedule --passphrase-file ${passphrase}`);
+  await member.succeed('backups run --if-due');
+  expect(await member.json('status')).toMatchObject({ backups: { lacksDataKeys: false, failure: null } });
+  await member.succeed('personal-data erase bob --yes');
+  expect(await member.json('backups run --if-due')).toMatchObject({ backup: null });
+
+  const [{ name }] = (await member.backups()) as [Listed];
+  await member.rebuild();
+  expect((await member.run(`backups restore ${name} --exact --keys-from elsewhere`)).code).toBe(65);
+  await member.succeed(`backups restore ${name} --exact`);
+  expect(await member.succeed('personal-data get alice billing city')).toContain('Trieste');
+  expect((await member.run('personal-data get bob billing city')).code).toBe(66);
 });
 
 describe('the last good backup', () => {

@@ -76,6 +76,8 @@ const GROWN: Buckets = {
   alarm: [named('full')],
   'plug\x1bin': [],
 };
+/** The import of an etcd with authentication needs these flags. */
+const KEEP = ['--security', 'keep'];
 const GROWN_KEYS = ['a 2 3 2 0', `leased 4 4 1 ${WIDE}`, 'orphan 4 4 1 0'];
 
 describe('at the newest feature version', () => {
@@ -94,7 +96,8 @@ describe('at the newest feature version', () => {
   }
 
   it('keeps revisions, versions and leases in a cluster without keys, and says what it leaves out', async () => {
-    const { json, err } = await served.restore(await fileOf(GROWN));
+    expect(await served.restore(await fileOf(GROWN))).toMatchObject({ json: { error: { code: 'HS-2947' } } });
+    const { json, err } = await served.restore(await fileOf(GROWN), ...KEEP);
     expect(await served.keys()).toEqual(GROWN_KEYS);
     expect(await served.leases()).toEqual(
       new Map([
@@ -113,16 +116,16 @@ describe('at the newest feature version', () => {
   it('warns that a merge loses the revisions, and that --exact deletes personal data', async () => {
     const file = await fileOf(GROWN);
     await served.write('stays');
-    const merged = await served.restore(file);
+    const merged = await served.restore(file, ...KEEP);
     expect(merged).toMatchObject({ json: { exact: false }, err: expect.stringMatching(/revisions .* are lost/) });
     expect((await served.keys()).map((key) => key.split(' ')[0])).toEqual(['a', 'leased', 'orphan', 'stays']);
-    expect((await served.restore(file, '--exact')).err).toMatch(/--exact deletes.*personal data/);
+    expect((await served.restore(file, ...KEEP, '--exact')).err).toMatch(/--exact deletes.*personal data/);
     expect(await served.keys()).toEqual(GROWN_KEYS);
   });
 
   it('does not delete a key that is written during the import, unless it has --exact', async () => {
     beforeChunks(() => served.write('meanwhile'));
-    expect((await served.restore(await fileOf(GROWN))).err).toContain('Keys were written during the import');
+    expect((await served.restore(await fileOf(GROWN), ...KEEP)).err).toContain('Keys were written during the import');
     expect(await served.keys()).toEqual([expect.stringContaining('meanwhile')]);
   });
 

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LIMITS, toUtf8 } from '@hypersync/base';
@@ -87,9 +87,10 @@ describe.each(['crdt', 'vector-clock', 'merkle-tree', 'quorum'])('under %s', (me
     await cluster.json(`snapshot save ${file}`);
     await kv.delete({ prefix: 'b/' });
     await kv.put('b/later', 'new');
-    await cluster.json(`snapshot restore ${file}`);
+    // An earlier test has left a reserved key, which a restore cannot bring back.
+    await cluster.json(`snapshot restore ${file} --allow-weaker`);
     expect(await kv.count({ prefix: 'b/' })).toMatchObject({ count: 302 });
-    await cluster.json(`snapshot restore ${file} --exact`);
+    await cluster.json(`snapshot restore ${file} --exact --allow-weaker`);
     expect(await kv.count({ prefix: 'b/' })).toMatchObject({ count: 301 });
     expect((await kv.get('b/large'))?.value.text()).toBe(large);
   });
@@ -206,7 +207,7 @@ describe('a mechanism with siblings', () => {
   });
 });
 
-it('a backup keeps siblings, and a restore that drops them says so', async () => {
+it('a backup keeps siblings, and a restore that drops them needs consent', async () => {
   const file = join(folder, 'siblings');
   await inKeyed({ mechanisms: ['vector-clock'] }, async (cluster) => {
     await fillCart(cluster);
@@ -217,7 +218,11 @@ it('a backup keeps siblings, and a restore that drops them says so', async () =>
     expect(await same.json('read cart --prefix')).toMatchObject(CART);
   });
   await inKeyed({ mechanisms: ['merkle-tree'] }, async (other) => {
-    expect(await other.json(`snapshot restore ${file}`)).toMatchObject({ flattened: 1 });
+    expect((await other.run(`snapshot restore ${file}`)).err).toMatch(/HS-2947.*1 key with siblings.*--allow-weaker/s);
+    const body = { data: readFileSync(file, 'utf8') };
+    expect((await other.rest('/v1/snapshot/restore', { body })).body).toMatchObject({ code: 'HS-2947' });
+    expect(await other.client().kv.get('cart')).toBeUndefined();
+    expect(await other.json(`snapshot restore ${file} --allow-weaker`)).toMatchObject({ flattened: 1 });
   });
 });
 
@@ -255,7 +260,8 @@ describe('a mechanism with data types', () => {
       { key: 'visits', values },
     ];
     writeFileSync(file, [...snapshotLines({ mechanism: 'crdt', position, entries }, '2030-01-01T00:00:00Z')].join(''));
-    expect((await cluster.run(`snapshot restore ${file}`)).err).toMatch(/does not record data types.*as they are: 1/s);
+    expect((await cluster.run(`snapshot restore ${file}`)).err).toMatch(/HS-2947.*does not record/s);
+    expect((await cluster.run(`snapshot restore ${file} --allow-weaker`)).err).toContain('as they are: 1');
     expect((await cluster.rest('/v1/values')).body).toMatchObject({ entries: [{ value: 'v' }, FIVE] });
   });
 
@@ -293,7 +299,8 @@ it('a counter is restored as a counter, and under another mechanism as text', as
     expect(await addVisits(same)).toMatchObject({ output: { value: 10 } });
   });
   await inKeyed({ mechanisms: ['raft'] }, async (other) => {
-    expect(await other.json(`snapshot restore ${file}`)).toMatchObject({ untyped: 1 });
+    expect((await other.run(`snapshot restore ${file}`)).err).toMatch(/HS-2947.*data types of 1 key/s);
+    expect(await other.json(`snapshot restore ${file} --allow-weaker`)).toMatchObject({ untyped: 1 });
     expect((await other.run('read visits')).out).toBe('5');
   });
 });

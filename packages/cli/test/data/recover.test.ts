@@ -1,5 +1,14 @@
 // @module-tag slow
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '@hypersync/base';
@@ -78,7 +87,7 @@ it('recover and serve leave the data of a custom state machine untouched', async
   expect(readdirSync(join(dataDir, 'epochs'))).toEqual(['1']);
 });
 
-it('recover warns on a node that was removed from the cluster', async () => {
+it('recover refuses a node that was removed from the cluster', async () => {
   const host = hostWith('raft');
   const out = join(folder, 'removed');
   const nodes = `a=127.0.0.1:${await freePort()},b=127.0.0.1:${await freePort()}`;
@@ -97,7 +106,8 @@ it('recover warns on a node that was removed from the cluster', async () => {
     await Promise.all(serving);
   }
   const recover = async (id: string) => (await program(host, 'recover', ...configOf(id), '--force-new-cluster')).err;
-  expect(await recover('b')).toContain('it was removed from the cluster');
+  expect(await recover('b')).toMatch(/HS-2052.*was removed.*--allow-weaker/s);
+  expect((await program(host, 'recover', ...configOf('b'), '--force-new-cluster', '--allow-weaker')).code).toBe(0);
   expect(await recover('a')).not.toContain('removed');
 });
 
@@ -147,4 +157,15 @@ it('a mechanism that cannot be recovered is refused under a title that names the
   await programWith({ interrupted: stop.signal, stdout }, host, 'serve', ...config, '--api-address', '127.0.0.1:0');
   const { err } = await program(host, 'recover', ...config, '--force-new-cluster');
   expect(err).toMatch(/HS-2053.*Migration or recovery is not possible/);
+});
+
+it('wipe fails without data, and destroys data keys that have outlived the epochs', async () => {
+  const out = join(folder, 'keys left');
+  await programWith({ clock: systemClock }, null, 'certs', '--nodes', 'a=127.0.0.1:7000', '--out', out);
+  const wipe = () => program(hostWith('raft'), 'wipe', '--force', '--config', join(out, 'a/node.yaml'));
+  expect((await wipe()).err).toContain('HS-2050');
+  const keyDir = join(out, 'a/data/personal-data');
+  mkdirSync(keyDir, { recursive: true });
+  writeFileSync(join(keyDir, 'keys'), 'secret');
+  expect([(await wipe()).code, readdirSync(keyDir)]).toEqual([0, []]);
 });

@@ -9,7 +9,7 @@ import { encodeChunk } from '../../../runtime/host/src/replay/record-format.ts';
 import { SEQUENCER } from '../../../runtime/host/test/fixture-host.ts';
 import { sandboxedHost } from '../../../runtime/host/test/sandboxed-host.ts';
 import { checkOutput } from '../../../delivery/manifest/src/output-schemas.ts';
-import { program } from '../program.ts';
+import { program, programWith } from '../program.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync replay '));
 const [dataDir, file] = [join(folder, 'data'), join(folder, 'a.record')];
@@ -48,6 +48,10 @@ it('replays a saved file like the data directory, including earlier runs', async
   expect(first.out).toContain('decides {"index":1}');
   expect(first.out).not.toContain('decides {"index":2}');
   expect(first.err).toMatch(/runs 1 to 2. Replaying run 1:\n[1-9]\d* results match the recording, 0 differ/);
+});
+
+it('does not report an interrupted replay as a success', async () => {
+  expect((await programWith({ interrupted: AbortSignal.abort() }, host, 'replay', file)).code).toBe(130);
 });
 
 it('refuses a plugin build other than the recorded one', async () => {

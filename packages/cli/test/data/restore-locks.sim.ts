@@ -30,7 +30,7 @@ describe.each([2, 3])('at feature version %i', (featureVersion) => {
 
   const run = (...argv: string[]) => program(null, ...argv, '--clients', member.clientAddress);
   const snapshot = async (action: string, ...flags: string[]): Promise<void> =>
-    expect(await run('snapshot', action, file, ...flags, '--api', member.api)).toMatchObject({ code: 0 });
+    expect(await run('snapshot', action, file, '--force', ...flags, '--api', member.api)).toMatchObject({ code: 0 });
   const entries = async () => (await client.kv.list({ prefix: '' })).entries;
 
   function refuse(type: StoreRequest['type'], error: HyperSyncError): void {
@@ -48,7 +48,9 @@ describe.each([2, 3])('at feature version %i', (featureVersion) => {
       else writeFileSync(file, await snapshotOf({ key: [] }));
       const holder = await client.lock(kind, LONG);
       refuse('restore-commit', new HyperSyncError(codes.clientForbidden, 'The restore was interrupted.'));
-      expect((await run('snapshot', 'restore', file, '--exact', '--api', member.api)).err).toContain('interrupted');
+      expect((await run('snapshot', 'restore', file, '--exact', '--force', '--api', member.api)).err).toContain(
+        'interrupted',
+      );
       vi.restoreAllMocks();
       await snapshot('restore', '--exact');
       expect(await entries()).toEqual([]);
@@ -98,7 +100,8 @@ describe.each([2, 3])('at feature version %i', (featureVersion) => {
     await client.kv.put('candidate', 'live', { lease: holder.lease });
     const before = await entries();
     if (name !== 'atomic') refuse('restore-begin', new HyperSyncError(codes.clientForbidden, 'It is no admin.'));
-    await snapshot('restore');
+    if (name !== 'atomic') expect((await run('snapshot', 'restore', file)).err).toMatch(/HS-2947.*never expire/s);
+    await snapshot('restore', ...(name === 'atomic' ? [] : ['--allow-weaker']));
     expect(await client.kv.delete('unused')).toMatchObject({ deleted: 1 });
     expect(await entries()).toEqual(before);
     expect(holder.signal.aborted).toBe(false);

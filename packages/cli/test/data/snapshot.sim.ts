@@ -135,17 +135,29 @@ describe('with the built-in store', () => {
     expect(readFileSync(file, 'utf8')).not.toMatch(/earlier|eHh5/);
   });
 
-  it('replaces a snapshot silently, another file with a warning, and never a key backup or a directory', async () => {
-    const file = unversionedFile({ a: '1' });
-    for (const content of [readFileSync(file), readFileSync(file).subarray(0, 60), '']) {
+  it('replaces only an earlier snapshot of its cluster, and never a key backup or a directory', async () => {
+    const file = newPath();
+    await served.snapshot('save', file);
+    const own = readFileSync(file, 'utf8');
+    for (const content of [own, own.slice(0, 60), '']) {
       writeFileSync(file, content);
       expect(await served.snapshot('save', file)).toMatchObject({ code: 0, err: '' });
     }
-    writeFileSync(file, 'consensus: {}\n');
-    expect(await served.snapshot('save', file)).toMatchObject({
-      code: 0,
-      err: expect.stringContaining('is not a snapshot'),
-    });
+    for (const [content, reason] of [
+      ['consensus: {}\n', 'is not a snapshot'],
+      [own.replace('"cluster":"', '$&0'), 'another cluster'],
+      [own.replace('"index":', '$&9999'), 'later state'],
+      [own.replace('"at":', '"partial":true,$&'), 'migration'],
+    ] as const) {
+      writeFileSync(file, content);
+      expect(await served.snapshot('save', file)).toMatchObject({ code: 64, err: expect.stringContaining(reason) });
+      expect([readFileSync(file, 'utf8') === content, existsSync(`${file}.partial`)]).toEqual([true, false]);
+    }
+    expect(await served.snapshot('save', file, '--force')).toMatchObject({ code: 0 });
+
+    const unnamed = readFileSync(writeUnversioned(file, { a: '1' }));
+    const [, copy = ''] = /kept as (.+)\. Delete/.exec((await served.snapshot('save', file)).err) ?? [];
+    expect(readFileSync(copy)).toEqual(unnamed);
     writeFileSync(file, 'hypersync data key backup 1\n');
     expect((await served.snapshot('save', file)).err).toContain('is a backup of the data keys');
     expect((await served.snapshot('save', folder)).err).toContain('is not a regular file');
@@ -179,6 +191,15 @@ describe('with the built-in store', () => {
     expect(await valueOf(served.node, 'c')).toBe('c'.repeat(300_000));
   });
 });
+
+it('an empty state neither replaces a backup nor is restored without --force', () =>
+  inServedCluster(ONE_NODE, async (cluster) => {
+    const { snapshot } = servedBy(cluster);
+    expect((await snapshot('save', unversionedFile({ a: '1' }))).err).toContain('the cluster has none');
+    const empty = unversionedFile({});
+    expect(await snapshot('restore', empty, '--exact')).toMatchObject({ code: 78 });
+    expect(await snapshot('restore', empty, '--exact', '--force')).toMatchObject({ code: 0 });
+  }));
 
 it('a backup fails if the store does in the middle of it, and leaves no file that verifies', () =>
   inServedCluster(ONE_NODE, async (cluster) => {

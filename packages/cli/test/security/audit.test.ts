@@ -87,6 +87,9 @@ describe('signed checkpoints', () => {
     rmSync(first);
     expect(await run('verify', ...SIGNED)).toMatchObject(failure('HS-2081', 'Entries 1 to 2 are missing'));
     expect(await run('verify', ...SIGNED, '--archived')).toMatchObject({ code: 0 });
+    expect(await run('verify')).toMatchObject(failure('HS-2081', 'Entries 1 to 2 are missing'));
+    rmSync(last);
+    expect((await run('verify')).code).not.toBe(0);
   });
 
   it('detect a log that was rewritten with a valid chain', async () => {

@@ -49,7 +49,6 @@ it.each([
     expect(commands).toHaveLength(5);
     const unaddressed = await fresh.run({}, commands[1]!);
     expect(unaddressed.err).toContain('No node was specified');
-    expect(unaddressed.err).not.toContain('--security keep');
     const anonymous = await fresh.run(fresh.on('m1'), commands[1]!.replace(` ${as('ops')}`, ''));
     expect(anonymous.err).toContain('HS-2625');
     expect(anonymous.err).toMatch(advice);

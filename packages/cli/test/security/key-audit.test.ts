@@ -143,6 +143,7 @@ describe('the inventory of the audit log', () => {
     expect((await cluster.succeed(cluster.on('n1'), 'status --wait 60')).out).toContain('It was removed.');
     expect((await cluster.run(cluster.on('n1'), 'audit verify')).err).toContain('HS-2081');
     await cluster.succeed(cluster.on('n1'), 'audit verify --archived');
-    expect((await cluster.succeed(cluster.on('n1'), 'audit query')).err).toMatch(/Entries 1 to \d+ are missing/);
+    expect((await cluster.run(cluster.on('n1'), 'audit query')).err).toMatch(/HS-2081.*Entries 1 to \d+ are missing/s);
+    await cluster.succeed(cluster.on('n1'), 'audit query --archived');
   });
 });

@@ -30,8 +30,10 @@ async function cluster(options: Parameters<typeof startRunning>[0]) {
   const { host, nodes, apis } = running;
   const clients = await serveNode(nodes[0]!, { host, credentials: null, clientAddress: '127.0.0.1:0' });
   opened.defer(() => clients.close());
+  const directories: string[] = [];
   const enable = async (i: number) => {
-    const service = await openPersonalData(nodes[i]!, { directory: mkdtempSync(join(folder, 'keys-')) });
+    directories[i] = mkdtempSync(join(folder, 'keys-'));
+    const service = await openPersonalData(nodes[i]!, { directory: directories[i] });
     opened.defer(() => service.close());
     apis[i]!.attachPersonalData?.(service);
     await service.maintain();
@@ -48,7 +50,7 @@ async function cluster(options: Parameters<typeof startRunning>[0]) {
     return JSON.parse(out);
   };
   const metrics = async () => (await fetch(`${apis[0]!.address}/metrics`)).text();
-  return { host, nodes, enable, run, json, metrics };
+  return { host, nodes, directories, enable, run, json, metrics };
 }
 
 it('brings personal data back in a new cluster, without the subjects whose erasure reached the backup', async () => {
@@ -104,7 +106,10 @@ it('brings personal data back in a new cluster, without the subjects whose erasu
   await old.json('personal-data put carol billing address Pier-3');
   await old.json('snapshot save later.backup');
   expect(await fresh.json('snapshot restore later.backup --exact')).toMatchObject({ missingValues: 1 });
-  expect(await fresh.json('personal-data export alice')).toMatchObject({ values: [{}], missingValues: 1 });
+  const partial = await fresh.run('personal-data export alice');
+  expect([partial.code, JSON.parse(partial.out)]).toMatchObject([65, { values: [{}], missingValues: 1 }]);
+  expect((await fresh.run(restore)).code).toBe(65);
+  expect((await fresh.run(`personal-data keys forget ${copy}`)).code).toBe(65);
   expect(await fresh.json('personal-data keys discard-missing --yes')).toMatchObject({ discardedValues: 1 });
   expect((await fresh.json('personal-data export carol')).values).toEqual([]);
 });
@@ -116,7 +121,7 @@ it.each([' --exact', ''])('snapshot restore%s keeps the record of the key backup
   await enable(0);
   for (const subject of ['alice', 'bob']) await json(`personal-data put ${subject} billing address Quay-12`);
   await backUp('renewed');
-  await json('snapshot save record.backup');
+  await json('snapshot save record.backup --force');
   await json('personal-data erase bob --yes');
   const files = [await backUp('renewed'), await backUp('newer')];
   expect(await run(`snapshot restore record.backup${mode}`)).toMatchObject({ code: 0, err: '' });
@@ -130,8 +135,8 @@ it('at feature version 2, a restore names the key backups whose record it sets b
   await enable(0);
   await json('snapshot save version-2.backup');
   await json('personal-data keys backup version-2.keys --passphrase-file passphrase');
-  expect((await run('snapshot restore version-2.backup')).err).toBe('');
-  expect((await run('snapshot restore version-2.backup --exact')).err).toMatch(/set back[^]*version-2\.keys/);
+  expect((await run('snapshot restore version-2.backup --force')).err).toBe('');
+  expect((await run('snapshot restore version-2.backup --exact --force')).err).toMatch(/set back[^]*version-2\.keys/);
 });
 
 it.each(['nodir/k', 'passphrase/k'])('keys backup %s says that the directory is missing', async (path) => {
@@ -150,23 +155,28 @@ it('answers that the node is stopping, and not that keys are missing, once the s
 });
 
 it('refuses the changes that would lose the data keys, also if the members that stay do not run the service', async () => {
-  const { nodes, enable, run, json } = await cluster({ mechanisms: ['raft', 'gossip'] });
+  const { nodes, directories, enable, run, json } = await cluster({ mechanisms: ['raft', 'gossip'] });
   const services = [await enable(0), await enable(1), await enable(2)];
   for (const service of services) await service.maintain();
   await json('personal-data put alice billing address Quay-12');
   expect((await run('migrate start --to gossip --allow-weaker')).err).toContain('The cluster holds personal data');
 
-  await services[1]!.close();
+  await json('personal-data put bob billing address Pier-3');
   await services[2]!.close();
+  expect((await run('personal-data erase bob --yes')).code).toBe(83);
+  await services[1]!.close();
   expect((await run('members remove n1')).err).toMatch(/data keys of personal data without a majority.*n2, n3/);
   await enable(1);
   await nodes[2]!.stop({ drainMs: 0 });
   await expect.poll(() => nodes[0]!.peers.find(({ id }) => id === 'n3')?.suspected).toBe(true);
   expect((await run('members remove n3')).err).toMatch(/HS-2055.*data keys of personal data/s);
   expect((await run('members remove n3 --allow-weaker')).err).toMatch(/"n3".*run hypersync wipe/);
+  await json('personal-data put carol billing address Dock-1');
+  expect((await run('personal-data erase carol --yes')).out).toContain('Former members were not asked: "n3"');
   await json('members remove n1');
-  const removed = /HS-2\d+.*no longer a member.*still holds 1 data key.*Destroy its key directory/s;
+  const removed = /HS-2\d+.*no longer a member.*holds no data key/s;
   await expect.poll(async () => (await run('personal-data status')).err).toMatch(removed);
+  expect(readFileSync(join(directories[0]!, 'keys')).includes('billing')).toBe(false);
   await expect.poll(() => services[0]!.status.unsynchronized).toBeNull();
   const { data } = nodes[1]!.personalData.service as (typeof services)[number];
   expect(await data.list({ subject: 'alice' })).toMatchObject({ values: [{ name: 'address' }] });

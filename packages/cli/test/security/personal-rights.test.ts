@@ -16,9 +16,8 @@ import { program, programWith } from '../program.ts';
 import { quickScrypt } from './quick-scrypt.ts';
 
 const manual = readFileSync(new URL('../../../docs/applications/personal-data-access.md', import.meta.url), 'utf8');
-const STRICT = /```yaml\n(version: 1.*?)```/s.exec(manual)![1]!;
-/** Without its last rule, which keeps tenants from shared data. */
-const POLICY = STRICT.replace(/.*nothing-shared.*\n/, '');
+const POLICY = /```yaml\n(version: 1.*?)```/s.exec(manual)![1]!;
+const SHARING = `${POLICY}  - { name: shared, effect: allow, tenants: ["*"], actions: ["personal-data:*"], owners: [_shared] }\n`;
 const NAMES = ['acme-shop', 'acme-mailer', 'globex-shop', 'support', 'ops'] as const;
 const FORBIDDEN = { code: codes.clientForbidden };
 
@@ -170,7 +169,10 @@ it("shows the cluster's key backups to no tenant", async () => {
   expect((await as.ops.erase({ subject: 'backed-up', tenant: 'acme' })).outdatedBackups).toContain(id);
   for (const words of [['erase', 'backed-up', '--yes'], ['status']]) {
     const asTenant = await run('acme-shop', ...words, '--output', 'json');
-    expect(asTenant).toMatchObject({ code: 0, out: expect.not.stringMatching(/vault|00aa/) });
+    expect(asTenant).toMatchObject({
+      code: words[0] === 'erase' ? 66 : 0,
+      out: expect.not.stringMatching(/vault|00aa/),
+    });
     expect((await run('ops', ...words)).out).toContain('vault:/keys');
   }
 });
@@ -197,15 +199,19 @@ it('limits rights by purpose', async () => {
   expect((await rest('acme-mailer', 'list', { subject: 'limited', purpose: 'newsletter' })).status).toBe(200);
 });
 
-it('leaves data without a tenant to all of them until a rule denies it, but does not share what they write', async () => {
+it('gives data without a tenant to tenants only by a rule that names it, and does not share what they write', async () => {
   const [address, other] = [addressOf('old'), addressOf('old', 'support')];
   const { expiresAt } = await service.data.put({ ...address, value: toUtf8('old'), retainSeconds: 1000 });
   await service.data.put({ ...other, value: toUtf8('old') });
+  expect(await as['acme-shop'].get(address)).toBeUndefined();
+  expect(await as.ops.get({ ...address, tenant: 'acme' })).toBeUndefined();
+  await expect(as['acme-shop'].get({ ...address, tenant: '_shared' })).rejects.toMatchObject(FORBIDDEN);
+  onTestFinished(() => services.changePolicy(POLICY));
+  await services.changePolicy(SHARING);
   expect(await textOf(as['acme-shop'].get(address))).toBe('old');
   expect(await as['acme-shop'].put(address, 'new')).toMatchObject({ expiresAt });
   expect([await textOf(as.ops.get(address)), await textOf(as['globex-shop'].get(address))]).toEqual(['new', undefined]);
-  onTestFinished(() => services.changePolicy(POLICY));
-  await services.changePolicy(STRICT);
+  await services.changePolicy(POLICY);
   expect(await as['acme-shop'].get(other)).toBeUndefined();
   await as['acme-shop'].erase({ subject: 'old' });
   expect(await textOf(as.ops.get(other))).toBe('old');
@@ -278,10 +284,10 @@ it.each([
   ['acme-mailer personal-data:read --purpose newsletter', 'the rule "mailer" allows it'],
   ['acme-mailer personal-data:read', 'no rule allows all of it'],
   ['acme-shop personal-data:erase --tenant globex', 'cannot reach the personal data of other tenants'],
-  ['acme-shop personal-data:read --tenant _shared', 'the rule "nothing-shared" denies it'],
+  ['acme-shop personal-data:read --tenant _shared', 'no rule allows all of it'],
 ])('explains %s', async (line, reason) => {
   const policy = join(folder, 'policy.yaml');
-  writeFileSync(policy, STRICT);
+  writeFileSync(policy, POLICY);
   expect((await program(null, 'access', 'explain', ...line.split(' '), '--policy', policy)).out).toContain(reason);
 });
 

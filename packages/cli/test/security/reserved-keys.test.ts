@@ -130,7 +130,8 @@ describe.for([2, 3])('the reserved keys at feature version %i', (featureVersion)
     expect(readFileSync(file, 'utf8')).toContain(KEY);
     await served.node.store.execute({ type: 'delete', ...RESERVED_KEYS });
     await app.grpc.execute({ type: 'delete', ...prefixRange(toUtf8('own')) }, {});
-    const byWriter = await app.command(folder, 'snapshot', 'restore', file, '--output', 'json');
+    expect((await app.command(folder, 'snapshot', 'restore', file)).err).toMatch(/HS-2947.*personal data/s);
+    const byWriter = await app.command(folder, 'snapshot', 'restore', file, '--allow-weaker', '--output', 'json');
     checkOutput(JSON.parse(byWriter.out));
     expect(JSON.parse(byWriter.out)).toMatchObject({ atomic: false, skipped: 1 });
     expect(byWriter).toMatchObject({ code: 0, err: expect.stringContaining('is left out') });

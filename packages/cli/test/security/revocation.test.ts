@@ -42,6 +42,7 @@ it.for(['restore', 'keep'])(
     const [saved, rebuilt] = [new CertifiedCluster(), new CertifiedCluster()];
     await Promise.all([saved.form(['n1']), rebuilt.form(['n1'])]);
     await saved.json('n1', revoke('shop'));
+    await saved.succeed(saved.on('n1'), 'propose color blue');
     await saved.succeed(saved.on('n1'), 'snapshot save backup');
     await rebuilt.json('n1', revoke('rival'));
 

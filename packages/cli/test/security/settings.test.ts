@@ -144,9 +144,9 @@ principals: { ops: {} }
 rules: [{ name: blind, effect: deny, principals: [ops], actions: ["personal-data:*"] }]`;
     await cluster.form(['n1'], { policy });
     await cluster.succeed(cluster.on('n1'), 'snapshot save empty');
-    expect(await cluster.as('ops', 'n1', 'snapshot restore empty --exact')).toBe(0);
+    expect(await cluster.as('ops', 'n1', 'snapshot restore empty --exact --force')).toBe(0);
     await cluster.succeed(cluster.on('n1'), 'access set --personal-data on');
-    expect(await cluster.as('ops', 'n1', 'snapshot restore empty --exact')).toBe(DENIED);
+    expect(await cluster.as('ops', 'n1', 'snapshot restore empty --exact --force')).toBe(DENIED);
   });
 
   it('lets the recovery administrator of a node end a lock-out', async () => {
@@ -180,7 +180,7 @@ rules: [{ name: until, effect: allow, actions: ["*"], time: { not_after: "${notA
   });
 });
 
-it('says that the restored settings stay if the keys are then refused', async () => {
+it('changes no setting for a backup that exceeds the quota, or without the API', async () => {
   const old = new SecuredCluster();
   await old.form(['n1'], { policy: TENANTS });
   await old.succeed(old.on('n1'), `propose acme/card ${'x'.repeat(70_000)}`);
@@ -189,10 +189,18 @@ it('says that the restored settings stay if the keys are then refused', async ()
   await fresh.form(['m1']);
   await fresh.succeed(fresh.on('m1'), 'quota 64KiB');
   const { err } = await fresh.run(fresh.on('m1'), `snapshot restore ${join(old.folder, 'backup')}`);
-  expect(err).toMatch(/settings of the backup stay in force[^]*HS-2060/);
+  expect(err).toContain('HS-2060');
+  expect((await fresh.json('m1', 'access show')).settings.policy).toBeNull();
+
+  await fresh.succeed(fresh.on('m1'), 'quota 1MiB');
+  const address = fresh.address('m1', 'client_address');
+  const withoutApi = `snapshot restore ${join(old.folder, 'backup')} --clients ${address} --ca cluster/ca.crt --token-file ops.token`;
+  expect((await fresh.run(fresh.on('m1'), withoutApi)).err).toMatch(/were not restored[^]*--security keep/);
+  expect((await fresh.run(fresh.on('m1'), 'read acme/card')).out).not.toContain('xxx');
+  await fresh.succeed(fresh.on('m1'), `${withoutApi} --security keep`);
 });
 
-it('restores the saved settings before the keys into a cluster that has none, and otherwise keeps its own', async () => {
+it('restores the saved settings before the keys into a cluster that has none, and otherwise asks for a choice', async () => {
   const old = new SecuredCluster();
   await old.form(['n1'], { policy: TENANTS, yaml: '  audit: { retention_days: 400 }\n' });
   await old.succeed(old.on('n1'), 'propose acme/card 1');
@@ -211,7 +219,8 @@ it('restores the saved settings before the keys into a cluster that has none, an
   ]);
 
   await fresh.succeed(fresh.on('m1'), `access apply ${fresh.write('policy.yaml', FROZEN)}`);
-  expect(await fresh.json('m1', `${restore} --exact`)).toMatchObject({ security: 'kept' });
+  expect((await fresh.run(fresh.on('m1'), restore)).err).toMatch(/HS-2947.*another access policy/s);
+  expect(await fresh.json('m1', `${restore} --exact --security keep`)).toMatchObject({ security: 'kept' });
   expect(await fresh.as('shop', 'm1', 'propose acme/card 2')).toBe(DENIED);
   expect(await fresh.json('m1', `${restore} --security restore`)).toMatchObject({ security: 'restored' });
   expect(await fresh.as('shop', 'm1', 'propose acme/card 2')).toBe(0);

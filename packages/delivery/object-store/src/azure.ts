@@ -12,7 +12,7 @@ import { connectionOptions } from './azure-options.ts';
 import { refreshed, requiredCredential } from './credentials.ts';
 import { agentsFor } from './http.ts';
 import { azureIdentityOf } from './identity/source.ts';
-import { readBody, ServiceError } from './responses.ts';
+import { readBody, redact, ServiceError } from './responses.ts';
 import type { Environment, StoreSettings } from './settings.ts';
 import { OBJECT_HEADERS, type Driver, type StoredObject, type WriteCondition } from './store.ts';
 
@@ -115,6 +115,7 @@ async function call<T>(expected: Readonly<Record<string, NoInfer<T>>>, request: 
     if (code !== undefined && Object.hasOwn(expected, code)) return expected[code] as T;
     // Without a parsed reason, the library's message is the raw body.
     const { message } = (thrown.details ?? {}) as { message?: unknown };
-    throw new ServiceError(thrown.statusCode, code, typeof message === 'string' ? message : '');
+    const token = thrown.request?.headers.get('authorization')?.split(' ').at(-1);
+    throw new ServiceError(thrown.statusCode, code, typeof message === 'string' ? redact(message, [token]) : '');
   }
 }

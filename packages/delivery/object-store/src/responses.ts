@@ -40,6 +40,12 @@ function describesLock(code: string | undefined, reason: string): boolean {
   return !reason.includes('arn:') && !reason.includes('MD5') && LOCKED.test(`${code} ${reason}`);
 }
 
+/** Removes credentials that a service has repeated, as they are or URL-encoded, because some tokens are short. */
+export function redact(text: string, secrets: readonly (string | undefined)[]): string {
+  const forms = secrets.flatMap((secret) => (secret ? [secret, encodeURIComponent(secret)] : []));
+  return forms.toSorted((a, b) => b.length - a.length).reduce((rest, form) => rest.replaceAll(form, '...'), text);
+}
+
 /** Returns the first line of a service's text, without control characters and without anything as long as a token. */
 export function quotable(text: string): string {
   const [line = ''] = text.trim().split('\n', 1);

@@ -6,7 +6,7 @@ import { optionalCredential, refreshed, requiredCredential } from './credentials
 import { agentsFor, send } from './http.ts';
 import { awsIdentityKeys, type AwsKeys } from './identity/aws.ts';
 import { awsIdentityOf } from './identity/source.ts';
-import { readBody, ServiceError } from './responses.ts';
+import { readBody, redact, ServiceError } from './responses.ts';
 import { bucketUrl } from './s3-address.ts';
 import type { Environment, StoreSettings } from './settings.ts';
 import { OBJECT_HEADERS, type Driver, type ObjectPage, type WriteCondition } from './store.ts';
@@ -22,6 +22,9 @@ interface S3Request {
 const READ_DENIED =
   'Allow s3:GetObject on the objects and s3:ListBucket on the bucket. ' +
   'Without s3:ListBucket, S3 also answers 403 for an object that does not exist.';
+
+/** The keys that signed the request of each response, which its error must not repeat. */
+const sentKeys = new WeakMap<IncomingMessage, AwsKeys>();
 
 /** Creates the driver for the S3 API, with Signature Version 4. */
 export function createS3Driver({ bucket, endpoint, publicEndpoint, region }: StoreSettings, env: Environment): Driver {
@@ -41,10 +44,18 @@ export function createS3Driver({ bucket, endpoint, publicEndpoint, region }: Sto
   const request = async ({ method, path, signal, headers, body }: S3Request): Promise<IncomingMessage> => {
     // Signing the digest makes the service reject a body that was damaged on its way.
     const all = { ...headers, 'x-amz-content-sha256': sha256Hex(body ?? new Uint8Array()) };
-    const signed = await new AwsV4Signer({ ...(await signing()), method, url: `${base}${path}`, headers: all }).sign();
+    const signer = await signing();
+    const signed = await new AwsV4Signer({ ...signer, method, url: `${base}${path}`, headers: all }).sign();
     // A compressed response would have a weak ETag, which cannot be the condition of a write.
     signed.headers.set('accept-encoding', 'identity');
-    return send(agents, signed.url, { method, headers: Object.fromEntries(signed.headers), body, signal });
+    const response = await send(agents, signed.url, {
+      method,
+      headers: Object.fromEntries(signed.headers),
+      body,
+      signal,
+    });
+    sentKeys.set(response, signer);
+    return response;
   };
   return {
     async get(key, maxBytes, signal) {
@@ -113,10 +124,17 @@ async function expectFailure(
   deniedHint?: string,
 ): Promise<void> {
   const xml = await textOf(response);
-  const [code] = elements(xml, 'Code').map(unescapeXml);
-  if (code !== undefined && expected.includes(code)) return;
-  const reason = unescapeXml(elements(xml, 'Message')[0] ?? '');
-  throw new ServiceError(response.statusCode ?? 0, code, reason, code === 'AccessDenied' ? deniedHint : undefined);
+  const [code = ''] = elements(xml, 'Code').map(unescapeXml);
+  if (expected.includes(code)) return;
+  const { sessionToken, secretAccessKey } = sentKeys.get(response) ?? {};
+  const hide = (text: string): string => redact(text, [sessionToken, secretAccessKey]);
+  const reason = hide(unescapeXml(elements(xml, 'Message')[0] ?? ''));
+  throw new ServiceError(
+    response.statusCode ?? 0,
+    hide(code),
+    reason,
+    code === 'AccessDenied' ? deniedHint : undefined,
+  );
 }
 
 async function textOf(body: IncomingMessage): Promise<string> {

@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { deleteUnlessLocked, openStore, type ObjectStore } from '../src/index.ts';
 import { refuse, startProxy, type Exchange } from './proxy.ts';
 
-const env = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' };
+const env = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret', AWS_SESSION_TOKEN: 'sh0rt/+' };
 
 /** Opens a store whose every request is answered by `answer`. */
 async function storeWith(answer: (exchange: Exchange) => unknown): Promise<ObjectStore> {
@@ -67,6 +67,11 @@ it("quotes the service's reason without a token or a control character in it", a
   const reason = `The token ${'t0+/'.repeat(50)} is \u001b[0mnot valid &amp; old.\nRequestId:1`;
   const store = await storeWith((exchange) => refuse(exchange, 400, 'InvalidToken', reason));
   await expect(store.get('a', 1)).rejects.toThrow('HTTP 400 InvalidToken (The token ... is [0mnot valid & old).');
+});
+
+it('leaves out a short token that the service repeats', async () => {
+  const store = await storeWith((exchange) => refuse(exchange, 400, 'InvalidToken', 'Bad sh0rt/+ or sh0rt%2F%2B here'));
+  await expect(store.get('a', 1)).rejects.toThrow('(Bad ... or ... here)');
 });
 
 it("reads CDATA sections and character references in the service's error", async () => {

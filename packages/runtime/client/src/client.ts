@@ -66,6 +66,7 @@ const PART: OptionRules<SnapshotPart> = {
   data: 'bytes',
   more: 'boolean',
   exact: 'boolean',
+  allowWeaker: 'boolean?',
 };
 
 const onLeaveFailed = bestEffortErrorHandler('Leaving the queue of a lock');

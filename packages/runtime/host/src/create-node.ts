@@ -131,10 +131,11 @@ export interface NewNode {
    * stored epochs are unchanged.
    *
    * @throws HS-2050 if the data directory holds no epoch.
+   * @throws HS-2052 if the node was removed, and so lacks later writes, unless `allowWeaker` accepts that.
    * @throws HS-2053 if one member's data is not enough to recover this mechanism.
    * @throws The errors of `start`.
    */
-  recover(): Promise<Epoch>;
+  recover(consent?: { readonly allowWeaker?: boolean }): Promise<Epoch>;
   /**
    * Replaces the TLS credentials of a started node. A link ends only if its peer has no certificate from the new CAs.
    *
@@ -225,7 +226,10 @@ export function createNode(options: CreateNodeOptions): NewNode {
       hasStarted = true;
       return node;
     },
-    recover: async () => (await recoverNode(options, machine)).epoch,
+    async recover(consent = {}) {
+      checkOptions('recover', consent, { allowWeaker: 'boolean?' } satisfies OptionRules<typeof consent>);
+      return (await recoverNode({ ...options, ...consent }, machine)).epoch;
+    },
     reload: (credentials) => transport?.reload(credentials),
     refusals: () => transport?.refusals() ?? new Map(),
   };

@@ -33,6 +33,8 @@ export interface SnapshotPart {
   readonly more: boolean;
   /** Also deletes the keys that the file does not have. */
   readonly exact: boolean;
+  /** Accepts the loss of what the mechanism cannot keep, such as leases, and of the file's security settings. */
+  readonly allowWeaker?: boolean;
 }
 
 /** What a restore has done, in numbers of keys. */

@@ -27,7 +27,7 @@ export const newCluster: LifeEvent = {
     await life.cluster.form(join(lost.members[0]!.host.folder, 'root'));
     const member = life.pickMember();
     const security = lost.ownsSettings ? ['--security', 'restore'] : [];
-    await member.hypersync('snapshot', 'restore', snapshot, '--exact', ...security);
+    await member.hypersync('snapshot', 'restore', snapshot, '--exact', '--allow-weaker', ...security);
     await member.hypersync('personal-data', 'keys', 'restore', ...keyBackup);
     if (lost.ownsSettings) assert.equal((await member.hypersync('access', 'show')).settings.policy, life.policy);
     assert.equal((await member.hypersync('personal-data', 'status')).keys.missingValues, 0);

@@ -9,7 +9,7 @@ interface AuditAction {
   readonly flags: readonly (keyof AuditFlags)[];
 }
 
-const FILTERS = ['event', 'by', 'prefix', 'since', 'until', 'after'] as const;
+const FILTERS = ['event', 'by', 'prefix', 'since', 'until', 'after', 'archived'] as const;
 
 export type AuditActionName = 'verify' | 'query' | 'export' | 'checkpoint' | 'hold' | 'release' | 'holds';
 

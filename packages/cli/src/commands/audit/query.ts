@@ -1,18 +1,26 @@
 import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { cannotWrite, canonicalJson, isHyperSyncError, parseInstant, type JsonValue } from '@hypersync/base';
+import { flushSync } from '@hypersync/base/durable-write';
 import { ChainEvidence, prefixFilter } from '@hypersync/compliance/audit';
 import { verifyAudit, type AuditEntry, type AuditSummary } from '@hypersync/host';
 import { AUDIT_EVENTS } from '@hypersync/host/audit-events';
 import { absolute, integerFlag, usageError, type Context } from '../../context.ts';
 import { plain } from '../../report.ts';
 import { asNodeUser, required, type AuditFlags } from './flags.ts';
+import { gapBefore } from './verify.ts';
 
 /** Prints the oldest entries that match. The whole log is verified first. */
 export async function query(context: Context, flags: AuditFlags, directory: string): Promise<void> {
   const [matches, limit] = [filterOf(flags), integerFlag(flags.limit ?? '1000', '--limit')];
   const entries: AuditEntry[] = [];
   let matched = 0;
-  await readLog(context, directory, (entry) => void (matches(entry) && matched++ < limit && entries.push(entry)));
+  await readLog(
+    context,
+    flags,
+    directory,
+    (entry) => void (matches(entry) && matched++ < limit && entries.push(entry)),
+  );
   const lines = entries.map(({ number, at, by, event, facts }) =>
     plain([number, at, JSON.stringify(by), event, JSON.stringify(facts)].join(' ')),
   );
@@ -36,9 +44,10 @@ export async function exportEntries(context: Context, flags: AuditFlags, directo
     entries++;
   };
   try {
-    const { head } = await readLog(context, directory, write);
+    const { head } = await readLog(context, flags, directory, write);
     fsyncSync(handle);
     renameSync(partial, file);
+    flushSync(dirname(file));
     const text = `Wrote ${entries} entries to ${file}. The log ends at entry ${head.number}.`;
     context.report.result({ schemaVersion: 1, kind: 'audit-export', file, entries, head }, text);
   } catch (thrown) {
@@ -58,9 +67,10 @@ function createPartialFile(partial: string, file: string): number {
   }
 }
 
-/** Verifies the chain, and warns if entries are missing before it, because a result would then be incomplete. */
+/** Verifies the chain, and fails if entries are missing before it, because a result would then be incomplete. */
 async function readLog(
   { report }: Context,
+  flags: AuditFlags,
   directory: string,
   visit: (entry: AuditEntry) => void,
 ): Promise<AuditSummary> {
@@ -70,10 +80,9 @@ async function readLog(
     visit(one);
   };
   const summary = await asNodeUser(directory, () => verifyAudit(directory, { entry }));
-  const { first, events } = summary;
-  if (first > 1 && evidence.prunedBy === null)
-    report.warn(`Entries 1 to ${first - 1} are missing, and retention did not remove them.`);
-  if (events['audit.damaged'] !== undefined)
+  const gap = gapBefore(summary, evidence, flags);
+  if (gap !== undefined) throw gap;
+  if (summary.events['audit.damaged'] !== undefined)
     report.warn('The log records damaged or lost files. Query the event audit.damaged for them.');
   return summary;
 }

@@ -25,9 +25,28 @@ export async function verify(context: Context, flags: AuditFlags, directory: str
   const summary = await asNodeUser(directory, () => verifyAudit(directory, { ...(known && { known }), entry: add }));
   const checkpoints = signed && evidence.conclude(flags.archived === true);
   const { prunedBy } = evidence;
+  if (summary.entries === 0)
+    throw new HyperSyncError(codes.auditLogModified, `${directory} has no audit entries, so nothing was verified.`, {
+      hint: "Name the data directory of a node that has run. If this is one, find out who deleted the log's files.",
+    });
+  const gap = gapBefore(summary, evidence, flags);
+  if (gap !== undefined) throw gap;
   const more = { ...(prunedBy !== null && { prunedBy }), ...(checkpoints && { checkpoints }) };
   const text = describe(summary, prunedBy, checkpoints);
   context.report.result({ schemaVersion: 1, kind: 'audit', directory, ...summary, ...more }, text);
+}
+
+/** Returns the error for a log whose start is missing, unless retention or `--archived` accounts for that. */
+export function gapBefore(
+  { first }: AuditSummary,
+  { prunedBy }: ChainEvidence,
+  { archived }: AuditFlags,
+): HyperSyncError | undefined {
+  if (first <= 1 || prunedBy !== null || archived === true) return undefined;
+  const message = `Entries 1 to ${first - 1} are missing, and retention did not remove them.`;
+  return new HyperSyncError(codes.auditLogModified, message, {
+    hint: 'If you moved the older files away yourself, pass --archived. Otherwise find out who deleted them.',
+  });
 }
 
 /** Without its newest file, and so without the older ones, the rest of a log looks as if they had been archived. */
@@ -44,7 +63,7 @@ function describe(summary: AuditSummary, prunedBy: number | null, checkpoints: C
   const { entries, first, head, from, to, decisions, torn } = summary;
   const fate =
     prunedBy === null
-      ? 'are missing. Unless they were archived, someone deleted them.'
+      ? 'are missing, and were taken as archived.'
       : `were removed by retention, as entry ${prunedBy} records.`;
   return [
     `The audit log is intact: ${entries} entries from ${from ?? '-'} to ${to ?? '-'}, covering ${decisions} decisions.`,

@@ -106,6 +106,13 @@ export function choose(backups: readonly Backup[], choice: Choice): Backup {
   throw new HyperSyncError(codes.noSuchBackup, `${location} has no ${wanted}.`, hint === undefined ? {} : { hint });
 }
 
+/** Returns the backups with keys that other clusters took after the last one of a backup's cluster, oldest first. */
+export function newerOfOthers(backups: readonly Backup[], chosen: Backup): readonly Backup[] {
+  const withKeys = backups.filter(({ entries }) => entries > 0).toSorted((a, b) => a.at.localeCompare(b.at, 'en'));
+  const last = withKeys.findLast(({ cluster }) => cluster === chosen.cluster) ?? chosen;
+  return withKeys.filter(({ cluster, at }) => cluster !== chosen.cluster && at > last.at);
+}
+
 /** Numbers decide within a series. Between members, only their clocks can. */
 function newestOf(backups: readonly Backup[]): Backup | undefined {
   const lastOfSeries = new Map(inOrder(backups).map((backup) => [prefixOf(backup), backup]));

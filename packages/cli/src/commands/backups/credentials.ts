@@ -32,13 +32,14 @@ interface Service {
  * Returns the variables with which a bucket is opened: its own keys and no others, the proxy, and those of an identity.
  * The variables of the backup service are defaults, so that a command under sudo reaches the bucket as the timer does.
  */
-export function bucketEnvironment({ environment }: Context, credentials: BucketCredentials): Environment {
-  const all = { ...readServiceVariables(join(environment.systemRoot ?? '/', SERVICE_VARIABLES)), ...environment.env };
+export function bucketEnvironment(context: Context, credentials: BucketCredentials): Environment {
+  const all = { ...readServiceVariables(context), ...context.environment.env };
   return { ...Object.fromEntries(Object.entries(all).filter(([name]) => !KEY_VARIABLES.has(name))), ...credentials };
 }
 
-/** Like systemd, it skips the lines that are no assignment. */
-function readServiceVariables(file: string): Environment {
+/** @throws HS-1002 for a line that is no assignment. The message does not quote it. */
+export function readServiceVariables({ environment }: Context): Environment {
+  const file = join(environment.systemRoot ?? '/', SERVICE_VARIABLES);
   try {
     accessSync(file, constants.R_OK);
   } catch (thrown) {
@@ -46,9 +47,7 @@ function readServiceVariables(file: string): Environment {
     if (hasSystemCode(thrown, 'ENOENT', 'EACCES')) return {};
     throw thrown;
   }
-  const lines = readUserText(file, LIMITS.configBytes).split('\n');
-  const assignments = lines.map((line) => ASSIGNMENT.exec(line.trim())).filter((match) => match !== null);
-  return Object.fromEntries(assignments.map(([, name, , value]) => [name!, value]));
+  return parseVariables(readUserText(file, LIMITS.configBytes), file);
 }
 
 /**
@@ -65,7 +64,8 @@ export async function readCredentials(
   stored: BucketCredentials | null,
 ): Promise<BucketCredentials> {
   const { environment } = context;
-  const variables = file === undefined ? (stored ?? environment.env) : parseVariables(await readText(context, file));
+  const variables =
+    file === undefined ? (stored ?? environment.env) : parseVariables(await readText(context, file), 'the credentials');
   const found: Record<string, string> = {};
   for (const name of [...REQUIRED[service], ...OPTIONAL[service]]) {
     const [value, path] = [variables[name], variables[`${name}_FILE`]];
@@ -88,13 +88,13 @@ async function readText({ environment }: Context, file: string): Promise<string>
   return decodeUserText(await allOf(environment.stdin(), LIMITS.keyFileBytes, source), source);
 }
 
-function parseVariables(text: string): BucketCredentials {
+function parseVariables(text: string, source: string): BucketCredentials {
   const assignments = text.split('\n').flatMap((raw, index) => {
     const line = raw.trim();
-    if (line === '' || line.startsWith('#')) return [];
+    if (line === '' || /^[#;]/.test(line)) return [];
     const [, name, , value] = ASSIGNMENT.exec(line) ?? [];
     if (name === undefined || value === undefined)
-      throw usageError(`Line ${index + 1} of the credentials is not of the form NAME=VALUE.`);
+      throw usageError(`Line ${index + 1} of ${source} is not of the form NAME=VALUE.`, 'Correct or delete that line.');
     return [[name, value] as const];
   });
   return Object.fromEntries(assignments);

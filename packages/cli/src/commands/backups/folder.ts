@@ -55,14 +55,18 @@ export class FolderDestination implements Destination {
   }
 
   async begin(series: Series): Promise<string> {
+    const file = join(await this.folderFor(series), INCOMING);
+    await writing(file, () => rm(file, { force: true }));
+    return file;
+  }
+
+  /** Creates the folder of a series, and returns its path. */
+  async folderFor(series: Series): Promise<string> {
     this.#requireMounted();
     this.#refuseLinks(prefixOf(series));
-    const file = join(this.location, prefixOf(series), INCOMING);
-    await writing(file, async () => {
-      await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-      await rm(file, { force: true });
-    });
-    return file;
+    const folder = join(this.location, prefixOf(series));
+    await writing(folder, () => mkdir(folder, { recursive: true, mode: 0o700 }));
+    return folder;
   }
 
   store(file: string, backup: Backup): Promise<void> {

@@ -1,11 +1,13 @@
 import { codes, errorFrom, formatSize, isHyperSyncError } from '@hypersync/base';
 import { clip } from '@hypersync/base/shape';
-import { readBackupStatus } from '@hypersync/server/configuration';
+import { readBackupStatus, type BackupStatus } from '@hypersync/server/configuration';
 import { timeoutFlag, type Context } from '../../context.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';
 import { keysText } from '../../snapshot/file.ts';
 import { expiredAmong, inOrder, nameOf, type Backup } from './backup.ts';
+import { readServiceVariables } from './credentials.ts';
+import { needsRenewal, saveDataKeys } from './data-keys.ts';
 import { lockHome, statusUnder, writeStatus } from './home.ts';
 import { authorityOf, requireBackupPaths } from './local-member.ts';
 import { openDestination } from './open-destination.ts';
@@ -13,7 +15,6 @@ import type { BackupPaths } from './paths.ts';
 import { removeBackups } from './removal.ts';
 import { readSettings, TICK_SECONDS } from './settings.ts';
 import { awaitSeries } from './source.ts';
-import { DATA_KEYS_TEXT } from './status-text.ts';
 import { takeBackup } from './take.ts';
 
 export interface RunFlags extends NodeFlags {
@@ -34,7 +35,7 @@ export async function runBackup(context: Context, flags: RunFlags): Promise<numb
   const waitSeconds = timeoutFlag(flags.wait ?? '5s', '--wait', { least: 0 }) / 1000;
   const paths = requireBackupPaths(context, flags);
   using _ = await lockHome(context, paths);
-  const outcome = await attempt(withoutNamedApi(context), flags, paths, waitSeconds).catch(async (thrown: unknown) => {
+  const outcome = await attempt(context, flags, paths, waitSeconds).catch(async (thrown: unknown) => {
     await recordFailure(context, paths, thrown);
     throw thrown;
   });
@@ -49,13 +50,22 @@ export async function runBackup(context: Context, flags: RunFlags): Promise<numb
   return 0;
 }
 
-/** A member backs up only its own node, because the lock guards only its own series. */
-function withoutNamedApi(context: Context): Context {
+/**
+ * Adds the variables of the backup service. A member backs up only its own node, because the lock guards only its own
+ * series.
+ */
+function asService(context: Context): Context {
   const { environment } = context;
-  return { ...context, environment: { ...environment, env: { ...environment.env, HYPERSYNC_API: undefined } } };
+  const variables = readServiceVariables(context);
+  // The libraries of the clouds read the address of a metadata service from the process.
+  for (const [name, value] of Object.entries(variables))
+    if (environment.env === process.env) process.env[name] ??= value;
+  const env = { ...variables, ...environment.env, HYPERSYNC_API: undefined };
+  return { ...context, environment: { ...environment, env } };
 }
 
-async function attempt(context: Context, flags: RunFlags, paths: BackupPaths, waitSeconds: number): Promise<Outcome> {
+async function attempt(given: Context, flags: RunFlags, paths: BackupPaths, waitSeconds: number): Promise<Outcome> {
+  const context = asService(given);
   const { clock } = context.environment;
   const settings = readSettings(paths);
   const { intervalSeconds } = settings;
@@ -84,29 +94,42 @@ async function attempt(context: Context, flags: RunFlags, paths: BackupPaths, wa
       return true;
     }
   };
+  /** Saves the data keys if the last backup needs them, or an erasure has not reached their file. */
+  const secureKeys = async (last: NonNullable<BackupStatus['last']>): Promise<void> => {
+    if (!last.lacksDataKeys && !(await needsRenewal(context, flags, settings, series))) return;
+    await saveDataKeys(context, flags, settings, series, paths);
+    await writeStatus(paths, { ...status, last: { ...last, lacksDataKeys: false }, failure: null });
+  };
   if (isFresh && status.last?.cluster === series.cluster && (await isStored())) {
     // The volume is back. Any other failure stands until a backup succeeds.
     if (status.failure?.code === codes.backupFolderMissing) await writeStatus(paths, { ...status, failure: null });
+    await secureKeys(status.last);
     return NOT_DUE;
   }
   // The backups of an earlier cluster on this host say nothing about this one.
   if (status.last !== null && status.last.cluster !== series.cluster)
     await writeStatus(paths, { ...status, last: null });
 
-  const recordSuccess = (at: number, lacksDataKeys: boolean): Promise<void> =>
-    writeStatus(paths, { ...status, last: { at, cluster: series.cluster, lacksDataKeys }, failure: null });
+  const recordStored = async (at: number, lacksDataKeys: boolean): Promise<void> => {
+    const last = { at, cluster: series.cluster, lacksDataKeys };
+    await writeStatus(paths, { ...status, last, failure: null });
+    await secureKeys(last);
+  };
   const earlier = inOrder(await destination.list(series));
   const storedAt = earlier.map(({ at }) => Date.parse(at)).at(-1);
   // Otherwise a status that cannot be written would have every run take a backup, and rotate the older ones away.
   if (storedAt !== undefined && canWait(storedAt)) {
-    await recordSuccess(storedAt, status.last?.lacksDataKeys ?? false);
+    await recordStored(storedAt, status.last?.lacksDataKeys ?? false);
     return NOT_DUE;
   }
 
   const number = (earlier.at(-1)?.number ?? 0) + 1;
-  const { backup, lacksDataKeys, displaced } = await takeBackup(context, remote, destination, { ...series, number });
-  if (lacksDataKeys) context.report.note(DATA_KEYS_TEXT);
-  await recordSuccess(Date.parse(backup.at), lacksDataKeys);
+  const { backup, needsDataKeys, displaced } = await takeBackup(context, remote, destination, { ...series, number });
+  // The keys are saved after the values, so that they cover all of them. A failure keeps the older backups.
+  await recordStored(Date.parse(backup.at), needsDataKeys).catch((thrown: unknown) => {
+    context.report.note(`Backup ${nameOf(backup)} was saved and verified.`);
+    throw thrown;
+  });
 
   const remaining = earlier.filter((one) => !displaced.some((gone) => gone.number === one.number));
   const expired = expiredAmong([...remaining, backup], settings.keep);

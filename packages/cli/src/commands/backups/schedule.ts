@@ -8,6 +8,7 @@ import type { NodeFlags } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';
 import { shellCommand } from '../../shell-command.ts';
 import { hasIssuer } from '../hosts/host-issuer.ts';
+import { checkKeySettings, keyFolderOf } from './data-keys.ts';
 import { lockHome, statusUnder, writeStatus } from './home.ts';
 import { requireBackupPaths } from './local-member.ts';
 import { openDestination } from './open-destination.ts';
@@ -31,8 +32,8 @@ const DEPOSIT_MS = 10_000;
 /** Shows this member's backup settings, after changing those that the flags name. */
 export async function schedule(context: Context, flags: ScheduleFlags): Promise<number> {
   const paths = requireBackupPaths(context, flags);
-  const { to, every, keep, endpoint, region, credentials } = flags;
-  if ((to ?? every ?? keep ?? endpoint ?? region ?? credentials) !== undefined) {
+  const { to, every, keep, endpoint, region, credentials, passphraseFile, keysTo } = flags;
+  if ((to ?? every ?? keep ?? endpoint ?? region ?? credentials ?? passphraseFile ?? keysTo) !== undefined) {
     await change(context, flags, paths);
     deposit(context, paths);
   }
@@ -68,6 +69,7 @@ async function change(context: Context, flags: ScheduleFlags, paths: BackupPaths
     if (target.kind === 'folder' && target.location === present.target.location) await destination.list();
     await destination.prepare();
   }
+  await checkKeySettings(context, flags, settings, paths);
 
   writeSettings(paths, settings);
   const isNewService =
@@ -90,10 +92,15 @@ function deposit({ environment: { env }, report }: Context, { instance }: Backup
     );
 }
 
-function settingsText({ target, intervalSeconds, keep }: BackupSettings): string {
+function settingsText(settings: BackupSettings): string {
+  const { target, intervalSeconds, keep, passphraseFile } = settings;
+  const keys =
+    passphraseFile === undefined
+      ? ''
+      : ` It saves the data keys in ${keyFolderOf(settings)}. Keep a copy of ${passphraseFile} away from the members.`;
   const place = target.kind === 'bucket' ? `${target.location} at ${target.endpoint}` : target.location;
   const when = intervalSeconds === null ? 'only on demand' : `every ${intervalText(intervalSeconds)}`;
-  return `This member saves a backup in ${place} ${when}, and keeps the last ${keep}.`;
+  return `This member saves a backup in ${place} ${when}, and keeps the last ${keep}.${keys}`;
 }
 
 function timerAdvice({ instance, configuration }: BackupPaths): string | null {

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { cannotWrite, codes, HyperSyncError, LIMITS, readUserText, toUtf8 } from '@hypersync/base';
 import { replaceFileSync } from '@hypersync/base/durable-write';
 import { parseDuration } from '@hypersync/base/duration';
-import { count, decode, isObject, nullable, oneOf, record, text } from '@hypersync/base/shape';
+import { count, decode, isObject, nullable, oneOf, optional, record, text } from '@hypersync/base/shape';
 import { isStoreLocation, storeSettings } from '@hypersync/object-store';
 import { absolute, integerFlag, usageError, type Context } from '../../context.ts';
 import { readCredentials, type BucketCredentials } from './credentials.ts';
@@ -31,6 +31,10 @@ export interface BackupSettings {
   readonly intervalSeconds: number | null;
   /** How many of its backups the member keeps. */
   readonly keep: number;
+  /** The file with the passphrase of the key backup. Without it, the member saves no data keys. */
+  readonly passphraseFile?: string | undefined;
+  /** The folder of the key backup, if that is not the destination. */
+  readonly keysTo?: string | undefined;
 }
 
 /** The flags that say how a bucket is reached. */
@@ -44,6 +48,8 @@ export interface ChangeFlags extends BucketFlags {
   readonly to?: string;
   readonly every?: string;
   readonly keep?: string;
+  readonly passphraseFile?: string;
+  readonly keysTo?: string;
 }
 
 /** The period of `hypersync-backup@.timer`, and so the shortest interval. */
@@ -69,6 +75,8 @@ const isSettings = record<BackupSettings>({
   target: (value): value is Target => isFolder(value) || isBucket(value),
   intervalSeconds: nullable(isPositive),
   keep: isPositive,
+  passphraseFile: optional(text),
+  keysTo: optional(text),
 });
 
 /**
@@ -113,7 +121,15 @@ export async function changeSettings(
   flags: ChangeFlags,
   present: BackupSettings,
 ): Promise<BackupSettings> {
+  const { passphraseFile, keysTo } = flags;
+  if (passphraseFile === '' || passphraseFile === '-')
+    throw usageError('--passphrase-file must name a file that each run can read.');
+  if (keysTo !== undefined && isStoreLocation(keysTo))
+    throw usageError('--keys-to must be a folder, because a bucket may keep versions that no erasure reaches.');
   return {
+    passphraseFile:
+      passphraseFile === undefined ? present.passphraseFile : absolute(context.environment, passphraseFile),
+    keysTo: keysTo === undefined ? present.keysTo : folderTarget(context, keysTo, {}).location,
     intervalSeconds: flags.every === undefined ? present.intervalSeconds : parseInterval(flags.every),
     keep: flags.keep === undefined ? present.keep : integerFlag(flags.keep, '--keep', { most: MAX_KEEP }),
     target: await targetOf(context, flags.to ?? present.target.location, flags, present.target),

@@ -1,9 +1,7 @@
 import type { BackupStatus } from '@hypersync/server/configuration';
 import { plain, type Style } from '../../report.ts';
 
-/** The advice for backups whose data keys have not been saved. */
-export const DATA_KEYS_TEXT =
-  'The backups hold personal data only as ciphertext. Save its keys with hypersync personal-data keys save.';
+const DATA_KEYS_TEXT = 'The last backup cannot bring personal data back, because its data keys were not saved.';
 
 const UNITS = [
   ['day', 86_400],
@@ -58,7 +56,7 @@ export function backupLines(report: BackupReport | null, style: Style): readonly
     ...(failure === null
       ? []
       : [style.red(`The last attempt at a backup failed. ${failure.code}: ${failure.message}`)]),
-    ...(lacksDataKeys ? [DATA_KEYS_TEXT] : []),
+    ...(lacksDataKeys ? [style.red(DATA_KEYS_TEXT)] : []),
   ];
 }
 

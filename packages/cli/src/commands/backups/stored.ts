@@ -1,18 +1,21 @@
 /** @file The commands that read or delete stored backups. */
+import { existsSync } from 'node:fs';
 import { codes, formatSize, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { fallbackIf } from '@hypersync/base/system-error';
 import { isStoreLocation } from '@hypersync/object-store';
 import { readBackupStatus } from '@hypersync/server/configuration';
 import { usageError, type Context } from '../../context.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain, table } from '../../report.ts';
 import { snapshot, type SnapshotFlags } from '../snapshot.ts';
-import { choose, inOrder, named, nameOf, type Backup } from './backup.ts';
+import { choose, inOrder, named, nameOf, newerOfOthers, type Backup } from './backup.ts';
+import { restoreDataKeys, type KeySourceFlags } from './data-keys.ts';
 import type { Destination } from './destination.ts';
 import { lockHome, writeStatus } from './home.ts';
 import { authorityOf, requireBackupPaths } from './local-member.ts';
 import { findLastGood } from './make-room.ts';
 import { openDestination } from './open-destination.ts';
-import { findBackupPaths } from './paths.ts';
+import { findBackupPaths, type BackupPaths } from './paths.ts';
 import { removeBackups } from './removal.ts';
 import { readSettings, targetOf, type BucketFlags } from './settings.ts';
 import { awaitSeries } from './source.ts';
@@ -21,7 +24,7 @@ export interface SourceFlags extends NodeFlags, BucketFlags {
   readonly from?: string;
 }
 
-export interface RestoreFlags extends SourceFlags, SnapshotFlags {}
+export interface RestoreFlags extends SourceFlags, SnapshotFlags, KeySourceFlags {}
 
 export interface DeleteFlags extends SourceFlags {
   readonly force?: boolean;
@@ -55,9 +58,15 @@ export async function useBackup(
   const backups = await source.list();
   const ownCluster = name === 'latest' ? await askCluster(context, flags) : null;
   const backup = choose(backups, { name, ownCluster, location: source.location });
+  if (action === 'restore' && name !== 'latest' && flags.force !== true)
+    await refuseOutdated(context, flags, source, backups, backup);
+  const stored = {
+    name: nameOf(backup),
+    restoreDataKeys: () => restoreDataKeys(context, flags, source.location, backup),
+  };
   context.report.note(plain(`Reading backup ${nameOf(backup)} from ${source.location}.`));
   try {
-    return await source.withFile(backup, (file) => snapshot(context, flags, action, file, nameOf(backup)));
+    return await source.withFile(backup, (file) => snapshot(context, flags, action, file, stored));
   } catch (cause) {
     if (!isHyperSyncError(cause) || cause.code !== codes.snapshotCorrupt) throw cause;
     const others = backups.filter((other) => other !== backup && other.cluster === backup.cluster);
@@ -65,6 +74,53 @@ export async function useBackup(
     if (intact === null) throw cause;
     const hint = `Name another backup. The newest intact one of that cluster is ${nameOf(intact)}, from ${intact.at}.`;
     throw new HyperSyncError(cause.code, cause.message, { hint, details: cause.details, cause });
+  }
+}
+
+/**
+ * A rebuilt cluster gets a new ID, so a name that was right for the first disaster is outdated at the second.
+ * @throws HS-2947 if a third cluster has later backups, in the source or at this member's own destination.
+ */
+async function refuseOutdated(
+  context: Context,
+  flags: RestoreFlags,
+  source: Destination,
+  backups: readonly Backup[],
+  chosen: Backup,
+): Promise<void> {
+  const paths = flags.from === undefined ? null : findBackupPaths(context, flags);
+  const own = paths !== null && existsSync(paths.settings) ? await listOwn(context, paths, source) : null;
+  const newer = newerOfOthers([...backups, ...(own?.backups ?? [])], chosen);
+  if (newer.length === 0) return;
+  // A client without the REST API cannot rule out any of the clusters.
+  const target = await askCluster(context, flags).catch(fallbackIf(isHyperSyncError, null));
+  const latest = newer.findLast(({ cluster }) => cluster !== target);
+  if (latest === undefined || chosen.cluster === target) return;
+  const place = backups.includes(latest) ? source.location : own?.location;
+  throw new HyperSyncError(
+    codes.restoreNeedsConsent,
+    `${place} has the newer backup ${nameOf(latest)}, from ${latest.at}, of a cluster that may have replaced that of backup ${nameOf(chosen)}. Nothing was restored.`,
+    {
+      hint: 'Name the newer backup; with the Helm chart, set restore.backup to it. If it is of an unrelated cluster, pass --force, or add that to restore.args.',
+    },
+  );
+}
+
+/** Lists the destination of this member's schedule, unless that is the source or cannot be read. */
+async function listOwn(
+  context: Context,
+  paths: BackupPaths,
+  source: Destination,
+): Promise<{ readonly location: string; readonly backups: readonly Backup[] } | null> {
+  try {
+    const destination = await openDestination(context, readSettings(paths).target, paths);
+    const { location } = destination;
+    return location === source.location ? null : { location, backups: await destination.list() };
+  } catch (thrown) {
+    // That destination may have been lost together with the cluster.
+    if (!isHyperSyncError(thrown)) throw thrown;
+    context.report.note(plain(`The destination of the schedule was not searched for newer backups. ${thrown.message}`));
+    return null;
   }
 }
 

@@ -1,7 +1,7 @@
 import { rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { isHyperSyncError } from '@hypersync/base';
-import { isObject } from '@hypersync/base/shape';
+import { PERSONAL_VALUES, rangeContains } from '@hypersync/kv-model';
 import type { Context } from '../../context.ts';
 import type { Remote } from '../../remote/remote.ts';
 import { verifyFile } from '../../snapshot/file.ts';
@@ -17,8 +17,8 @@ const CHECK_BYTES = 1024 * 1024;
 
 export interface Taken {
   readonly backup: Backup;
-  /** Whether the cluster has personal data, whose keys no backup holds. */
-  readonly lacksDataKeys: boolean;
+  /** Whether the backup has personal values, which it holds only as ciphertext. */
+  readonly needsDataKeys: boolean;
 }
 
 /** Takes a backup. At a full destination, it displaces the oldest ones of its series. */
@@ -52,12 +52,15 @@ async function save(
   const file = await destination.begin(next);
   try {
     await downloadSnapshot(context, remote.address, whileRoom(remote.lines('getSnapshot'), dirname(file)), file);
-    const { head, entries } = await verifyFile(context, await fileInput(file));
+    let needsDataKeys = false;
+    const { head, entries } = await verifyFile(context, await fileInput(file), ({ keyBytes }) => {
+      needsDataKeys ||= rangeContains(PERSONAL_VALUES, keyBytes);
+    });
 
     const at = new Date(head.at).toISOString().replace(/\.\d+Z$/, 'Z');
     const backup = { ...next, at, entries, bytes: (await stat(file)).size };
     await destination.store(file, backup);
-    return { backup, lacksDataKeys: isObject(head.security) && head.security['personalData'] === true };
+    return { backup, needsDataKeys };
   } finally {
     await rm(file, { force: true });
   }

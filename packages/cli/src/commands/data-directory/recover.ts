@@ -1,11 +1,8 @@
 import { existsSync } from 'node:fs';
-import { readdir, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { asOwnerOf } from '@hypersync/base/foreign-folder';
 import { LOST_ISSUER, site, steps } from '@hypersync/base/steps';
-import { fallbackIf, isSystemCallError } from '@hypersync/base/system-error';
-import { nodeAuditPaths, recoverNode } from '@hypersync/host';
+import { recoverNode } from '@hypersync/host';
 import { bootstrapMembersOf, hasEpochs, withStoredPeerNames } from '@hypersync/server/configuration';
 import { offerOf, type ConfigurationFlags } from '../../configuration.ts';
 import { usageError, type Context } from '../../context.ts';
@@ -37,9 +34,6 @@ const STRAYS_ADVICE =
 const RESTORE_ADVICE =
   'The backups that you saved from the members can have further writes. "A plugin that crashes" in the manual says which to restore before clients connect.';
 
-const REMOVED_WARNING =
-  'The audit log of this node says that it was removed from the cluster. It lacks every later write and erasure, so it would serve subjects of personal data that have been erased since. Prefer a node that was a member until the end, or a backup. Otherwise restore the newest key backup and repeat the later erasures before clients connect.';
-
 /**
  * Recovers from the permanent loss of a majority by making this member's local state the initial state of a later
  * epoch.
@@ -61,16 +55,17 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
     const bootstrap = bootstrapMembersOf(await asOwnerOf(dataDir, () => withStoredPeerNames(configuration, dataDir)));
     const hasStalePeers = site().kind === 'enrolled';
     using _ = requireOwnerOf(dataDir);
-    if (await wasRemoved(dataDir)) context.report.warn(REMOVED_WARNING);
     context.report.note('Reading the state of this member. Its data directory is not changed until that succeeds.');
     const members = memberChoice(context, flags);
-    const departure = flags.to === undefined ? undefined : { to: flags.to, allowWeaker: flags.allowWeaker === true };
+    const { allowWeaker = false } = flags;
+    const departure = flags.to === undefined ? undefined : { to: flags.to, allowWeaker };
     const { epoch, kept, leftOut, gap } = await recoverNode({
       ...bootstrap,
       host,
       dataDir,
       members,
       departure,
+      allowWeaker,
       hasStalePeers,
     });
     const ids = epoch.members.map(({ id }) => id);
@@ -147,23 +142,4 @@ function nextSteps({ self, others, leftOut, mechanism, forgets }: Recovered): re
 function memberChoice({ environment: { env } }: Context, { members }: RecoverFlags): 'peers' | 'last-epoch' | string[] {
   if (members !== undefined) return members.split(',').map((name) => name.trim());
   return env['CONSENSUS_PEERS'] ? 'peers' : 'last-epoch';
-}
-
-/**
- * Returns whether the audit log records the node's removal, and no later epoch. An I/O error in reading the log is
- * ignored, because the answer only decides a warning, and a damaged log must not prevent a recovery.
- */
-async function wasRemoved(dataDir: string): Promise<boolean> {
-  const { directory } = nodeAuditPaths(dataDir);
-  const names = (await readdir(directory).catch(fallbackIf(isSystemCallError, []))).filter((name) =>
-    name.endsWith('.ndjson'),
-  );
-  for (const name of names.sort().reverse()) {
-    const lines = (await readFile(join(directory, name), 'utf8').catch(fallbackIf(isSystemCallError, ''))).split('\n');
-    for (const line of lines.reverse()) {
-      if (line.includes('"event":"node.failed"') && line.includes(`"code":"${codes.nodeNotInCluster}"`)) return true;
-      if (/"event":"(epoch\.began|cluster\.recovered)"/.test(line)) return false;
-    }
-  }
-  return false;
 }

@@ -22,7 +22,8 @@ export function wipe(context: Context, flags: WipeFlags): Promise<number> {
     const { nodeId, identity } = configuration;
     const { force = false, forgetCluster: forgets = false } = flags;
     const keyDir = configuration.dataKeyDir ?? join(dataDir, 'personal-data');
-    const exists = pathExists(join(dataDir, 'epochs'));
+    // The keys may be on another volume, which outlives the data directory.
+    const exists = pathExists(join(dataDir, 'epochs')) || pathExists(join(keyDir, 'keys'));
     if (!exists && !(force && forgets))
       throw new HyperSyncError(codes.invalidEpoch, `${dataDir} is not the data directory of a node.`, {
         hint: 'If the node runs with --data-dir, and not as the service hypersync@NAME, pass the same --data-dir here.',

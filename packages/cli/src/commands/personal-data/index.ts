@@ -1,13 +1,13 @@
 /** @file The `personal-data` commands. They call the REST API. */
-import type { PersonalAddress, PersonalValue, PersonalValues, Retention } from '@hypersync/api/rest';
-import { bytesToJson, formatSize, LIMITS } from '@hypersync/base';
+import type { Epochs, PersonalAddress, PersonalValue, PersonalValues, Retention } from '@hypersync/api/rest';
+import { bytesToJson, codes, formatSize, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
 import { SHARED_DATA } from '@hypersync/kv-model';
 import { usageError, type Context } from '../../context.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { forTerminal, keyInLine } from '../../escape.ts';
 import { allOf } from '../../remote/read-stream.ts';
 import { quotedList } from '../../report.ts';
-import { missingValuesText } from './missing-values.ts';
+import { missingValuesError, missingValuesText } from './missing-values.ts';
 import { backupLines, print, secondsIn } from './shared.ts';
 
 export interface PersonalDataFlags extends NodeFlags {
@@ -41,6 +41,9 @@ function scopeText(tenant: string | undefined, purpose: string | undefined): str
 const nothingText = (flags: PersonalDataFlags): string =>
   `Nothing is stored about this subject${scopeText(flags.tenant, flags.purpose)}.`;
 
+const notFound = (message: string): HyperSyncError =>
+  new HyperSyncError(codes.personalValueNotFound, message, { hint: 'Check the subject, the purpose and the tenant.' });
+
 const until = ({ expiresAt }: Retention): string => `kept until ${expiresAt ?? 'it is erased'}`;
 
 async function allValues(
@@ -59,9 +62,7 @@ async function allValues(
     missingValues ??= page.missingValues;
   }
   values.sort((a, b) => (`${a.purpose} ${a.name}` < `${b.purpose} ${b.name}` ? -1 : 1));
-  if (missingValues === undefined) return { values };
-  context.report.note(`The result may be incomplete. ${missingValuesText(missingValues)}`);
-  return { values, missingValues };
+  return missingValues === undefined ? { values } : { values, missingValues };
 }
 
 /** Writes one value. The value `-` stands for standard input. */
@@ -101,13 +102,13 @@ export const list: Command = async (context, flags, [subject]) => {
   const lines = found.values.map(
     (one) => `${one.purpose} ${keyInLine(one.name)}: ${formatSize(one.bytes)}, ${until(one)}`,
   );
-  return print(context, found, lines.join('\n') || nothingText(flags));
+  return print(context, found, lines.join('\n') || nothingText(flags), missingValuesError(found.missingValues));
 };
 
 /** Prints all values of a subject as JSON. */
 export const exportValues: Command = async (context, flags, [subject]) => {
   const facts = { subject, ...(await allValues(context, flags, 'exportPersonalValues', subject!)) };
-  return print(context, facts, JSON.stringify(facts, null, 2));
+  return print(context, facts, JSON.stringify(facts, null, 2), missingValuesError(facts.missingValues));
 };
 
 /** Sets when the data of a subject is erased. */
@@ -121,6 +122,7 @@ export const retention: Command = async (context, flags, [subject, period]) => {
     context,
     { purposes },
     purposes.map((one) => `${one.purpose}: ${until(one)}`).join('\n') || nothingText(flags),
+    purposes.length === 0 ? notFound('No retention period was set.') : undefined,
   );
 };
 
@@ -130,17 +132,51 @@ export const erase: Command = async (context, flags, [subject]) => {
     throw usageError('An erasure cannot be undone, not even from a backup.', 'Add --yes to erase the subject.');
   const erasure = await remoteOf(context, flags).call('eraseSubject', { body: selectorOf(flags, subject!) });
   const { keyIds, unconfirmed, missingValues, backups = [] } = erasure;
-  if (missingValues !== undefined)
-    context.report.note(`The erasure may be incomplete. ${missingValuesText(missingValues)} Then repeat the erasure.`);
   const lines = [
     keyIds.length === 0 ? `Nothing was erased. ${nothingText(flags)}` : `Destroyed the data keys ${keyIds.join(', ')}.`,
     unconfirmed.length === 0
       ? 'All members have confirmed.'
       : `These members have not confirmed, and will destroy their copies when they return: ${quotedList(unconfirmed)}.`,
+    ...(await formerMemberLines(context, flags)),
     ...backupLines(backups),
   ];
-  return print(context, erasure, lines.join('\n'));
+  const shortfall =
+    missingValuesError(missingValues) ??
+    (unconfirmed.length > 0 ? unconfirmedError() : undefined) ??
+    (keyIds.length === 0 ? notFound('No member holds a data key of this subject.') : undefined);
+  return print(context, erasure, lines.join('\n'), shortfall);
 };
+
+function unconfirmedError(): HyperSyncError {
+  return new HyperSyncError(codes.dataKeysUnavailable, 'The erasure has not reached every member.', {
+    hint: 'Start the members that have not confirmed, and repeat the erasure.',
+  });
+}
+
+/** The cluster cannot ask a former member whether it has learned of its removal, so an erasure names all of them. */
+async function formerMemberLines(context: Context, flags: NodeFlags): Promise<readonly string[]> {
+  try {
+    const everMembers = new Set<string>();
+    let current: readonly string[] = [];
+    for (let since: number | null = 1; since !== null;) {
+      const page: Epochs = await remoteOf(context, flags).call('getEpochs', { query: { since } });
+      for (const { members } of page.periods) {
+        current = members.map(({ id }) => id);
+        for (const id of current) everMembers.add(id);
+      }
+      since = page.next;
+    }
+    const former = [...everMembers].filter((id) => !current.includes(id));
+    if (former.length === 0) return [];
+    return [
+      `Former members were not asked: ${quotedList(former)}. Run hypersync wipe on any that was down when it was removed, because it still has its keys.`,
+    ];
+  } catch (thrown) {
+    // The erasure is done, and a client that may erase need not have the right to read the history.
+    if (!isHyperSyncError(thrown)) throw thrown;
+    return [];
+  }
+}
 
 const NEEDS_STORE = 'For that, it needs a quorum and a mechanism with total order.';
 

@@ -19,7 +19,7 @@ import { absolute, type Context } from '../../context.ts';
 import { cannotRead } from '../../files/system-errors.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { progressOf } from '../../snapshot/file.ts';
-import { askMissingValues, missingValuesText } from './missing-values.ts';
+import { askMissingValues, missingValuesError, missingValuesText } from './missing-values.ts';
 import { checkStrength, readPassphrase, type PassphraseFlags } from './passphrase.ts';
 import { backupLines, counted, print, secondsIn } from './shared.ts';
 
@@ -43,10 +43,44 @@ class Contents {
   }
 }
 
-/** Writes all keys to a file. An earlier backup at that path is replaced, which is how erasures reach it. */
+/** Writes all keys to a file, and prints the result. */
 export async function backUpKeys(context: Context, flags: BackupFlags, name: string): Promise<number> {
   const validMs = 1000 * secondsIn(flags.validFor ?? DEFAULT_VALIDITY, '--valid-for');
   const passphrase = await readPassphrase(context, flags);
+  const { facts, lines } = await saveKeyFile(context, flags, { name, passphrase }, validMs);
+  const missingValues = await askMissingValues(remoteOf(context, flags));
+  if (missingValues !== null && missingValues > 0) context.report.note(missingValuesText(missingValues));
+  return print(context, { ...facts, missingValues }, lines.join('\n'));
+}
+
+/** Restores the keys of a file, and prints the result. */
+export async function restoreKeys(context: Context, flags: BackupFlags, name: string): Promise<number> {
+  const { facts, lines } = await loadKeyFile(context, flags, {
+    name,
+    passphrase: await readPassphrase(context, flags),
+  });
+  const missingValues = await askMissingValues(remoteOf(context, flags));
+  return print(context, { ...facts, missingValues }, lines.join('\n'), missingValuesError(missingValues));
+}
+
+interface KeyFile {
+  readonly name: string;
+  readonly passphrase: string;
+}
+
+/** The fields of a JSON result, and its text. */
+interface Outcome {
+  readonly facts: object;
+  readonly lines: readonly string[];
+}
+
+/** Writes all keys to a file. An earlier backup at that path is replaced, which is how erasures reach it. */
+export async function saveKeyFile(
+  context: Context,
+  flags: NodeFlags,
+  { name, passphrase }: KeyFile,
+  validMs: number,
+): Promise<Outcome> {
   checkStrength(passphrase);
   const file = await resolveLinks(absolute(context.environment, name));
   await using oldFile = await openIfExists(file);
@@ -66,14 +100,16 @@ export async function backUpKeys(context: Context, flags: BackupFlags, name: str
     `${file} was ${old === null ? 'saved' : 'renewed'}: ${counted(liveKeys, 'data key')}, and the IDs of ${destroyedKeys} destroyed ones.`,
     ...backupLines(backups),
   ];
-  const missingValues = await warnOfMissingValues(context, flags);
   const backup = { ...head, id: idOnRecord(backups, head, file), file, liveKeys, destroyedKeys };
-  return print(context, { backup, backups, missingValues }, lines.join('\n'));
+  return { facts: { backup, backups }, lines };
 }
 
 /** Verifies the whole file, and then adds its keys and erasures to the cluster. */
-export async function restoreKeys(context: Context, flags: BackupFlags, name: string): Promise<number> {
-  const passphrase = await readPassphrase(context, flags);
+export async function loadKeyFile(
+  context: Context,
+  flags: BackupFlags,
+  { name, passphrase }: KeyFile,
+): Promise<Outcome> {
   const file = await resolveLinks(absolute(context.environment, name));
   await using handle = await open(file, 'r').catch((cause: unknown) => Promise.reject(cannotRead(file, cause)));
   if (!(await handle.stat()).isFile()) throw notAFile(file);
@@ -92,7 +128,6 @@ export async function restoreKeys(context: Context, flags: BackupFlags, name: st
     `The backup knows the erasures until ${head.takenAt}. Repeat any later ones that another cluster carried out.`,
     ...backupLines(backups),
   ];
-  const missingValues = await warnOfMissingValues(context, flags);
   const backup = {
     ...head,
     id: idOnRecord(backups, head, file),
@@ -100,7 +135,7 @@ export async function restoreKeys(context: Context, flags: BackupFlags, name: st
     liveKeys: contents.liveKeys,
     destroyedKeys: contents.destroyedKeys,
   };
-  return print(context, { backup, restoredKeys: keys, backups, missingValues }, lines.join('\n'));
+  return { facts: { backup, restoredKeys: keys, backups }, lines };
 }
 
 /**
@@ -205,6 +240,13 @@ async function resolveLinks(path: string): Promise<string> {
 
 const locationOf = (file: string): string => `${hostname()}:${file}`.slice(0, 1024);
 
+/** Whether an erasure may not have reached a key backup of this host. */
+export async function isKeyFileOutdated(context: Context, flags: NodeFlags, name: string): Promise<boolean> {
+  const location = locationOf(await resolveLinks(name));
+  const { backups } = await remoteOf(context, flags).call('getDataKeys');
+  return backups?.some((one) => one.location === location && one.pendingErasures === 0) === false;
+}
+
 /** A copy is on record under another ID than the one in its header. */
 function idOnRecord(backups: readonly KeyBackup[], head: BackupHead, file: string): string {
   const location = locationOf(file);
@@ -217,13 +259,6 @@ function recordOf(head: BackupHead, file: string, { destroyedKeys }: Contents): 
 
 async function registerBackup(context: Context, flags: NodeFlags, record: BackupRecord): Promise<readonly KeyBackup[]> {
   return (await remoteOf(context, flags).call('registerKeyBackup', { body: record })).backups;
-}
-
-/** Also returns the number of values whose key the node lacks, or null if the node cannot tell. */
-async function warnOfMissingValues(context: Context, flags: NodeFlags): Promise<number | null> {
-  const count = await askMissingValues(remoteOf(context, flags));
-  if (count !== null && count > 0) context.report.note(missingValuesText(count));
-  return count;
 }
 
 /** Opens a file for writing too, so that it can be wiped. */

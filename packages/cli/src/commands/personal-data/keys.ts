@@ -1,4 +1,5 @@
 /** @file The `personal-data keys` commands. */
+import { codes, HyperSyncError } from '@hypersync/base';
 import { usageError, type Context } from '../../context.ts';
 import { remoteOf } from '../../remote/endpoints.ts';
 import { backUpKeys, restoreKeys, type BackupFlags } from './key-backup.ts';
@@ -31,7 +32,11 @@ async function forget(context: Context, flags: KeysFlags, id: string): Promise<n
   if (!/^[0-9a-f]{16}$/.test(id))
     throw usageError('The ID of a key backup has 16 hex digits.', 'Run hypersync personal-data status to list them.');
   const { deleted } = await remoteOf(context, flags).call('forgetKeyBackup', { body: { id } });
-  return print(context, { deleted }, `Key backup ${id} is ${deleted ? 'no longer' : 'not'} on record.`);
+  if (!deleted)
+    throw new HyperSyncError(codes.noSuchBackup, `Key backup ${id} is not on record.`, {
+      hint: 'Run hypersync personal-data status to list the key backups.',
+    });
+  return print(context, { deleted }, `Key backup ${id} is no longer on record.`);
 }
 
 async function discardMissing(context: Context, flags: KeysFlags): Promise<number> {

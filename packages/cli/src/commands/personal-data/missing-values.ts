@@ -1,6 +1,6 @@
 /** @file Tells the operator about personal values whose data key is missing, in commands about the whole cluster. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { codes, isHyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { Context } from '../../context.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import type { Remote } from '../../remote/remote.ts';
@@ -13,6 +13,13 @@ const RETRY_MS = 300;
 /** Explains that personal values are unreadable because their data keys are missing. */
 export function missingValuesText(count: number): string {
   return `The cluster cannot read ${counted(count, 'personal value')}, because data keys are missing. With personal data enabled on every member, run hypersync personal-data keys restore FILE.`;
+}
+
+/** Returns why a result is only partial, if the cluster has values whose key is missing. */
+export function missingValuesError(count: number | null | undefined): HyperSyncError | undefined {
+  if (count == null || count === 0) return undefined;
+  const message = `The cluster cannot read ${counted(count, 'personal value')}, because data keys are missing.`;
+  return new HyperSyncError(codes.dataKeysMissing, message);
 }
 
 /** Returns the number of values whose key a node lacks; null if it cannot tell, as one of release 0.2.0 cannot. */
@@ -44,7 +51,7 @@ export async function reportRestoredValues(context: Context, flags: NodeFlags, p
 }
 
 /** Returns the number of values whose key is missing, or null if no node of that cluster can tell. */
-async function countAfterRestore(context: Context, flags: NodeFlags): Promise<number | null> {
+export async function countAfterRestore(context: Context, flags: NodeFlags): Promise<number | null> {
   // The REST API that is configured on this host may belong to another cluster than the client services.
   if (flags.clients !== undefined && flags.api === undefined) return null;
   try {

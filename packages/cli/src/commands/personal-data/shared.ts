@@ -1,14 +1,14 @@
 /** @file What the `personal-data` commands have in common. */
 import type { KeyBackup } from '@hypersync/api/rest';
-import { LIMITS } from '@hypersync/base';
+import { LIMITS, type HyperSyncError } from '@hypersync/base';
 import { parseDuration } from '@hypersync/base/duration';
-import { integerFlag, usageError, type Context } from '../../context.ts';
+import { exitAfter, integerFlag, usageError, type Context } from '../../context.ts';
 import { plain } from '../../report.ts';
 
 /** Prints the result of a command, and returns its exit code. */
-export function print({ report }: Context, facts: object, text: string | Buffer): number {
-  report.result({ schemaVersion: 1, kind: 'personal-data', ...facts }, text);
-  return 0;
+export function print(context: Context, facts: object, text: string | Buffer, shortfall?: HyperSyncError): number {
+  context.report.result({ schemaVersion: 1, kind: 'personal-data', ...facts }, text);
+  return exitAfter(context, shortfall);
 }
 
 /** Parses a period such as `90d`. `what` names it in an error. */

@@ -73,7 +73,6 @@ function warningsOf({ facts }: EtcdSnapshotFile, { largestBytes }: EtcdSurvey): 
   return [
     !facts.hasChecksum &&
       "The file has no checksum, so a damaged value goes unnoticed. A copy of member/snap/db also lacks the writes that are only in etcd's log. Prefer etcdctl snapshot save.",
-    facts.lacksMetaPage && 'One of the first two pages of the file is damaged, so its last writes may be missing.',
     facts.isAuthEnabled &&
       'etcd restricted access by user and role. Give its clients certificates or tokens, and restrict them with an access policy.',
     largestBytes > LIMITS.defaultStoreRequestBytes &&

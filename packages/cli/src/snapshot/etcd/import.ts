@@ -11,12 +11,14 @@ import {
   rebuiltRevision,
 } from '@hypersync/kv-model';
 import { counted } from '../../commands/personal-data/shared.ts';
-import type { Context } from '../../context.ts';
+import { usageError, type Context } from '../../context.ts';
 import { commitRestore, type Uploaded } from '../commit.ts';
 import { keysText, progressOf, type SnapshotResult } from '../file.ts';
 import type { SnapshotInput } from '../input.ts';
 import { OmittedKeys } from '../live-keys.ts';
+import { refuseEmpty, requireConsent, type ConsentFlags } from '../losses.ts';
 import { reportMovedLeases } from '../moved-leases.ts';
+import type { SecurityFlags } from '../restore-security.ts';
 import { beginRestore, grantEmptyLeases } from '../restore.ts';
 import { Upload } from '../upload.ts';
 import { reportFindings, type Findings } from './findings.ts';
@@ -24,7 +26,7 @@ import { surveyFile, type EtcdSurvey } from './survey.ts';
 
 const MIB = 1024 * 1024;
 
-export interface ImportFlags {
+export interface ImportFlags extends ConsentFlags, Pick<SecurityFlags, 'security'> {
   readonly exact?: boolean;
   /** Goes on without the keys and leases that the cluster cannot take. */
   readonly skipUnfit?: boolean;
@@ -46,7 +48,9 @@ export async function verifyEtcdSnapshot(context: Context, input: SnapshotInput)
   context.report.note(`The keys take ${formatSize(survey.bytes)} of a cluster's quota.`);
   const entries = survey.entries + survey.unfitKeys.length;
   const outcome = findings.checksum ? 'is an intact snapshot of etcd' : 'is a well-formed database of etcd';
-  return { head, entries, sha256: file.facts.sha256, outcome, fields: { etcd: findings } };
+  const damage = `${input.name} has a damaged first or second page, so its last writes may be missing.`;
+  const shortfall = file.facts.lacksMetaPage ? new HyperSyncError(codes.snapshotCorrupt, damage) : undefined;
+  return { head, entries, sha256: file.facts.sha256, outcome, shortfall, fields: { etcd: findings } };
 }
 
 /** Restores a file. Into a cluster without keys, that is exact even without the flag, because it replaces none. */
@@ -60,6 +64,9 @@ export async function importEtcdSnapshot(
   const source = await readSource(context, input, file, (await readTarget(client)).featureVersion);
   const { head, survey, findings } = source;
   if (flags.skipUnfit !== true) refuseUnfit(source);
+  refuseEmpty(input, survey.entries, flags);
+  refuseUnprotected(source, flags);
+  requireConsent(flags, lossesIn(file), 'Take a snapshot with etcdctl snapshot save.');
   const { state } = await readTarget(client);
   const exact = flags.exact === true || state.bytes === 0;
   checkQuota(source, state);
@@ -126,6 +133,24 @@ async function readTarget(client: Client): Promise<{ readonly featureVersion: nu
       },
     );
   return { featureVersion, state };
+}
+
+/** etcd's users and roles have no counterpart that an import could put in force. */
+function refuseUnprotected({ path, file }: Source, { security }: ImportFlags): void {
+  if (security === 'restore') throw usageError('--security restore does not apply to a snapshot of etcd.');
+  if (!file.facts.isAuthEnabled || security === 'keep') return;
+  throw new HyperSyncError(
+    codes.restoreNeedsConsent,
+    `etcd restricted the keys in ${path} by user and role, which an import leaves out. Nothing was restored.`,
+    { hint: 'Restrict the clients with hypersync access apply, and then pass --security keep.' },
+  );
+}
+
+function lossesIn({ facts }: EtcdSnapshotFile): readonly string[] {
+  return [
+    !facts.hasChecksum && "any writes that are only in etcd's log, because the file is a database without a checksum",
+    facts.lacksMetaPage && 'any last writes, because one of the first two pages of the file is damaged',
+  ].filter((loss) => loss !== false);
 }
 
 function refuseUnfit({ path, survey, findings: { unfitKeys, unfitLeases } }: Source): void {

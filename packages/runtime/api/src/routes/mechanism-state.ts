@@ -21,7 +21,7 @@ export const callOperation: Handler = async (call, { node }) => {
 };
 
 export const restoreSnapshot: Handler = async ({ body, caller, guard }, { node, audit }) => {
-  const { id = '', offset = 0, data, more = false, exact = false } = body as SnapshotPart;
-  const part = { id, offset, data: fromJson(data, '$.data'), more, exact };
+  const { id = '', offset = 0, data, more = false, exact = false, allowWeaker = false } = body as SnapshotPart;
+  const part = { id, offset, data: fromJson(data, '$.data'), more, exact, allowWeaker };
   return restoreFor({ by: caller.name, guard, audit }, node(), part);
 };

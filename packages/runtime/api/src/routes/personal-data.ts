@@ -50,9 +50,14 @@ export const getDataKeys: Handler = async ({ guard }, context) => {
 
 /** What a removed node knows about the keys is out of date, so it reports only what it still holds. */
 function removedError({ code, message }: HyperSyncError, liveKeys: number): HyperSyncError {
+  if (liveKeys === 0)
+    return new HyperSyncError(code, `${message} It holds no data key.`, {
+      hint: 'Ask a current member for the state of the data keys.',
+      details: { liveKeys },
+    });
   const held = `It learns of no further erasure, and still holds ${liveKeys} data ${liveKeys === 1 ? 'key' : 'keys'}.`;
   return new HyperSyncError(code, `${message} ${held}`, {
-    hint: 'Destroy its key directory, and ask a current member for the state of the data keys.',
+    hint: 'Stop it and run hypersync wipe, and ask a current member for the state of the data keys.',
     details: { liveKeys },
   });
 }

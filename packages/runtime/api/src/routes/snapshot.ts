@@ -50,7 +50,7 @@ async function backupOf(
   const state = await (local ? localEntries(node) : node.entries());
   return {
     facts: { epoch: state.position.epoch },
-    text: inChunks(snapshotLines(state, at, securityToSave(node), node.epoch.credentials)),
+    text: inChunks(snapshotLines(state, at, securityToSave(node), node.epoch.credentials, node.clusterId ?? undefined)),
   };
 }
 

@@ -51,7 +51,10 @@ export class PersonalTable {
     const id = `${owner} ${purpose}`;
     let verdict = this.#verdicts.get(id);
     if (verdict === undefined) {
-      verdict = this.#evaluate(this.#rules.filter((rule) => covers(rule, owner, purpose)));
+      // All tenants would see each other's shared data, so only a rule that names it gives it to a tenant's client.
+      const needsName = this.#tenant !== undefined && owner === SHARED_DATA;
+      const counts = ({ effect, owners }: Rule): boolean => !needsName || effect === 'deny' || owners !== undefined;
+      verdict = this.#evaluate(this.#rules.filter((rule) => counts(rule) && covers(rule, owner, purpose)));
       this.#verdicts.set(id, verdict);
     }
     return verdict;

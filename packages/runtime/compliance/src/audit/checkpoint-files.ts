@@ -1,8 +1,9 @@
 import type { KeyObject } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { cannotWrite, codes, HyperSyncError, readUserFile } from '@hypersync/base';
+import { flush } from '@hypersync/base/durable-write';
 import { isSystemCallError } from '@hypersync/base/system-error';
 import { CHECKPOINT_BYTES, readCheckpoint, type Checkpoint } from './checkpoint.ts';
 
@@ -13,9 +14,11 @@ import { CHECKPOINT_BYTES, readCheckpoint, type Checkpoint } from './checkpoint.
 export async function writeCheckpoint(directory: string, checkpoint: Checkpoint): Promise<string> {
   const path = join(directory, `${String(checkpoint.number).padStart(12, '0')}-${checkpoint.hash.slice(0, 16)}.json`);
   try {
-    await mkdir(directory, { recursive: true });
+    const created = await mkdir(directory, { recursive: true });
     await writeFile(`${path}.partial`, `${JSON.stringify(checkpoint)}\n`, { flush: true });
     await rename(`${path}.partial`, path);
+    await flush(directory);
+    if (created !== undefined) await flush(dirname(created));
     return path;
   } catch (thrown) {
     throw cannotWrite(path, thrown);

@@ -79,7 +79,7 @@ export class ClientRequest {
   }
 
   /**
-   * Refuses an unknown tenant, because a misspelled name would find nothing, or only shared data, and so look like a
+   * Refuses an unknown tenant, because a misspelled name would find nothing, and so look like a
    * success. A tenant that has left the policy is accepted while the subject still has data under its name.
    */
   async #checkTenant(data: PersonalData): Promise<void> {
@@ -186,7 +186,8 @@ function authorize(request: PersonalDataRequest, { guard }: PersonalDataCaller):
   let tenant = request.tenant ?? guard.tenant;
   if (tenant === undefined && !guard.allows(permissionFor(undefined))) tenant = SHARED_DATA;
   guard.require([permissionFor(tenant)]);
-  return { tenant, withoutShared: !guard.allows(permissionFor(SHARED_DATA)) };
+  // A client that acts for a tenant must not pass on shared data, which only that client itself may reach.
+  return { tenant, withoutShared: guard.tenant === undefined || !guard.allows(permissionFor(SHARED_DATA)) };
 }
 
 const entryOf = (found: PersonalValue): PersonalEntry => ({ ...found, bytes: found.value.length });

@@ -15,11 +15,11 @@ const TAG_DIGITS = 12;
 /** Selects among the keys of one subject ID. */
 export interface OwnerSelector {
   /**
-   * A tenant's name selects its own keys and the shared keys, and `_shared` selects only the shared keys. By default
+   * A tenant's name selects its own keys, and `_shared` selects only the shared keys. By default
    * all keys are selected, unless several tenants have a subject with this ID.
    */
   readonly tenant?: string | undefined;
-  /** Leaves out the shared keys for a tenant. */
+  /** With false, a tenant's name also selects the shared keys. */
   readonly withoutShared?: boolean | undefined;
 }
 
@@ -62,7 +62,7 @@ export function selectByOwner(keys: readonly DataKey[], { tenant, withoutShared 
   const tags = keys.map(ownerTagOf);
   if (tenant !== undefined) {
     const wanted = ownerTagFor(tenant);
-    return keys.filter((_, i) => tags[i] === wanted || (tags[i] === null && withoutShared !== true));
+    return keys.filter((_, i) => tags[i] === wanted || (tags[i] === null && withoutShared === false));
   }
   if (new Set(tags.filter((tag) => tag !== null)).size <= 1) return keys;
   throw new HyperSyncError(codes.invalidPersonalDataRequest, 'Several tenants have a subject with this ID.', {

@@ -167,6 +167,28 @@ export class KeyTable {
     });
   }
 
+  /** @internal Overwrites every entry, in the file and in memory. The table is then like that of a new member. */
+  clear(): Promise<void> {
+    return this.#enqueueWrite(async () => {
+      if (this.size === 0) return;
+      this.#isComplete = false;
+      await this.#file.setComplete(false);
+      const zeros = Buffer.alloc(ENTRY_BYTES);
+      await this.#file.write(new Map(Array.from({ length: this.#length }, (_, slot) => [slot, zeros])));
+      this.#slots.fill(0);
+      this.#length = 0;
+      this.#freeSlots.length = 0;
+      for (const index of [this.#slotById, this.#slotsBySubject, this.#expiries]) index.clear();
+      this.#digests.fill(0n);
+      this.#erasureDigest = 0n;
+      this.#liveKeys = 0;
+      this.#updatedAt = 0n;
+      this.#hasLostEntries = false;
+      await this.#saveTally();
+      await this.#file.rewrite(false, Buffer.alloc(0));
+    });
+  }
+
   /** Compares the next part of the file with memory. If it differs, rewrites the file and returns true. */
   scrub(): Promise<boolean> {
     return this.#enqueueWrite(async () => {

@@ -32,6 +32,8 @@ export interface PersonalDataOptions {
   readonly onError: (error: HyperSyncError) => void;
   /** Called with the path of the key file after it was found damaged and has been rewritten from memory. */
   readonly onRepair?: (path: string) => void;
+  /** @internal Whether the cluster has removed this member. */
+  readonly isRemoved?: () => boolean;
   readonly clock?: Clock;
 }
 
@@ -136,6 +138,11 @@ export class PersonalDataService {
     return this.#table.markIncomplete();
   }
 
+  /** @internal Destroys the keys of a member that has been removed, because no later erasure would reach them. */
+  async destroyKeysIfRemoved(): Promise<void> {
+    if (this.#options.isRemoved?.() === true) await this.#table.clear();
+  }
+
   /** Registers a function that `close` calls first. */
   onClose(cleanUp: () => void): void {
     this.#cleanUp.defer(cleanUp);
@@ -153,6 +160,8 @@ export class PersonalDataService {
 
   /** Checks a part of the key file, synchronizes the keys, enforces retention and sweeps one page of the store. */
   async maintain(): Promise<void> {
+    // A copy that was under way during the removal may have brought keys back.
+    await this.destroyKeysIfRemoved();
     if (await this.#table.scrub()) this.#options.onRepair?.(this.#table.path);
     this.#unsynchronized = await this.#replica.synchronize().catch((thrown: unknown) => {
       this.#unsynchronized = null;

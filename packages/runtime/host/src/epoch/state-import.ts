@@ -9,7 +9,9 @@ import {
 } from '@hypersync/interface';
 import type { Realm } from '@hypersync/sandbox';
 import type { Disk } from '@hypersync/storage';
-import type { TransferredState } from './epoch.ts';
+import type { AdmittedPlugin } from '../plugins/admission.ts';
+import type { Epoch, TransferredState } from './epoch.ts';
+import { setupToRun } from './settings.ts';
 
 /**
  * Has the plugin convert transferred state into the disk contents with which a member starts an epoch. Returns null if
@@ -23,6 +25,13 @@ export async function importState(
   const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
   encodeInherit(writer, { inheritance, init });
   return decodeImageReply(await realm.call('inherit', writer.written()));
+}
+
+/** Returns the arguments with which a mechanism starts an epoch in a trial. */
+export async function initOf(plugin: AdmittedPlugin, realm: Realm, epoch: Epoch): Promise<MechanismInit> {
+  const { number, members } = epoch;
+  const setup = await setupToRun(plugin, realm, epoch);
+  return { self: members[0]?.id ?? '', members, epoch: number, seed: 1, now: 0, applied: 0, ...setup };
 }
 
 /** Returns the error for a state that the next mechanism cannot import. */

@@ -7,11 +7,16 @@ import type { AdmittedPlugin } from '../plugins/admission.ts';
 import { exportsState, isKeyed } from '../plugins/requests.ts';
 import type { CallOptions } from '../requests/calls.ts';
 import { deleteRange, partlyDone, sizeOf } from './keys.ts';
+import type { PlannedRestore } from './restore-fit.ts';
 import type { StateOptions, StateRequests } from './state-requests.ts';
 
 export interface RestoreOptions extends CallOptions {
   /** Also deletes the keys that were not saved. */
   readonly exact?: boolean;
+  /** Accepts that the mechanism cannot keep the data types, siblings or reserved keys of the backup. */
+  readonly allowWeaker?: boolean;
+  /** @internal What else the restore loses of the backup's file. Each text continues "The restore would lose". */
+  readonly losses?: readonly string[];
 }
 
 const UNLIMITED = Number.MAX_SAFE_INTEGER;
@@ -72,13 +77,20 @@ export function requireWholeState({ partial }: Pick<SavedState, 'partial'>): voi
   throw new HyperSyncError(codes.operationRejected, message, { hint: 'Restore it without --exact.' });
 }
 
-/** Replaces the saved keys in batches. It is not atomic, and repeating it gives the same result. */
+/**
+ * Replaces the saved keys in batches. It is not atomic, and repeating it gives the same result.
+ *
+ * @param requireFit Throws if the state cannot hold the result.
+ * @throws HS-2947 if a part of the backup would be lost without `allowWeaker`.
+ * @internal
+ */
 export async function restoreState(
   state: StateRequests,
   source: SavedState,
-  options: RestoreOptions,
+  { allowWeaker = false, losses = [], ...options }: RestoreOptions,
+  requireFit: (plan: PlannedRestore) => Promise<void>,
 ): Promise<RestoreSummary> {
-  const { exact = false } = options;
+  const { exact = false, ...callOptions } = options;
   const { id, guarantee, operations } = state.plugin.descriptor;
   const isForeign = source.mechanism !== id;
   checkTarget(state.plugin, source, exact);
@@ -91,6 +103,15 @@ export async function restoreState(
   // In a backup that does not record types, a typed value looks like plain bytes. If the mechanism has typed values,
   // such a backup therefore must not overwrite a key that holds one now.
   const mayHideTypes = !isForeign && source.typed !== true && operations.includes('mutate') && isKeyed(state.plugin);
+  const keepsSiblings = guarantee === 'causal' || (!isForeign && !mayHideTypes);
+  const lost = {
+    untyped: isForeign ? wanted.filter(({ types }) => types !== undefined).length : 0,
+    flattened: keepsSiblings ? 0 : wanted.filter(({ values }) => values.length > 1).length,
+    skipped: present.length - wanted.length,
+  };
+  if (!allowWeaker) refuseLosses(lost, losses);
+  if (isKeyed(state.plugin)) await requireFit(planOf(await saveState(state, callOptions), entries, exact));
+
   const importer = new Importer(state, entries, mayHideTypes, { timeoutMs: TIMEOUT_MS, ...options });
   try {
     await importer.importAll();
@@ -100,15 +121,29 @@ export async function restoreState(
     throw partlyDone(thrown, `The restore has written ${restored} of ${entries.length} keys, and deleted ${deleted}.`);
   }
 
-  const keepsSiblings = guarantee === 'causal' || (!isForeign && !mayHideTypes);
-  return {
-    restored: importer.restored,
-    deleted: importer.deleted,
-    kept: entries.length - importer.restored,
-    untyped: isForeign ? wanted.filter(({ types }) => types !== undefined).length : 0,
-    flattened: keepsSiblings ? 0 : wanted.filter(({ values }) => values.length > 1).length,
-    skipped: present.length - wanted.length,
-  };
+  return { restored: importer.restored, deleted: importer.deleted, kept: entries.length - importer.restored, ...lost };
+}
+
+function refuseLosses(
+  { untyped, flattened, skipped }: Pick<RestoreSummary, 'untyped' | 'flattened' | 'skipped'>,
+  others: readonly string[],
+): void {
+  const losses = [
+    ...others,
+    ...(untyped > 0 ? [`data types (keys: ${untyped})`] : []),
+    ...(flattened > 0 ? [`siblings (keys: ${flattened})`] : []),
+    ...(skipped > 0 ? [`personal data (keys: ${skipped})`] : []),
+  ];
+  if (losses.length === 0) return;
+  const message = `The restore would lose ${losses.join('; and ')}. Nothing was restored.`;
+  throw new HyperSyncError(codes.restoreNeedsConsent, message);
+}
+
+function planOf({ entries: present }: SavedState, entries: readonly StateEntry[], exact: boolean): PlannedRestore {
+  const restored = new Set(entries.map(({ key }) => key));
+  const staying = present.filter(({ key }) => !restored.has(key) && (!exact || isReserved(key)));
+  const result = [...staying, ...entries.map(savedValuesOf)].filter(({ values }) => values.length > 0);
+  return { present, result, lastKeys: new Set([...batchesOf(entries)].at(-1)?.map(({ key }) => key)) };
 }
 
 /** Writes the entries of one restore, and counts the keys that it has changed. */

@@ -9,6 +9,7 @@ import { CALL_OPTIONS, type CallOptions, type ProposeOptions } from '../requests
 import { restoreState, saveState, type RestoreOptions } from './backup.ts';
 import { KeyedWatches } from './keyed-watches.ts';
 import { callOperation, listOperations } from './operations.ts';
+import { requireFit } from './restore-fit.ts';
 import { SnapshotUploads } from './snapshot-upload.ts';
 import { StateRequests, type RequestDeps } from './state-requests.ts';
 
@@ -18,7 +19,12 @@ interface StateHost {
   readonly member: EpochMember;
 }
 
-const RESTORE_OPTIONS: OptionRules<RestoreOptions> = { exact: 'boolean?', ...CALL_OPTIONS };
+const RESTORE_OPTIONS: OptionRules<RestoreOptions> = {
+  exact: 'boolean?',
+  allowWeaker: 'boolean?',
+  losses: 'any',
+  ...CALL_OPTIONS,
+};
 
 /** A node's access to the state that its mechanism holds, across epochs. */
 export class MechanismState {
@@ -79,10 +85,12 @@ export class MechanismState {
   /**
    * Restores the result of `Node.entries` into a mechanism without total order. If it fails halfway, repeat it.
    *
+   * @throws HS-2060 if the result would not fit, and HS-2947 if a part would be lost. Nothing has changed then.
    * @throws The errors of `Node.propose`.
    */
   async restore(state: SavedState, options: RestoreOptions = {}): Promise<RestoreSummary> {
     checkOptions('node.mechanism.restore', options, RESTORE_OPTIONS);
-    return restoreState(this.requests, state, options);
+    const bound = this.#deps.context.capacities().stateBytes;
+    return restoreState(this.requests, state, options, (plan) => requireFit(this.#node.member, bound, plan));
   }
 }

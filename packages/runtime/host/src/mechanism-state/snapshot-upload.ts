@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { SnapshotPart } from '@hypersync/kv-model';
-import { SnapshotReader, type SavedState, type SavedValues } from '@hypersync/state';
+import { SnapshotReader, type SavedState, type SavedValues, type SnapshotHead } from '@hypersync/state';
 import { unfitKey } from './backup.ts';
 
 const LINE_FEED = 0x0a;
@@ -9,6 +9,11 @@ const LINE_FEED = 0x0a;
 const IDLE_MS = 60_000;
 /** The memory that an entry takes besides its bytes. */
 const ENTRY_BYTES = 400;
+
+/** @internal The content of an uploaded file. */
+export interface UploadedState extends SavedState, Pick<SnapshotHead, 'security'> {
+  readonly leasedKeys: number;
+}
 
 /** Receives one snapshot file at a time, so that all of it is verified before any of it is restored. */
 export class SnapshotUploads {
@@ -21,12 +26,12 @@ export class SnapshotUploads {
   }
 
   /**
-   * Returns the state after the last part, and otherwise null.
+   * @internal Returns the state after the last part, and otherwise null.
    *
    * @throws HS-2405 if the part does not continue the current upload.
    * @throws HS-1008 or HS-2029 if the file is too large or damaged, which ends the upload.
    */
-  receive(client: string, { id, offset, data, more }: SnapshotPart): SavedState | null {
+  receive(client: string, { id, offset, data, more }: SnapshotPart): UploadedState | null {
     const owner = JSON.stringify([client, id]);
     const file = offset > 0 && this.#current?.owner === owner ? this.#current.file : new PartialFile(this.#maxBytes);
     if (offset !== file.length) {
@@ -54,6 +59,7 @@ class PartialFile {
   readonly #entries: SavedValues[] = [];
   #line: Uint8Array[] = [];
   #lineBytes = 0;
+  #leasedKeys = 0;
 
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
@@ -73,9 +79,9 @@ class PartialFile {
     if (from < data.length) this.#extendLine(data.subarray(from));
   }
 
-  end(): SavedState {
+  end(): UploadedState {
     if (this.#lineBytes > 0) this.#endLine();
-    return { ...this.#reader.end(), entries: this.#entries };
+    return { ...this.#reader.end(), entries: this.#entries, leasedKeys: this.#leasedKeys };
   }
 
   #extendLine(bytes: Uint8Array): void {
@@ -91,6 +97,7 @@ class PartialFile {
     if (entry === null) return;
     const { key, keyBytes, values, types, saved } = entry;
     if (!isUtf8(keyBytes)) throw unfitKey(key, 'is not UTF-8');
+    if (entry.lease !== 0) this.#leasedKeys++;
     this.#entries.push({ key, values, ...(types && { types }), ...(saved && { saved }) });
   }
 }

@@ -1,11 +1,14 @@
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codes, HyperSyncError, type Random } from '@hypersync/base';
 import { pathExists } from '@hypersync/base/platform';
+import { fallbackIf, isSystemCallError } from '@hypersync/base/system-error';
 import type { NodeId } from '@hypersync/interface';
 import { KeyValue, type StateMachine } from '@hypersync/state';
 import { nodeAuditPaths } from '../audit/files.ts';
 import { openAuditLog } from '../audit/open-audit-log.ts';
 import { keepEpochs, lockDataFolder, moveKeptEpochs } from '../datadir/durable-storage.ts';
+import { readExclusion } from '../datadir/exclusion-file.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import { admission, type BootstrapOptions } from '../node/bootstrap.ts';
 import type { Host } from '../plugins/host.ts';
@@ -18,6 +21,8 @@ export interface RecoverOptions extends BootstrapOptions {
   readonly host: Host;
   readonly dataDir: string;
   readonly random?: Random;
+  /** Recovers even from a node that was removed, which lacks every later write and erasure. */
+  readonly allowWeaker?: boolean;
   /** @internal */
   readonly members?: MemberChoice;
   /** @internal Whether nobody maintains `peers`, as on a host from `init`, so that they express no choice. */
@@ -42,6 +47,7 @@ interface Recovery {
  * written to its audit log. If recovery is refused, the stored epochs are unchanged.
  *
  * @throws HS-2026 if the data directory is in use.
+ * @throws HS-2052 if the node was removed from its cluster.
  * @throws HS-2013, HS-2014, HS-2016 or HS-2056 if these members may not form a cluster.
  * @throws HS-2050, HS-2051 or HS-2053 if the data cannot be salvaged.
  */
@@ -57,6 +63,7 @@ export async function recoverNode(options: RecoverOptions, machine: StateMachine
     next,
     gap,
   } = await salvageWith(salvageFor(options.departure), { host, dataDir, self, machine });
+  if (options.allowWeaker !== true && (await wasRemoved(dataDir, salvaged.epoch.number))) throw removedError(self);
   const members = recoveredMembers(salvaged, options, options.members ?? 'peers');
   const leftOut = salvaged.epoch.members.map(({ id }) => id).filter((id) => !members.some((one) => one.id === id));
   const bootstrap = { ...next, members };
@@ -74,4 +81,39 @@ export async function recoverNode(options: RecoverOptions, machine: StateMachine
     facts: { ...facts, epoch: epoch.number, kept, leftOut },
   });
   return { epoch, kept, leftOut, gap };
+}
+
+function removedError(self: NodeId): HyperSyncError {
+  return new HyperSyncError(
+    codes.nodeNotInCluster,
+    `Node "${self}" was removed from its cluster, so it lacks every later write and erasure. Nothing has changed.`,
+    {
+      hint: 'Recover from a node that was a member until the end, or from a backup. If neither is left, pass --allow-weaker, or set allowWeaker in a program. Then restore the newest key backup, and repeat the later erasures.',
+    },
+  );
+}
+
+async function wasRemoved(dataDir: string, lastEpoch: number): Promise<boolean> {
+  const exclusion = await readExclusion(dataDir);
+  if (exclusion === null) return auditRecordsRemoval(dataDir);
+  return (exclusion.kind === 'removed' || exclusion.kind === 'refused') && exclusion.epoch >= lastEpoch;
+}
+
+/**
+ * Returns whether the audit log records the node's removal, and no later epoch. The first releases stored a removal
+ * nowhere else. An I/O error is ignored, because a damaged audit log must not prevent a recovery.
+ */
+async function auditRecordsRemoval(dataDir: string): Promise<boolean> {
+  const { directory } = nodeAuditPaths(dataDir);
+  const names = (await readdir(directory).catch(fallbackIf(isSystemCallError, []))).filter((name) =>
+    name.endsWith('.ndjson'),
+  );
+  for (const name of names.sort().reverse()) {
+    const lines = (await readFile(join(directory, name), 'utf8').catch(fallbackIf(isSystemCallError, ''))).split('\n');
+    for (const line of lines.reverse()) {
+      if (line.includes('"event":"node.failed"') && line.includes(`"code":"${codes.nodeNotInCluster}"`)) return true;
+      if (/"event":"(epoch\.began|cluster\.recovered)"/.test(line)) return false;
+    }
+  }
+  return false;
 }

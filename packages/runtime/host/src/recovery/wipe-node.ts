@@ -1,3 +1,4 @@
+import { readdirSync } from 'node:fs';
 import { open, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
@@ -56,7 +57,8 @@ export async function wipeNode({
   await OwnerFile.open(join(dataDir, 'node'), nodeId);
   const wasRemoved = (await readExclusion(dataDir))?.kind === 'removed';
   const hadKeys = pathExists(join(keyDir, 'keys'));
-  const hasData = hadKeys || FILES.some((name) => pathExists(join(dataDir, name)));
+  const isFilled = (folder: string): boolean => pathExists(folder) && readdirSync(folder).length > 0;
+  const hasData = hadKeys || FILES.some((name) => pathExists(join(dataDir, name))) || isFilled(join(dataDir, 'epochs'));
   if (hasData && !wasRemoved && !force)
     throw new HyperSyncError(
       codes.invalidUsage,

@@ -1,14 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
-import type { Inheritance, KeyedValues, MechanismInit } from '@hypersync/interface';
+import type { Inheritance, KeyedValues } from '@hypersync/interface';
 import { rehearse, type Realm } from '@hypersync/sandbox';
 import type { Disk } from '@hypersync/storage';
 import type { Epoch } from '../epoch/epoch.ts';
 import { mechanismConfigOf } from '../epoch/features.ts';
 import { formatOf } from '../epoch/format.ts';
-import { settingsToRun, setupToRun } from '../epoch/settings.ts';
-import { importError, importState, inheritedBytes } from '../epoch/state-import.ts';
+import { settingsToRun } from '../epoch/settings.ts';
+import { importError, importState, inheritedBytes, initOf } from '../epoch/state-import.ts';
 import { kindOf } from '../epoch-kinds/kind-of.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import { checkConfig } from '../plugins/config.ts';
@@ -273,12 +273,6 @@ async function rehearseEpoch(
   purpose: 'check' | 'warm-up',
 ): Promise<void> {
   await rehearse(realm, await initOf(plugin, realm, epoch), purpose);
-}
-
-async function initOf(plugin: AdmittedPlugin, realm: Realm, epoch: Epoch): Promise<MechanismInit> {
-  const { number, members } = epoch;
-  const setup = await setupToRun(plugin, realm, epoch);
-  return { self: members[0]?.id ?? '', members, epoch: number, seed: 1, now: 0, applied: 0, ...setup };
 }
 
 async function releaseRealm(preloaded: PreloadedRealm | null, reason: HyperSyncError): Promise<void> {

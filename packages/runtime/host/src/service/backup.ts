@@ -64,6 +64,7 @@ export async function startBackup(
     mechanism: node.descriptor.id,
     position: { class: 'total-order', epoch: node.epoch.number, index: node.member.state.applied },
     at,
+    cluster: node.clusterId ?? undefined,
     revision,
     ...(hold !== undefined && { hold }),
     ...(source === 'member' && { localMember: node.id }),

@@ -1,8 +1,11 @@
 import type { RestoreSummary, SnapshotPart, SnapshotReceipt } from '@hypersync/kv-model';
 import { permissionsFor, type AccessGuard } from '@hypersync/network/access';
 import type { AuditLog } from '../audit/audit-log.ts';
+import { isSecuritySettings } from '../epoch/security-settings.ts';
 import { requireImports } from '../mechanism-state/backup.ts';
+import type { UploadedState } from '../mechanism-state/snapshot-upload.ts';
 import type { Node } from '../node/node.ts';
+import { securityToSave } from './backup.ts';
 import { audited } from './execute-for.ts';
 
 const MAX_AUDITED_ID = 64;
@@ -20,9 +23,23 @@ export async function restoreFor(
   const offset = part.offset + part.data.length;
   if (state === null) return { offset };
 
-  const { exact } = part;
-  const restore = (): Promise<RestoreSummary> => node.mechanism.restore(state, { exact, readmit: reauthorize });
+  const { exact, allowWeaker = false } = part;
+  const options = { exact, allowWeaker, losses: lossesOf(state, node), readmit: reauthorize };
+  const restore = (): Promise<RestoreSummary> => node.mechanism.restore(state, options);
   const facts = { id: part.id.slice(0, MAX_AUDITED_ID).toWellFormed(), exact };
   const act = { before: 'restore.asked', after: 'restore.done', failed: 'restore.failed', facts } as const;
   return { offset, summary: await (audit === null ? restore() : audited(act, by, audit, restore)) };
+}
+
+/** Describes what a file holds besides its keys, and this cluster would not have after the restore. */
+function lossesOf({ leasedKeys, security }: UploadedState, node: Node): readonly string[] {
+  const saved = isSecuritySettings(security) ? security : undefined;
+  const own = securityToSave(node);
+  const isRevoked = ({ sha256 }: { readonly sha256: string }): boolean =>
+    own?.revoked?.some((key) => key.sha256 === sha256) === true;
+  return [
+    leasedKeys > 0 && `leases, without which keys never expire (keys: ${leasedKeys})`,
+    saved?.policy != null && saved.policy !== own?.policy && 'the access policy, which only the command line restores',
+    saved?.revoked?.every(isRevoked) === false && 'the revocations, which only the command line restores',
+  ].filter((loss) => loss !== false);
 }

@@ -139,6 +139,28 @@ describe('a member with much memory', () => {
     },
   );
 
+  it.each([
+    ['crdt', { maxStateBytes: 2 ** 20 }, 2400, 400],
+    ['merkle-tree', { maxStateBytes: 2 ** 20 }, 30, 100_000],
+    ['quorum', { maxKeys: 10 }, 11, 1],
+    ['quorum', {}, 80, 100_000],
+    ['vector-clock', {}, 80, 100_000],
+  ])('changes no key for a backup that cannot fit under %s with %j', async (mechanism, config, count, size) => {
+    await inWorld(cluster(mechanism, { config }), async (world) => {
+      await meet(world);
+      const node = world.node('a');
+      await node.propose({ key: 'present', value: '100' }, OPTIONS);
+      const before = await node.mechanism.save({});
+      const entries = Array.from({ length: count }, (_, i) => ({ key: `k${i}`, values: [new Uint8Array(size)] }));
+      for (const exact of [true, false])
+        await expect(node.mechanism.restore({ ...before, entries }, { exact })).rejects.toMatchObject({
+          code: codes.stateFull,
+          message: expect.stringContaining('Nothing was restored'),
+        });
+      expect((await node.mechanism.save({})).entries).toEqual(before.entries);
+    });
+  });
+
   it('remembers a small member that is down across its own restart', () =>
     inWorld(cluster('raft'), async (world) => {
       await meet(world);

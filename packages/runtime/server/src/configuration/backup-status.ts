@@ -5,7 +5,7 @@ interface LastBackup {
   /** When it was taken, in ms since 1970. */
   readonly at: number;
   readonly cluster: string;
-  /** Whether the cluster had personal data, whose keys no backup holds. */
+  /** Whether the backup has personal values whose data keys have not been saved since. */
   readonly lacksDataKeys: boolean;
 }
 

@@ -10,7 +10,7 @@ import { WatchFeed } from './change-feed.ts';
 /** How long a lagging member waits to enter the current epoch before it checks the next epoch. */
 const CATCH_UP_MS = 1000;
 
-const onDistrustFailed = backgroundErrorHandler('Marking the data keys as incomplete');
+const onDistrustFailed = backgroundErrorHandler('Destroying the data keys, or marking them as incomplete');
 
 export interface PersonalDataDeps {
   /** The directory of this node's key file. */
@@ -41,6 +41,8 @@ export async function openPersonalData(node: Node, deps: PersonalDataDeps): Prom
       },
       call: (member, request) => node.personalData.call(member, request),
     },
+    // A node that only presumes its removal may be set up wrongly, and may hold the last copy of a key.
+    isRemoved: () => node.ended?.code === codes.nodeNotInCluster && node.ended.details['planned'] === true,
     onExpiry: (keyIds) => audit?.note({ by: 'node', event: 'personal-data.expired', facts: { keyIds } }),
     onRepair: (file) =>
       log?.warn({ event: 'personal-data.repaired', file }, `${file} was damaged, and has been rewritten from memory.`),
@@ -50,8 +52,8 @@ export async function openPersonalData(node: Node, deps: PersonalDataDeps): Prom
   service.onClose(node.personalData.attach(service));
   service.onClose(node.epochChecks.add((next) => prepareForEpoch(node, service, next)));
   // The key file of a member that rejoins may be as outdated as its log was.
-  const distrustKeys = async (): Promise<void> =>
-    node.identity.waiting === null ? undefined : service.prepareToJoin();
+  const distrustKeys = (): Promise<void> =>
+    node.identity.waiting === null ? service.destroyKeysIfRemoved() : service.prepareToJoin();
   service.onClose(
     node.onLifecycle(({ type }) => void (type === 'node-failed' && distrustKeys().catch(onDistrustFailed))),
   );

@@ -29,6 +29,8 @@ export interface SavedState {
 export interface SnapshotHead extends Omit<SavedState, 'entries'> {
   /** When the snapshot was taken, in ISO 8601, UTC. */
   readonly at: string;
+  /** @internal The ID of the cluster. It is absent if the cluster had none, or the node ran a release before 0.6.0. */
+  readonly cluster?: string | undefined;
   /** The revision of the built-in store. Absent, like the fields below, if the cluster had no revisions. */
   readonly revision?: number;
   /** The lease that kept the revision from being compacted during the backup. */
@@ -102,10 +104,11 @@ export function* snapshotLines(
   at: string,
   security?: unknown,
   credentials?: unknown,
+  cluster?: string,
 ): Generator<string> {
   const { mechanism, position, entries, typed, localMember } = state;
   const writer = new SnapshotWriter();
-  yield writer.header({ mechanism, position, at, security, credentials, typed, localMember });
+  yield writer.header({ mechanism, position, at, cluster, security, credentials, typed, localMember });
   for (const entry of entries) yield writer.entry(entry);
   yield writer.trailer();
 }

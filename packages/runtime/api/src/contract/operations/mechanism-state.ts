@@ -49,6 +49,13 @@ export const MECHANISM_STATE = {
     action: 'backup:restore',
     body: { schema: 'SnapshotPart', example: { data: '{"schemaVersion":1,', more: true } },
     answers: { 200: { description: 'The part was received, or the file restored.', schema: 'SnapshotReceipt' } },
-    errors: [...WRITE_ERRORS, codes.stateFull, codes.restoreFailed, codes.snapshotCorrupt, codes.storageFailed],
+    errors: [
+      ...WRITE_ERRORS,
+      codes.stateFull,
+      codes.restoreFailed,
+      codes.restoreNeedsConsent,
+      codes.snapshotCorrupt,
+      codes.storageFailed,
+    ],
   },
 } as const satisfies Readonly<Record<string, Operation>>;

@@ -42,8 +42,11 @@ export const MECHANISM_STATE_SCHEMAS: Readonly<Record<string, Schema>> = {
       offset: count('The number of bytes sent so far. With 0, the default, the upload replaces any other.'),
       more: flag('Whether further parts follow. The last one starts the restore.'),
       exact: flag('In the last part: also deletes the keys that the file does not have.'),
+      allowWeaker: flag(
+        "In the last part: accepts the loss of what the mechanism cannot keep, such as leases, and of the file's security settings.",
+      ),
     },
-    ['id', 'offset', 'more', 'exact'],
+    ['id', 'offset', 'more', 'exact', 'allowWeaker'],
   ),
   SnapshotReceipt: object(
     'The progress of a restore.',
