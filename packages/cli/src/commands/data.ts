@@ -124,8 +124,8 @@ export async function get(context: Context, flags: ReadFlags, key: string): Prom
 }
 
 /**
- * Prints the value of a key: escaped on a terminal, and otherwise exactly as stored. If concurrent writes left
- * siblings, line feeds separate them.
+ * Prints the value of a key: escaped on a terminal, and otherwise exactly as stored.
+ * @throws HS-2019 if a pipe or file would get several siblings, which a script would take for one value.
  */
 export function printValues(
   { report, environment }: Context,
@@ -136,10 +136,15 @@ export function printValues(
   const missing = `Key ${quoted(Buffer.from(key))} has no value.`;
   if (values.length === 0 && flags.failIfMissing === true)
     throw new HyperSyncError(codes.keyHasNoValue, missing, { details: { key } });
-  if (environment.stdout.isTTY === true) report.result(body, values.map(forTerminal).join('\n'));
-  else report.result(body, Buffer.concat(values.flatMap((value) => [Buffer.from('\n'), value]).slice(1)));
+  const isTerminal = environment.stdout.isTTY === true;
+  const concurrent = `Concurrent writes left ${values.length} values.`;
+  const advice = 'Use --output json to tell them apart.';
+  if (values.length > 1 && report.form === 'text' && !isTerminal)
+    throw new HyperSyncError(codes.unsupportedOperation, `${concurrent} A pipe or file takes only one.`, {
+      hint: advice,
+    });
+  report.result(body, isTerminal ? values.map(forTerminal).join('\n') : Buffer.concat(values));
   if (values.length === 0) report.note(missing);
-  if (values.length > 1 && report.form === 'text')
-    report.note(`Concurrent writes left ${values.length} values. Use --output json to tell them apart.`);
+  if (values.length > 1 && report.form === 'text') report.note(`${concurrent} ${advice}`);
   return 0;
 }

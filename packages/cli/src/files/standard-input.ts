@@ -12,7 +12,7 @@ export async function* readStandardInput(signal: AbortSignal): AsyncGenerator<Ui
     // `process.stdin` presents a directory or a block device as empty input.
     const kind = fstatSync(0);
     if (wasClosed(kind))
-      throw new HyperSyncError(codes.fileUnreadable, 'Standard input is closed.', {
+      throw new HyperSyncError(codes.fileUnreadable, 'Standard input cannot be read, because it is closed.', {
         hint: 'Pipe the input into the command, or redirect it from a file.',
       });
     const stream = kind.isDirectory() || kind.isBlockDevice() ? createReadStream('', { fd: 0 }) : process.stdin;

@@ -26,7 +26,10 @@ it('a command succeeds if its output goes to a file, or to a reader that has gon
   expect(shell('"$@" --help | true')).toMatchObject({ status: 0, stderr: '' });
 });
 
-it.for(['<.', '0>write-only'])('a command does not take the unreadable input %s for empty input', (redirection) => {
-  const { status, stderr } = shell(`"$@" snapshot verify - ${redirection}`);
-  expect([status, stderr]).toEqual([78, expect.stringContaining('Standard input cannot be read')]);
-});
+it.for(['<.', '0>write-only', '<&-'])(
+  'a command does not take the unreadable input %s for empty input',
+  (redirection) => {
+    const { status, stderr } = shell(`"$@" snapshot verify - ${redirection}`);
+    expect([status, stderr]).toEqual([78, expect.stringContaining('Standard input cannot be read')]);
+  },
+);

@@ -109,6 +109,7 @@ describe('a mechanism with siblings', () => {
   it('shows them in lists', async () => {
     expect((await cluster.rest('/v1/values?key=cart')).body).toMatchObject(CART);
     expect(await cluster.json('read cart --prefix')).toMatchObject(CART);
+    expect(await cluster.run('get cart')).toMatchObject({ out: '', err: expect.stringContaining('left 2 values') });
     expect((await cluster.run('read cart --prefix')).out).toContain('cart = "milk" (sibling 1 of 2)');
   });
 

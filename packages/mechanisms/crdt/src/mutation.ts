@@ -104,7 +104,8 @@ export function checkMutation(mutation: Mutation): void {
 
 /**
  * Encodes a mutation for `client.mutate`.
- * @throws RangeError if a field is unknown or missing, or if a number is not a safe integer or is negative where that is not allowed.
+ * @throws RangeError if a field is unknown or missing, or if a number is not a safe integer or is negative where
+ * that is not allowed.
  */
 export function encodeMutation(mutation: Mutation): Uint8Array {
   checkMutation(mutation);

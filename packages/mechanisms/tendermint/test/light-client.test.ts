@@ -79,6 +79,11 @@ describe('a light client', () => {
     expect(light.trusted(12)).toBeUndefined();
   });
 
+  it('refuses an asynchronous verifier, and a trusting period without the time', () => {
+    expect(() => follow(client({ verify: (async () => false) as never }), 1)).toThrow('it returned a Promise');
+    expect(() => client({ trustingPeriod: 1 }).check(blocks[0]!)).toThrow('needs the current time');
+  });
+
   it('bisects when too few trusted validators have signed', () => {
     const strict = { trustLevel: { numerator: 17, denominator: 20 } };
     const { asked, verdict } = follow(client(strict), 24);
@@ -132,7 +137,7 @@ describe('a light client', () => {
     const light = client({ trusted: blocks[4]!, trustingPeriod: 100 });
     expect(follow(light, 10, blocks[4]!.header.time + 101).verdict).toHaveProperty('refused');
     expect(follow(light, 10, blocks[4]!.header.time + 100).verdict).toBe('trusted');
-    expect(light.check(blocks[7]!)).toHaveProperty('refused');
+    expect(light.check(blocks[7]!, 0)).toHaveProperty('refused');
     light.aim(3);
     expect(light.wanted()).toBeNull();
     expect(light.offer(blocks[11]!)).toHaveProperty('refused');

@@ -75,6 +75,20 @@ it('a lock shows its holder and waiters, and no other key counts as a contender'
   await shown('#locks td:first-of-type').toEqual(['jobs/b2']);
 });
 
+it('the previous key cannot be changed while the next one is being read', async () => {
+  await put('pair/a', 'first');
+  await put('pair/b', 'second');
+  await visit('prefix=pair/&key=pair/a');
+  await shown('.value').toEqual(['first']);
+  const slowNode = Promise.withResolvers<void>();
+  await page.route('**/v1/**', (route) => slowNode.promise.then(() => route.continue()));
+  await page.click('tbody a.key:has-text("pair/b")');
+  await shown('#entry button').toEqual([]);
+  slowNode.resolve();
+  await page.unrouteAll({ behavior: 'wait' });
+  await shown('.value').toEqual(['second']);
+});
+
 it('a key is created, edited and deleted, and markup stays text', async () => {
   const [key, value] = ['new/../<img src=x> ?#&%2F+', '\n</textarea><img src=x>\nü '];
   await visit('prefix=new/');

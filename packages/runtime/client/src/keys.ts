@@ -9,9 +9,7 @@ import { bytesOf, isValue, textBytes, Value } from './value.ts';
 /** A key: text, which is encoded as UTF-8, bytes, or the key of an entry. */
 export type Key = string | Uint8Array | Value;
 
-/**
- * One key, the keys with a prefix, the keys from `from` up to but excluding `to`, which defaults to the end, or all keys.
- */
+/** One key, all keys, those with a prefix, or those from `from` up to but excluding `to`, which defaults to the end. */
 export type Keys =
   | Key
   | { readonly prefix: Key }

@@ -12,6 +12,7 @@ import { claimForMachine, durableStorage, lockDataFolder } from './datadir/durab
 import { isLogLost } from './datadir/recovery-steps.ts';
 import { canRejoin, isBeingSetAside, setAside, withSetAside } from './datadir/set-aside.ts';
 import { keyRingFrom } from './driver/key-ring.ts';
+import { checkStateMachine } from './embedded/check-machine.ts';
 import type { Epoch, Genesis } from './epoch/epoch.ts';
 import { firstRecord } from './epoch/first-epoch.ts';
 import type { GovernanceSettings } from './epoch/governance-record.ts';
@@ -21,7 +22,6 @@ import { withGovernance } from './governance/requests.ts';
 import type { IdentitySettings } from './lifecycle/settings.ts';
 import type { NodeDeps } from './runner/deps.ts';
 import { admission, membersOf, signingKeyOf, type BootstrapOptions, type PeerOptions } from './node/bootstrap.ts';
-import { checkStateMachine } from './node/check-machine.ts';
 import { clusterKeysOf, followClusterKeys } from './node/cluster-keys.ts';
 import { Node } from './node/node.ts';
 import { defaultFeatureVersion, requireFeatureSupport } from './node/plugin-support.ts';

@@ -3,6 +3,9 @@ import { openGateway, type AgentGateway, type GatewayOptions, type NatsOptions }
 import { LIMITS, readUserText } from '@hypersync/base';
 import { aborted, absolute, integerFlag, secondsFlag, timeoutFlag, usageError, type Context } from '../../context.ts';
 
+/** The exit code of a command that has not reached every gateway or agent. */
+export const EXIT_TRY_AGAIN = 75;
+
 export interface GatewayFlags {
   readonly server?: string;
   readonly namespace?: string;

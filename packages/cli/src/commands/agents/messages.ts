@@ -4,11 +4,9 @@ import { bytesToJson, LIMITS, toUtf8 } from '@hypersync/base';
 import type { Context } from '../../context.ts';
 import { allOf } from '../../remote/read-stream.ts';
 import { plain } from '../../report.ts';
-import { withGateway, type GatewayFlags } from './gateway.ts';
+import { EXIT_TRY_AGAIN, withGateway, type GatewayFlags } from './gateway.ts';
 
 export type MessageFlags = GatewayFlags & { readonly from?: string };
-
-const EXIT_TRY_AGAIN = 75;
 
 /** Runs `agents send`, which sends a message to one messaging agent. */
 export async function send(context: Context, flags: MessageFlags, args: readonly string[]): Promise<number> {

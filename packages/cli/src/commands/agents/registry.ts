@@ -3,7 +3,7 @@ import { checkName, checkQuery, type AgentInfo } from '@hypersync/agents';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { integerFlag, type Context } from '../../context.ts';
 import { quotedList, table } from '../../report.ts';
-import { withGateway, type GatewayFlags } from './gateway.ts';
+import { EXIT_TRY_AGAIN, withGateway, type GatewayFlags } from './gateway.ts';
 
 export type ListFlags = GatewayFlags & {
   readonly capability?: string;
@@ -11,7 +11,7 @@ export type ListFlags = GatewayFlags & {
   readonly after?: string;
 };
 
-/** Runs `agents list`, which prints one page of the messaging agents that are online. */
+/** Runs `agents list`, which prints one page of the online agents. Exits with 75 if a gateway has not answered. */
 export async function list(context: Context, flags: ListFlags): Promise<number> {
   const { report } = context;
   const limit = integerFlag(flags.limit, '--limit', { most: LIMITS.agentPageSize });
@@ -20,9 +20,9 @@ export async function list(context: Context, flags: ListFlags): Promise<number> 
   const text = page.agents.length === 0 ? 'No online agent matches.' : tableOf(page.agents);
   report.result({ schemaVersion: 1, kind: 'agent-list', ...page }, text);
   if (page.next !== null) report.note(`More agents follow. Continue with --after ${page.next}`);
-  if (page.unreachable.length > 0)
-    report.note(`The list is incomplete. These gateways did not answer: ${quotedList(page.unreachable)}.`);
-  return 0;
+  if (page.unreachable.length === 0) return 0;
+  report.note(`The list is incomplete. These gateways did not answer: ${quotedList(page.unreachable)}.`);
+  return EXIT_TRY_AGAIN;
 }
 
 /** Runs `agents show`, which prints a messaging agent and its presence. */

@@ -17,6 +17,7 @@ import {
   type ProposeRequest,
   type StoreConnection,
 } from '@hypersync/network';
+import { invalidArgument } from '../arguments/complaints.ts';
 import { checkShape } from '../arguments/request-shape.ts';
 import { checkTextKey } from '../keys.ts';
 import type { Retrier } from '../retry.ts';
@@ -69,6 +70,8 @@ export class Dispatcher {
     checkRequestFields(request);
     checkStoreRequest(request);
     refuseUnconfirmedWipe(request);
+    if (options.level !== undefined && !isStoreQuery(request))
+      throw invalidArgument(`A ${request.type} request has no read level.`, 'Leave out the option level.');
     const send = (envelope: ExecuteOptions): Promise<StoreResponse<Request>> =>
       this.#connection.execute(request, envelope) as Promise<StoreResponse<Request>>;
     const response = isStoreQuery(request)
@@ -109,8 +112,8 @@ export class Dispatcher {
   }
 
   /**
-   * Sends a request. If the causal session names a write that the cluster has lost, the request fails without an effect,
-   * so that the program learns of the loss. Later requests run in a new session.
+   * Sends a request. If the causal session names a write that the cluster has lost, the request fails without an
+   * effect, so that the program learns of the loss. Later requests run in a new session.
    */
   #inCausalSession<T>(send: () => Promise<T>): Promise<T> {
     if (this.#causalSession === null) return send();

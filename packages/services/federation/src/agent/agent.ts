@@ -101,7 +101,7 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
   if (handover.status().enabled) checkEncrypted(handoverOptions);
   addDeployRoute(app, { role, handover, environment, nodeId, log, deployTokens, seals: seals ?? null });
   const { url, address } = await listen(app, options);
-  options.prepare?.(role);
+  await Promise.resolve(options.prepare?.(role));
   const workload = (): Workload => handover.workload();
   const election = createElection(participation, options, { role, address, forge, workload });
   opened.defer(() => election.stop());

@@ -49,7 +49,7 @@ export interface AgentOptions extends ElectionSettings {
   readonly deployTokens?: (() => readonly string[]) | undefined;
   /** The settings of container handover. Without them, the agent uses no container engine. */
   readonly handover?: Omit<HandoverOptions, 'environment' | 'nodeId' | 'role' | 'log'> | undefined;
-  /** Called before the agent joins the election, so that hooks added here see the first promotion. */
+  /** Called and awaited before the agent joins the election, so that hooks added here see the first promotion. */
   readonly prepare?: ((role: Role) => void) | undefined;
   /** Cancels the start. It has no effect once the agent has started. */
   readonly signal?: AbortSignal | undefined;

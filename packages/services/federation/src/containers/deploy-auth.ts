@@ -59,6 +59,11 @@ export class DeployAuthenticator {
     const { headers } = request;
     const { deployTokens, seals } = this.#options;
     const tokens = deployTokens();
+    if (!Array.isArray(tokens) || !tokens.every((token) => typeof token === 'string'))
+      throw new HyperSyncError(
+        codes.deployNotConfigured,
+        "The agent's deployTokens did not return an array of strings.",
+      );
     if (tokens.length === 0 && seals === null)
       throw new HyperSyncError(codes.deployNotConfigured, 'This agent has neither a deploy token nor a seal.');
     if (seals !== null && headers[HEADERS.signature] !== undefined) return this.#acceptSigned(seals, request);
