@@ -42,7 +42,7 @@ function workload(): KeyRequest[] {
     return { ...pick(RANGES), operator: pick(COMPARISON_OPERATORS), ...target };
   };
   const range = (): KeyRequest => ({ type: 'range', ...pick(RANGES), limit: limit(), keysOnly: pick([true, false]) });
-  const remove = (): KeyRequest => ({ type: 'delete', ...pick(RANGES), limit: limit(), previous: true });
+  const remove = (): KeyRequest => ({ type: 'delete', ...pick(RANGES), limit: limit(), previous: true, all: true });
   const flat = (): KeyRequest => ({ type: 'txn', compare: [comparison()], success: [range()], failure: [remove()] });
   const counted = (): KeyRequest => ({ type: 'range', ...pick(RANGES), limit: limit(), count: true });
   const branching = (): KeyRequest => ({

@@ -18,6 +18,7 @@ it.each<StoreRequest>([
   { type: 'put', key, value: empty, lease: 0, previous: false },
   { type: 'put', key, lease: 'keep', previous: true },
   { type: 'delete', key, end: value, limit: 3, previous: true },
+  { type: 'delete', key: new Uint8Array(), end: new Uint8Array(), previous: false, all: true },
   {
     type: 'txn',
     compare: [
