@@ -24,6 +24,7 @@ const EXEMPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
   [/^startCluster\(\)\.propose Proposal/, 'Node.propose checks the proposal.'],
   [/^settingProblems MixedSettings/, 'It is a table of ranges whose three parts are all required.'],
   [/\.security\.plan /, 'Only the REST API calls it, with a body that the contract has checked.'],
+  [/^KeyedCluster ClusterOptions/, 'The constructor of Cluster checks them.'],
   [/\.deploy DeployPatch/, 'parseDeployRequest refuses unknown fields.'],
   [/^openGateway\(\)\.(register|find) /, 'checkSpec and checkQuery check them.'],
   [
@@ -41,7 +42,9 @@ function checks(source: string, parameter: string): boolean {
 function isChecked({ path, file, name, declaration: { body } }: OptionsParameter): boolean {
   if (body !== undefined) return checks(body.getSourceFile().text.slice(body.pos, body.end), name);
   const call = new RegExp(`(check|checkCall|assert)Options\\(\\s*'[\\w.]*\\b${path.split('.').at(-1)}',\\s*${name}\\b`);
-  return filesBelow(file.replace(/\/src\/.*/, '/src'), (one) => one.endsWith('.ts')).some((one) => call.test(read(one)));
+  return filesBelow(file.replace(/\/src\/.*/, '/src'), (one) => one.endsWith('.ts')).some((one) =>
+    call.test(read(one)),
+  );
 }
 
 it('every published function checks its options, or has an exemption', () => {

@@ -13,7 +13,7 @@ import {
   type StateResult,
   type Ticket,
 } from '@hypersync/interface';
-import { CLUSTER_OPTIONS, Cluster, type ClusterOptions } from './log-cluster.ts';
+import { Cluster, type ClusterOptions } from './log-cluster.ts';
 
 type Proposal<G extends Guarantee> = Parameters<Cluster<G>['propose']>[1];
 
@@ -34,7 +34,6 @@ export class KeyedCluster<G extends Guarantee> extends Cluster<G> {
   readonly #descriptor: Descriptor;
 
   constructor(plugin: MechanismPlugin<G>, ids: readonly NodeId[], options: ClusterOptions = {}) {
-    assertOptions('KeyedCluster', options, CLUSTER_OPTIONS);
     super(plugin, ids, { ...(wantsClock(plugin.descriptor) && { clockError: 1_000 }), ...options });
     this.#descriptor = plugin.descriptor;
   }

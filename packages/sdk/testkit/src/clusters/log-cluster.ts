@@ -89,8 +89,7 @@ export interface ClusterOptions {
   readonly inheritance?: Inheritance;
 }
 
-/** @internal */
-export const CLUSTER_OPTIONS: OptionRules<ClusterOptions> = {
+const CLUSTER_OPTIONS: OptionRules<ClusterOptions> = {
   config: 'object?',
   seed: 'number?',
   latency: 'number?',
