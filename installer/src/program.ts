@@ -151,8 +151,11 @@ function addRemoving(program: Command, choose: Choose): void {
   )
     .addOption(abandonNodes())
     .option('--to <generation>', 'generation to activate, as listed by "generations"')
+    .option('--yes', 'consent to going back across a required release')
     .addHelpText('after', examples('hyper-install rollback', 'hyper-install rollback --to 3'))
-    .action(({ to, ...options }: Options) => choose({ command: 'rollback', to: text(to) }, options));
+    .action(({ to, yes, ...options }: Options) =>
+      choose({ command: 'rollback', to: text(to), yes: yes === true }, options),
+    );
   withCommonFlags(withTimeoutFlags(program.command('prune').description('remove old generations and unused packages')))
     .option('--keep <count>', 'number of generations to keep in addition to the active one', '2')
     .addHelpText('after', examples('hyper-install prune --keep 1'))

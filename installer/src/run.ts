@@ -168,7 +168,7 @@ async function dispatch(request: InstallationRequest, context: Context): Promise
     case 'rollback': {
       const { generationNumber } = await import('./commands/verify.ts');
       const { rollback } = await import('./commands/rollback.ts');
-      return rollback(context, request.to === null ? null : generationNumber(request.to));
+      return rollback(context, request.to === null ? null : generationNumber(request.to), request.yes);
     }
     case 'verify': {
       const { generationNumber, verify } = await import('./commands/verify.ts');

@@ -18,7 +18,9 @@ it.for(RELEASES.filter(isSince020))(
       const stored = { leader: await forge.leader(), history: await forge.history(), keys: await forge.keys() };
       expect(stored).toMatchObject(recorded);
       expect(stored.history.entries).not.toEqual([]);
-      const { leader } = await forge.report(electionReport('third', 3));
+      await forge.report(electionReport('third', 3));
+      // The stored leader steps down, for which its successor waits.
+      const { leader } = await forge.report(electionReport(stored.leader.leader!, 2));
       expect(leader).toMatchObject({ leader: 'third', term: recorded.leader.term + 1 });
     });
   },
@@ -33,6 +35,7 @@ it.for(RELEASES.filter(isSince030))(
     expect(state).toBe('exited');
     await withForge(await currentInstallation(), join(copy.path, 'forge-with-containers'), async (forge) => {
       await forge.report(electionReport('second', 2));
+      await forge.leave(electionReport('first', 1));
       const deployments = forgeDeploymentStore(forge, { environment: ENVIRONMENT, nodeId: 'second' });
       expect(await expectRecordedContainer(deployments, drained)).toBe(id);
       expect(await expectRecordedContainer(deployments)).not.toBe(id);

@@ -336,7 +336,7 @@ async function rollBack(context: Context, session: WriteSession, from: number, t
   else await session.switchOff();
   // No node has run the failed generation, so going back crosses no required step.
   const landing = exists ? findLock(context, to) : null;
-  for (const message of landing === null ? [] : await describeReturn(context, null, landing))
+  for (const message of landing === null ? [] : (await describeReturn(context, null, landing)).warnings)
     report.progress({ event: 'warning', message });
   return exists ? `Generation ${to} is active again.` : 'No generation is active, as before.';
 }

@@ -35,7 +35,7 @@ export type Request =
   | { readonly command: 'apply'; readonly file: string | null; readonly yes: boolean; readonly wanted?: Wanted }
   | { readonly command: 'upgrade'; readonly yes: boolean; readonly wanted?: Wanted }
   | { readonly command: 'validate' }
-  | { readonly command: 'rollback'; readonly to: string | null }
+  | { readonly command: 'rollback'; readonly to: string | null; readonly yes: boolean }
   | { readonly command: 'generations' }
   | { readonly command: 'verify'; readonly generation: string | null }
   | { readonly command: 'gc'; readonly keep: string }

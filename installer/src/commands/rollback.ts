@@ -21,7 +21,7 @@ import { verifyGeneration } from './verify.ts';
  * `hyper-install rollback`: activates the last generation that ran something else, or generation `to`. The target is
  * verified before the switch and self-tested after it. No license is required.
  */
-export async function rollback(context: Context, to: number | null): Promise<number> {
+export async function rollback(context: Context, to: number | null, yes: boolean): Promise<number> {
   const { store, settings, report } = context;
   anchorOf(context);
   const targetsIn = (state: StoreState): Targets =>
@@ -31,7 +31,7 @@ export async function rollback(context: Context, to: number | null): Promise<num
   const rollBack = async (session: WriteSession): Promise<number> => {
     const before = session.state;
     const target = await verifyFirst(context, targetsIn(before));
-    const risks = await checkRisks(context, before, target);
+    const risks = await checkRisks(context, before, target, yes);
     checkInterrupted(context);
     const { selfTest, choice } = await switchBack(context, session, before, target);
     // The switch has happened, so metadata that cannot be read must not fail the command.
@@ -63,18 +63,24 @@ export async function rollback(context: Context, to: number | null): Promise<num
 
 const activeLockIn = ({ generations }: StoreState) => generations.find(({ current }) => current)?.lock ?? null;
 
-/** Refuses a target with which a node of this host could not start. Prints and returns warnings about other risks. */
+/**
+ * Refuses a target with which a node of this host could not start, and one before a required step unless `yes` consents.
+ * Prints and returns warnings about the remaining risks.
+ */
 async function checkRisks(
   context: Context,
   before: StoreState,
   { manifest, lock }: VerifiedGeneration,
+  yes: boolean,
 ): Promise<readonly string[]> {
   await refuseStranding(context, { manifest, mechanisms: Object.keys(lock.plugins) });
   const warning = featureVersionWarning(activeManifest(context)?.runtime, manifest.runtime);
-  const risks = [
-    ...(warning === null ? [] : [warning]),
-    ...(await describeReturn(context, activeLockIn(before), lock)),
-  ];
+  const { warnings, crossed } = await describeReturn(context, activeLockIn(before), lock);
+  if (crossed.length > 0 && !yes)
+    throw new HyperSyncError(codes.confirmationRequired, `${crossed.join(' ')} Nothing was changed.`, {
+      hint: 'If it can, run the command again with --yes.',
+    });
+  const risks = [...(warning === null ? [] : [warning]), ...warnings];
   for (const message of risks) context.report.progress({ event: 'warning', message });
   return risks;
 }

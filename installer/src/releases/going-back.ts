@@ -33,6 +33,13 @@ export async function describeUndoneSteps(
   return sentences;
 }
 
+/** The risks of a return to a generation, as sentences. */
+interface ReturnRisks {
+  readonly warnings: readonly string[];
+  /** Those of the warnings that name a required step which the return crosses. */
+  readonly crossed: readonly string[];
+}
+
 /**
  * Lists the warnings of a return to a generation, from the metadata that the host has. It never rejects, because
  * metadata that cannot be read must not block a rollback.
@@ -42,7 +49,7 @@ export async function describeReturn(
   context: InstallationContext,
   left: LockFile | null,
   landing: LockFile,
-): Promise<readonly string[]> {
+): Promise<ReturnRisks> {
   const warnings: string[] = [];
   try {
     const catalog = await storedCatalog(context);
@@ -54,14 +61,16 @@ export async function describeReturn(
       );
     }
     const manifest = findManifest(context, landing);
-    if (left === null || manifest === null) return warnings;
+    if (left === null || manifest === null) return { warnings, crossed: [] };
     // The last refresh lacks the tier's role if it was for another tier.
     const releaseLines =
       (await unlessAbsent(catalog?.lineage?.(left.tier))) ??
       (await (await openGenerationCatalog(context, left)).catalog.lineage?.(left.tier)) ??
       SINGLE_RELEASE_LINE;
-    return [...warnings, ...(await describeUndoneSteps(context, { releaseLines, releases: null }, left, manifest))];
+    const crossed = await describeUndoneSteps(context, { releaseLines, releases: null }, left, manifest);
+    return { warnings: [...warnings, ...crossed], crossed };
   } catch (thrown) {
-    return [...warnings, `Recalls and required steps could not be checked. ${errorFrom(thrown).message}`];
+    const failure = `Recalls and required steps could not be checked. ${errorFrom(thrown).message}`;
+    return { warnings: [...warnings, failure], crossed: [] };
   }
 }

@@ -155,7 +155,7 @@ export class HostInstallation implements Installation {
     const context = this.#context;
     const landing = findLock(context, previous ?? this.#running() ?? undefined);
     const left = previous === null ? null : findLock(context, generation);
-    const warnings = landing === null ? [] : await describeReturn(context, left, landing);
+    const warnings = landing === null ? [] : (await describeReturn(context, left, landing)).warnings;
     return warnings.length === 0 ? undefined : shape.clip(warnings.join(' '));
   }
 

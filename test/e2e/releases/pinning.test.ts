@@ -93,7 +93,7 @@ test('after a rollback, upgrade offers the release again only if asked', async (
   expect(await host.upgrade()).toBe(3);
 
   // Going back to release 2 makes a copy, which has the contents that this host has declined.
-  await world.run('channel', 'set', 'stable', '2');
+  await world.run('channel', 'set', 'stable', '2', '--drop-fixes');
   expect(await host.upgrade()).toBe(3);
 });
 

@@ -15,7 +15,7 @@ test('a promotion needs consent to drop versions and limits, and its command bri
     /CORE\n.*gossip 1.0.0 -> 2.0.0\n +maxNodes: 6 -> 8\n +Basic, PRO.*\n.*gossip.*\n.*raft +1.0.1 -> 1.0.0\n$/,
   );
 
-  expect(await world.errorOf('channel', 'set', 'stable', 'next')).toMatch(/HS-1793[^]*--keep-fixes/);
+  expect(await world.errorOf('channel', 'set', 'stable', 'next')).toMatch(/HS-1793[^]*raft@1.0.1[^]*maxNodes/);
   const { text } = await world.run('channel', 'set', 'stable', 'next', '--drop-fixes');
   expect(text).toMatch(/^warning: .*\n +raft@1.0.1 is replaced by 1.0.0.\n +maxNodes: 6 -> 8 \(CORE\)/m);
   expect((await world.run('release', 'diff', '2', '4')).tiers).toEqual([]);

@@ -29,7 +29,10 @@ test('every way in which a host goes back names the recalled version and the req
   const switched = await updater.describeReturn({ generation: 2, previous: 1 } as Job);
   expect([RECALLED.test(switched!), CROSSED.test(switched!)]).toEqual([true, true]);
 
-  expect((await host.ok('rollback')).warnings).toEqual([RECALLED, CROSSED].map((text) => expect.stringMatching(text)));
+  expect(await host.errorOf('rollback')).toBe('HS-1612');
+  expect((await host.ok('rollback', '--yes')).warnings).toEqual(
+    [RECALLED, CROSSED].map((text) => expect.stringMatching(text)),
+  );
   expect((await host.ok('rollback', '--to', '2')).warnings).toEqual([]);
   expect((await host.run('rollback', '--to', '1')).stderr).toMatch(CROSSED);
 });
@@ -48,7 +51,8 @@ test('aborting a rollout or setting a channel back names the recalled version an
   await world.release('gossip', '1.1.0', '--channel', 'beta', '--required');
   await world.run('channel', 'set', 'stable', '2', '--percent', '50');
   await world.run('yank', 'gossip@1.0.0', '--level', 'warn', '--reason', 'leaks');
-  const aborted = await world.run('channel', 'abort', 'stable');
+  expect(await world.errorOf('channel', 'abort', 'stable')).toMatch(/HS-1793[^]*recalled 1.0.0[^]*required release 2/);
+  const aborted = await world.run('channel', 'abort', 'stable', '--drop-fixes');
   const setBack = await world.run('channel', 'set', 'beta', '1', '--drop-fixes');
   for (const { text } of [aborted, setBack]) {
     expect(text).toMatch(/have release 2 go back to release 1, which has the recalled gossip@1.0.0/);

@@ -1,5 +1,5 @@
 import type { DataLoss, Migration, MigrationPlan, MigrationTarget } from '@hypersync/api/rest';
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, ERRORS, HyperSyncError } from '@hypersync/base';
 import type { AuthorizerFlags, EpochChange } from '../remote/authorizers.ts';
 import { jsonObjectFlag, usageError, type Context } from '../context.ts';
 import { remoteOf } from '../remote/endpoints.ts';
@@ -50,7 +50,13 @@ export async function migrateTo(
 ): Promise<number> {
   const { report } = context;
   const target = flags.allowWeaker === true ? { ...wanted, allowWeaker: true } : wanted;
-  const { epoch, mechanism, effect, savedTo } = await changeEpoch(context, flags, change, 'startMigration', {
+  const {
+    epoch,
+    mechanism,
+    effect,
+    savedTo,
+    unready = [],
+  } = await changeEpoch(context, flags, change, 'startMigration', {
     body: target,
   });
   const outcome = change.words[0] === 'members' ? 'The members are changed' : 'The migration is complete';
@@ -60,7 +66,8 @@ export async function migrateTo(
     { schemaVersion: 1, kind: 'migrated', epoch, mechanism, effect, ...(savedTo !== undefined && { savedTo }) },
     `${summary}: ${mechanism}, epoch ${epoch}.${saved}`,
   );
-  return 0;
+  // The change is partial while a new member does not serve, which `changeEpoch` has said.
+  return unready.length === 0 ? 0 : ERRORS[codes.nodeNotReady].exit;
 }
 
 async function verifyMigration({ report }: Context, remote: Remote): Promise<number> {

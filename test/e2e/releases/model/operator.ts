@@ -85,7 +85,7 @@ export class Operator {
 
   async rollBack(seen: Observation): Promise<void> {
     if (this.#previous === null || seen.channels[this.#channel] === undefined) return;
-    const { release } = await this.#host.ok('rollback');
+    const { release } = await this.#host.ok('rollback', '--yes');
     expect(
       runs(seen, release) === runs(seen, this.#previous),
       `a rollback goes back to release ${this.#previous}, not to ${release}`,

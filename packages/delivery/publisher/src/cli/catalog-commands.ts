@@ -103,23 +103,10 @@ function addPublish(program: Command, add: AddCommand): void {
       'hyper-publish publish --to-npm https://npm.corp.example --tier PRO --token-file ~/npm-token',
     ],
     async (context, flags, only) => {
-      if (flags.toNpm !== undefined && only.length > 0)
-        throw new HyperSyncError(
-          codes.invalidUsage,
-          '--to-npm mirrors whole releases, so it takes no package arguments.',
-        );
+      refuseUnused(flags, only);
       if (flags.toNpm !== undefined)
         return (await import('./mirror-to-npm.ts')).mirrorToNpm(context, flags.toNpm, flags);
-      if (flags.tier !== undefined)
-        throw new HyperSyncError(codes.invalidUsage, '--tier needs --to-npm, because a release covers every tier.');
-      if (flags.tokenFile !== undefined || flags.widen === true)
-        throw new HyperSyncError(codes.invalidUsage, '--token-file and --widen need --to-npm.');
       const { publish, renew } = await import('../publication/publish.ts');
-      if (flags.renew === true && only.length > 0)
-        throw new HyperSyncError(
-          codes.invalidUsage,
-          '--renew publishes no new versions, so it takes no package arguments.',
-        );
       const [workspace, passphrase] = [await context.workspace(), await context.passphrase()];
       const options = changeOptions(context, flags);
       const result =
@@ -148,15 +135,11 @@ function addPublish(program: Command, add: AddCommand): void {
     .addOption(
       new Option('--renew', 'only renew expiring metadata; intended for scheduled jobs').conflicts([
         'toNpm',
-        'stage',
         ...RELEASE_FLAGS,
       ]),
     )
     .addOption(
-      new Option('--to-npm <url>', 'mirror the published releases to a standard npm registry').conflicts([
-        'stage',
-        ...RELEASE_FLAGS,
-      ]),
+      new Option('--to-npm <url>', 'mirror the published releases to a standard npm registry').conflicts(RELEASE_FLAGS),
     )
     .option('--tier <tier>', 'required with --to-npm: the tier whose packages that registry gets, or all')
     .option('--widen', 'consent to giving a higher tier to a registry that has a lower one')
@@ -164,7 +147,16 @@ function addPublish(program: Command, add: AddCommand): void {
   withDryRun(command);
 }
 
-const RELEASE_FLAGS = ['channel', 'from', 'withSettings', 'dropFixes', 'required', 'name', 'notes'];
+const RELEASE_FLAGS = ['stage', 'channel', 'from', 'withSettings', 'dropFixes', 'required', 'name', 'notes'];
+
+/** @throws HS-1002 for a flag or an argument that this kind of publication would ignore. */
+function refuseUnused({ toNpm, renew, tier, tokenFile, widen }: PublishFlags, packages: readonly string[]): void {
+  if (toNpm === undefined && (tier ?? tokenFile ?? widen) !== undefined)
+    throw new HyperSyncError(codes.invalidUsage, '--tier, --token-file and --widen need --to-npm.');
+  if (packages.length === 0 || (toNpm ?? renew) === undefined) return;
+  const flag = toNpm === undefined ? '--renew' : '--to-npm';
+  throw new HyperSyncError(codes.invalidUsage, `${flag} publishes no new versions, so it takes no package arguments.`);
+}
 
 function releaseOptions(flags: PublishFlags): PublishOptions {
   const { stage, channel, from, name, notes, withSettings = false, dropFixes = false, required = false } = flags;

@@ -1,6 +1,7 @@
 /** @file The checks in the sandbox that a plugin must pass before hosts can get it. */
 import { isDeepStrictEqual } from 'node:util';
 import { HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { undoneSteps } from '@hypersync/manifest';
 import { releasedPluginFeatureVersion } from '@hypersync/manifest/builds';
 import { checkUpgrade } from '@hypersync/sandbox';
 import { checkDigest, runCheck, type PluginModule } from '../build/plugin-module.ts';
@@ -9,6 +10,7 @@ import { pluginModuleIn } from '../build/tarball.ts';
 import type { StoredBuild } from '../builds.ts';
 import { readLineup, readListed, withWarning, type Draft } from '../releases/draft.ts';
 import { requireRelease } from '../releases/history.ts';
+import { releaseLinesOf } from '../releases/release-lines/ancestry.ts';
 import type { PlacedPlugin } from '../releases/lineup.ts';
 import type { Placement } from '../releases/placement.ts';
 import { compareVersions, isBlocked, type CatalogState } from '../tree/catalog-state.ts';
@@ -63,15 +65,21 @@ export function withCheckedUpgrades(start: Draft, before: CatalogState): Promise
 
 /**
  * Checks the upgrades of a channel that moves past several releases, each of which was checked only beside its base.
- * A failure is a warning, because the hosts may pass a required release in between.
+ * A failure is only a warning if the hosts must pass a required release in between.
  */
 export function withCheckedMove(start: Draft, from: number, to: number): Promise<Draft> {
   const isChecked = requireRelease(start.state, to).parents?.[0] === from;
   const upgrades = isChecked ? [] : upgradesIn(start, [[from, to]]).filter((one) => !isSameCode(start, one));
+  const hasStep = undoneSteps(releaseLinesOf(start.state), to, from).length > 0;
   return withFindings(start, upgrades, (open, upgrade) =>
     checkOne(open, start, upgrade).catch((thrown: unknown) => {
       if (!isHyperSyncError(thrown)) throw thrown;
-      return `${thrown.message} Hosts must pass a release in between; see hyper-publish release require.`;
+      if (hasStep) return `${thrown.message} Check that the required release in between bridges the two.`;
+      throw reworded(
+        thrown,
+        thrown.message,
+        'Make hosts pass a release in between, with hyper-publish release require.',
+      );
     }),
   );
 }

@@ -1,17 +1,20 @@
 /** @file Promotes releases to channels, and steers rollouts. These changes need only the online keys. */
 import { codes, HyperSyncError } from '@hypersync/base';
-import { STABLE } from '@hypersync/manifest';
+import { STABLE, undoneSteps } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import type { ChangeOptions, ChangeResult } from '../publication/change-catalog.ts';
 import { artifactsIn, withArtifact, type CatalogState } from '../tree/catalog-state.ts';
 import type { Workspace } from '../workspace.ts';
+import { shortId } from '../publication/package-names.ts';
 import { withCheckedMove } from '../publication/publish-checks.ts';
 import { changeReleases } from './change-releases.ts';
 import { checkChannel, requireChannel } from './channel-names.ts';
 import { withChannel } from './draft.ts';
-import { refusal } from './history.ts';
+import { refusal, requireRelease } from './history.ts';
 import { withPromotion, type Promotion } from './promotion.ts';
 import type { ChannelRecord, RolloutRecord } from './records.ts';
+import { releaseLinesOf } from './release-lines/ancestry.ts';
+import { laterFixes } from './release-lines/later-fixes.ts';
 
 const MAX_REASON_LENGTH = 500;
 
@@ -29,6 +32,8 @@ export interface RolloutRequest extends ChannelChange {
   readonly action: 'pause' | 'resume' | 'abort';
   /** Why the rollout is paused. It is not published. */
   readonly reason?: string;
+  /** Consents to an abort that takes hosts back to a recalled version, or across a required release. */
+  readonly dropFixes?: boolean;
 }
 
 /**
@@ -62,7 +67,7 @@ export async function setChannel(
 
 /**
  * Pauses, resumes or aborts a channel's rollout.
- * @throws HS-1790 if the channel has none.
+ * @throws HS-1790 if the channel has none, or HS-1793 if an abort needs consent.
  */
 export async function changeRollout(
   workspace: Workspace,
@@ -78,7 +83,10 @@ export async function changeRollout(
     );
   return changeReleases(workspace, passphrase, options, (state, { draft, now }) => {
     const { release, rollout } = rolloutOf(state, request);
-    if (action === 'abort') return withChannel(draft, channel, { release, rollout: null });
+    if (action === 'abort') {
+      if (request.dropFixes !== true) refuseUnsafeReturn(state, rollout.release, release);
+      return withChannel(draft, channel, { release, rollout: null });
+    }
     const paused = action === 'pause';
     if (paused === rollout.paused) return draft;
     const changed = new Date(now).toISOString();
@@ -109,6 +117,22 @@ export async function removeChannel(
       .map((artifact) => ({ ...artifact, channels: (artifact.channels ?? []).filter((other) => other !== name) }))
       .reduce(withArtifact, { ...before, channels });
     return { state, artifacts: [] };
+  });
+}
+
+/** Going back is the purpose of an abort, so only the known dangers need consent. */
+function refuseUnsafeReturn(state: CatalogState, from: number, to: number): void {
+  const losses = [
+    ...laterFixes(state, requireRelease(state, from), requireRelease(state, to))
+      .filter(({ recalled }) => recalled !== undefined)
+      .map((fix) => `lose ${shortId(fix)}, which replaced the recalled ${fix.recalled}`),
+    ...undoneSteps(releaseLinesOf(state), from, to).map(
+      ({ release }) => `go back across the required release ${release}`,
+    ),
+  ];
+  if (losses.length === 0) return;
+  throw new HyperSyncError(codes.fixDropped, `Hosts that have release ${from} would ${losses.join(', and ')}.`, {
+    hint: 'To only stop the rollout, pause it. To abort it anyway, add --drop-fixes.',
   });
 }
 

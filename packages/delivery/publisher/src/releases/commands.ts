@@ -65,14 +65,15 @@ const ROLLOUT_ACTIONS = [
 
 function addRolloutCommands(channel: Command, add: AddCommand): void {
   for (const [action, summary] of ROLLOUT_ACTIONS) {
-    const command = add<{ reason?: string }>(
+    const command = add<{ reason?: string; dropFixes?: true }>(
       channel,
       `${action} <channel>`,
       summary,
       [`hyper-publish channel ${action} stable ${SIGNING}`],
       async (context, flags, [name = '']) => {
         const { changeRollout } = await import('./channels.ts');
-        const request = { channel: name, action, ...(flags.reason !== undefined && { reason: flags.reason }) };
+        const { reason, dropFixes = false } = flags;
+        const request = { channel: name, action, dropFixes, ...(reason !== undefined && { reason }) };
         const [workspace, passphrase] = [await context.workspace(), await context.passphrase()];
         const result = await changeRollout(workspace, passphrase, request, changeOptions(context, flags));
         if (action === 'resume' && flags.dryRun !== true)
@@ -81,6 +82,8 @@ function addRolloutCommands(channel: Command, add: AddCommand): void {
       },
     );
     if (action === 'pause') command.option('--reason <text>', 'reason to show to your colleagues; it is not published');
+    if (action === 'abort')
+      command.option('--drop-fixes', 'consent to hosts going back to a recalled version, or across a required release');
     withDryRun(command);
   }
   withDryRun(

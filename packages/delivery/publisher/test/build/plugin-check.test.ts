@@ -187,7 +187,7 @@ describe('a published vendor', () => {
     });
   });
 
-  it('is warned of a channel that skips the version between two that cannot run together', async () => {
+  it('cannot let a channel skip the version between two that cannot run together', async () => {
     await runSigning(vendor, 'channel', 'set', 'lts', '1');
     for (const [version, min, max] of [
       ['1.1.0', 1, 2],
@@ -201,6 +201,7 @@ describe('a published vendor', () => {
       await publish(vendor.workspace, vendor.passphrase);
     }
     const moved = await runSigning(vendor, 'channel', 'set', 'lts', '3');
+    expect(moved.code).not.toBe(0);
     expect(JSON.stringify(moved)).toMatch(/from gossip@1\.0\.0 to gossip@1\.2\.0.*no format in common/);
   });
 

@@ -137,6 +137,18 @@ describe('a leader', () => {
     expect((await two.app()).config.Env).toEqual(['A=1']);
   });
 
+  it('does not start another image of the same name in place of the recorded digest', async () => {
+    const { two, standIn, deployments, text } = await afterDeploy();
+    const context = { environment: two.environment, name: two.appName, seals: SEALS };
+    const { version, container } = decodeRecord(text, context) as DeploymentRecord;
+    const newer = { ...container!, imageId: 'sha256:newer', pinnedImage: `local/app@sha256:${'a'.repeat(64)}` };
+    deployments.records.set(two.appName, encodeRecord({ version, container: newer }, context));
+    standIn.intercept = (request) => (request === 'POST /images/create' ? [500] : undefined);
+    const b = await two.leader('b', 2, { deployments });
+    await b.logged('Cannot start a container that the environment should run.');
+    expect(await two.states()).toEqual({});
+  });
+
   it('does not bring back a container that an operator removes', async () => {
     const { two, standIn, deployments } = await afterDeploy();
     const b = await two.leader('b', 2, { deployments, checkMs: 20 });

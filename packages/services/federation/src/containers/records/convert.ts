@@ -129,9 +129,12 @@ async function provideRecordedImage(
       reason = message;
     }
   }
-  if (tagged === null) {
+  // An image without a digest was built on its host, so each host's build has another ID and only the name can match.
+  if (tagged === null || pinnedImage !== null) {
     const hint = 'Pull or load the image on this host, or deploy again with "auth".';
-    throw new HyperSyncError(codes.imageUnavailable, `The Docker engine lacks ${image}. ${reason}`, { hint });
+    throw new HyperSyncError(codes.imageUnavailable, `The Docker engine lacks ${pinnedImage ?? image}. ${reason}`, {
+      hint,
+    });
   }
   log('warn', 'Using a local image that differs from the recorded one.', { image, reason });
   return { image, pulled: false };
