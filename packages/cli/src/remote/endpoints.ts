@@ -13,7 +13,6 @@ import {
 import { findConfiguration, readConfiguration, uncheckedOffer } from '../configuration.ts';
 import { aborted, absolute, usageError, type Context } from '../context.ts';
 import { explainMissingNode } from '../host-nodes.ts';
-import { type Reporter } from '../report.ts';
 import { Remote } from './remote.ts';
 
 /** Flags that select the target node and the credentials. */
@@ -204,13 +203,4 @@ function tokenOf(context: Context, { tokenFile, cert, key, ca }: NodeFlags): str
       `Leave out --cert and --key, or do not set ${source}.`,
     );
   return tokenIn(text);
-}
-
-/** The warnings that each command has printed. A command makes many connections with the same flags. */
-const printed = new WeakMap<Reporter, Set<string>>();
-
-function warnOnce({ report }: Context, warning: string): void {
-  const known = printed.get(report) ?? new Set();
-  if (!known.has(warning)) report.warn(warning);
-  printed.set(report, known.add(warning));
 }

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { connect as connectTls } from 'node:tls';
 import { text } from 'node:stream/consumers';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { CertifiedCluster, certificateOf } from './certified-cluster.ts';
 import { SecuredCluster } from './secured-cluster.ts';
 

@@ -306,7 +306,7 @@ it('the text of an unexpected error goes to the log of the node, and not to the 
   const status = () => Promise.reject(new Error('a secret'));
   const client = clientOf([await serve({ ...clientHandler(cluster.nodes[0]!), status })]);
   await expect(client.status()).rejects.toThrow('The node has failed with an unexpected error.');
-  expect(String(warning.mock.calls[0])).toContain('a secret');
+  expect(warning.mock.calls[0]?.[0]).toContain('a secret');
 });
 
 describe('a transaction', () => {

@@ -159,7 +159,7 @@ const CREATE_NODE_OPTIONS: OptionRules<CreateNodeOptions> = {
   advertisedAddress: 'string?',
   discovery: 'any',
   joins: 'boolean?',
-  clusterFile: 'string?',
+  clusterFile: 'string|null?',
   rejoins: 'boolean?',
   refounds: 'boolean?',
   listensFirst: 'boolean?',
