@@ -5,7 +5,7 @@ import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
-import { codes, sha256Hex } from '@hypersync/base';
+import { codes, HyperSyncError, sha256Hex } from '@hypersync/base';
 import type { AuditedAct, AuditLog, Node } from '@hypersync/host';
 import { RESERVED_PREFIX } from '@hypersync/kv-model';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -173,7 +173,7 @@ describe('Snapshot', () => {
 
   it('needs the admin role, and an entry in the audit log', async () => {
     expect(await start('write').failure).toMatchObject({ code: status.PERMISSION_DENIED });
-    record.mockRejectedValueOnce(new Error('The audit log is full.'));
+    record.mockRejectedValueOnce(new HyperSyncError(codes.auditUnavailable, 'The audit log is full.'));
     const { failure, received } = start();
     expect([(await failure).details, received]).toEqual([expect.stringContaining('audit log is full'), []]);
   });

@@ -41,7 +41,7 @@ describe('nodes with a real network and a real disk', () => {
           host,
           nodeId: id,
           bindAddress: address,
-          peers: members.filter((peer) => peer.id !== NEWCOMER),
+          peers: members.filter((peer) => peer.id !== NEWCOMER).map(({ privateKey: _privateKey, ...peer }) => peer),
           joins: id === NEWCOMER,
           mechanism: 'raft',
           dataDir: join(folder, id),

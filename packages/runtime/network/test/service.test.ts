@@ -121,7 +121,7 @@ describe('a client', () => {
       ['HS-2018', 'No.', { retryable: false }],
       ['HS-2017', 'Late.', { retryable: true }],
       ['HS-2018', 'Not I.', { retryable: true }],
-      ['HS-1001', 'broken', { retryable: false }],
+      ['HS-1001', 'The node has failed with an unexpected error.', { retryable: false }],
     ]);
   });
 

@@ -253,7 +253,8 @@ const reportUnexpected = backgroundErrorHandler("A client's request");
 export function errorForClient(thrown: unknown): HyperSyncError {
   const error = errorFrom(thrown);
   if (error.code !== codes.unexpected) return error;
-  reportUnexpected(error);
+  // A call that its client has cancelled ends with an abort, which is no fault of the node.
+  if (!(thrown instanceof Error && thrown.name === 'AbortError')) reportUnexpected(error);
   const hint = "See the node's log for the error message, and report it as a bug.";
   return new HyperSyncError(error.code, 'The node has failed with an unexpected error.', { hint });
 }
