@@ -37,7 +37,7 @@ export class Member {
   /** Founds a new cluster of one member under the same name and CA. */
   async rebuild(): Promise<void> {
     await this.stop();
-    await this.succeed('wipe --force --forget-cluster');
+    await this.workspace.succeed(this.workspace.on(this.id), 'wipe --force --forget-cluster');
     for (const path of [join(this.workspace.folder, 'nodes'), join(this.folder, 'data')])
       rmSync(path, { recursive: true, force: true });
     await this.start();
