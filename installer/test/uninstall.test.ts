@@ -88,3 +88,11 @@ it('can be killed at any point and then be repeated, and never leaves a damaged 
     expect(host.disk.stat(ROOT) === null ? [] : host.disk.readDirectory(ROOT), `killed at ${at}`).toEqual([]);
   }
 });
+
+it.each(['verify', 'validate', 'rollback', 'upgrade', 'prune', 'license', 'self-update'])(
+  '%s fails if nothing is installed',
+  async (command) => {
+    const { code, stderr } = await new Host(vendor).run(command);
+    expect([code === 0, stderr]).toEqual([false, expect.stringContaining('HS-1501')]);
+  },
+);

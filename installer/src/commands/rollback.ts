@@ -64,8 +64,8 @@ export async function rollback(context: Context, to: number | null, yes: boolean
 const activeLockIn = ({ generations }: StoreState) => generations.find(({ current }) => current)?.lock ?? null;
 
 /**
- * Refuses a target with which a node of this host could not start, and one before a required step unless `yes` consents.
- * Prints and returns warnings about the remaining risks.
+ * Refuses a target with which a node of this host could not start, and one before a required step unless `yes`
+ * consents. Prints and returns warnings about the remaining risks.
  */
 async function checkRisks(
   context: Context,

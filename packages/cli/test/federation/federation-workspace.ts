@@ -61,7 +61,8 @@ export class FederationWorkspace {
     const streams = { stdout: { write: printed.resolve }, stderr: { write: (text: string) => void (log += text) } };
     const onHangUp = (listener: () => void) => ((hangUp = listener), () => {});
     const changes = { ...this.#machine(env), ...streams, interrupted: interrupted.signal, onHangUp };
-    const ended = programWith(changes, null, 'federation', ...line.split(' '), '--output', 'json');
+    const [command = '', ...args] = line.split(' ');
+    const ended = programWith(changes, null, 'federation', command, '--output', 'json', ...args);
     const stop = async (): Promise<number> => (interrupted.abort(), (await ended).code);
     this.#stops.push(stop);
     const started = JSON.parse(await printed.promise) as { url: string; kind: string };

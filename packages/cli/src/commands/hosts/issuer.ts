@@ -119,7 +119,7 @@ export async function backUpIssuer(context: Context, named: string): Promise<num
   return 0;
 }
 
-/** A backup may replace only an earlier backup of a CA that this issuer trusts. Any other may be that CA's last copy. */
+/** A backup may replace only a backup of a CA that this issuer trusts. Any other may be its CA's last copy. */
 function refuseOtherContent(file: string): void {
   if (!existsSync(file) || statSync(file).size === 0) return;
   try {

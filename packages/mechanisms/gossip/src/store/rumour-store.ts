@@ -367,7 +367,10 @@ export class RumourStore {
     return this.missing(vector, [], Number.POSITIVE_INFINITY).rumours;
   }
 
-  /** Removes and returns the delivered events that need no longer be kept. Local events stay until one of `peers` has them. */
+  /**
+   * Removes and returns the delivered events that need no longer be kept. Local events stay until one of `peers` has
+   * them.
+   */
   prune(delivered: Vector, peers: readonly number[] = NONE): readonly Rumour[] {
     if (!this.#mayPrune && delivered === this.#delivered) return NONE;
     this.#mayPrune = false;

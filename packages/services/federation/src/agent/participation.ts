@@ -31,7 +31,7 @@ export function participationOf(options: AgentOptions): Participation {
     throw new HyperSyncError(codes.invalidConfiguration, 'The method highest-epoch would ignore the option client.');
   if (method === 'consensus-lease' && options.selfElection === true)
     throw new HyperSyncError(codes.invalidConfiguration, 'An agent cannot elect itself with consensus-lease.', {
-      hint: 'Remove the setting BRH_SELF_ELECTION, or the option selfElection.',
+      hint: 'Turn self-election off, which is BRH_SELF_ELECTION=false for the command.',
     });
   const hasForge = forge !== undefined;
   if (!consensusEnabled) return { method, mode: 'observer', usesForge: hasForge };

@@ -12,7 +12,7 @@ import { isClockError, StartTime } from './wrong-clock.ts';
 const DEFAULT_POLL_INTERVAL_MS = 10_000;
 /** Added to the time after which the forge frees a node ID, so that the second attempt does not come too early. */
 const RETRY_MARGIN_MS = 100;
-/** The part of the stale threshold for which a heartbeat lets a leader act. The rest allows for different clock rates. */
+/** The part of the stale threshold for which a heartbeat lets a leader act. The rest allows for clock drift. */
 const LEASE_FRACTION = 0.9;
 
 /** @internal */
@@ -35,8 +35,8 @@ export const HIGHEST_EPOCH_OPTIONS: OptionRules<HighestEpochOptions> = {
 
 /**
  * Follows the forge, which appoints the best-ranked agent among those whose heartbeats reach it. A leader that is cut
- * off steps down before the forge considers it stale. With `selfElection` it stays, and a witness that is cut off elects
- * itself, so a partition can produce two leaders.
+ * off steps down before the forge considers it stale. With `selfElection` it stays, and a witness that is cut off
+ * elects itself, so a partition can produce two leaders.
  */
 export class HighestEpochElection implements Election {
   readonly method = 'highest-epoch';
