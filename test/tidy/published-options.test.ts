@@ -23,7 +23,6 @@ const EXEMPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
   ],
   [/^startCluster\(\)\.propose Proposal/, 'Node.propose checks the proposal.'],
   [/^settingProblems MixedSettings/, 'It is a table of ranges whose three parts are all required.'],
-  [/\.security\.plan /, 'Only the REST API calls it, with a body that the contract has checked.'],
   [/^KeyedCluster ClusterOptions/, 'The constructor of Cluster checks them.'],
   [/\.deploy DeployPatch/, 'parseDeployRequest refuses unknown fields.'],
   [/^openGateway\(\)\.(register|find) /, 'checkSpec and checkQuery check them.'],
@@ -33,18 +32,18 @@ const EXEMPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
   ],
 ];
 
+const SOURCES = filesBelow('packages', (path) => /\/src\/.*\.ts$/.test(path)).map(read);
+
 /** Whether a call of a check has this parameter among its arguments. */
 function checks(source: string, parameter: string): boolean {
   return new RegExp(`\\b(check|checkCall|assert)Options\\(\\s*[^,]+,\\s*${parameter}\\b`).test(source);
 }
 
-/** A method of an interface has no body, so a source of its package must check the options under the method's name. */
-function isChecked({ path, file, name, declaration: { body } }: OptionsParameter): boolean {
+/** A method of an interface has no body, so one of the sources must check the options under the method's name. */
+function isChecked({ path, name, declaration: { body } }: OptionsParameter): boolean {
   if (body !== undefined) return checks(body.getSourceFile().text.slice(body.pos, body.end), name);
   const call = new RegExp(`(check|checkCall|assert)Options\\(\\s*'[\\w.]*\\b${path.split('.').at(-1)}',\\s*${name}\\b`);
-  return filesBelow(file.replace(/\/src\/.*/, '/src'), (one) => one.endsWith('.ts')).some((one) =>
-    call.test(read(one)),
-  );
+  return SOURCES.some((source) => call.test(source));
 }
 
 it('every published function checks its options, or has an exemption', () => {

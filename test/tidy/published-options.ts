@@ -12,10 +12,7 @@ import { ROOT } from './source-files.ts';
 export interface OptionsParameter {
   /** How a program reaches the function, such as `createNode().start().stop`. */
   readonly path: string;
-  /** The source file, relative to the checkout. */
-  readonly file: string;
   readonly name: string;
-  readonly type: Type;
   readonly typeName: string;
   readonly declaration: Node & { readonly body?: Node };
 }
@@ -60,7 +57,7 @@ export function optionsParameters(project: Project, entryPoints: readonly string
         const type = checker.getTypeOfSymbol(parameter)!;
         const typeName = checker.typeToString(type).replace(/ \| (undefined|null)$/, '');
         const { name } = parameter;
-        if (isOptions(type, `${name} ${typeName}`)) found.push({ path, file, name, type, typeName, declaration });
+        if (isOptions(type, `${name} ${typeName}`)) found.push({ path, name, typeName, declaration });
       }
     }
     visit(checker.getReturnTypeOfSignature(signature)!, `${path}()`, depth + 1);

@@ -1,5 +1,6 @@
 import { DEFAULT_POLICY, type DecisionPoint } from '@hypersync/access';
 import { canonicalJson, errorFrom, sha256Hex, toUtf8, type JsonValue } from '@hypersync/base';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import {
   securityDigest,
   SettingsComparison,
@@ -165,6 +166,16 @@ export class ServedSecurity implements NodeSecurity, Disposable {
     author: SecurityAuthor,
     options: { override: boolean; fromBackup?: boolean },
   ): Promise<SecurityPlan> {
+    checkOptions('node.security.plan', change, {
+      audit: 'object?',
+      policy: 'string|null?',
+      personalData: 'boolean?',
+      multiSignatures: 'boolean?',
+      revoked: 'array?',
+    } satisfies OptionRules<SecurityChange>);
+    checkOptions('node.security.plan', options, { override: 'boolean', fromBackup: 'boolean?' } satisfies OptionRules<
+      typeof options
+    >);
     const { node, comparison } = this.#attached!;
     const silent = await comparison.refresh();
     const { source, differences } = this.report;

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
+import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import { compare, op, type Client } from '@hypersync/client';
 import { abortable } from '@hypersync/client/abort';
 import type { SwitchoverRequest } from '../../protocol/messages.ts';
@@ -32,6 +33,9 @@ export async function switchOver(
   request: SwitchoverRequest,
   signal?: AbortSignal,
 ): Promise<SwitchoverResult> {
+  checkOptions('switchOver', request, { environment: 'string', nodeId: 'string' } satisfies OptionRules<
+    typeof request
+  >);
   const { environment, nodeId } = request;
   const keys = keysOf(environment);
   const read = (): Promise<ElectionView> => abortable(readElection(client, keys), signal);
