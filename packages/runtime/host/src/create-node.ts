@@ -161,7 +161,6 @@ const CREATE_NODE_OPTIONS: OptionRules<CreateNodeOptions> = {
   joins: 'boolean?',
   clusterFile: 'string|null?',
   rejoins: 'boolean?',
-  listensFirst: 'boolean?',
   mechanism: 'string',
   config: 'object?',
   featureVersion: 'number?',
