@@ -48,7 +48,7 @@ describe.for(RELEASES.filter(isSince040))('the files that init and join of $vers
     const [folder, clock] = [new IssuerFolder(directory), fixedClock(now)];
     const cluster: ClusterAccess = {
       view: async () => ({
-        epoch: 2,
+        epoch: folder.readState().epoch ?? 2,
         mechanism: 'raft',
         members: folder.readState().members,
         up: ['h1', 'h2'],

@@ -59,7 +59,7 @@ export interface Launch {
   readonly cwd: string;
 }
 
-/** Returns how a process was started; null if it has ended or belongs to another user, and on other systems than Linux. */
+/** Returns how a process was started; null if it has ended or is another user's, or if this is not Linux. */
 export function launchOf(pid: number): Launch | null {
   const cwd = orElse(() => readlinkSync(`/proc/${pid}/cwd`), null);
   if (cwd === null) return null;

@@ -91,7 +91,18 @@ it('recover refuses a node that was removed from the cluster', async () => {
   const host = hostWith('raft');
   const out = join(folder, 'removed');
   const nodes = `a=127.0.0.1:${await freePort()},b=127.0.0.1:${await freePort()}`;
-  await programWith({ clock: systemClock }, null, 'certs', '--nodes', nodes, '--mechanism', 'raft', '--open-api', '--out', out);
+  await programWith(
+    { clock: systemClock },
+    null,
+    'certs',
+    '--nodes',
+    nodes,
+    '--mechanism',
+    'raft',
+    '--open-api',
+    '--out',
+    out,
+  );
   const configOf = (id: string) => ['--config', join(out, id, 'node.yaml')];
   const apis = { a: `127.0.0.1:${await freePort()}`, b: `127.0.0.1:${await freePort()}` };
   const stop = new AbortController();
@@ -115,7 +126,18 @@ it('recover keeps the members that joined later, and names those that it leaves 
   const host = hostWith('raft');
   const out = join(folder, 'grown');
   const certify = (node: string) =>
-    programWith({ clock: systemClock }, null, 'certs', '--nodes', node, '--mechanism', 'raft', '--open-api', '--out', out);
+    programWith(
+      { clock: systemClock },
+      null,
+      'certs',
+      '--nodes',
+      node,
+      '--mechanism',
+      'raft',
+      '--open-api',
+      '--out',
+      out,
+    );
   await certify(`a=127.0.0.1:${await freePort()}`);
   const configOf = (id: string) => ['--config', join(out, id, 'node.yaml')];
   const founded = readFileSync(configOf('a')[1]!, 'utf8');

@@ -5,8 +5,8 @@ export const certificateOf = (name: string): string =>
   `--cert cluster/clients/${name}/client.crt --key cluster/clients/${name}/client.key`;
 
 /**
- * A cluster with the configuration that `certs --open-api` writes, which has an open REST API and no token file. `shop`, `rival`
- * and `ops` have certificates.
+ * A cluster with the configuration that `certs --open-api` writes, which has no token file. `shop`, `rival` and
+ * `ops` have certificates.
  */
 export class CertifiedCluster extends SecuredCluster {
   override async prepare(ids: readonly string[], { mechanism = 'raft' } = {}): Promise<string> {

@@ -206,7 +206,7 @@ export function createNode(options: CreateNodeOptions): NewNode {
     registerStateMachine(own) {
       if (hasStarted)
         throw new HyperSyncError(codes.invalidArgument, 'The node has already started with another state machine.', {
-          hint: 'Call registerStateMachine before start.',
+          hint: 'Call registerStateMachine() before start().',
         });
       checkStateMachine(own);
       machine = own;

@@ -5,7 +5,6 @@ import { LayeredSettings } from './layered-settings.ts';
 import type { SettingPath } from './sources.ts';
 
 export { nearestOf } from '@hypersync/document-parser';
-export { requireConfinement } from './policy-mistakes.ts';
 
 /** The times at which a rule applies, as written in the policy file. */
 export interface TimeWindowEntry {

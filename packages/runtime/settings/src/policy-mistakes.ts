@@ -1,4 +1,4 @@
-/** @file Finds the places in which a valid access policy gives a client more than its author is likely to have meant. */
+/** @file Finds where a valid access policy gives a client more than its author is likely to have meant. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { AccessPolicyDocument, AccessPolicyFile } from './access-policy-file.ts';
 

@@ -1,8 +1,9 @@
 /** @file Tells how a runtime with the capability `safe-defaults` affects a node that has run without it. */
 import { isHyperSyncError, LIMITS, readUserText, type HyperSyncError } from '@hypersync/base';
-import { parseAccessPolicyFile, requireConfinement } from './access-policy-file.ts';
+import { parseAccessPolicyFile } from './access-policy-file.ts';
 import { isApiOpen } from './node-defaults.ts';
 import { NodeSettings } from './node-settings.ts';
+import { requireConfinement } from './policy-mistakes.ts';
 import { refusedSettings } from './refused-settings.ts';
 import type { SettingSources } from './sources.ts';
 

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { parseAccessPolicyFile, requireConfinement } from '../src/access-policy-file.ts';
+import { parseAccessPolicyFile } from '../src/access-policy-file.ts';
+import { requireConfinement } from '../src/policy-mistakes.ts';
 
 const OWN_KEYS = { name: 'own', effect: 'allow', roles: ['app'], actions: ['keys:*'], prefixes: ['t/${tenant}/'] };
 const CONFINED = { tenant: 'acme', roles: ['app'] };

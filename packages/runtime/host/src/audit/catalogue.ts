@@ -112,7 +112,6 @@ export const AUDIT_EVENTS = {
   'peer.duplicate': ['cluster', 'Two processes run under the name of a peer.', 'peer'],
   'peer.unproven': ['cluster', 'A peer claims a later epoch that too few known members confirm.', 'peer'],
   'cluster.founded': ['cluster', 'The node became a founding member of a cluster.', 'clusterId'],
-  'cluster.replaced': ['cluster', 'All members were blank, so the node gave up its former cluster.', 'formerId'],
   'cluster.unrecorded': ['cluster', 'The cluster file could not be written.', 'problem'],
   'member.rejoined': ['cluster', 'A member was readmitted without its earlier state.', 'member, epoch'],
   'node.waiting': ['cluster', 'The node has lost its data, and cannot rejoin yet.', ''],

@@ -7,7 +7,6 @@ import type { UnexpectedCall } from '@hypersync/network';
 import { includesHonestMember } from '../epoch/fault-model.ts';
 import { storageIdIn, type IdentityReport } from '../epoch/identity.ts';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
-import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import {
   announcedEpochOf,
   awaitsAdmission,

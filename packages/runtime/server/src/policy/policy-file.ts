@@ -9,7 +9,8 @@ import {
 } from '@hypersync/base';
 import { AccessController, Policy } from '@hypersync/compliance/access';
 import type { AuditLog, Log } from '@hypersync/host';
-import { parseAccessPolicyFile, requireConfinement } from '@hypersync/settings/access-policy-file';
+import { parseAccessPolicyFile } from '@hypersync/settings/access-policy-file';
+import { requireConfinement } from '@hypersync/settings/policy-mistakes';
 
 export { AccessController, Policy };
 

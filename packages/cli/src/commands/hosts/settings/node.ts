@@ -148,7 +148,7 @@ async function takeDirectories(draft: Draft, node: HostNode, { consensus }: Save
       draft.notes.push(`The old host had ${name}: ${path}. This host uses a folder in ${node.dataDir} instead.`);
 }
 
-async function takeAccessFiles(draft: Draft, node: HostNode, { tokens, policy, consensus }: SavedNode): Promise<void> {
+async function takeAccessFiles(draft: Draft, node: HostNode, { tokens, policy }: SavedNode): Promise<void> {
   if (tokens !== null) {
     node.write('api.tokens', tokens);
     if (!(await draft.take('The token file', () => readTokens(draft.parse())))) node.write('api.tokens', '');
