@@ -12,7 +12,7 @@ const USER_DOCS = [
 ];
 
 /** The changes that have an upgrade step in the changelog. */
-const ANNOUNCED: readonly RegExp[] = [];
+const ANNOUNCED: readonly RegExp[] = [/\.identity\.(kind no longer includes "all-blank"|formerId was removed)$/];
 
 /** Keeps the results of `breakingTypeChanges` in which the manual shows the module and every name on the path. */
 export async function documentedChanges(changes: readonly string[]): Promise<readonly string[]> {

@@ -50,14 +50,17 @@ class Comparison {
     current: readonly number[],
     path: readonly string[],
     isPassedIn: boolean,
+    isOptionalArgument = false,
   ): void {
-    const key = JSON.stringify([released, current, isPassedIn]);
+    const key = JSON.stringify([released, current, isPassedIn, isOptionalArgument]);
     if (path.length > MAX_DEPTH || this.#visited.has(key)) return;
     this.#visited.add(key);
     const [before, after] = [this.#releasedUnion(released), this.#currentUnion(current)];
     const isInput = isPassedIn && !before.isNominal;
     const report = (problem: string): void => void this.problems.push(path.join('') + problem);
     for (const kind of before.kinds) {
+      // The type of an argument with a default value lacks undefined, although a caller may pass that.
+      if (isOptionalArgument && kind === 'undefined') continue;
       const isNarrowedResult = !isInput && isNullish(kind);
       const isWidenedLiteral = kind.startsWith('"') && after.kinds.has('string');
       if (!after.kinds.has(kind) && !isNarrowedResult && !isWidenedLiteral) report(` no longer includes ${kind}`);
@@ -73,8 +76,9 @@ class Comparison {
     }
     for (const [name, { types }] of before.members) {
       const now = after.members.get(name);
+      const isOptional = isArgument(name) && now?.isRequired === false;
       if (now === undefined) report(`${name} was removed`);
-      else this.#compare(types, now.types, [...path, name], isInput !== isArgument(name));
+      else this.#compare(types, now.types, [...path, name], isInput !== isArgument(name), isOptional);
     }
   }
 }
