@@ -28,7 +28,8 @@ export function hypersyncOn(host: Host): string {
 
 /** Resolves when a host's hand-made node is ready. */
 export async function untilReady(host: Host): Promise<void> {
-  await host.until('curl --fail --silent --show-error --max-time 5 127.0.0.1:8000/readyz');
+  const ca = `/etc/hypersync/${nodeOf(host)}/ca.crt`;
+  await host.until(`curl --fail --silent --show-error --max-time 5 --cacert ${ca} https://127.0.0.1:8000/readyz`);
 }
 
 /** Gives each host the files of its node and the units, and starts nothing. The hosts need `SiteVendor.install`. */
