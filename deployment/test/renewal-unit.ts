@@ -60,7 +60,9 @@ export function sandboxedRenewal(
   const env: Record<string, string | undefined> = { PATH: process.env['PATH'] };
   for (const [name = '', value = ''] of valuesOf(unit, 'Environment').map((pair) => pair.split('=')))
     env[name] = rooted(value);
-  for (const file of paths('EnvironmentFile')) Object.assign(env, parseEnv(readFileSync(file, 'utf8')));
+  // The originals stand in for the checked copies that systemd reads.
+  for (const [, file = ''] of unit.matchAll(/^ +(\S+) \/run\/%n\.\w+\.env$/gm))
+    if (existsSync(rooted(file))) Object.assign(env, parseEnv(readFileSync(rooted(file), 'utf8')));
   const state = valuesOf(unit, 'StateDirectory').map((name) => rooted(`/var/lib/${name}`));
   const [, , ...words] = (valuesOf(unit, 'ExecStart')[0] ?? '').split(' ');
   const namespaces = ['--map-root-user', '--mount', ...(reachesLoopback(unit) ? [] : ['--net'])];

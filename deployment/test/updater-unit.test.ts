@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { readCommandLine } from '../../installer/src/program.ts';
@@ -38,4 +38,16 @@ describe("the updater's unit", () => {
     expect(UPDATER_UNIT).toMatch(/^Restart=always$/m);
     expect(UPDATER_UNIT).toMatch(/^StartLimitIntervalSec=0$/m);
   });
+});
+
+it('every unit gives systemd its variables through the same check', () => {
+  const checks = globSync('{systemd,registry,cloud}/**/*.{service,conf}', { cwd: PACKAGE_DIR }).flatMap((name) => {
+    const unit = readFileSync(join(PACKAGE_DIR, name), 'utf8').replaceAll('\\\n', ' ');
+    return [...unit.matchAll(/^(.*)\nEnvironmentFile=-?(.*)$/gm)].map(([, before = '', file]) => {
+      const [, check, copy] = /^ExecStartPre=-?\+(.*) \/etc\/\S+ (\S+)$/.exec(before) ?? [];
+      expect(copy, name).toBe(file);
+      return check;
+    });
+  });
+  expect(new Set(checks).size).toBe(1);
 });

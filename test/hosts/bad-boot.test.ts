@@ -93,14 +93,38 @@ it('a support bundle has the state and the journal of the node and its updater',
   });
 });
 
-it('the forge waits for its configuration and its address', async () => {
+const GOOD_LINES = ['# A comment \\', "export ONE='hush $a'", '', ' TWO = "hush \\"b\\""\r', 'THREE=hüsh=%n', 'FOUR='];
+const BAD_LINES = ['hush', 'set BAD=hush', 'BAD-NAME=hush', 'BAD="hush', "BAD='hush", 'BAD=hush\\'];
+
+it('the forge waits for valid variables, which it never logs, and for its configuration and its address', async () => {
   const unit = 'hypersync-federation@forge';
+  const file = '/etc/hypersync/federation.env';
   const untilSaid = (text: string): Promise<string> => host.until(`systemctl status -n0 ${unit} | grep '${text}'`, 60);
   await host.run(`
     cp dist/deployment/systemd/hypersync-federation@.service /etc/systemd/system
-    echo "DOMINION_SEAL=$(od -vAn -N32 -tx1 /dev/urandom | tr -d ' \\n')" >/etc/hypersync/federation.env
-    systemctl daemon-reload; systemctl start ${unit}`);
+    install -m 0600 /dev/null ${file}
+    echo "export DOMINION_SEAL=$(od -vAn -N32 -tx1 /dev/urandom | tr -d ' \\n')" >>${file}
+    cat >>${file} <<'END'
+${[...GOOD_LINES, ...BAD_LINES].join('\n')}
+END
+    printf 'BAD=hush\\377\\n' >>${file}
+    systemctl daemon-reload; systemctl start --no-block ${unit}`);
+  const journal = `journalctl -u ${unit} -o cat`;
+  const firstBad = GOOD_LINES.length + 2;
+  const lastBad = firstBad + BAD_LINES.length;
+  await host.until(`${journal} | grep 'Line ${lastBad} of ${file}'`);
+  const named = [...(await host.run(journal)).matchAll(/^Line (\d+) of/gm)].map(([, line]) => Number(line));
+  expect([Math.min(...named), new Set(named).size]).toEqual([firstBad, BAD_LINES.length + 1]);
+  expect(await host.unit(unit, 'MainPID')).toBe('0');
+
+  await host.run(`sed -i '${firstBad},$d' ${file}`);
   await untilSaid('Waiting for a file');
+  const variables = await host.read(`/proc/${await host.unit(unit, 'MainPID')}/environ`);
+  expect(variables.split('\0')).toEqual(
+    expect.arrayContaining(['ONE=hush $a', 'TWO=hush "b"', 'THREE=hüsh=%n', 'FOUR=']),
+  );
+  expect(await host.run('journalctl --all -o cat')).not.toContain('hush');
+  expect(await host.run(`stat -c '%U %a' /run/${unit}.service.federation.env`)).toBe('root 600');
   await host.run(`
     printf 'consensus: { forge: { listen: "10.0.0.77:7879" } }' >/etc/hypersync/new; mv /etc/hypersync/{new,bridge.runtime.yaml}`);
   await untilSaid('Waiting for its address');

@@ -25,9 +25,9 @@ const textsOf = (files: Readonly<Record<string, readonly string[]>>): ReadonlyMa
  */
 const SEPARATE_UNITS = textsOf(released.newest);
 
-/** Returns the versions of a file that operators were told to copy by hand, newest first. */
+/** Returns the versions of a file that a cloud instance boots with or that operators copied by hand, newest first. */
 export function handCopiedVersions(name: string): readonly string[] {
-  return [SEPARATE_UNITS, textsOf(released.older)].flatMap((files) => files.get(name) ?? []);
+  return [textsOf(released.cloud), SEPARATE_UNITS, textsOf(released.older)].flatMap((files) => files.get(name) ?? []);
 }
 
 /** Verifies a generation, by default the active one, and returns its service files. */

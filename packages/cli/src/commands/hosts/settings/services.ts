@@ -34,14 +34,17 @@ export const SAVED_SERVICES = record<SavedServices>({
 });
 
 const unitOf = (template: string, name: string): string => `hypersync-${template.replace('@', `@${name}`)}`;
-const variableOf = (line: string): string => line.split('=')[0]!;
+const withoutExport = (line: string): string => line.trim().replace(/^export +/, '');
+const variableOf = (line: string): string => withoutExport(line).split('=')[0]!;
 const linesOf = (path: string): readonly string[] => (existsSync(path) ? readOwnFile(path).trimEnd().split('\n') : []);
 const isLink = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
 
 /** Collects the settings of the node's systemd services for a host that replaces it. */
 export function captureServices(node: HostNode): SavedServices {
   const folder = dirname(node.folder);
-  const variables = linesOf(`${folder}/updater.env`).filter((line) => /^\w+=/.test(line));
+  const variables = linesOf(`${folder}/updater.env`)
+    .map(withoutExport)
+    .filter((line) => /^\w+=/.test(line));
   const fromFile = linesOf(`${folder}/install.yaml`).map((line) =>
     line.replace(/^(\w+): *(\S+).*/, (_, key: string, value: string) => `HYPERSYNC_${key.toUpperCase()}=${value}`),
   );
