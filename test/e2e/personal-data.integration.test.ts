@@ -69,7 +69,8 @@ it('erases a subject from every file, across a lost key file, a stopped member a
   });
   for (const bad of [`erase ${ALICE}`, `put ${ALICE} Billing a b`, `retention ${ALICE} soon`])
     expect((await shell(`hypersync personal-data ${bad}`)).stderr).toMatch(/^error HS-(1002|2661)/);
-  await succeed('hypersync snapshot save cluster/old.snapshot');
+  // The file is saved, although the data keys have no backup.
+  expect((await shell('hypersync snapshot save cluster/old.snapshot')).code).toBe(78);
 
   const keyFile = (i: number): string => join(dataDir(i), 'personal-data/keys');
   const secrets = decodeEntries(readFileSync(keyFile(0)).subarray(ENTRY_BYTES)).flatMap((key) =>

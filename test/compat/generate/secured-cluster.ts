@@ -40,7 +40,10 @@ export async function fillSecured(cluster: Cluster, root: string): Promise<void>
   for (const subject of [content.KEPT_SUBJECT, content.ERASED_SUBJECT]) {
     await hypersync('personal-data', 'put', ...subject, content.PERSONAL_VALUE, '--tenant', 'acme');
   }
-  await hypersync('snapshot', 'save', path('backup.snapshot'));
+  await hypersync('snapshot', 'save', path('backup.snapshot')).catch((thrown: unknown) => {
+    // The file is saved even though the data keys have no backup yet.
+    if (!String(thrown).includes('HS-2948')) throw thrown;
+  });
   await hypersync('personal-data', 'erase', content.ERASED_SUBJECT[0], '--tenant', 'acme', '--yes');
   writeFileSync(path('passphrase'), 'a passphrase for throwaway test keys\n', { mode: 0o600 });
   await hypersync('personal-data', 'keys', 'backup', path('keys.backup'), '--passphrase-file', path('passphrase'));

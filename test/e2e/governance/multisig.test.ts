@@ -1,4 +1,4 @@
-import { appendFileSync, existsSync, readdirSync } from 'node:fs';
+import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { expect, it, onTestFinished } from 'vitest';
@@ -27,6 +27,9 @@ it('certifies epochs and checkpoints with ML-DSA-87, as the manual shows', { tag
   await expect.poll(() => existsSync(join(folder, 'epoch-1.json')), { timeout: 60_000 }).toBe(true);
   const [verify] = blocksOf(PAGE, 'Verify a certificate');
   expect((await shell(verify!)).stdout).toMatch(/^The certificate of epoch 1 is valid\.\n[34] of 4 members/);
+  const signed = JSON.parse(readFileSync(join(folder, 'epoch-1.json'), 'utf8')) as object;
+  writeFileSync(join(host.folder, 'unsigned.json'), JSON.stringify({ ...signed, aggregate: '' }));
+  expect((await shell('hypersync multisig verify unsigned.json --members cluster/members.txt')).code).toBe(80);
   const forged = await shell(`sed -i 's/"epoch": 1/"epoch": 2/' cluster/n1/data/certificates/epoch-1.json; ${verify}`);
   expect(forged.code).toBe(80);
 

@@ -66,7 +66,7 @@ export const BACKUP_ERRORS = {
   'HS-2948': {
     title: 'Backup lacks the data keys',
     cause:
-      'The backup was saved, but it holds personal data only as ciphertext, and the schedule has no key backup that could decrypt it.',
+      'The backup was saved, but it holds personal data only as ciphertext, and there is no current key backup that could decrypt it.',
     hint: 'Run hypersync backups schedule --passphrase-file FILE, and keep a copy of that file away from the members. With a bucket, also pass --keys-to FOLDER. The Helm chart has a value for each flag below backups.',
     exit: 78,
     http: 409,

@@ -70,6 +70,13 @@ export const PERSONAL_DATA_ERRORS = {
     exit: 65,
     http: 400,
   },
+  'HS-2669': {
+    title: 'Erasure has not reached a key backup',
+    cause: 'The members have destroyed the data keys, but a key backup that was written earlier may still hold them.',
+    hint: 'Run hypersync personal-data keys save on each such file again, or delete it and run hypersync personal-data keys forget ID. A scheduled backup renews its own file within five minutes.',
+    exit: 75,
+    http: 409,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -83,4 +90,5 @@ export const PERSONAL_DATA_CODES = {
   dataKeysMissing: 'HS-2666',
   dataKeysAtRisk: 'HS-2667',
   keyBackupUnusable: 'HS-2668',
+  keyBackupOutdated: 'HS-2669',
 } as const satisfies Record<string, keyof typeof PERSONAL_DATA_ERRORS>;

@@ -7,11 +7,11 @@ import { withInput, type SnapshotInput } from '../snapshot/input.ts';
 import { detectStream, streamSnapshot } from '../snapshot/output.ts';
 import { refuseEmpty } from '../snapshot/losses.ts';
 import { reportMovedLeases } from '../snapshot/moved-leases.ts';
-import { checkTarget, prepareRestore, restoreSnapshot } from '../snapshot/restore.ts';
+import { checkTarget, prepareRestore, rehearseRestore, restoreSnapshot } from '../snapshot/restore.ts';
 import { restoreRevocations } from '../snapshot/restore-revocations.ts';
 import { restoreSecurity, type SecurityFlags } from '../snapshot/restore-security.ts';
 import { saveSnapshot, type SaveFlags } from '../snapshot/save.ts';
-import { reportRestoredValues } from './personal-data/missing-values.ts';
+import { missingValuesError, reportRestoredValues } from './personal-data/missing-values.ts';
 
 export type SnapshotAction = 'save' | 'verify' | 'restore';
 
@@ -123,11 +123,16 @@ async function restore(
   const source = await prepareRestore(context, input);
   if (exact) requireWholeState(source.head);
   refuseEmpty(input, source.entries, flags);
-  const isChecked = await withClient(context, flags, (client) => checkTarget(client, source, flags));
+  const choices = await withClient(context, flags, async (client) => {
+    const checked = { exact, allowWeaker, isChecked: await checkTarget(client, source, flags) };
+    const mayChangeSettings = (source.head.security ?? source.head.credentials) !== undefined;
+    if (mayChangeSettings) await rehearseRestore(context, client, source, checked);
+    return checked;
+  });
   const security = await restoreSecurity(context, flags, source);
   await restoreRevocations(context, flags, source);
   const { atomic, losses, moved } = await withClient(context, flags, async (client) => {
-    const restored = await restoreSnapshot(context, client, source, { exact, allowWeaker, isChecked });
+    const restored = await restoreSnapshot(context, client, source, choices);
     const isMerge = restored.atomic && !exact;
     return { ...restored, moved: isMerge ? await reportMovedLeases(context, client, source) : {} };
   }).catch((thrown: unknown) => {
@@ -147,7 +152,8 @@ async function restore(
   const { personalValues } = source.survey;
   const unreadable = personalValues > 0 ? await backup?.restoreDataKeys() : undefined;
   const personal = await reportRestoredValues(context, flags, personalValues);
-  const shortfall = unreadable ?? (losses.kept === undefined || allowWeaker ? undefined : keptError(losses.kept));
+  const incomplete = losses.kept === undefined ? missingValuesError(personal.missingValues) : keptError(losses.kept);
+  const shortfall = unreadable ?? (allowWeaker ? undefined : incomplete);
   const outcome = shortfall === undefined ? 'was restored' : 'was restored in part';
   return { ...source, outcome, shortfall, fields: { exact, atomic, security, ...losses, ...moved, ...personal } };
 }

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
-import type { RestoreSummary, SnapshotPart } from '@hypersync/kv-model';
+import type { RestoreSummary, SnapshotPart, SnapshotReceipt } from '@hypersync/kv-model';
 import type { Context } from '../context.ts';
 import { linesIn, progressOf, type SnapshotSummary } from './file.ts';
 import type { SnapshotInput } from './input.ts';
@@ -10,10 +10,11 @@ import type { SnapshotInput } from './input.ts';
 const PART_BYTES = 512 * 1024;
 
 /** `refused` means that the client lacks the right to import, or that the cluster's feature version is too low. */
-export type ImportResult =
-  | { readonly kind: 'imported'; readonly summary: RestoreSummary }
-  | { readonly kind: 'not-offered' }
-  | { readonly kind: 'refused'; readonly error: HyperSyncError };
+type NotImported = { readonly kind: 'not-offered' } | { readonly kind: 'refused'; readonly error: HyperSyncError };
+
+export type ImportResult = NotImported | { readonly kind: 'imported'; readonly summary: RestoreSummary };
+
+type Choices = Pick<SnapshotPart, 'exact' | 'allowWeaker'>;
 
 type Source = SnapshotSummary & { readonly input: SnapshotInput };
 
@@ -22,8 +23,32 @@ export async function importState(
   context: Context,
   client: Client,
   source: Source,
-  options: Pick<SnapshotPart, 'exact' | 'allowWeaker'>,
+  options: Choices,
 ): Promise<ImportResult> {
+  const result = await upload(context, client, source, options, { isCheck: false });
+  return result.kind === 'sent' ? { kind: 'imported', summary: result.receipt.summary! } : result;
+}
+
+/**
+ * Has the node refuse what it would refuse of an import, and changes nothing. Returns false if the mechanism offers no
+ * import. A node of release 0.5.0 only verifies the file.
+ */
+export async function checkImport(
+  context: Context,
+  client: Client,
+  source: Source,
+  options: Choices,
+): Promise<boolean> {
+  return (await upload(context, client, source, options, { isCheck: true })).kind !== 'not-offered';
+}
+
+async function upload(
+  context: Context,
+  client: Client,
+  source: Source,
+  options: Choices,
+  { isCheck }: { readonly isCheck: boolean },
+): Promise<NotImported | { readonly kind: 'sent'; readonly receipt: SnapshotReceipt }> {
   const part = { id: randomUUID(), offset: 0, data: new Uint8Array(), more: true, ...options };
   try {
     await client.restore(part);
@@ -40,8 +65,7 @@ export async function importState(
     offset += data.length;
   }
   try {
-    const { summary } = await client.restore({ ...part, offset, more: false });
-    return { kind: 'imported', summary: summary! };
+    return { kind: 'sent', receipt: await client.restore({ ...part, offset, more: isCheck }) };
   } catch (thrown) {
     const error = errorFrom(thrown);
     if (error.code === codes.unsupportedOperation) return { kind: 'refused', error };

@@ -6,12 +6,12 @@ import { addAbortSignal, Writable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { cannotWrite, codes, HyperSyncError } from '@hypersync/base';
 import { hasSystemCode } from '@hypersync/base/system-error';
-import { SnapshotReader } from '@hypersync/host';
 import { usageError, type Context } from '../context.ts';
 import type { Output } from '../environment.ts';
 import type { Remote } from '../remote/remote.ts';
-import { progressOf, summaryOf, type SnapshotSummary } from './file.ts';
+import { progressOf } from './file.ts';
 import { requestSnapshot, type SaveFlags } from './save.ts';
+import { SavingReader, type SavedSnapshot } from './saving-reader.ts';
 
 export type StreamKind = 'stdout' | 'pipe' | 'descriptor';
 
@@ -48,13 +48,13 @@ export async function streamSnapshot(
   connect: () => Remote,
   { kind, path }: { readonly kind: StreamKind; readonly path: string },
   flags: SaveFlags = {},
-): Promise<SnapshotSummary> {
+): Promise<SavedSnapshot> {
   if (kind === 'stdout' && context.environment.stdout.isTTY === true)
     throw usageError('A snapshot is not written to a terminal.', 'Name a file, or redirect or pipe the output.');
   // The pipe is opened first, so that its reader sees an end even if no node is configured.
   using sink = await writing(path, () => openSink(context, kind, path));
   const remote = connect();
-  const reader = new SnapshotReader(remote.address);
+  const reader = new SavingReader(remote.address);
   const progress = progressOf(context, 'Saved');
   let buffered = '';
   for await (const line of requestSnapshot(remote, flags)) {
@@ -65,7 +65,7 @@ export async function streamSnapshot(
     await writing(path, () => sink.write(buffered));
     buffered = '';
   }
-  const summary = summaryOf(reader);
+  const summary = reader.summary(context);
   await writing(path, () => sink.write(buffered));
   await writing(path, () => sink.sync?.());
   return summary;

@@ -24,7 +24,7 @@ import { concurrently } from './concurrently.ts';
 import { entriesIn, keysText, leaseOwnersIn, verifyFile, type SnapshotSummary } from './file.ts';
 import type { SnapshotInput } from './input.ts';
 import { revisionToPass, skipRevisions } from './fencing-tokens.ts';
-import { importState } from './import-state.ts';
+import { checkImport, importState } from './import-state.ts';
 import { LeasedKeys, OmittedKeys } from './live-keys.ts';
 import { lossesOf, requireConsent, type ConsentFlags } from './losses.ts';
 import { Upload } from './upload.ts';
@@ -36,6 +36,7 @@ const MERGE_WAIT_MS = 10 * 60 * 1000;
 
 /** What must be known about the entries of a file before the first write. */
 class Survey {
+  keys = 0;
   bytes = 0;
   longestKey = 0;
   /** The first key whose write exceeds the size of a proposal. */
@@ -60,6 +61,7 @@ class Survey {
     this.versionFit.add(entry);
     const value = values.at(-1);
     if (value === undefined) return;
+    this.keys++;
     this.bytes += keyBytes.length + value.length;
     this.longestKey = Math.max(this.longestKey, keyBytes.length);
     if (value.length > LIMITS.proposalBytes / 2 && encodeWrite({ key, value }).length > LIMITS.proposalBytes)
@@ -136,6 +138,48 @@ export async function checkTarget(client: Client, source: Restorable, flags: Con
 function checkQuota({ name }: SnapshotInput, { bytes }: Survey, state: NodeReport['state']): void {
   if (state == null || bytes <= state.quotaBytes) return;
   const message = `${name} holds ${bytes} bytes, and the quota is ${state.quotaBytes}. Nothing was restored.`;
+  throw new HyperSyncError(codes.stateFull, message);
+}
+
+/**
+ * Refuses what the node would refuse only after the upload, and changes nothing. It precedes a change of the security
+ * settings, which cannot be taken back.
+ */
+export async function rehearseRestore(
+  context: Context,
+  client: Client,
+  source: Restorable,
+  { exact, isChecked, allowWeaker = false }: RestoreChoices,
+): Promise<void> {
+  try {
+    if (await checkImport(context, client, source, { exact, allowWeaker: allowWeaker || isChecked })) return;
+    checkKeyLength(source, LIMITS.storeKeyBytes);
+    await source.survey.versionFit.check(client, source.input.name, source.head, exact);
+    await checkStoreFit(context, client, source, exact);
+  } catch (thrown) {
+    // The saved policy may grant the right that is missing, so the restore itself decides.
+    if (errorFrom(thrown).code !== codes.clientForbidden) throw thrown;
+  }
+}
+
+/** Counts as the built-in store does: with an overhead for each key, and with the keys that a merge leaves in place. */
+async function checkStoreFit(context: Context, client: Client, source: Restorable, exact: boolean): Promise<void> {
+  const { input, head, survey } = source;
+  const { state, mechanism } = (await client.status()) as Pick<NodeReport, 'mechanism' | 'state'>;
+  if (state == null || mechanism.guarantee !== 'total-order') return;
+  // A cluster without revisions could exceed its quota by a third, and so may its backup.
+  const limit = ((head.revision ?? 0) === 0 ? 4 / 3 : 1) * state.quotaBytes;
+  const saved = survey.bytes + survey.keys * KEY_OVERHEAD;
+  let staying = exact ? 0 : state.bytes;
+  if (saved + staying <= limit) return;
+  if (saved <= limit) {
+    await concurrently(entriesIn(context, input, source), async ({ keyBytes, values }) => {
+      const present = values.length === 0 ? undefined : await client.kv.get(keyBytes);
+      if (present !== undefined) staying -= keyBytes.length + present.value.bytes.length + KEY_OVERHEAD;
+    });
+    if (saved + staying <= Math.max(limit, state.bytes)) return;
+  }
+  const message = `The restored state would exceed the quota of ${state.quotaBytes} bytes. Nothing was restored.`;
   throw new HyperSyncError(codes.stateFull, message);
 }
 

@@ -5,12 +5,12 @@ import { dirname } from 'node:path';
 import { cannotWrite, codes, errorFrom, HyperSyncError, systemClock, type ErrorCode } from '@hypersync/base';
 import { flush } from '@hypersync/base/durable-write';
 import { fallbackIf, isSystemCallError } from '@hypersync/base/system-error';
-import { SnapshotReader } from '@hypersync/host';
 import type { Context } from '../context.ts';
 import type { Remote } from '../remote/remote.ts';
-import { keysText, linesIn, progressOf, summaryOf, type SnapshotSummary } from './file.ts';
+import { keysText, linesIn, progressOf } from './file.ts';
 import { fileInput } from './input.ts';
 import { judgeReplacement, requireOrdinaryFile, requireSnapshotOrNothing } from './replace.ts';
+import { SavingReader, type SavedSnapshot } from './saving-reader.ts';
 
 const WRITE_BYTES = 1024 * 1024;
 /** An older partial file is discarded, so that a scheduled backup does not complete that of the day before. */
@@ -52,7 +52,7 @@ export async function saveSnapshot(
   remote: Remote,
   file: string,
   flags: SaveFlags = {},
-): Promise<SnapshotSummary> {
+): Promise<SavedSnapshot> {
   const partial = `${file}.partial`;
   const { force = false } = flags;
   const kind = await requireOrdinaryFile(file);
@@ -85,12 +85,12 @@ export function downloadSnapshot(
   source: string,
   lines: AsyncIterable<string>,
   file: string,
-): Promise<SnapshotSummary> {
-  return append(context, { partial: file, length: 0, reader: new SnapshotReader(source) }, lines);
+): Promise<SavedSnapshot> {
+  return append(context, { partial: file, length: 0, reader: new SavingReader(source) }, lines);
 }
 
-async function start(context: Context, remote: Remote, partial: string, flags: SaveFlags): Promise<SnapshotSummary> {
-  const reader = new SnapshotReader(remote.address);
+async function start(context: Context, remote: Remote, partial: string, flags: SaveFlags): Promise<SavedSnapshot> {
+  const reader = new SavingReader(remote.address);
   try {
     // A new file gets the private mode, whatever that of an old one was.
     await writing(partial, () => rm(partial, { force: true }));
@@ -109,11 +109,11 @@ async function start(context: Context, remote: Remote, partial: string, flags: S
 }
 
 /** Returns null if there is no partial file that can be completed. */
-async function resume(context: Context, remote: Remote, partial: string): Promise<SnapshotSummary | null> {
+async function resume(context: Context, remote: Remote, partial: string): Promise<SavedSnapshot | null> {
   // If `stat` fails for any reason, the download starts again, and its first write reports any error.
   const found = await stat(partial).catch(() => null);
   if (found?.isFile() !== true || systemClock.now() - found.mtimeMs > RESUMABLE_MS) return null;
-  const reader = new SnapshotReader(partial);
+  const reader = new SavingReader(partial);
   const entryDigest = createHash('sha256');
   let length = 0;
   try {
@@ -146,7 +146,7 @@ const isTrailer = (line: string): boolean => line.startsWith('{"entries":');
  */
 async function* continuation(
   lines: AsyncIterable<string>,
-  reader: SnapshotReader,
+  reader: SavingReader,
   entryDigest: ReturnType<typeof createHash>,
 ): AsyncGenerator<string> {
   const trailerOf = (sha256: string): string => JSON.stringify({ entries: reader.entries, sha256 });
@@ -164,14 +164,14 @@ async function* continuation(
 interface Download {
   readonly partial: string;
   readonly length: number;
-  readonly reader: SnapshotReader;
+  readonly reader: SavingReader;
 }
 
 async function append(
   context: Context,
   { partial, length, reader }: Download,
   lines: AsyncIterable<string>,
-): Promise<SnapshotSummary> {
+): Promise<SavedSnapshot> {
   await using out: FileHandle = await writing(partial, () => open(partial, 'a', 0o600));
   await writing(partial, () => out.truncate(length));
   const progress = progressOf(context, 'Saved');
@@ -192,7 +192,7 @@ async function append(
     await writeBuffered();
   }
   await writing(partial, () => out.sync());
-  return summaryOf(reader);
+  return reader.summary(context);
 }
 
 function writing<T>(file: string, operation: () => Promise<T>): Promise<T> {

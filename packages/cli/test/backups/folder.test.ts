@@ -239,8 +239,9 @@ it('a backup of personal data fails without a passphrase, and with one brings ba
   await member.succeed(`backups schedule --passphrase-file ${passphrase}`);
   await member.succeed('backups run --if-due');
   expect(await member.json('status')).toMatchObject({ backups: { lacksDataKeys: false, failure: null } });
-  await member.succeed('personal-data erase bob --yes');
+  expect((await member.run('personal-data erase bob --yes')).code).toBe(75);
   expect(await member.json('backups run --if-due')).toMatchObject({ backup: null });
+  expect((await member.run('personal-data erase bob --yes')).code).toBe(66);
 
   const [{ name }] = (await member.backups()) as [Listed];
   await member.rebuild();
@@ -279,6 +280,18 @@ describe('the last good backup', () => {
   it('is named when a newer one turns out to be damaged', async () => {
     const member = await withDamagedBackup();
     expect((await member.run('backups verify latest')).err).toMatch(/HS-2029[^]*newest intact one .* \w+\/a\/3,/);
+  });
+
+  it('outlasts a delete that a lock stops halfway, which exits with the code of the refusal', async () => {
+    const member = await withDamagedBackup();
+    const [first, second] = (await member.backups()).map(({ name }) => name);
+    const locked = new HyperSyncError(codes.clientForbidden, 'It is locked.', { details: { isLocked: true } });
+    using _ = vi.spyOn(FolderDestination.prototype, 'remove').mockRejectedValueOnce(locked);
+    expect(await member.run(`backups delete ${first} ${second}`)).toMatchObject({
+      code: 77,
+      err: expect.stringContaining(`${second} was deleted`),
+    });
+    expect(await member.numbers()).toEqual([1, 3, 4]);
   });
 
   it('is deleted only with --force', async () => {

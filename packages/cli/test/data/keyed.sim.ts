@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { LIMITS, toUtf8 } from '@hypersync/base';
+import { codes, ERRORS, LIMITS, toUtf8 } from '@hypersync/base';
 import type { Changes, Client, Listing } from '@hypersync/client';
 import { clientHandler, snapshotLines } from '@hypersync/host';
 import { RESERVED_PREFIX } from '@hypersync/kv-model';
@@ -263,6 +263,12 @@ describe('a mechanism with data types', () => {
     writeFileSync(file, [...snapshotLines({ mechanism: 'crdt', position, entries }, '2030-01-01T00:00:00Z')].join(''));
     expect((await cluster.run(`snapshot restore ${file}`)).err).toMatch(/HS-2947.*does not record/s);
     expect((await cluster.run(`snapshot restore ${file} --allow-weaker`)).err).toContain('as they are: 1');
+    const asText = { mechanism: 'crdt', position, entries: [{ key: 'visits', values: [toUtf8('7')] }] };
+    writeFileSync(file, [...snapshotLines(asText, '2030-01-01T00:00:00Z')].join(''));
+    expect(await cluster.run(`snapshot restore ${file}`)).toMatchObject({
+      code: ERRORS[codes.operationRejected].exit,
+      out: expect.stringContaining('was restored in part'),
+    });
     expect((await cluster.rest('/v1/values')).body).toMatchObject({ entries: [{ value: 'v' }, FIVE] });
   });
 
@@ -305,6 +311,25 @@ it('a counter is restored as a counter, and under another mechanism as text', as
     expect((await other.run('read visits')).out).toBe('5');
   });
 });
+
+it('a backup that does not fit is refused before its security settings are touched, and a check restores nothing', () =>
+  inKeyed({ mechanisms: ['crdt'], config: { maxStateBytes: 2 ** 20 } }, async (cluster) => {
+    const file = join(folder, 'unfit');
+    const { position } = await cluster.node.read('k0');
+    const restore = async (count: number): Promise<string> => {
+      const entries = Array.from({ length: count }, (_, i) => ({
+        key: `k${i}`,
+        values: [toUtf8('x'.repeat(100_000))],
+      }));
+      // These settings are refused as soon as the command turns to them.
+      const state = { mechanism: 'crdt', position, typed: true, entries } as const;
+      writeFileSync(file, [...snapshotLines(state, '2030-01-01T00:00:00Z', {})].join(''));
+      return (await cluster.run(`snapshot restore ${file}`)).err;
+    };
+    expect(await restore(12)).toMatch(/HS-2060.*Nothing was restored/s);
+    expect(await restore(1)).toContain('The security settings of the backup');
+    expect((await cluster.node.read('k0')).values).toEqual([]);
+  }));
 
 it('a migration plan counts all siblings, and shows only those that its caller may read', () =>
   inKeyed({ mechanisms: ['vector-clock', 'raft'] }, async (cluster) => {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createNode } from '@hypersync/host';
 import { freePort } from '@hypersync/network';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { encodeChunk } from '../../../runtime/host/src/replay/record-format.ts';
+import { decodeChunks, encodeChunk } from '../../../runtime/host/src/replay/record-format.ts';
 import { SEQUENCER } from '../../../runtime/host/test/fixture-host.ts';
 import { sandboxedHost } from '../../../runtime/host/test/sandboxed-host.ts';
 import { checkOutput } from '../../../delivery/manifest/src/output-schemas.ts';
@@ -52,6 +52,15 @@ it('replays a saved file like the data directory, including earlier runs', async
 
 it('does not report an interrupted replay as a success', async () => {
   expect((await programWith({ interrupted: AbortSignal.abort() }, host, 'replay', file)).code).toBe(130);
+});
+
+it('does not report a recording without calls as a success', async () => {
+  const headOnly = join(folder, 'head only');
+  cpSync(dataDir, headOnly, { recursive: true });
+  const path = join(headOnly, 'epochs/1/record/000002-000001.record');
+  const [head] = decodeChunks(readFileSync(path));
+  writeFileSync(path, encodeChunk(head!));
+  expect(await replay(headOnly)).toMatchObject({ code: 64, err: expect.stringContaining('no result') });
 });
 
 it('refuses a plugin build other than the recorded one', async () => {

@@ -5,6 +5,7 @@ import {
   mkdtempSync,
   realpathSync,
   rmSync,
+  statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
@@ -12,6 +13,7 @@ import { join } from 'node:path';
 import type { Place } from '@hypersync/enrollment';
 import { loadCatalog } from '@hypersync/manifest';
 import { expect, it, onTestFinished } from 'vitest';
+import { FolderDestination } from '../../src/commands/backups/folder.ts';
 import { HostNode } from '../../src/commands/hosts/host-node.ts';
 import { readConsensus } from '../../src/commands/hosts/settings/configuration-file.ts';
 import { applySettings, captureSettings, multisigKeyOf } from '../../src/commands/hosts/settings/index.ts';
@@ -62,7 +64,7 @@ function editedHost(): HostNode {
   );
   node.write('rules.yaml', 'version: 1\nunlisted: deny\nprincipals:\n  a: { roles: [admin] }\n');
   node.write('api.tokens', TOKENS);
-  node.write('../updater.env', 'HYPERSYNC_RECALL_INTERVAL=60\nNODE_OPTIONS=hush\n');
+  node.write('../updater.env', 'export HYPERSYNC_RECALL_INTERVAL=60\nNODE_OPTIONS=hush\n');
   writeMemberKeys(node, '');
   schedule(node, BUCKET);
   return node;
@@ -104,6 +106,26 @@ it.each([
   const saved = captureSettings(context, old);
   await applySettings(context, fresh, hasSecrets ? saved : { ...saved, secrets: null }, 'replacement');
   expect(scheduleOf(fresh)).toMatchObject({ target: { kind } });
+});
+
+it('a replacement takes over the key backup, whose passphrase is among the secrets', async () => {
+  const [old, fresh] = [hostOf('a', 'old.example:7000'), hostOf('a', 'new.example:7000')];
+  const keysTo = join(old.folder, '../keys');
+  await new FolderDestination(keysTo, false).prepare();
+  old.write('passphrase', 'hush, a long passphrase\n');
+  const settings = { target: BUCKET, intervalSeconds: 3600, keep: 3, passphraseFile: old.path('passphrase'), keysTo };
+  old.write('backups.json', JSON.stringify(settings));
+  const saved = captureSettings(context, old);
+  expect(saved.settings).not.toContain('hush');
+  expect(await applySettings(context, fresh, { ...saved, secrets: null }, 'replacement')).toContainEqual(
+    expect.stringContaining(`--passphrase-file FILE --keys-to ${keysTo}`),
+  );
+
+  expect(await applySettings(context, fresh, saved, 'replacement')).toEqual([]);
+  const passphraseFile = fresh.path('key-backup.passphrase');
+  expect(scheduleOf(fresh)).toMatchObject({ ...settings, passphraseFile });
+  expect(fresh.read('key-backup.passphrase')).toBe(old.read('passphrase'));
+  expect(statSync(passphraseFile).mode & 0o777).toBe(0o600);
 });
 
 it('gives a newcomer only the set-up of multi-signatures', async () => {

@@ -46,10 +46,11 @@ it.each([
     await backUpInto(fresh);
     await fresh.form(['m1', 'm2', 'm3']);
     const commands = commandsUnder('After a disaster').map((line) => line.replace(certificateOf('ops'), as('ops')));
-    expect(commands).toHaveLength(5);
-    const unaddressed = await fresh.run({}, commands[1]!);
+    expect(commands).toHaveLength(6);
+    const restore = commands.find((line) => line.includes('snapshot restore'))!;
+    const unaddressed = await fresh.run({}, restore);
     expect(unaddressed.err).toContain('No node was specified');
-    const anonymous = await fresh.run(fresh.on('m1'), commands[1]!.replace(` ${as('ops')}`, ''));
+    const anonymous = await fresh.run(fresh.on('m1'), restore.replace(` ${as('ops')}`, ''));
     expect(anonymous.err).toContain('HS-2625');
     expect(anonymous.err).toMatch(advice);
     expect(anonymous.err).toContain('--security keep');

@@ -43,9 +43,9 @@ async function cluster(options: Parameters<typeof startRunning>[0]) {
     const target = line.startsWith('snapshot restore') ? ['--clients', clients.clientAddress!] : [];
     return programWith({ cwd: folder, ...changes }, null, ...line.split(' '), '--api', apis[0]!.address, ...target);
   };
-  const json = async (line: string) => {
+  const json = async (line: string, exit = 0) => {
     const { code, out, err } = await run(`${line} --output json`);
-    expect(code, err).toBe(0);
+    expect(code, err).toBe(exit);
     checkOutput(JSON.parse(out));
     return JSON.parse(out);
   };
@@ -59,17 +59,26 @@ it('brings personal data back in a new cluster, without the subjects whose erasu
   const restore = 'personal-data keys restore keys.backup --passphrase-file passphrase';
   await old.enable(0);
   for (const subject of ['alice', 'bob']) await old.json(`personal-data put ${subject} billing address Quay-12`);
+  expect(await old.run('snapshot save values.backup')).toMatchObject({
+    code: 78,
+    err: expect.stringContaining('HS-2948'),
+  });
+  expect((await old.run('snapshot save -')).code).toBe(78);
   const { id } = (await old.json(backup)).backup;
   await old.json('snapshot save values.backup');
   expect((await old.run('snapshot save keys.backup')).err).toContain('is a backup of the data keys');
   expect((await old.run(`personal-data keys forget ${id} --passphrase-stdin`)).err).toContain('applies only to');
   expect(statSync(join(folder, 'keys.backup')).mode & 0o777).toBe(0o600);
   expect(readFileSync(join(folder, 'keys.backup')).includes('billing')).toBe(false);
-  expect(await old.json('personal-data erase bob --yes')).toMatchObject({ backups: [{ id, pendingErasures: 1 }] });
+  expect(await old.json('personal-data erase bob --yes', 75)).toMatchObject({ backups: [{ id, pendingErasures: 1 }] });
   await expect.poll(old.metrics).toContain('hypersync_personal_key_backups_outdated 1');
   expect(await old.json(backup)).toMatchObject({ backup: { liveKeys: 1 }, backups: [{ id, pendingErasures: 0 }] });
+  expect((await old.run('personal-data erase bob --yes')).code).toBe(66);
 
-  expect((await fresh.run('snapshot restore values.backup')).err).toContain('cannot read 2 personal values');
+  expect(await fresh.run('snapshot restore values.backup')).toMatchObject({
+    code: 65,
+    err: expect.stringContaining('cannot read 2 personal values'),
+  });
   expect((await fresh.run('personal-data export alice')).err).toMatch(/HS-2660.*without their data keys: 2/s);
   expect(await fresh.metrics()).toContain('hypersync_personal_values_missing_key 2');
   await fresh.enable(0);
@@ -84,6 +93,7 @@ it('brings personal data back in a new cluster, without the subjects whose erasu
   expect((await fresh.run(restore, later)).err).toMatch(/HS-2668.*expired/s);
   const wrong = { env: { HYPERSYNC_KEY_BACKUP_PASSPHRASE: 'another passphrase' } };
   expect((await fresh.run('personal-data keys restore keys.backup', wrong)).err).toContain('another passphrase, or');
+  expect((await old.run('snapshot save expired.backup', later)).code).toBe(78);
   writeFileSync(join(folder, 'cut.backup'), readFileSync(join(folder, 'keys.backup')).subarray(0, -20));
   expect((await fresh.run(restore.replace('keys.backup', 'cut.backup'))).err).toContain('is incomplete');
   expect((await fresh.run(backup.replace('keys.backup', 'values.backup'))).err).toContain('not a backup of data keys');
@@ -94,7 +104,7 @@ it('brings personal data back in a new cluster, without the subjects whose erasu
   expect((await fresh.json('personal-data export bob')).values).toEqual([]);
   copyFileSync(join(folder, 'keys.backup'), join(folder, 'copy'));
   await fresh.json('personal-data put dave billing address Dock-1');
-  await fresh.json('personal-data erase dave --yes');
+  await fresh.json('personal-data erase dave --yes', 75);
   const copy = (await fresh.json(restore.replace('keys.backup', 'copy'))).backup.id;
   const { backups } = await fresh.json(backup.replace('keys.backup', 'copy'));
   expect(backups).toHaveLength(2);
@@ -105,7 +115,7 @@ it('brings personal data back in a new cluster, without the subjects whose erasu
 
   await old.json('personal-data put carol billing address Pier-3');
   await old.json('snapshot save later.backup');
-  expect(await fresh.json('snapshot restore later.backup --exact')).toMatchObject({ missingValues: 1 });
+  expect(await fresh.json('snapshot restore later.backup --exact', 65)).toMatchObject({ missingValues: 1 });
   const partial = await fresh.run('personal-data export alice');
   expect([partial.code, JSON.parse(partial.out)]).toMatchObject([65, { values: [{}], missingValues: 1 }]);
   expect((await fresh.run(restore)).code).toBe(65);
@@ -122,10 +132,10 @@ it.each([' --exact', ''])('snapshot restore%s keeps the record of the key backup
   for (const subject of ['alice', 'bob']) await json(`personal-data put ${subject} billing address Quay-12`);
   await backUp('renewed');
   await json('snapshot save record.backup --force');
-  await json('personal-data erase bob --yes');
+  await json('personal-data erase bob --yes', 75);
   const files = [await backUp('renewed'), await backUp('newer')];
   expect(await run(`snapshot restore record.backup${mode}`)).toMatchObject({ code: 0, err: '' });
-  const { backups } = await json('personal-data erase alice --yes');
+  const { backups } = await json('personal-data erase alice --yes', 75);
   expect(backups).toHaveLength(2);
   for (const { id } of files) expect(backups).toContainEqual(expect.objectContaining({ id, pendingErasures: 1 }));
 });

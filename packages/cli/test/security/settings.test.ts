@@ -192,11 +192,20 @@ it('changes no setting for a backup that exceeds the quota, or without the API',
   expect(err).toContain('HS-2060');
   expect((await fresh.json('m1', 'access show')).settings.policy).toBeNull();
 
+  // The file alone fits into this quota, but not beside the key that a merge leaves in place.
+  await fresh.succeed(fresh.on('m1'), 'quota 100KiB');
+  await fresh.succeed(fresh.on('m1'), `propose other ${'y'.repeat(40_000)}`);
+  expect((await fresh.run(fresh.on('m1'), `snapshot restore ${join(old.folder, 'backup')}`)).err).toContain('HS-2060');
+  expect((await fresh.json('m1', 'access show')).settings.policy).toBeNull();
+
   await fresh.succeed(fresh.on('m1'), 'quota 1MiB');
   const address = fresh.address('m1', 'client_address');
   const withoutApi = `snapshot restore ${join(old.folder, 'backup')} --clients ${address} --ca cluster/ca.crt --token-file ops.token`;
   expect((await fresh.run(fresh.on('m1'), withoutApi)).err).toMatch(/were not restored[^]*--security keep/);
   expect((await fresh.run(fresh.on('m1'), 'read acme/card')).out).not.toContain('xxx');
+  await fresh.succeed(fresh.on('m1'), `${withoutApi} --security keep`);
+  // A key that the restore replaces counts once.
+  await fresh.succeed(fresh.on('m1'), 'quota 128KiB');
   await fresh.succeed(fresh.on('m1'), `${withoutApi} --security keep`);
 });
 

@@ -5,7 +5,10 @@ import type { Life, LifeEvent } from '../life.ts';
 export async function saveBackup(life: Life, name: string): Promise<string> {
   const member = life.pickMember();
   const file = join(life.cluster.folder, `${name}.snapshot`);
-  await member.hypersync('snapshot', 'save', file);
+  await member.hypersync('snapshot', 'save', file).catch((thrown: unknown) => {
+    // The file is saved even if the data keys have no backup yet.
+    if (!String(thrown).includes('HS-2948')) throw thrown;
+  });
   await member.offline('snapshot', 'verify', file);
   return file;
 }

@@ -143,9 +143,13 @@ export const erase: Command = async (context, flags, [subject]) => {
   const shortfall =
     missingValuesError(missingValues) ??
     (unconfirmed.length > 0 ? unconfirmedError() : undefined) ??
+    (backups.some(({ pendingErasures }) => pendingErasures !== 0) ? outdatedBackupError() : undefined) ??
     (keyIds.length === 0 ? notFound('No member holds a data key of this subject.') : undefined);
   return print(context, erasure, lines.join('\n'), shortfall);
 };
+
+const outdatedBackupError = (): HyperSyncError =>
+  new HyperSyncError(codes.keyBackupOutdated, 'A key backup may still hold a destroyed key.');
 
 function unconfirmedError(): HyperSyncError {
   return new HyperSyncError(codes.dataKeysUnavailable, 'The erasure has not reached every member.', {

@@ -78,18 +78,19 @@ export function requireWholeState({ partial }: Pick<SavedState, 'partial'>): voi
 }
 
 /**
- * Replaces the saved keys in batches. It is not atomic, and repeating it gives the same result.
+ * Checks a restore without changing anything, and returns the function that carries it out. That function replaces the
+ * saved keys in batches. It is not atomic, and repeating it gives the same result.
  *
  * @param requireFit Throws if the state cannot hold the result.
  * @throws HS-2947 if a part of the backup would be lost without `allowWeaker`.
  * @internal
  */
-export async function restoreState(
+export async function prepareRestore(
   state: StateRequests,
   source: SavedState,
   { allowWeaker = false, losses = [], ...options }: RestoreOptions,
   requireFit: (plan: PlannedRestore) => Promise<void>,
-): Promise<RestoreSummary> {
+): Promise<() => Promise<RestoreSummary>> {
   const { exact = false, ...callOptions } = options;
   const { id, guarantee, operations } = state.plugin.descriptor;
   const isForeign = source.mechanism !== id;
@@ -113,15 +114,25 @@ export async function restoreState(
   if (isKeyed(state.plugin)) await requireFit(planOf(await saveState(state, callOptions), entries, exact));
 
   const importer = new Importer(state, entries, mayHideTypes, { timeoutMs: TIMEOUT_MS, ...options });
-  try {
-    await importer.importAll();
-  } catch (thrown) {
-    const { restored, deleted } = importer;
-    if (restored + deleted === 0) throw thrown;
-    throw partlyDone(thrown, `The restore has written ${restored} of ${entries.length} keys, and deleted ${deleted}.`);
-  }
+  return async () => {
+    try {
+      await importer.importAll();
+    } catch (thrown) {
+      const { restored, deleted } = importer;
+      if (restored + deleted === 0) throw thrown;
+      throw partlyDone(
+        thrown,
+        `The restore has written ${restored} of ${entries.length} keys, and deleted ${deleted}.`,
+      );
+    }
 
-  return { restored: importer.restored, deleted: importer.deleted, kept: entries.length - importer.restored, ...lost };
+    return {
+      restored: importer.restored,
+      deleted: importer.deleted,
+      kept: entries.length - importer.restored,
+      ...lost,
+    };
+  };
 }
 
 function refuseLosses(

@@ -6,7 +6,7 @@ import type { SavedState } from '@hypersync/state';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { featureVersionOf } from '../epoch/features.ts';
 import { CALL_OPTIONS, type CallOptions, type ProposeOptions } from '../requests/calls.ts';
-import { restoreState, saveState, type RestoreOptions } from './backup.ts';
+import { prepareRestore, saveState, type RestoreOptions } from './backup.ts';
 import { KeyedWatches } from './keyed-watches.ts';
 import { callOperation, listOperations } from './operations.ts';
 import { requireFit } from './restore-fit.ts';
@@ -90,7 +90,12 @@ export class MechanismState {
    */
   async restore(state: SavedState, options: RestoreOptions = {}): Promise<RestoreSummary> {
     checkOptions('node.mechanism.restore', options, RESTORE_OPTIONS);
+    return (await this.prepareRestore(state, options))();
+  }
+
+  /** @private Refuses what `restore` refuses, and returns the function that changes the keys. */
+  prepareRestore(state: SavedState, options: RestoreOptions): Promise<() => Promise<RestoreSummary>> {
     const bound = this.#deps.context.capacities().stateBytes;
-    return restoreState(this.requests, state, options, (plan) => requireFit(this.#node.member, bound, plan));
+    return prepareRestore(this.requests, state, options, (plan) => requireFit(this.#node.member, bound, plan));
   }
 }

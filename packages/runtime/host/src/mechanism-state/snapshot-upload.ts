@@ -26,7 +26,8 @@ export class SnapshotUploads {
   }
 
   /**
-   * @internal Returns the state after the last part, and otherwise null.
+   * @internal Returns the state after the last part, or after an empty part that follows a complete file. Otherwise it
+   * returns null.
    *
    * @throws HS-2405 if the part does not continue the current upload.
    * @throws HS-1008 or HS-2029 if the file is too large or damaged, which ends the upload.
@@ -43,7 +44,7 @@ export class SnapshotUploads {
     file.append(data);
     if (!more) return file.end();
     this.#current = { owner, file, expiry: setTimeout(() => this.#discard(), IDLE_MS).unref() };
-    return null;
+    return data.length === 0 && file.isComplete ? file.end() : null;
   }
 
   #discard(): void {
@@ -63,6 +64,10 @@ class PartialFile {
 
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
+  }
+
+  get isComplete(): boolean {
+    return this.#reader.isComplete;
   }
 
   append(data: Uint8Array): void {

@@ -134,6 +134,11 @@ export class SnapshotReader {
     return this.#entries;
   }
 
+  /** @internal Whether the trailer has been read. */
+  get isComplete(): boolean {
+    return this.#complete;
+  }
+
   /** Null until the first line has been read. */
   get head(): SnapshotHead | null {
     return this.#head;

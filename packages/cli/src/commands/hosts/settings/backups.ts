@@ -3,13 +3,15 @@ import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isHyperSyncError, toUtf8 } from '@hypersync/base';
 import { anyText, count, decode, isObject, nullable, optional, record } from '@hypersync/base/shape';
+import { writeOwned } from '@hypersync/enrollment';
 import { isStoreLocation } from '@hypersync/object-store';
 import { usageError, type Context } from '../../../context.ts';
 import { mountPoints } from '../../../service/mounts.ts';
 import { shellCommand } from '../../../shell-command.ts';
 import type { BucketCredentials } from '../../backups/credentials.ts';
+import { checkKeySettings } from '../../backups/data-keys.ts';
 import { FolderDestination, MARKER } from '../../backups/folder.ts';
-import { findBackupPaths } from '../../backups/paths.ts';
+import { findBackupPaths, type BackupPaths } from '../../backups/paths.ts';
 import {
   changeSettings,
   parseSettings,
@@ -31,6 +33,14 @@ export interface SavedBackups {
   readonly mount?: string;
   readonly endpoint?: string;
   readonly region?: string;
+  /** Absent if the host saves no data keys. */
+  readonly keys?: SavedKeyBackup;
+}
+
+interface SavedKeyBackup {
+  /** Null if the key backup is in the destination of the backups. */
+  readonly to: string | null;
+  readonly mount?: string;
 }
 
 /** The check of a host's saved backup settings. */
@@ -41,19 +51,28 @@ export const SAVED_BACKUPS = record<SavedBackups>({
   mount: optional(anyText),
   endpoint: optional(anyText),
   region: optional(anyText),
+  keys: optional(record<SavedKeyBackup>({ to: nullable(anyText), mount: optional(anyText) })),
 });
 
-/** Credentials, and the only service to which they may be sent. */
 interface Secrets {
-  readonly endpoint: string;
-  readonly credentials: BucketCredentials;
+  /** The only service to which the credentials may be sent. */
+  readonly endpoint?: string;
+  readonly credentials?: BucketCredentials;
+  /** The content of the key backup's passphrase file. */
+  readonly passphrase?: string;
 }
 
+/** The file in the node's folder that gets the passphrase. A path from the old host could name any file of this one. */
+const PASSPHRASE_FILE = 'key-backup.passphrase';
+
 const SECRETS = record<Secrets>({
-  endpoint: anyText,
+  passphrase: optional(anyText),
+  endpoint: optional(anyText),
   // A path would have root send a file of this host.
-  credentials: (value): value is BucketCredentials =>
-    isObject(value) && Object.entries(value).every(([name, one]) => anyText(one) && !name.endsWith('_FILE')),
+  credentials: optional(
+    (value): value is BucketCredentials =>
+      isObject(value) && Object.entries(value).every(([name, one]) => anyText(one) && !name.endsWith('_FILE')),
+  ),
 });
 
 /** Returns null if the host has the default schedule. */
@@ -64,17 +83,25 @@ export function captureBackups(
 ): { readonly saved: SavedBackups; readonly secrets: Secrets | null } | null {
   const { settings: file, home } = findBackupPaths(context, { config: node.configuration })!;
   if (!existsSync(file)) return null;
-  const { target, intervalSeconds, keep } = parseSettings(readOwnFile(file), file);
-  const saved = { intervalSeconds, keep, to: target.location === home ? null : target.location };
-  if (target.kind === 'folder') {
-    // A volume is not touched, because a lost network file system would hold up the renewal of the certificate.
-    const mount = mountOf(context, target.location);
-    const isMounted = mount !== '/' || existsSync(join(target.location, MARKER));
-    return { saved: { ...saved, ...(isMounted && { mount }) }, secrets: null };
-  }
+  const { target, intervalSeconds, keep, passphraseFile, keysTo } = parseSettings(readOwnFile(file), file);
+  const keys = keysTo === undefined ? { to: null } : { to: keysTo, ...knownMount(context, keysTo) };
+  const to = target.location === home ? null : target.location;
+  const saved = { intervalSeconds, keep, to, ...(passphraseFile !== undefined && { keys }) };
+  const ofKeys =
+    passphraseFile === undefined
+      ? null
+      : attempt('The passphrase of the key backup', () => ({ passphrase: readOwnFile(passphraseFile) }));
+  if (target.kind === 'folder')
+    return { saved: { ...saved, ...knownMount(context, target.location) }, secrets: ofKeys };
   const { endpoint, region } = target;
-  const secrets = attempt("The bucket's credentials", () => ({ endpoint, credentials: byValue(target.credentials) }));
-  return { saved: { ...saved, endpoint, region }, secrets };
+  const ofBucket = attempt("The bucket's credentials", () => ({ endpoint, credentials: byValue(target.credentials) }));
+  return { saved: { ...saved, endpoint, region }, secrets: { ...ofBucket, ...ofKeys } };
+}
+
+/** A volume is not touched, because a lost network file system would hold up the renewal of the certificate. */
+function knownMount(context: Context, folder: string): { readonly mount?: string } {
+  const mount = mountOf(context, folder);
+  return mount !== '/' || existsSync(join(folder, MARKER)) ? { mount } : {};
 }
 
 function byValue(credentials: BucketCredentials): BucketCredentials {
@@ -101,6 +128,17 @@ export async function applyBackups(
   secrets: string | null,
 ): Promise<readonly string[]> {
   const paths = findBackupPaths(context, { config: node.configuration })!;
+  const given = decode(toUtf8(secrets ?? ''), SECRETS) ?? {};
+  const notes = await applySchedule(context, paths, saved, given);
+  return saved.keys === undefined ? notes : [...notes, ...(await applyKeyBackup(context, paths, saved.keys, given))];
+}
+
+async function applySchedule(
+  context: Context,
+  paths: BackupPaths,
+  saved: SavedBackups,
+  secrets: Secrets,
+): Promise<readonly string[]> {
   const { intervalSeconds, keep, to, endpoint, region } = saved;
   const flags = { to: paths.home, keep: String(keep), every: intervalSeconds === null ? 'off' : `${intervalSeconds}s` };
   const settings = await changeSettings(context, flags, readSettings(paths));
@@ -113,20 +151,44 @@ export async function applyBackups(
     const target = await targetFor(context, to, saved, secrets);
     const isReady = target.kind === 'bucket' || (await prepareFolder(context, target.location, saved.mount));
     writeSettings(paths, { ...settings, target });
-    if (isReady) return [];
-    const marker = join(target.location, MARKER);
-    return [
-      `Backups fail until the volume of ${to} is mounted. If that is a new volume, also create the empty file ${marker}.`,
-    ];
+    return isReady ? [] : [unmountedNote(target.location)];
   } catch (thrown) {
     if (!isHyperSyncError(thrown)) throw thrown;
     return [`Backups go to ${paths.home} for now. ${thrown.message} To use the old destination, run: ${command}`];
   }
 }
 
-async function targetFor(context: Context, to: string, saved: SavedBackups, secrets: string | null): Promise<Target> {
-  const given = decode(toUtf8(secrets ?? ''), SECRETS);
-  const env = given !== null && given.endpoint === saved.endpoint ? given.credentials : null;
+const unmountedNote = (folder: string): string =>
+  `Backups fail until the volume of ${folder} is mounted. If that is a new volume, also create the empty file ${join(folder, MARKER)}.`;
+
+/** The host needs the same passphrase, because it renews the old host's file, which erasures reach in no other way. */
+async function applyKeyBackup(
+  context: Context,
+  paths: BackupPaths,
+  { to, mount }: SavedKeyBackup,
+  { passphrase }: Secrets,
+): Promise<readonly string[]> {
+  try {
+    if (passphrase === undefined) throw usageError('The passphrase of the key backup was not carried over.');
+    const passphraseFile = join(dirname(paths.settings), PASSPHRASE_FILE);
+    if (to !== null && isStoreLocation(to)) throw usageError('The data keys are not saved in a bucket.');
+    const folder = to === null ? undefined : await targetOf(context, to, {}, null);
+    if (folder !== undefined) requireWritable(folder);
+    const settings = { ...readSettings(paths), passphraseFile, keysTo: folder?.location };
+    await checkKeySettings(context, { unchecked: true }, settings, paths);
+    writeOwned(passphraseFile, passphrase, 0o600);
+    writeSettings(paths, settings);
+    const isReady = folder === undefined || (await prepareFolder(context, folder.location, mount));
+    return isReady ? [] : [unmountedNote(folder.location)];
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown)) throw thrown;
+    const command = `sudo ${shellCommand(['backups', 'schedule'], { passphraseFile: 'FILE', keysTo: to ?? undefined })}`;
+    return [`${thrown.message} Backups of personal data fail until you run, with the old passphrase: ${command}`];
+  }
+}
+
+async function targetFor(context: Context, to: string, saved: SavedBackups, given: Secrets): Promise<Target> {
+  const env = (given.endpoint === saved.endpoint ? given.credentials : undefined) ?? null;
   // A host that used its identity has saved an empty set. Lost keys must not be taken for that.
   if (env === null && isStoreLocation(to)) throw usageError('The credentials of the bucket were not carried over.');
   const { endpoint, region } = saved;

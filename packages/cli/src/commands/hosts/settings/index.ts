@@ -32,7 +32,7 @@ const SAVED = record<Saved>({
 
 const sizeOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value));
 
-/** Returns the host's settings and the credentials of its backup bucket as opaque texts. They hold no private key. */
+/** Returns the host's settings and the secrets of its backups as opaque texts. They hold no private key. */
 export function captureSettings(context: Context, node: HostNode): { settings: string; secrets: string } {
   const gaps: string[] = [];
   // The rest is kept for the gaps and the field names.

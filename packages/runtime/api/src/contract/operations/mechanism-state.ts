@@ -44,7 +44,7 @@ export const MECHANISM_STATE = {
     tag: 'data',
     summary: 'Restore a snapshot into a mechanism without total order',
     description:
-      'Send the file in one or more parts to the same node, at most a minute apart. The node verifies all of it, and then replaces the saved keys in batches. If that is interrupted, send the file again. The security settings are not changed.',
+      'Send the file in one or more parts to the same node, at most a minute apart. The node verifies all of it, and then replaces the saved keys in batches. If that is interrupted, send the file again. The security settings are not changed. To check the keys without restoring them, follow the complete file with an empty part that has `more`.',
     role: 'admin',
     action: 'backup:restore',
     body: { schema: 'SnapshotPart', example: { data: '{"schemaVersion":1,', more: true } },
