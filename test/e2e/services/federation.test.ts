@@ -115,6 +115,7 @@ describe('agent processes that receive deploys', { tags: ['slow'] }, () => {
     const forge = await startServer(host, ['forge', ...listen], { DOMINION_SEAL });
     const status = async () =>
       ((await (await fetch(`${forge.url}/federation/status`)).json()) as FederationStatus).environments[0]!;
+    const events = async () => (await status()).history.map(({ kind }) => kind);
     const agents = [await Agent.create(host, 'a'), await Agent.create(host, 'b')];
     for (const [index, agent] of agents.entries()) {
       await agent.start({
@@ -135,6 +136,7 @@ describe('agent processes that receive deploys', { tags: ['slow'] }, () => {
 
     const killed = await takeover(agents, (agent) => agent.end('SIGKILL'));
     expect(overlapsIn(actsOf(agents))).toEqual([]);
+    expect(await events()).not.toContain('split-brain-detected');
     await killed.leader.start();
     const stopped = await takeover(agents, (agent) => agent.end('SIGTERM'));
     const times = `kill ${killed.ms} ms, orderly stop ${stopped.ms} ms`;

@@ -81,15 +81,17 @@ it('a leader that is cut off steps down before the forge appoints its successor'
   expect(await history()).not.toContain('split-brain-detected');
 });
 
-it('nobody leads without the forge, and the leader returns with it', async () => {
-  const link = forge.client();
-  const options = { forge: link, staleAfterMs: 1000 };
-  const [a, b] = [await join('a', options), await join('b', options)];
-  const heal = cut(link);
+it('nobody leads without the forge, and the first agent that reaches it again leads', async () => {
+  const [linkA, linkB] = [forge.client(), forge.client()];
+  const a = await join('a', { forge: linkA, staleAfterMs: 1000 });
+  const b = await join('b', { forge: linkB, staleAfterMs: 1000 });
+  const [healA, healB] = [cut(linkA), cut(linkB)];
   await expect.poll(() => a.role.amLeader()).toBe(false);
   await setTimeout(400);
   expect([a.role.amLeader(), b.role.amLeader()]).toEqual([false, false]);
-  heal();
+  healA();
+  await agreeOn('a', a);
+  healB();
   await agreeOn('a', a, b);
 });
 

@@ -19,7 +19,10 @@ const RETRY_MS = 2000;
 const LEASE_POLL_MS = { leader: 2000, witness: 10_000 };
 
 /** The part of a heartbeat that changes while an agent runs. The forge is told of a change at once. */
-type AgentState = Pick<Heartbeat, 'leadingTerm' | 'engine' | 'epoch' | 'stopping' | 'resignedTerm' | 'needsTerm'>;
+type AgentState = Pick<
+  Heartbeat,
+  'leadingTerm' | 'engine' | 'epoch' | 'stopping' | 'resignedTerm' | 'needsTerm' | 'hasDeadline'
+>;
 
 /** The part of an election method that decides what to tell the forge, and what to do with its answers. */
 export interface ForgeHandler {
@@ -34,7 +37,7 @@ export interface ForgeHandler {
   onFailure?(error: HyperSyncError): void;
   /** Returns what the forge may have missed or lost. */
   past?(): Pick<Heartbeat, 'ledOffline' | 'knownTerm'>;
-  state?(): Pick<AgentState, 'epoch' | 'stopping' | 'resignedTerm' | 'needsTerm'>;
+  state?(): Omit<AgentState, 'leadingTerm' | 'engine'>;
 }
 
 /** Sends an agent's heartbeats, reports and polls. It sends one request at a time, so answers arrive in order. */

@@ -54,7 +54,7 @@ export class HighestEpochElection implements Election {
   /** When the last answered heartbeat was sent. The wall clock is kept too, because only it counts a suspension. */
   #renewedAt = { monotonic: -Infinity, wall: -Infinity };
   readonly #electsItself: boolean;
-  /** The forge's last known term. */
+  /** The highest term that the forge has named. */
   #term = 0;
   /** The term that the forge has set aside for this agent to elect itself with, and gives to no other agent. */
   #reservedTerm: number | undefined;
@@ -86,6 +86,7 @@ export class HighestEpochElection implements Election {
           epoch: this.#startTimeSeconds(),
           stopping: this.#driver.isStopping,
           resignedTerm: this.#driver.resignedTerm,
+          hasDeadline: !this.#electsItself,
           needsTerm: this.#electsItself && (this.#reservedTerm ?? 0) <= this.#term,
         }),
       });
@@ -184,7 +185,7 @@ export class HighestEpochElection implements Election {
     const { role } = this.#settings;
     if (this.#stopping.signal.aborted) return;
     const driver = this.#driver;
-    this.#term = term;
+    this.#term = Math.max(this.#term, term);
     // The forge names no leader while it waits for this agent to step down.
     if (leader === null) driver.follow(null, { reason: 'resigned' });
     else if (leader !== role.nodeId) driver.follow(leader, { address, fencingToken: term });

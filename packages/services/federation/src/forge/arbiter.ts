@@ -33,7 +33,11 @@ interface StepDown {
  */
 export class Arbiter {
   readonly #deps: ArbiterDeps;
+  /** The last term of each node whose leadership the forge has ended. */
+  readonly #endedTerms = new WeakMap<Member, number>();
   #stepDown: StepDown | null = null;
+  /** The time until which a leader that the forge has forgotten may still act. */
+  #forgottenUntil = -Infinity;
 
   constructor({ stepDown }: EnvironmentRecord, deps: ArbiterDeps) {
     this.#deps = deps;
@@ -56,6 +60,12 @@ export class Arbiter {
     return roster.ranked(now).find(canLead) ?? roster.ranked(now).next().value;
   }
 
+  /** Notes that a node knows a term that the forge does not, which means that the forge has lost its data. */
+  onForgottenTerm({ heartbeat }: Member): void {
+    const { leadership, monotonic } = this.#deps;
+    if (leadership.leader === null) this.#forgottenUntil = monotonic.now() + heartbeat.staleAfterMs;
+  }
+
   /** Applies a node's heartbeat. If the heartbeat is a report, an election is held too. */
   onHeartbeat(member: Member, ledOffline: OfflineLeadership | undefined, isReport: boolean): void {
     const { leadingTerm, stopping = false } = member.heartbeat;
@@ -75,6 +85,7 @@ export class Arbiter {
     const { leadership } = this.#deps;
     if (member === this.#stepDown?.member) return this.#finishStepDown(this.#stepDown);
     if (member !== leadership.leader) return;
+    this.#endedTerms.set(member, leadership.term);
     const successor = this.best();
     if (successor === undefined) leadership.vacate(reason);
     else this.#appoint(successor, reason);
@@ -94,8 +105,8 @@ export class Arbiter {
     const { leader } = leadership;
     roster.chosen = member;
     if (this.#stepDown !== null) this.#stepDown = { ...this.#stepDown, reason: 'switchover' };
-    else if (leader === null) this.#appoint(member, 'switchover');
-    else if (leader !== member) this.#beginStepDown(leader, 'switchover');
+    else if (leader === null && !this.#awaitsForgottenLeader()) this.#appoint(member, 'switchover');
+    else if (leader !== null && leader !== member) this.#beginStepDown(leader, 'switchover');
     save();
     this.expire();
   }
@@ -117,7 +128,16 @@ export class Arbiter {
     }
   }
 
+  #awaitsForgottenLeader(): boolean {
+    return this.#deps.monotonic.now() < this.#forgottenUntil;
+  }
+
   #elect(sender: Member, isReport: boolean): void {
+    if (this.#awaitsForgottenLeader()) {
+      // The former leader keeps its role, so that a better node replaces it in an orderly way.
+      if (sender.heartbeat.leadingTerm !== null) this.#appoint(sender, 'election');
+      return;
+    }
     const { leader, term, highestTerm, splitBrain } = this.#deps.leadership;
     const isVacant = leader === null && highestTerm > 0;
     const winner = isReport || isVacant ? this.best() : leader;
@@ -151,6 +171,7 @@ export class Arbiter {
 
   #finishStepDown({ member, reason }: StepDown): void {
     this.#stepDown = null;
+    this.#endedTerms.set(member, this.#deps.leadership.term);
     this.#deps.leadership.claimants.delete(member);
     const successor = this.best();
     if (successor === undefined) this.#deps.save();
@@ -159,6 +180,7 @@ export class Arbiter {
 
   #appoint(member: Member, reason: Reason, previous?: Member): void {
     const { leadership } = this.#deps;
+    this.#forgottenUntil = -Infinity;
     leadership.appoint(member, leadership.highestTerm + 1, reason, previous);
   }
 
@@ -166,8 +188,11 @@ export class Arbiter {
   #checkClaim(member: Member): void {
     const { leadership } = this.#deps;
     const { leader } = leadership;
-    const isRival = member.heartbeat.leadingTerm !== null && leader !== null && member !== leader;
-    if (isRival) leadership.raiseSplitBrain('concurrent-claims', [idOf(member), idOf(leader)]);
+    const { leadingTerm, hasDeadline = false } = member.heartbeat;
+    if (leadingTerm === null || leader === null || member === leader) return;
+    // An agent with a deadline had stopped when the forge ended its term, so the network has delayed this heartbeat.
+    if (hasDeadline && leadingTerm <= (this.#endedTerms.get(member) ?? -1)) leadership.claimants.delete(member);
+    else leadership.raiseSplitBrain('concurrent-claims', [idOf(member), idOf(leader)]);
   }
 
   /** Raises a split brain if the history shows another leader during the time that a node led on its own. */

@@ -69,9 +69,18 @@ const heartbeat = {
   stopping: about(flag, 'True while the hooks or commands of an ended leadership still run.'),
   resignedTerm: about(count, 'The term from which the agent resigned, until it leads again.'),
   knownTerm: about(count, 'The highest term that the agent knows of.'),
+  hasDeadline: about(flag, 'True if the agent stops leading before it becomes stale, even without an answer.'),
   needsTerm: about(flag, 'Asks for a term with which the agent can elect itself when it loses the forge.'),
 };
-const optionalInHeartbeat = ['ledOffline', 'engine', 'stopping', 'resignedTerm', 'knownTerm', 'needsTerm'] as const;
+const optionalInHeartbeat = [
+  'ledOffline',
+  'engine',
+  'stopping',
+  'resignedTerm',
+  'knownTerm',
+  'hasDeadline',
+  'needsTerm',
+] as const;
 const acknowledgement = object<m.Acknowledgement>({ accepted: flag });
 
 const summary = { leader: nullable(name), address, term, since: nullable(time) };

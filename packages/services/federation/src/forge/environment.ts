@@ -88,6 +88,7 @@ export class Environment {
     if (heartbeat.method !== this.#method) this.#changeMethod(heartbeat, replaced);
     if (replaced !== null) this.roster.remove(replaced);
     const member = this.roster.record(heartbeat, this.#deps.monotonic.now());
+    if ((heartbeat.knownTerm ?? 0) > this.leadership.highestTerm) this.#arbiter.onForgottenTerm(member);
     this.leadership.recordClaim(member);
     if (replaced !== null) {
       member.replacedInstanceId = replaced.heartbeat.instanceId;

@@ -69,6 +69,8 @@ export interface Heartbeat extends AgentIdentity, Candidate {
   readonly ledOffline?: OfflineLeadership | undefined;
   /** The highest term that the agent knows of. A forge that has lost its data continues above it. */
   readonly knownTerm?: number | undefined;
+  /** True if the agent stops leading before it becomes stale, even without an answer from the forge. */
+  readonly hasDeadline?: boolean | undefined;
   /** Asks for a term with which the agent can elect itself when it loses the forge. */
   readonly needsTerm?: boolean | undefined;
   readonly engine?: EngineState | undefined;

@@ -106,8 +106,24 @@ describe('highest-epoch at the forge', () => {
   it('continues above the term of a running leader after losing its data', async () => {
     const { client } = await testForge();
     expect((await client.heartbeat(beat('a', { leadingTerm: 41 }))).leader).toMatchObject({ leader: 'a', term: 42 });
-    const witness = beat('b', { environment: 'dev', knownTerm: 7 });
-    expect((await client.heartbeat(witness)).leader).toMatchObject({ leader: 'b', term: 8 });
+  });
+
+  it('appoints no witness after losing its data until the former leader would be stale', async () => {
+    const { client, advance } = await testForge();
+    const witness = vote('b', { knownTerm: 7 });
+    expect((await client.report(witness)).leader.leader).toBeNull();
+    advance(299_999);
+    await client.report(witness);
+    expect((await client.switchover({ environment: 'prod', nodeId: 'b' })).leader).toBeNull();
+    advance(1);
+    expect((await client.heartbeat(beat('b', { knownTerm: 7 }))).leader).toMatchObject({ leader: 'b', term: 8 });
+  });
+
+  it('keeps the former leader after losing its data, even if a better witness was heard first', async () => {
+    const { client } = await testForge();
+    await client.report(vote('b', { epoch: 200, knownTerm: 7 }));
+    const { leader } = await client.report(vote('a', { leadingTerm: 7, knownTerm: 7 }));
+    expect(leader).toMatchObject({ leader: 'a', term: 8 });
   });
 
   it('shows names to unsigned requests from other hosts only if its status is public', async () => {
@@ -148,6 +164,14 @@ describe('split brain', () => {
     ]);
     expect(await metrics()).toContain('hypersync_federation_split_brain{environment="prod"} 0');
     expect(await metrics()).toContain('hypersync_federation_split_brains_total{environment="prod"} 1');
+  });
+
+  it('is not raised by a delayed heartbeat of a leader that has stepped down at its deadline', async () => {
+    const { client, events } = await partitioned();
+    await client.heartbeat(beat('a', { leadingTerm: 1, hasDeadline: true }));
+    expect((await events()).join()).not.toContain('split');
+    await client.heartbeat(beat('c', { leadingTerm: 1, hasDeadline: true }));
+    expect((await events()).at(-1)).toBe('split-brain-detected concurrent-claims b 2');
   });
 
   it('gives the leader a term above that of its rival', async () => {
