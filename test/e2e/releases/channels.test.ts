@@ -34,6 +34,25 @@ test('a release to one channel changes nothing for the others', async () => {
   expect(await beta.errorOf('upgrade')).toBe('HS-1622');
 });
 
+test('a removed channel does not come back without the fixes that its hosts have', async () => {
+  await using world = await World.create();
+  await world.release('gossip', '1.0.1', 'gossip@1.0.1', '--channel', 'lts');
+  await world.release('raft', '1.1.0', 'raft@1.1.0');
+  await world.run('channel', 'remove', 'lts');
+  for (const command of [
+    'channel set lts 1',
+    'channel set lts 3',
+    'channel set lts 2 --percent 10',
+    'publish raft@1.1.0 --from 1 --channel lts',
+    'publish --channel lts',
+  ])
+    expect(await world.errorOf(...command.split(' ')), command).toMatch(/HS-1793[^]*gossip@1\.0\.1/);
+  await world.run('channel', 'set', 'lts', '3', '--keep-fixes');
+  await world.run('channel', 'remove', 'lts');
+  expect(await world.errorOf('channel', 'set', 'lts', '3')).toContain('gossip@1.0.1');
+  await world.run('channel', 'set', 'lts', '3', '--drop-fixes');
+});
+
 test('stable goes back with a higher number, and the next release does not undo that', async () => {
   await using world = await World.create();
   await world.release('gossip', '1.1.0');

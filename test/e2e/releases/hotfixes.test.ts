@@ -16,6 +16,7 @@ test('a hotfix and its recall stay within an older release line', async () => {
   await world.vendor.build('2.0.1', ['gossip']);
   await world.release('gossip', '1.1.1', 'gossip', '--channel', 'lts');
   expect(await world.errorOf('publish', 'gossip@1.1.1', '--channel', 'stable')).toContain('higher than 1.1.1');
+  expect(await world.errorOf('publish', 'gossip@1.1.1')).toMatch(/HS-1791.*higher than 1\.1\.1/);
   expect((await world.run('publish', 'gossip@1.1.1', '--channel', 'lts')).written).toBe(false);
   expect((await runSigning(world.vendor, 'publish', 'gossip@1.1.1', '--channel', 'ltss')).stderr).toContain(
     'Did you mean lts?',
@@ -35,6 +36,7 @@ test('a hotfix and its recall stay within an older release line', async () => {
   await world.run('yank', 'gossip@1.1.1', '--level', 'block', '--reason', 'loses writes');
   expect(await changesIn(world, 'lts')).toBe('gossip@1.1.0');
   expect(await world.errorOf('publish', 'gossip@1.1.1', '--channel', 'lts')).toContain('is yanked');
+  expect(await world.errorOf('publish', 'gossip@1.1.1')).toMatch(/HS-1791.*is yanked/);
   await world.run('yank', 'gossip@1.1.1', '--level', 'none');
   expect(await changesIn(world, 'lts')).toBe('gossip@1.1.1');
 });

@@ -36,7 +36,8 @@ export async function checkSeed(seed: number, steps: number): Promise<void> {
         written += Number(result.written);
       } else {
         expect(JSON.parse(run.stdout).error.code).toMatch(/^HS-(1711|1790|1791|1793)$/);
-        expect(commands.isHotfix(args), 'a hotfix of a line is never refused').toBe(false);
+        const isHotfix = commands.isHotfix(args) && args[3]! in before.channels;
+        expect(isHotfix, 'a hotfix of a line is never refused').toBe(false);
         expect(after).toEqual(before);
       }
       for (const [name, channel] of Object.entries(after.channels)) {

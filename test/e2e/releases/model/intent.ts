@@ -28,6 +28,8 @@ function differences(seen: Observation, from: number, to: number, part: 'version
 export class Intent {
   /** Each `name@version` that a release or its bases have had, according to the commands. */
   readonly #lines = new Map<number, Set<string>>();
+  /** The latest releases of each channel, also of one that was removed. */
+  readonly #sides = new Map<string, number[]>();
 
   check(step: Step): void {
     const [command, subject = ''] = step.args;
@@ -50,7 +52,9 @@ export class Intent {
       const old = sidesOf(before.channels[name] ?? stable);
       const from = flag(step, '--from');
       let bases = from === undefined ? old : [Number(from)];
-      if (args[1] === 'set') bases = [Number(args[3]), ...(args.includes('--keep-fixes') ? old : old.slice(1))];
+      const fixed = this.#sides.get(name) ?? old;
+      this.#sides.set(name, sidesOf(channel));
+      if (args[1] === 'set') bases = [Number(args[3]), ...(args.includes('--keep-fixes') ? fixed : old.slice(1))];
       else if (args[0] === 'publish' && !args[1]?.includes('@')) bases = [...old, stable.release];
       for (const release of sidesOf(channel).filter((number) => !before.releases.has(number)))
         this.#lines.set(release, new Set(bases.flatMap((base) => this.#lineOf(before, base))));

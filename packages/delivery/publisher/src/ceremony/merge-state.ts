@@ -16,12 +16,13 @@ export interface StateChange {
 }
 
 /** The part of the state that the online keys can change. */
-function onlinePart({ release, releases, channels, packages }: CatalogState): object {
-  return { release, releases, channels, packages };
+function onlinePart({ release, releases, channels, removedChannels, packages }: CatalogState): object {
+  return { release, releases, channels, ...(removedChannels && { removedChannels }), packages };
 }
 
 /** The part that the root and the targets metadata are derived from, apart from the names of the packages. */
-function offlinePart({ release: _0, releases: _1, channels: _2, packages: _3, ...rest }: CatalogState): object {
+function offlinePart(state: CatalogState): object {
+  const { release: _0, releases: _1, channels: _2, removedChannels: _3, packages: _4, ...rest } = state;
   return rest;
 }
 

@@ -10,7 +10,7 @@ import { withCheckedMove } from '../publication/publish-checks.ts';
 import { changeReleases } from './change-releases.ts';
 import { checkChannel, requireChannel } from './channel-names.ts';
 import { withChannel } from './draft.ts';
-import { refusal, requireRelease } from './history.ts';
+import { findChannel, formerReleases, refusal, releasesOf, requireRelease } from './history.ts';
 import { withPromotion, type Promotion } from './promotion.ts';
 import type { ChannelRecord, RolloutRecord } from './records.ts';
 import { releaseLinesOf } from './release-lines/ancestry.ts';
@@ -56,12 +56,11 @@ export async function setChannel(
     checkChannel(state, name);
     if (request.expected !== undefined) rolloutOf(state, request);
     const moved = withPromotion(draft, request);
-    const [from, to] = [state, moved.state].map(({ channels = {} }) =>
-      Object.hasOwn(channels, name) ? channels[name] : undefined,
-    );
-    if (from === undefined || to === undefined) return moved;
+    const [from, to] = [findChannel(state, name), findChannel(moved.state, name)];
+    const start = from?.release ?? formerReleases(state, name)[0]?.number;
+    if (start === undefined || to === null) return moved;
     const target = to.rollout?.release ?? to.release;
-    return target === from.rollout?.release ? moved : withCheckedMove(moved, from.release, target);
+    return target === from?.rollout?.release ? moved : withCheckedMove(moved, start, target);
   });
 }
 
@@ -110,12 +109,12 @@ export async function removeChannel(
   return changeReleases(workspace, passphrase, options, (before) => {
     if (name === STABLE)
       throw refusal(`The channel ${STABLE} cannot be removed.`, 'Point it at another release instead.');
-    requireChannel(before, name);
+    const removedChannels = { ...before.removedChannels, [name]: releasesOf(requireChannel(before, name)) };
     const { [name]: _removed, ...channels } = before.channels ?? {};
     const state = artifactsIn(before)
       .filter((artifact) => artifact.channels?.includes(name) === true)
       .map((artifact) => ({ ...artifact, channels: (artifact.channels ?? []).filter((other) => other !== name) }))
-      .reduce(withArtifact, { ...before, channels });
+      .reduce(withArtifact, { ...before, channels, removedChannels });
     return { state, artifacts: [] };
   });
 }

@@ -69,6 +69,13 @@ export function findChannel({ channels = {} }: CatalogState, name: string): Chan
   return (Object.hasOwn(channels, name) ? channels[name] : undefined) ?? null;
 }
 
+/** Lists the releases that the hosts of a removed channel still have. It is empty while the channel exists. */
+export function formerReleases(state: CatalogState, name: string): readonly ReleaseRecord[] {
+  const { removedChannels = {} } = state;
+  if (findChannel(state, name) !== null || !Object.hasOwn(removedChannels, name)) return [];
+  return (removedChannels[name] ?? []).map((number) => requireRelease(state, number));
+}
+
 /**
  * Returns the number of the release that all of `stable` has. A license or trust anchor must not demand a higher
  * number, because released installers see only this release.

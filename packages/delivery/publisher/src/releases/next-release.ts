@@ -8,7 +8,7 @@ import { newestRelease, readLineup, tiersOf, withRelease, type Draft } from './d
 import { findChannel, requireRelease, stableNumber, stableRelease } from './history.ts';
 import { checkedLabels, hasLabels, requireUnusedName, type GivenLabels } from './labels.ts';
 import { descendsFrom } from './release-lines/ancestry.ts';
-import { guardFixes } from './release-lines/guard-fixes.ts';
+import { guardFixes, guardFormerHosts } from './release-lines/guard-fixes.ts';
 import { isSameLineup, tierFacts, type Lineup, type PlacedPlugin, type TierFacts } from './lineup.ts';
 import type { Placement } from './placement.ts';
 import { checkSettings } from './settings-check.ts';
@@ -52,8 +52,11 @@ export function withNextRelease(draft: Draft, request: NextRelease): Draft {
   const base = current && readLineup(draft, current);
   const lineup = nextLineup(draft, request, base);
   if (lineup === null) return draft;
-  if (current !== null && base !== null && isSameLineup(lineup, base) && hasLabels(current, labels))
-    return channel === null ? withChannelAt(draft, request.channel, current) : draft;
+  const move = { channel: request.channel, hasConsent: request.dropFixes === true };
+  if (current !== null && base !== null && isSameLineup(lineup, base) && hasLabels(current, labels)) {
+    if (channel !== null) return draft;
+    return withChannelAt(guardFormerHosts(draft, { ...move, record: current }), request.channel, current);
+  }
   if (channel?.rollout != null) {
     const rolling = releaseLabel(requireRelease(state, channel.rollout.release));
     throw new HyperSyncError(
@@ -72,8 +75,9 @@ export function withNextRelease(draft: Draft, request: NextRelease): Draft {
     current === null ? [] : [current.number, ...(descendsFrom(state, current.number, stable) ? [] : [stable])];
   const next = withRelease(draft, lineup, { ...labels, parents });
   const record = newestRelease(next);
-  const move = { channel: request.channel, record, hasConsent: request.dropFixes === true, isNew: true };
-  const checked = current === null || channel === null ? next : guardFixes(next, { ...move, current }).draft;
+  const made = { ...move, record, isNew: true };
+  const checked =
+    current === null || channel === null ? guardFormerHosts(next, made) : guardFixes(next, { ...made, current }).draft;
   return withChannelAt(checked, request.channel, record);
 }
 

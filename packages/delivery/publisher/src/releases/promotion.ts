@@ -5,9 +5,9 @@ import { shortId } from '../publication/package-names.ts';
 import { compareVersions, isBlocked, isYanked, type CatalogState } from '../tree/catalog-state.ts';
 import { requireAllTiers, requireIndexSupport, withChannelAt, withRolloutAt } from './advance-channel.ts';
 import { readLineup, withChannel, type Draft } from './draft.ts';
-import { findChannel, refusal, requireCorrected, requireRelease, stableNumber } from './history.ts';
+import { findChannel, formerReleases, refusal, requireCorrected, requireRelease, stableNumber } from './history.ts';
 import { versionIn } from './release-lines/ancestry.ts';
-import { guardFixes, keepingCommand, withFixesOf, type Move } from './release-lines/guard-fixes.ts';
+import { guardFixes, guardFormerHosts, keepingCommand, withFixesOf, type Move } from './release-lines/guard-fixes.ts';
 import { isSameLineup } from './lineup.ts';
 import type { ReleaseRecord, RolloutRecord } from './records.ts';
 
@@ -43,13 +43,16 @@ export function withPromotion(start: Draft, request: Promotion): Draft {
       `Release ${releaseLabel(wanted)} is retired.`,
       `Run hyper-publish release retire ${wanted.number} --undo first.`,
     );
-  const source = typeof keepFixes === 'string' ? requireRelease(state, keepFixes) : current;
+  const hasConsent = request.dropFixes === true;
+  const source =
+    typeof keepFixes === 'string' ? requireRelease(state, keepFixes) : (formerReleases(state, name).at(-1) ?? current);
   const { draft, record } = keepFixes === false ? { draft: start, record: wanted } : withFixesOf(start, source, wanted);
   // A recall can leave a rollout with the contents that the channel already has. It is completed like any other.
   if (rollout === null && isSameRelease(current, record)) {
     if (!isForAll)
       throw refusal(`Every host of ${name} already gets release ${releaseLabel(record)}.`, 'Roll out another release.');
-    return channel === null ? withChannelAt(draft, name, current) : draft;
+    if (channel !== null) return draft;
+    return withChannelAt(guardFormerHosts(draft, { channel: name, record: current, hasConsent }), name, current);
   }
   const reach = isForAll ? [] : reachOf(request);
   const move = {
@@ -58,11 +61,13 @@ export function withPromotion(start: Draft, request: Promotion): Draft {
     record,
     named: wanted,
     reach,
-    hasConsent: request.dropFixes === true,
+    hasConsent,
     accepted: rollout?.dropped,
   };
   checkYanked(state, move);
-  const checked = channel === null ? { draft, accepted: [] } : guardFixes(draft, move);
+  // A channel that starts with a rollout gives its other hosts the release of stable.
+  const based = isForAll ? draft : guardFormerHosts(draft, { channel: name, record: current, hasConsent });
+  const checked = channel === null ? { draft: guardFormerHosts(based, move), accepted: [] } : guardFixes(draft, move);
   if (isForAll) return withChannelAt(checked.draft, name, record);
   requireIndexSupport(state, record);
   if (name === STABLE) requireAllTiers(state, record);

@@ -68,6 +68,8 @@ export interface CatalogState {
   /** All releases, oldest first. Like `channels`, it is absent in a tree that release 0.1.0 or 0.2.0 wrote. */
   readonly releases?: readonly ReleaseRecord[];
   readonly channels?: Readonly<Record<string, ChannelRecord>>;
+  /** The releases that the hosts of each removed channel still have. */
+  readonly removedChannels?: Readonly<Record<string, readonly number[]>>;
   /** Artifacts by package name and then by version. */
   readonly packages: Readonly<Record<string, Readonly<Record<string, PublishedArtifact>>>>;
   readonly yanked: readonly Revocation[];
@@ -169,6 +171,7 @@ export const isCatalogState = record<CatalogState>({
   release: count,
   releases: optional(list(isRelease)),
   channels: optional(valuesOf(record<ChannelRecord>({ release: count, rollout: nullable(isRollout) }))),
+  removedChannels: optional(valuesOf(list(count))),
   packages: valuesOf(valuesOf(isArtifact)),
   yanked: list(isRevocation),
   revokedSerials: list(anyText),

@@ -5,6 +5,7 @@ import { manifestDifferences } from '../../publication/differences.ts';
 import { shortId, shortName } from '../../publication/package-names.ts';
 import type { CatalogState } from '../../tree/catalog-state.ts';
 import { newestRelease, readLineup, readManifests, withRelease, withWarning, type Draft } from '../draft.ts';
+import { formerReleases } from '../history.ts';
 import { derivedName } from '../labels.ts';
 import { isSameLineup, manifestsOf } from '../lineup.ts';
 import type { ReleaseRecord } from '../records.ts';
@@ -69,6 +70,17 @@ export function guardFixes(draft: Draft, move: Move): { readonly draft: Draft; r
   const otherBase = `Otherwise, publish with --from ${steps.at(-1)?.step ?? current.number}, and name only versions that have the fixes.`;
   const keeping = move.isNew === true ? otherBase : advice;
   throw new HyperSyncError(codes.fixDropped, message, { hint: `To go on anyway, add --drop-fixes. ${keeping}` });
+}
+
+/**
+ * Applies {@link guardFixes} to the hosts of a removed channel, because they follow it again once it exists again.
+ * @throws HS-1793 if they would lose something without consent.
+ */
+export function guardFormerHosts(draft: Draft, move: Omit<Move, 'current'>): Draft {
+  return formerReleases(draft.state, move.channel).reduce(
+    (next, current) => guardFixes(next, { ...move, current }).draft,
+    draft,
+  );
 }
 
 /**

@@ -12,7 +12,7 @@ import type { Placement } from '../placement.ts';
 import type { ReleaseRecord } from '../records.ts';
 import { checkSettings } from '../settings-check.ts';
 import { releaseLinesOf, versionIn } from './ancestry.ts';
-import { guardFixes } from './guard-fixes.ts';
+import { guardFixes, guardFormerHosts } from './guard-fixes.ts';
 import { hotfixWarnings } from './hotfix-warnings.ts';
 import { withStepSuccessor } from './steps.ts';
 import { targetsOf, versionFor, type Destination, type Offer, type Target } from './targets.ts';
@@ -170,7 +170,7 @@ function withPointer(draft: Draft, { base, pointer }: Target, record: ReleaseRec
   const current = requireRelease(draft.state, channel?.release ?? base.number);
   if (channel !== null && (current.number === record.number || current.copyOf === record.number)) return draft;
   const move = { channel: name, current, record, hasConsent: request.dropFixes === true, isNew: true };
-  const moved = withChannelAt(guardFixes(draft, move).draft, name, record);
+  const moved = withChannelAt(guardFixes(guardFormerHosts(draft, move), move).draft, name, record);
   const release = findChannel(moved.state, name)?.release ?? record.number;
   return withChannel(moved, name, { release, rollout: channel?.rollout ?? null });
 }
