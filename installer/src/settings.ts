@@ -224,7 +224,8 @@ function invalidSetting({ source }: Found, what: string): HyperSyncError {
   return new HyperSyncError(code, `${source} ${what}.`, { details: { source } });
 }
 
-function absolute(path: string, base: string, home: string): string {
+/** Resolves the path of a setting, which may start with `~/`. */
+export function absolute(path: string, base: string, home: string): string {
   if (path.startsWith('~/')) {
     if (home !== '') return `${home}${path.slice(1)}`;
     throw new HyperSyncError(codes.invalidConfiguration, `Cannot resolve ${path}: this user has no home directory.`, {

@@ -87,6 +87,7 @@ it('the change ends only when no client depends on the old CA', async () => {
   const [renew, finish] = stepsIn(await h2.run('hypersync issuer status'));
   await json(h5, renew!.replace('DIRECTORY', '/volume/shop'));
   expect((await h2.attempt(finish!)).stderr).toContain('still depend on the old CA: "forgotten"');
+  expect((await h2.attempt('hypersync issuer retire')).stderr).toMatch(/HS-1612[^]*cuts off[^]*"forgotten"[^]*--yes/);
   expect((await readAs('forgotten', h2)).stdout).toBe('paid');
 
   await h4.run('hypersync clients revoke forgotten');

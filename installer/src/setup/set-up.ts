@@ -23,7 +23,7 @@ import type { Result } from '../report.ts';
 import { findUnmetRequirements, refuseUnmet } from '../services/requirements.ts';
 import { rootProblem, servicesRoot } from '../services/root.ts';
 import { isSystemdRunning } from '../services/systemd.ts';
-import { CONFIG_FOLDER, keepSources } from './keep-sources.ts';
+import { CONFIG_FOLDER, keepSources, overridingSources, SOURCES_FILE } from './keep-sources.ts';
 
 const RESULT = record<{ kind: string }>({ kind: text });
 
@@ -36,6 +36,7 @@ export async function setUp(context: Context, flags: InstallFlags, setup: Setup)
   // The cluster decides when a member's host is upgraded, so a repeated command installs nothing.
   if (isEnrolled(context) && installedTier(context) !== null) {
     await refuseChanges(context, flags);
+    refuseOtherSource(context);
     report.progress({ event: 'note', message: 'This host is already set up, so its installation stays as it is.' });
   } else {
     const installing = withResultAsNote(context);
@@ -76,6 +77,16 @@ async function refuseChanges(context: Context, { wanted = {} }: InstallFlags): P
   const message = `This host is already set up with another ${differing.join(' and ')}. Nothing has changed.`;
   throw new HyperSyncError(codes.invalidUsage, message, {
     hint: 'Leave that out of this command. To replace the license, run hyper-install license FILE. To change the release or the channel, run hypersync upgrade start, and for the tier, run hyper-install --tier TIER on each host.',
+  });
+}
+
+/** @throws HS-1002 if a repeated command names a source that neither it nor a later upgrade would use. */
+function refuseOtherSource(context: Context): void {
+  const keys = overridingSources(context).join(' and ');
+  if (keys === '') return;
+  const message = `This host is already set up with another source: ${SOURCES_FILE} sets ${keys}. Nothing has changed.`;
+  throw new HyperSyncError(codes.invalidUsage, message, {
+    hint: `Leave the source out of this command. To change the source of upgrades, edit ${SOURCES_FILE}.`,
   });
 }
 

@@ -57,6 +57,25 @@ it.each([
   expect(runs).toMatchObject([{ args: ['init', '--new-cluster', '--output=text'] }]);
 });
 
+it.each([
+  ['registry: https://one.example/', ['--registry', 'https://one.example'], null],
+  ['registry: https://one.example/', ['--registry', 'https://two.example'], 'registry'],
+  ['offline: bundle.tgz', ['--offline', '/tmp/same.tgz'], null],
+  ['offline: bundle.tgz', ['--offline', '/tmp/other.tgz'], 'offline'],
+  ['offline: bundle.tgz', ['--registry', 'https://one.example'], 'offline'],
+])('a repeated --init on a host with "%s" uses or refuses %j', async (saved, flags, key) => {
+  const { host } = await createHost();
+  await host.run('--tier', 'core', '--init');
+  await host.put('/etc/hypersync/a/enrollment.json', '{}');
+  await host.put('/etc/hypersync/install.yaml', `${saved}\n`);
+  for (const path of ['/etc/hypersync/bundle.tgz', '/tmp/same.tgz']) await host.put(path, 'one');
+  await host.put('/tmp/other.tgz', 'two');
+  // The settings are read from the real disk, which has no install.yaml.
+  expect(await host.run('--init', '--config', writeSecret('{}'), ...flags)).toMatchObject(
+    key === null ? { code: 0 } : { code: 64, stderr: expect.stringContaining(`install.yaml sets ${key}.`) },
+  );
+});
+
 it('--init saves the registry, its token and the proxy for the updater', async () => {
   const { host } = await createHost();
   host.overrides = { ...host.overrides, readUserFile, env: { HTTPS_PROXY: 'http://proxy.example:3128' } };

@@ -1,7 +1,10 @@
 import type { NetworkInterfaceInfo } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import { addressFlag, defaultHost, nodeName } from '../../src/commands/hosts/flags.ts';
+import { HostNode } from '../../src/commands/hosts/host-node.ts';
+import { refuseSecondCluster, type InitFlags } from '../../src/commands/hosts/init.ts';
 import { confirm } from '../../src/confirm.ts';
+import type { Context } from '../../src/context.ts';
 import type { Environment } from '../../src/environment.ts';
 import { program } from '../program.ts';
 
@@ -79,4 +82,15 @@ it.each([
 it('without a terminal, a question is answered with no, whatever standard input holds', async () => {
   const environment = { stdin: () => [Buffer.from('yes\n')], isInteractive: () => false } as unknown as Environment;
   expect(await confirm(environment, 'Found a second, empty cluster here?')).toBe(false);
+});
+
+it('without a terminal, init needs --new-cluster while other hosts call, also with a backup of the issuer', async () => {
+  const context = { environment: { isInteractive: () => false } } as unknown as Context;
+  const check = (flags: InitFlags, callers = ['192.0.2.1']): Promise<void> =>
+    refuseSecondCluster(context, flags, callers, new HostNode('a'));
+  const refusal = { code: 'HS-1612', hint: expect.stringContaining('--new-cluster') };
+  await expect(check({})).rejects.toMatchObject(refusal);
+  await expect(check({ issuerBackup: 'issuer.backup' })).rejects.toMatchObject(refusal);
+  await expect(check({ newCluster: true })).resolves.toBeUndefined();
+  await expect(check({ issuerBackup: 'issuer.backup' }, [])).resolves.toBeUndefined();
 });

@@ -83,7 +83,7 @@ async function prepare(context: Context, flags: InitFlags, expect: number, lifet
     await using _ = await holdPorts(ports, (host, calledPort) => void (calledPort === port && callers.add(host)));
     await checkAddress(context, address);
     await Promise.all([runInstaller(context, ['services', 'install']), delay(LISTENING_MS)]);
-    if (backup === null && flags.newCluster !== true) await refuseSecondCluster(context, [...callers], node);
+    await refuseSecondCluster(context, flags, [...callers], node);
   }
 
   await ownIssuerFolder(context);
@@ -114,16 +114,17 @@ async function checkAddress({ report }: Context, address: string): Promise<void>
 }
 
 /** A reinstalled member should return to its cluster, so founding a second one needs consent. */
-async function refuseSecondCluster(
+export async function refuseSecondCluster(
   { environment }: Context,
+  { newCluster }: InitFlags,
   callers: readonly string[],
   { name }: HostNode,
 ): Promise<void> {
-  if (callers.length === 0) return;
+  if (callers.length === 0 || newCluster === true) return;
   const danger = `Other hosts are calling the peer port (${callers.slice(0, 5).join(', ')}), so an existing cluster probably counts on this host.`;
   if (await confirm(environment, `${danger} Found a second, empty cluster here?`)) return;
   throw new HyperSyncError(codes.confirmationRequired, `${danger} No cluster was founded.`, {
-    hint: `To return this host to that cluster, join with an invitation from sudo hypersync invite --replace ${name}. If the issuer was on this host, that command on a member says how to bring it back. To found a second, empty cluster, pass --new-cluster.`,
+    hint: `To return this host to that cluster, join with an invitation from sudo hypersync invite --replace ${name}. If the issuer was on this host, that command on a member says how to bring it back. To rebuild that cluster, first run sudo hypersync leave --force on those hosts. To found a second, empty cluster, pass --new-cluster.`,
   });
 }
 
