@@ -36,8 +36,8 @@ hypersync-updater@NODE, unless that unit is masked.
                     that revision's generation (default: unchanged)
   --dry-run         show the plan and exit
 
-Exit codes are those of hyper-install: 0 done or nothing to do, 64 usage, 69 registry unavailable, 73 no space,
-75 locked, 77 not entitled, 78 configuration, 80 trust failure, 81 yanked.
+Exit codes are those of hyper-install: 0 done or nothing to do, 2 this host stopped at a required step, 64 usage,
+69 registry unavailable, 73 no space, 75 locked, 77 not entitled, 78 configuration, 80 trust failure, 81 yanked.
 
   deploy.sh --tier PRO --license /etc/hypersync/license.jwt --dry-run
 TEXT
@@ -73,11 +73,18 @@ if [ "$dry_run" = yes ]; then
 fi
 [ "$yes" = no ] || set -- "$@" --yes
 backup_config
-hyper_install "$@"
+# Exit code 2 means a required step, which the nodes must run before the upgrade goes on.
+installed=0
+hyper_install "$@" || installed=$?
+case $installed in 0 | 2) ;; *) exit "$installed" ;; esac
 # The installation has run the self-test.
 hyper_install verify --root "$root"
 install_services
 restart_nodes
 start_updaters
 say "tier $tier is installed in $root and valid"
+if [ "$installed" = 2 ]; then
+  say "this release is a required step; next: once the nodes of every host run it, repeat this command"
+  exit 2
+fi
 say "next: $here/validate.sh --root $root checks it at any time; $here/rollback.sh --root $root rolls it back"

@@ -53,7 +53,9 @@ install_tier() {
   # There is no terminal to prompt on, so removing plugins needs consent in advance.
   [ "${HYPERSYNC_ALLOW_LOSS:-false}" != true ] || set -- "$@" --yes
   # The installer reads HYPERSYNC_LICENSE itself. It may hold the license by value, so it must not become an argument.
-  hyper_install --tier "$HYPERSYNC_TIER" "$@"
+  hyper_install --tier "$HYPERSYNC_TIER" "$@" && return || code=$?
+  # Exit code 2 means a required step, which the node must run before a new revision goes on.
+  [ "$code" = 2 ] || return "$code"
 }
 
 # install_exactly NUMBER [OPTION...]

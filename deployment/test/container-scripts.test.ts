@@ -1,4 +1,6 @@
 import { spawnSync } from 'node:child_process';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { PACKAGE_DIR } from './programs.ts';
@@ -14,6 +16,23 @@ it.each([
 ])('deploy.sh refuses %s', (words) => {
   const args = [join(PACKAGE_DIR, 'deploy.sh'), '--tier', 'CORE', ...words.split(' ')];
   expect(spawnSync('sh', args, { env: { PATH: '/usr/bin:/bin' } }).status).toBe(64);
+});
+
+it.each([
+  [2, 0],
+  [69, 69],
+])("the script before a node's start turns the installer's exit code %i into %i", (code, expected) => {
+  using root = mkdtempDisposableSync(join(tmpdir(), 'install-'));
+  const program = join(root.path, 'installer');
+  writeFileSync(program, `#!/bin/sh\n[ "$1" != --tier ] || exit ${code}\n`, { mode: 0o755 });
+  const env = {
+    PATH: '/usr/bin:/bin',
+    HYPERSYNC_INSTALLER_PROGRAM: program,
+    HYPERSYNC_ROOT: root.path,
+    HYPERSYNC_TIER: 'CORE',
+    HYPERSYNC_REVISION: '1',
+  };
+  expect(spawnSync('sh', [join(PACKAGE_DIR, 'container/install.sh')], { env }).status).toBe(expected);
 });
 
 it('does not take an error that Docker prints to stdout for the answer of a node', () => {

@@ -64,6 +64,11 @@ describe('deploy.sh', () => {
     expect(calls).toEqual(['--tier QM Venture --root BOX/root --license BOX/license.jwt', 'verify --root BOX/root']);
   });
 
+  it('completes a required step, and then exits with 2', () => {
+    writeFileSync(join(box, 'hyper-install'), `#!/bin/sh\necho "$1" >> '${box}/calls'\n[ "$1" != --tier ] || exit 2\n`);
+    expect(run('deploy.sh', ['--tier', 'CORE'])).toMatchObject({ status: 2, calls: ['--tier', 'verify'] });
+  });
+
   it('passes an offline bundle to the installer if it is readable', () => {
     const bundle = join(box, 'core.tgz');
     expect(run('deploy.sh', ['--tier', 'CORE', '--offline', bundle])).toMatchObject({ status: 78, calls: [] });

@@ -147,7 +147,8 @@ async function applyTier(
       },
       await appliedText(context, origin, applied),
     );
-    return 0;
+    // After a required step, the release that was asked for is still pending.
+    return target === undefined ? 0 : 2;
   } finally {
     await origin.close();
   }

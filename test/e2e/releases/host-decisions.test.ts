@@ -62,7 +62,8 @@ test('a host passes through a required step, whatever it asks for and whatever i
     target: { release: 4 },
     skipped: { notes: [{ release: 2, text: 'About 2.' }] },
   });
-  const { stdout } = await host.run('apply', 'plan.json');
+  const { code, stdout } = await host.run('apply', 'plan.json');
+  expect(code).toBe(2);
   expect(stdout).toContain('Release 4 (r4) is not installed yet');
   expect((await host.run('status')).stdout).toContain('release 3 (r3)');
 
@@ -72,7 +73,8 @@ test('a host passes through a required step, whatever it asks for and whatever i
   expect(await restarted.offer(FOLLOW)).toMatchObject({ release: 4 });
   world.vendor.clock.set(world.vendor.clock.now() + 60_000);
   host.overrides = { ...host.overrides, nodeUptimes: async () => [1000, 61_000] };
-  expect((await host.run('upgrade')).stdout).toMatch(/^Nothing to do[^]*Restart the nodes/);
+  const waiting = expect.stringMatching(/^Nothing to do[^]*Restart the nodes/);
+  expect(await host.run('upgrade')).toMatchObject({ code: 2, stdout: waiting });
   expect((await host.run('upgrade', '--release', 'r4')).stderr).toContain('It is installed. Restart the nodes');
   host.overrides = { ...host.overrides, nodeUptimes: async () => [1000, 59_000] };
   expect(await host.ok(...printedCommand(stdout, 'then run:'))).toMatchObject({ release: 4 });
@@ -92,7 +94,8 @@ test('a failed or recalled step blocks what follows until a hotfix corrects it',
   await world.run('yank', 'gossip@1.3.0', '--level', 'block', '--reason', 'does not start');
   expect(await host.upgrade('--channel', 'stable')).toBe(1);
   await world.release('gossip', '1.3.1', 'gossip@1.3.1', '--from', 'r3');
-  expect([await host.upgrade(), await host.upgrade()]).toEqual([5, 4]);
+  expect(await host.json('upgrade', '--yes')).toMatchObject({ code: 2, json: { release: 5 } });
+  expect(await host.upgrade()).toBe(4);
 });
 
 test.each(MAKERS)('a bundle from %s skips no step that changes the tier, and has the skipped notes', async (maker) => {

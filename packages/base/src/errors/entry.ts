@@ -2,7 +2,7 @@
 export const EXIT_CODES = {
   0: 'ok',
   1: 'unexpected error',
-  2: 'changes pending (plan --detailed-exitcode)',
+  2: 'changes pending (plan --detailed-exitcode, or an upgrade that stopped at a required step)',
   64: 'invalid usage',
   65: 'invalid manifest or data',
   66: 'key has no value (read --fail-if-missing)',

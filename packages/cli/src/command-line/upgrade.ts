@@ -16,7 +16,8 @@ Examples:
   hypersync upgrade start --channel stable     # follow a channel from now on
   hypersync upgrade start --release 8 --yes    # pin the hosts to a release, without a prompt
 
-Exit codes: 0 upgraded or nothing to do, 65 not possible, 75 another upgrade is in progress, 82 failed, 83 stuck.
+Exit codes: 0 upgraded or nothing to do, 2 stopped at a required step, 65 not possible,
+75 another upgrade is in progress, 82 failed, 83 stuck.
 `;
 
 /** Registers the `upgrade` commands. */

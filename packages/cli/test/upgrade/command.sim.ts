@@ -58,6 +58,13 @@ describe('upgrade', () => {
     expect(starts()).toEqual([]);
   });
 
+  it('exits with 2 if it stops at a required step', async () => {
+    fake.planned = { ...PLAN, target: 9 };
+    fake.afterRequest = [DONE];
+    expect((await run('upgrade --dry-run')).code).toBe(0);
+    expect(await run('upgrade --yes')).toMatchObject({ code: 2, out: expect.stringContaining('9 is not installed') });
+  });
+
   it('names the pin and the warnings if there is nothing to do', async () => {
     const members = PLAN.members.map((member) => ({ ...member, warnings: ['release 9 was rolled back'] }));
     fake.planned = { ...PLAN, isPending: false, channel: null, members };

@@ -49,7 +49,9 @@ export async function upgrade(context: Context, flags: UpgradeFlags): Promise<nu
   report.note('Asking every host what it would install.');
   const plan = await remote.withExtraTime(PLAN_MS).call('planUpgrade', { body: target });
   const obstacle = obstacleOf(plan);
-  if (obstacle === null && !plan.isPending) return finish(context, { status, plan }, nothingToDoText(plan));
+  // After a required step, the release that was asked for is still pending.
+  const exitCode = plan.target === undefined || flags.dryRun === true ? 0 : 2;
+  if (obstacle === null && !plan.isPending) return finish(context, { status, plan, exitCode }, nothingToDoText(plan));
   if (flags.dryRun === true) return finish(context, { status, plan, error: obstacle }, planText(plan));
   report.note(`${planText(plan)}\n\n`);
   if (obstacle !== null) throw obstacle;
@@ -80,7 +82,7 @@ export async function upgrade(context: Context, flags: UpgradeFlags): Promise<nu
     });
     lines.push(`This was a required step, so release ${plan.target} is not installed yet. To go on, run: ${again}`);
   }
-  return finish(context, { status: last, plan, error }, lines.join('\n'));
+  return finish(context, { status: last, plan, error, exitCode }, lines.join('\n'));
 }
 
 /** Shows the latest upgrade and the release of each member. Exits with 0 whatever the state of that upgrade. */
@@ -216,14 +218,17 @@ interface Outcome {
   readonly status: UpgradeStatus;
   readonly plan?: UpgradePlan;
   readonly error?: HyperSyncError | null;
+  /** The exit code if there is no error. */
+  readonly exitCode?: number;
 }
 
 /** Prints the result and returns the exit code. As JSON, a failure is part of the one result. */
-function finish({ report, environment }: Context, { status, plan, error = null }: Outcome, text: string): number {
+function finish({ report, environment }: Context, outcome: Outcome, text: string): number {
+  const { status, plan, error = null, exitCode = 0 } = outcome;
   const failure = error === null ? null : { code: error.code, message: error.message, hint: error.hint };
   const facts = { upgrade: status.upgrade, members: status.members, plan: plan ?? null, error: failure };
   report.result({ schemaVersion: 1, kind: 'upgrade', ...facts }, text);
-  if (error === null) return 0;
+  if (error === null) return exitCode;
   createReporter(environment, 'text').error(error);
   return error.exitCode;
 }
