@@ -83,7 +83,7 @@ test('a promotion cannot bypass a required release without consent', async () =>
   await world.vendor.build('1.2.1', ['raft']);
   expect(await world.errorOf('publish')).toContain('HS-1793');
   await runSuggested(world, (await world.run('publish', '--drop-fixes')).text);
-  expect(await host.upgrade('--channel', 'stable')).toBe(3);
+  expect(await host.json('upgrade', '--yes', '--channel', 'stable')).toMatchObject({ code: 2, json: { release: 3 } });
 });
 
 test('a mistyped channel is pointed out, and suggested commands name the workspace', async () => {

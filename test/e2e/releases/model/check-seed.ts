@@ -36,7 +36,7 @@ export async function checkSeed(seed: number, steps: number): Promise<void> {
         written += Number(result.written);
       } else {
         expect(JSON.parse(run.stdout).error.code).toMatch(/^HS-(1711|1790|1791|1793)$/);
-        const isHotfix = commands.isHotfix(args) && args[3]! in before.channels;
+        const isHotfix = commands.isHotfix(args) && Object.hasOwn(before.channels, args[3]!);
         expect(isHotfix, 'a hotfix of a line is never refused').toBe(false);
         expect(after).toEqual(before);
       }
