@@ -184,7 +184,7 @@ test('a mirror carries an old step, and a plan names the notes that it lacks and
     await world.run('channel', 'set', 'stable', count % 2 === 0 ? '1' : '4', '--drop-fixes');
   const npm = ['--registry-kind', 'npm'];
   expect(await host.ok('plan', ...npm)).toMatchObject({ release: 3, skipped: { unavailable: [2] } });
-  expect(await host.upgrade(...npm)).toBe(3);
+  expect(await host.json('upgrade', '--yes', ...npm)).toMatchObject({ code: 2, json: { release: 3 } });
   expect((await host.run('plan')).stdout.match(/About \d/g)).toEqual(['About 4']);
 });
 

@@ -153,7 +153,8 @@ test('a hotfix prints the command that corrects a required release, and correcti
   await world.release('raft', '3.0.0');
   await runSuggested(world, (await world.release('gossip', '1.0.1', 'gossip')).text);
   await world.release('crdt', '1.0.1', 'crdt', '--from', '2');
-  expect(await changesIn(world, await host.upgrade())).toBe('crdt@1.0.1 gossip@1.0.1 raft@2.0.1');
+  const { json: step } = await host.json('upgrade', '--yes');
+  expect(await changesIn(world, step.release)).toBe('crdt@1.0.1 gossip@1.0.1 raft@2.0.1');
   expect((await host.run('releases')).stdout).toMatch(/ 7 .* required, installed/);
 
   const recall = ['yank', 'crdt@1.0.0', '--level', 'warn', '--reason', 'slow', '--use', '1.0.1'];
