@@ -19,7 +19,8 @@ it('the backup service keeps its files from other users, and leaves good backups
   const file = await host.run('ls /var/lib/hypersync-backups/n1/*/n1/000001-*-1keys.snapshot');
   for (const user of ['guest', 'hypersync'])
     expect((await host.attempt(`runuser -u ${user} -- cat ${file}`)).stderr).toContain('Permission denied');
-  expect(await host.run('curl --silent 127.0.0.1:8000/metrics')).toMatch(
+  const credentials = '--cacert ca.crt --cert node.crt --key node.key';
+  expect(await host.run(`cd /etc/hypersync/n1; curl --silent ${credentials} https://127.0.0.1:8000/metrics`)).toMatch(
     /^hypersync_backup_last_success_timestamp_seconds [1-9]/m,
   );
   await host.until(`journalctl --unit ${SERVICE} | grep 'was saved'`, 10);

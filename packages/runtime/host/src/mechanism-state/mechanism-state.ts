@@ -93,7 +93,7 @@ export class MechanismState {
     return (await this.prepareRestore(state, options))();
   }
 
-  /** @private Refuses what `restore` refuses, and returns the function that changes the keys. */
+  /** @internal Refuses what `restore` refuses, and returns the function that changes the keys. */
   prepareRestore(state: SavedState, options: RestoreOptions): Promise<() => Promise<RestoreSummary>> {
     const bound = this.#deps.context.capacities().stateBytes;
     return prepareRestore(this.requests, state, options, (plan) => requireFit(this.#node.member, bound, plan));
