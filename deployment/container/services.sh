@@ -83,6 +83,10 @@ reissue() {
   mkdir /tmp/renewal && cp "$cluster/ca.crt" "$cluster/ca.key" /tmp/renewal || return
   # A node's certificate names its signing key.
   if [ -r "${old%/*}/signing.key" ]; then mkdir "${new%/*}" && cp "${old%/*}/signing.key" "${new%/*}" || return; fi
+  # A client keeps its key, so that a revocation also covers the copies of its earlier certificates.
+  if [ "${old##*/}" = client ] && [ -e "$old.crt" ] && [ -r "$old.key" ]; then
+    mkdir -p "${new%/*}" && cp "$old.crt" "$old.key" "${new%/*}" || return
+  fi
   hypersync certs "$@" --out /tmp/renewal >/dev/null || return
   if [ -e "$old.crt" ] &&
     ! certificates_satisfy 'a.subjectAltName.split(", ").every((name) => b.subjectAltName.split(", ").includes(name))' "$old.crt" "$new.crt"; then

@@ -29,6 +29,8 @@ export interface ClusterFile {
 export function clusterFiles(options: {
   readonly members: readonly NewMember[];
   readonly clients?: readonly ClientIdentity[];
+  /** The private keys, as PEM by name, of the clients that keep their key. */
+  readonly clientKeys?: ReadonlyMap<string, string>;
   /** Further names for the certificate of every member. */
   readonly dnsNames?: readonly string[];
   readonly mechanism: string;

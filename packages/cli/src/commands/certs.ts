@@ -1,3 +1,4 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { chmodSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { dirname, join } from 'node:path';
@@ -27,8 +28,8 @@ export interface CertsFlags {
 
 /**
  * Generates certificates, keys and a configuration for each node, and certificates and keys for clients. If the
- * directory already has a CA, that CA signs and existing signing keys and configurations are kept, so the same command
- * renews certificates and adds nodes.
+ * directory already has a CA, that CA signs and existing signing keys, clients' keys and configurations are kept, so
+ * the same command renews certificates and adds nodes.
  */
 export async function certs(context: Context, flags: CertsFlags): Promise<number> {
   const wanted = parseRequest(context, flags);
@@ -40,10 +41,18 @@ export async function certs(context: Context, flags: CertsFlags): Promise<number
   const isSmall = members.length > 0 && members.length < 3 && members.every(({ joins }) => !joins);
   context.report.result(
     { schemaVersion: 1, kind: 'certificates', mechanism: members.length === 0 ? null : mechanism, ...made },
-    [textOf(made, addCommands), ...(wanted.openApi ? [OPEN_API] : []), ...(isSmall ? [SMALL_CLUSTER] : [])].join('\n'),
+    [
+      textOf(made, addCommands),
+      ...[...wanted.clientKeys.keys()].map(keptKeyText),
+      ...(wanted.openApi ? [OPEN_API] : []),
+      ...(isSmall ? [SMALL_CLUSTER] : []),
+    ].join('\n'),
   );
   return 0;
 }
+
+const keptKeyText = (name: string): string =>
+  `The client "${name}" keeps its key. If you have revoked that key, delete the client's directory, and run this again.`;
 
 const SMALL_CLUSTER = 'A cluster of fewer than three nodes tolerates no failure. Use it for development only.';
 
@@ -75,6 +84,8 @@ interface CertsRequest {
   readonly hasAuthority: boolean;
   readonly members: readonly NewMember[];
   readonly clients: readonly ClientIdentity[];
+  /** The private keys of the clients that already have one, by name. */
+  readonly clientKeys: ReadonlyMap<string, string>;
   readonly dnsNames: readonly string[];
   readonly openApi: boolean;
   /** Null if `--mechanism` was not given. */
@@ -107,9 +118,42 @@ function parseRequest(context: Context, flags: CertsFlags): CertsRequest {
     openApi,
     members,
     clients,
+    clientKeys: new Map(clients.flatMap((client) => keyToKeep(folder, client))),
     dnsNames: dnsNamesOf(flags),
     mechanism: mechanism === undefined ? null : offeredMechanism(activeCatalog(context), mechanism).id,
   };
+}
+
+/**
+ * Returns the name and private key of a client that already has a certificate. A revocation covers a key, so with a new
+ * key, nothing would be left here to revoke the certificate that is in use.
+ * @throws HS-1002 if the certificate is for another role, or its key is not beside it.
+ */
+function keyToKeep(folder: string, { name, role }: ClientIdentity): readonly (readonly [string, string])[] {
+  const directory = join(folder, 'clients', name);
+  const [certificateFile, keyFile] = [join(directory, 'client.crt'), join(directory, 'client.key')];
+  if (!pathExists(certificateFile)) return [];
+  const refusal = (problem: string): HyperSyncError =>
+    usageError(
+      `The client "${name}" already has a certificate, ${problem}. It would keep working beside a new one.`,
+      `Run hypersync clients revoke --file ${quoted(certificateFile)}, delete ${quoted(directory)}, and run this command again.`,
+    );
+  const key = pathExists(keyFile) ? read(keyFile) : '';
+  const names = namesInPair(read(certificateFile), key);
+  if (names === null) throw refusal('but client.key is missing or does not match it');
+  if (!names.includes(`URI:urn:hypersync:client:${role}:${name}`)) throw refusal(`whose role is not ${role}`);
+  return [[name, key]];
+}
+
+/** Returns the alternative names of a certificate, or null if the texts are not a certificate and its private key. */
+function namesInPair(certificate: string, key: string): readonly string[] | null {
+  try {
+    const parsed = new X509Certificate(certificate);
+    return parsed.checkPrivateKey(createPrivateKey(key)) ? (parsed.subjectAltName ?? '').split(', ') : null;
+  } catch {
+    // These calls only parse, so every error means that a text is malformed.
+    return null;
+  }
 }
 
 interface Made {
@@ -132,7 +176,14 @@ function make(context: Context, wanted: CertsRequest): Made & { readonly mechani
   const authority = hasAuthority
     ? { certificate: read(authoritySources.certificate), key: read(authoritySources.key) }
     : null;
-  const issuing = { dnsNames: wanted.dnsNames, authority, authoritySources, clock, random };
+  const issuing = {
+    dnsNames: wanted.dnsNames,
+    clientKeys: wanted.clientKeys,
+    authority,
+    authoritySources,
+    clock,
+    random,
+  };
   const all = clusterFiles({ members: [...others.members, ...members], clients, mechanism, openApi, ...issuing });
   const isTheirs = (path: string): boolean => others.members.some(({ id }) => path.startsWith(`${id}/`));
   return {

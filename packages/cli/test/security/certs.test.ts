@@ -123,6 +123,23 @@ it('issues client certificates, also later, from the existing CA', async () => {
   }
 });
 
+it('renews a client with its key, and replaces no certificate that would stay valid unseen', async () => {
+  await certs(THREE, '--clients', 'ops=admin');
+  const issue = (role: string) => program(null, 'certs', '--clients', `ops=${role}`, '--out', folder);
+  const [certificate, key] = [read('clients/ops/client.crt'), read('clients/ops/client.key')];
+  expect(await issue('read')).toMatchObject({ code: 64, err: expect.stringContaining('clients revoke --file') });
+  expect(read('clients/ops/client.crt')).toBe(certificate);
+
+  expect(await issue('admin')).toMatchObject({ code: 0, out: expect.stringContaining('keeps its key') });
+  expect(read('clients/ops/client.crt')).not.toBe(certificate);
+  expect(new X509Certificate(read('clients/ops/client.crt')).checkPrivateKey(createPrivateKey(key))).toBe(true);
+
+  rmSync(join(folder, 'clients/ops/client.key'));
+  expect(await issue('admin')).toMatchObject({ code: 64 });
+  rmSync(join(folder, 'clients/ops'), { recursive: true });
+  expect(await issue('read')).toMatchObject({ code: 0 });
+});
+
 it.each([
   ['--clients', 'shop=root'],
   ['--clients', '..=read'],

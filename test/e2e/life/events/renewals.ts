@@ -24,7 +24,7 @@ async function presentsItsCertificate(life: Life, member: Member): Promise<boole
   }
 }
 
-/** The members and the clients get new certificates and TLS keys. No member restarts. */
+/** The members and the clients get new certificates, and the members new TLS keys. No member restarts. */
 async function renewCertificates(life: Life): Promise<void> {
   const { cluster } = life;
   const ids = cluster.members.map(({ id }) => id);

@@ -24,6 +24,9 @@ import { CLIENT_PORT_OFFSET, HostNode } from './host-node.ts';
 
 const DAY_MS = 86_400_000;
 
+const NO_RECORDS =
+  'The cluster records only the certificates from hypersync clients issue. To revoke one from hypersync certs or from your own CA, run hypersync clients revoke --file DIRECTORY/clients/NAME/client.crt.';
+
 export interface IssueFlags {
   readonly role: Role;
   readonly out?: string;
@@ -131,7 +134,9 @@ export async function listClients(context: Context, flags: NodeFlags): Promise<n
   ]);
   context.report.result(
     { schemaVersion: 1, kind: 'clients', clients },
-    plain(table([['name', 'role', 'state', 'expires', 'key'], ...rows])),
+    rows.length === 0
+      ? `No certificate is on record. ${NO_RECORDS}`
+      : plain(table([['name', 'role', 'state', 'expires', 'key'], ...rows])),
   );
   return 0;
 }
@@ -206,7 +211,9 @@ export async function revokeClient(context: Context, given: RevokeFlags, name: s
   if (known.length === 0 && inFile === null)
     throw usageError(
       `There is no record of a certificate for ${JSON.stringify((name ?? keyId)!.slice(0, 80))}.`,
-      "Run sudo hypersync clients list on the issuer's host to see the names and keys, or pass a certificate with --file.",
+      all.length === 0
+        ? NO_RECORDS
+        : "Run sudo hypersync clients list on the issuer's host to see the names and keys, or pass a certificate with --file.",
     );
   if (member !== true)
     await requireNoMember(remote, known.length > 0 ? known.filter((key) => !key.isRevoked) : [inFile!]);

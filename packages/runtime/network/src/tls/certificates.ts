@@ -1,4 +1,4 @@
-import { createPublicKey, generateKeyPairSync, X509Certificate, type KeyObject } from 'node:crypto';
+import { createPrivateKey, createPublicKey, generateKeyPairSync, X509Certificate, type KeyObject } from 'node:crypto';
 import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
 import { systemClock, systemRandom, type Clock, type Random } from '@hypersync/base';
@@ -51,6 +51,8 @@ export function issueCertificates(options: {
     readonly signingKey?: string;
   }[];
   readonly clients?: readonly ClientIdentity[];
+  /** @internal The private keys, as PEM by name, of the clients that keep their key. */
+  readonly clientKeys?: ReadonlyMap<string, string>;
   readonly authority?: KeyPair;
   /** The files that `authority` was read from, for error messages. */
   readonly authoritySources?: KeyPair;
@@ -68,8 +70,9 @@ export function issueCertificates(options: {
   const authority = options.authority ?? createAuthority(AUTHORITY, now, random);
   const issuer = openAuthority(authority, authoritySources, now);
   const validity = { from: now - BACKDATING_MS, to: now - BACKDATING_MS + days * DAY_MS };
-  const leaf = (subject: Subject): [string, KeyPair] => {
-    const { privateKey, publicKey } = newTlsKeys();
+  const leaf = (subject: Subject, key?: string): [string, KeyPair] => {
+    const privateKey = key === undefined ? newTlsKeys().privateKey : createPrivateKey(key);
+    const publicKey = createPublicKey(privateKey);
     return [
       subject.name,
       { certificate: signLeaf(issuer, subject, publicKey, validity, random), key: pemOf(privateKey) },
@@ -78,7 +81,7 @@ export function issueCertificates(options: {
   return {
     authority,
     nodes: new Map(nodes.map(({ id, hosts, signingKey }) => leaf({ ...nodeSubject(id, hosts), signingKey }))),
-    clients: new Map(clients.map((client) => leaf(clientSubject(client)))),
+    clients: new Map(clients.map((client) => leaf(clientSubject(client), options.clientKeys?.get(client.name)))),
   };
 }
 
