@@ -88,8 +88,10 @@ export function rebuildSteps(mechanism: string, members: number): string {
     `Under quorum or a Byzantine mechanism, first run ${saveLocal} for each running member that has its data, and take the newest file`,
     'Otherwise take the latest backup',
     'Check the file with hypersync snapshot verify FILE, and copy any data directories and data keys that are left',
+    'Keep applications away until the last step, because the new cluster starts without a policy, and repeats fencing tokens until the restore',
     `Then ${steps().rebuild(mechanism, members)}`,
     'If you have a key backup, restore it with hypersync personal-data keys restore FILE --passphrase-file FILE',
+    'Last, repeat the revocations, policy changes and erasures that came after the backup',
   ].join('. ');
 }
 

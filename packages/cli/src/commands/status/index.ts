@@ -123,7 +123,9 @@ function problemOf(running: Running): HyperSyncError | null {
       hint: `Point the clients of this node at a current member. If it has missed its removal, it may have writes that the cluster lacks, so copy its data directory. To destroy its data, ${steps().retire}.`,
     });
   if (running.identity?.waiting != null)
-    return new HyperSyncError(codes.nodeNotReady, running.identity.waiting, { hint: 'Use another member meanwhile.' });
+    return new HyperSyncError(codes.nodeNotReady, running.identity.waiting, {
+      hint: 'If another member is ready, use it meanwhile.',
+    });
   if (running.crashingOn.length > 0)
     return new HyperSyncError(codes.nodeNotRunning, reason.message, {
       hint: 'Follow the steps for a plugin that keeps crashing, and report its error to the vendor.',

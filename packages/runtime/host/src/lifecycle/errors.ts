@@ -50,6 +50,8 @@ export function stateLostError(self: NodeId, epoch: number, { rejoins = false } 
 
 /** Returns the error for a node that waits for an epoch. Its code makes clients try another member. */
 export function waitingError(message: string, { isRejoining }: { isRejoining: boolean }): HyperSyncError {
-  const options = isRejoining ? { hint: 'Use another member meanwhile.', details: { isRejoining } } : {};
+  const options = isRejoining
+    ? { hint: 'If another member is ready, use it meanwhile.', details: { isRejoining } }
+    : {};
   return new HyperSyncError(codes.nodeNotRunning, message, options);
 }

@@ -203,7 +203,9 @@ it.for([
     await startBlank(world, ids);
     await world.simulation.pass(10_000);
     for (const id of ids) expect(world.node(id).isReady).toBe(false);
-    expect(world.node('a').identity.waiting).toMatch(/No member has its data.*--forget-cluster/);
+    expect(world.node('a').identity.waiting).toMatch(
+      /No member has its data.*Keep applications away.*--forget-cluster.*repeat the revocations/,
+    );
   }),
 );
 
