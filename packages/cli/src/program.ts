@@ -19,7 +19,7 @@ import { addFederation } from './command-line/federation.ts';
 import { addHosts } from './command-line/hosts.ts';
 import { addMultisig } from './command-line/multisig.ts';
 import { addPersonalData } from './command-line/personal-data.ts';
-import { adviseOnUsageError, takenFlagsError } from './command-line/flag-advice.ts';
+import { adviseOnUsageError, missingCommandError, takenFlagsError } from './command-line/flag-advice.ts';
 import { addGovernance } from './command-line/governance.ts';
 import { addSnapshot } from './command-line/snapshot.ts';
 import { SPELLINGS } from './command-line/spellings.ts';
@@ -59,7 +59,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
   try {
     const resolved = resolveCommand(program, SPELLINGS, argv);
     program.parse(resolved.argv, { from: 'user' });
-    const ambiguity = takenFlagsError(resolved.command, argv);
+    const ambiguity = takenFlagsError(resolved.command, argv) ?? missingCommandError(resolved.command, argv);
     if (ambiguity !== null) {
       err.write(ambiguity);
       return EXIT_USAGE;

@@ -19,7 +19,7 @@ export const BASE_ERRORS = {
   'HS-1003': {
     title: 'Malformed JSON',
     cause: 'The input is not valid JSON, contains a duplicate key, is nested too deeply or exceeds its size limit.',
-    hint: 'Correct the file at the position given in the message, or download it again.',
+    hint: 'Correct the JSON in the input that the message names.',
     exit: 65,
     http: 400,
   },

@@ -85,3 +85,9 @@ export function takenFlagsError(parsed: Command, argv: readonly string[]): strin
   if (words.every((word, at) => word === argv.at(at - words.length))) return null;
   return `error: The flags after the command could be meant for hypersync or for that command.\nPut the flags of hypersync before the command. ${SEPARATOR_ADVICE}\n`;
 }
+
+/** Refuses `lock NAME --`, as an empty shell variable leaves it, because that would hold the lock without end. */
+export function missingCommandError(parsed: Command, argv: readonly string[]): string | null {
+  if (parsed.name() !== 'lock' || parsed.args.length !== 1 || argv.at(-1) !== '--') return null;
+  return 'error: No command follows --.\nTo hold the lock until you interrupt it, leave -- out.\n';
+}

@@ -123,6 +123,11 @@ async function restore(
   const source = await prepareRestore(context, input);
   if (exact) requireWholeState(source.head);
   refuseEmpty(input, source.entries, flags);
+  if (source.survey.personalValues > 0 && flags.clients !== undefined && flags.api === undefined && !allowWeaker)
+    throw usageError(
+      'The file holds personal values, and only the REST API can tell whether the cluster has their data keys.',
+      'Pass --api beside --clients. To restore without that check, pass --allow-weaker.',
+    );
   const choices = await withClient(context, flags, async (client) => {
     const checked = { exact, allowWeaker, isChecked: await checkTarget(client, source, flags) };
     const mayChangeSettings = (source.head.security ?? source.head.credentials) !== undefined;

@@ -29,6 +29,10 @@ describe('lock', () => {
   const file = (name: string): string => join(folder, name);
   const started = (name: string) => expect.poll(() => existsSync(file(name))).toBe(true);
 
+  it('refuses -- without a command', async () => {
+    expect(await run('lock', 'job', '--')).toMatchObject({ code: 64, err: expect.stringContaining('No command') });
+  });
+
   it('passes its arguments unchanged and an increasing fencing token, returns the exit status, and releases the lock', async () => {
     const script = 'echo "$HYPERSYNC_FENCING_TOKEN $0" >> tokens; exit 7';
     for (const _ of [1, 2])

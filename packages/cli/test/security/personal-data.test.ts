@@ -50,7 +50,7 @@ async function cluster(options: Parameters<typeof startRunning>[0]) {
     return JSON.parse(out);
   };
   const metrics = async () => (await fetch(`${apis[0]!.address}/metrics`)).text();
-  return { host, nodes, directories, enable, run, json, metrics };
+  return { host, nodes, directories, enable, run, json, metrics, clientAddress: clients.clientAddress! };
 }
 
 it('brings personal data back in a new cluster, without the subjects whose erasure reached the backup', async () => {
@@ -75,6 +75,8 @@ it('brings personal data back in a new cluster, without the subjects whose erasu
   expect(await old.json(backup)).toMatchObject({ backup: { liveKeys: 1 }, backups: [{ id, pendingErasures: 0 }] });
   expect((await old.run('personal-data erase bob --yes')).code).toBe(66);
 
+  const withoutApi = ['snapshot', 'restore', 'values.backup', '--clients', fresh.clientAddress];
+  expect((await programWith({ cwd: folder }, null, ...withoutApi)).err).toContain('Pass --api beside --clients');
   expect(await fresh.run('snapshot restore values.backup')).toMatchObject({
     code: 65,
     err: expect.stringContaining('cannot read 2 personal values'),

@@ -32,8 +32,9 @@ export async function* discover(
       }
       return;
     } catch (error) {
-      // After a compaction or a restore, start again from a new listing.
-      if (!isHyperSyncError(error) || error.code !== errorCodes.revisionCompacted) throw error;
+      // After a compaction, a restore or a rebuild of the cluster, start again from a new listing.
+      if (!isHyperSyncError(error)) throw error;
+      if (error.code !== errorCodes.revisionCompacted && error.code !== errorCodes.futureRevision) throw error;
     }
   }
 }

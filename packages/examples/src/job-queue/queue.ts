@@ -127,7 +127,8 @@ export class JobQueue {
       }))
         if (changes.length > 0) return;
     } catch (error) {
-      if (!isHyperSyncError(error) || error.code !== errorCodes.revisionCompacted) throw error;
+      if (!isHyperSyncError(error)) throw error;
+      if (error.code !== errorCodes.revisionCompacted && error.code !== errorCodes.futureRevision) throw error;
     }
   }
 
