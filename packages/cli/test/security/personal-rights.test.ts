@@ -125,6 +125,10 @@ it('never widens a request, and says what it was limited to', async () => {
     await expect(as.ops.delete({ ...addressOf('tom'), ...bad } as never)).rejects.toMatchObject(invalid);
     await expect(service.data.erase(selector)).rejects.toMatchObject(invalid);
   }
+  for (const data of [as.ops, service.data])
+    await expect(data.erase({ subject: 'tom', purpose: undefined })).rejects.toMatchObject(invalid);
+  await expect(as.ops.setRetention({ subject: 'nobody' }, 1)).rejects.toMatchObject({ code: 'HS-2665' });
+  expect((await rest('ops', 'retention', { subject: 'nobody', retainSeconds: 1 })).status).toBe(404);
   await expect(as.ops.erase(addressOf('tom'))).rejects.toMatchObject(invalid);
   await expect(as.ops.erase({ subject: 'tom' }, { purpose: 'news' } as never)).rejects.toMatchObject(invalid);
   await expect(as.ops.put(addressOf('tom'), '', { retain: 1 } as never)).rejects.toMatchObject(invalid);

@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
 import { CountedBody, overheadOfJson, type Intake } from '@hypersync/network/server';
 import type { FastifyRequest } from 'fastify';
+import { checkNumbers } from './bytes-as-json.ts';
 import type { ApiContext } from './call.ts';
 import { bodyLimitsOf, type BodyLimits } from './contract/body-limits.ts';
 import type { Operation } from './contract/operation.ts';
@@ -52,7 +53,10 @@ export async function readBody(
   if (body.length === 0) return undefined;
   await intake.admit(body.length, overheadOfJson(body));
   if (request.socket.destroyed) throw cutOff();
-  return parseJson(body, { ...limits, source: 'The request body' });
+  const source = 'The request body';
+  const json = parseJson(body, { ...limits, source });
+  checkNumbers(body, source);
+  return json;
 }
 
 const cutOff = (): HyperSyncError =>

@@ -37,6 +37,8 @@ describe('values over REST', () => {
     ...['"Y"', '"YQ="', '"YR=="', '"===="', '"Y Q=="', '"-_-_"', '5', 'null'].map((text) => `{"base64":${text}}`),
     '{"id":12345678901234567890}',
     '1e999',
+    '{"amt":12345678.123456789012}',
+    '[1e-400]',
     '"\\ud800"',
   ])('rejects %s, which it cannot store exactly', async (value) => {
     const body = `{"key":"invalid","value":${value}}`;
@@ -56,6 +58,11 @@ describe('values over REST', () => {
     const [value] = (await read('again'))['values'] as unknown[];
     expect((await propose({ key: 'again', value, expected: value })).body['success']).toBe(true);
     expect(bytes.equals((await members[0].node.read('again')).values[0]!)).toBe(true);
+  });
+
+  it('points to leases if a put has a TTL', async () => {
+    const { body } = await askAt(members[0].api, '/v1/values/k', { method: 'PUT', body: { value: 'v', ttl: 5 } });
+    expect(JSON.stringify(body)).toContain('POST /v1/leases');
   });
 
   it('accepts the deepest transaction', async () => {

@@ -11,7 +11,7 @@ import type { Leases } from './leases.ts';
 import { WRITE, type WriteOptions, type Written } from './requests/values.ts';
 import type { CommandOptions, RequestOptions, StoreAccess } from './store-access.ts';
 import { PUT_OPERATION, putOperation, Transaction, type PutOptions } from './transaction.ts';
-import { comparisonOf, Value, type Writable } from './value.ts';
+import { comparisonOf, OMITTED_VALUE, Value, type Writable } from './value.ts';
 
 /** The options of `kv.get` and `kv.count`. */
 export interface GetOptions extends RequestOptions {
@@ -132,7 +132,12 @@ export class KeyValueStore {
       const page = await this.#store.execute({ type: 'range', ...range, revision, keysOnly, limit }, common);
       revision ||= page.revision;
       left -= page.entries.length;
-      yield { entries: page.entries.map(entryOf), more: page.more, revision };
+      const entries = page.entries.map(entryOf);
+      yield {
+        entries: keysOnly === true ? entries.map((entry) => ({ ...entry, value: OMITTED_VALUE })) : entries,
+        more: page.more,
+        revision,
+      };
       const last = page.entries.at(-1);
       if (!page.more || left <= 0 || last === undefined) return;
       range = { ...range, key: keyAfter(last.key) };

@@ -59,7 +59,8 @@ const BOUNDS: OptionRules<Extract<Range, { from: Key }>> = { from: 'any', to: 'a
 
 /**
  * @internal Like `rangeOf`, for a delete.
- * @throws HS-2406 for an empty prefix or an undefined end, which usually come from a variable that was not set.
+ * @throws HS-2406 for an empty prefix or an undefined end, which usually come from a variable that was not set,
+ * and for a range that ends before its start.
  */
 export function rangeToDelete(keys: Keys): KeyRange & { readonly all?: true } {
   const range = rangeOf(keys);
@@ -75,6 +76,8 @@ export function rangeToDelete(keys: Keys): KeyRange & { readonly all?: true } {
       'The end of the range is undefined, so the delete would cover every key from its start on.',
       'Check the variable that holds it. For a range without an end, leave out "to".',
     );
+  if ('from' in keys && keys.to !== undefined && Buffer.compare(keyBytes(keys.from), keyBytes(keys.to)) > 0)
+    throw invalidArgument('The range ends before its start, so it selects no key.', 'Swap "from" and "to".');
   return range;
 }
 

@@ -1,5 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { checkPersonalFields, checkPersonalInput } from '@hypersync/kv-model';
+import { checkPersonalFields, checkPersonalInput, checkPurposeIsSet } from '@hypersync/kv-model';
 import type { PersonalDataRequest, PersonalDataResult, PersonalEntry, PersonalRetention } from '@hypersync/kv-model';
 import { checkCallOptions, COMMAND } from './arguments/options.ts';
 import type { Retrier } from './retry.ts';
@@ -60,6 +60,7 @@ export class PersonalData {
 
   /**
    * Writes a value. `retainSeconds` starts or extends the retention period of its purpose, and never shortens it.
+   * @throws HS-2661 if the purpose is already kept for longer than `retainSeconds`.
    * @throws HS-2058 if it may have taken effect. It is not retried, because that could undo a later change.
    */
   async put(
@@ -103,7 +104,10 @@ export class PersonalData {
     return this.#allPages({ ...checkedSelector(selector), operation: 'export' }, options, withValue);
   }
 
-  /** Sets when the data is erased, in seconds from now. Null keeps it. Returns the purposes that it changed. */
+  /**
+   * Sets when the data is erased, in seconds from now. Null keeps it. Returns the purposes that it changed.
+   * @throws HS-2665 if no data matches.
+   */
   async setRetention(
     selector: PersonalSubject,
     retainSeconds: number | null,
@@ -111,12 +115,17 @@ export class PersonalData {
   ): Promise<readonly PersonalRetention[]> {
     if (retainSeconds === undefined) throw invalid('The retention period must be a number of seconds, or null.');
     const change = { operation: 'retention', retainSeconds: retainSeconds ?? undefined } as const;
-    return (await this.#ask({ ...checkedSelector(selector), ...change }, options)).purposes;
+    const { purposes } = await this.#ask({ ...selectorToErase(selector), ...change }, options);
+    if (purposes.length > 0) return purposes;
+    throw new HyperSyncError(codes.personalValueNotFound, 'No data matches, so no retention period was set.');
   }
 
-  /** Destroys the keys of the selected data, which cannot be undone. It is safe to repeat. */
+  /**
+   * Destroys the keys of the selected data, which cannot be undone. It is safe to repeat. `keyIds` is empty if no data
+   * matches, because the cluster cannot tell an erased subject from an unknown one.
+   */
   async erase(selector: PersonalSubject, options: CommandOptions = {}): Promise<PersonalErasure> {
-    const result = await this.#ask({ ...checkedSelector(selector), operation: 'erase' }, options);
+    const result = await this.#ask({ ...selectorToErase(selector), operation: 'erase' }, options);
     const { keyIds, unconfirmed, outdatedBackups, missingValues } = result;
     return { keyIds, unconfirmed, outdatedBackups, missingValues };
   }
@@ -159,6 +168,12 @@ function checkedSelector(selector: PersonalSubject): PersonalSubject {
   checkPersonalFields(selector, SELECTOR_FIELDS, 'The selector');
   const { subject, purpose, tenant } = selector;
   return { subject, purpose, tenant };
+}
+
+function selectorToErase(selector: PersonalSubject): PersonalSubject {
+  const checked = checkedSelector(selector);
+  checkPurposeIsSet(selector);
+  return checked;
 }
 
 function checkedAddress(address: PersonalAddress): PersonalAddress {

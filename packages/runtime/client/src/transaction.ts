@@ -5,7 +5,7 @@ import { checkCallOptions } from './arguments/options.ts';
 import { entryOf, keyBytes, rangeOf, rangeToDelete, type Entry, type Key, type Keys } from './keys.ts';
 import { leaseIdOf, type LeaseReference } from './lease.ts';
 import type { CommandOptions, StoreAccess } from './store-access.ts';
-import { bytesOf, operandOf, type Writable } from './value.ts';
+import { bytesOf, type Writable } from './value.ts';
 
 /** The options of `op.put`, which `kv.put` takes too. */
 export interface PutOptions {
@@ -31,12 +31,14 @@ function compareNumber(target: Exclude<Comparison['target'], 'value'>) {
  * numbers are 0 and every comparison of the value fails.
  */
 export const compare = {
-  value: (keys: Keys, operator: Operator, operand: Writable): Comparison => ({
-    ...rangeOf(keys),
-    target: 'value',
-    operator,
-    operand: operandOf(operand),
-  }),
+  value: (keys: Keys, operator: Operator, operand: Writable): Comparison => {
+    if (typeof operand === 'number' && (operator === '<' || operator === '>'))
+      throw invalidArgument(
+        `A value cannot be compared with a number by ${operator}, because values compare as bytes, where 9 is greater than 50.`,
+        'Store and compare strings that are padded to one width, or read the value and compare its modRevision.',
+      );
+    return { ...rangeOf(keys), target: 'value', operator, operand: bytesOf(operand) };
+  },
   version: compareNumber('version'),
   createRevision: compareNumber('createRevision'),
   modRevision: compareNumber('modRevision'),

@@ -1,6 +1,6 @@
 import { inspect, type InspectOptions } from 'node:util';
 import { isAnyArrayBuffer, isDataView, isUint8Array } from 'node:util/types';
-import { bytesToJson, toUtf8, type JsonBytes } from '@hypersync/base';
+import { bytesToJson, hasInexactNumber, toUtf8, type JsonBytes } from '@hypersync/base';
 import { checkOptions } from '@hypersync/base/options';
 import { encodeWrite } from '@hypersync/network';
 import { invalidArgument } from './arguments/complaints.ts';
@@ -30,11 +30,26 @@ export function bytesOf(value: Writable): Uint8Array {
     const message = 'The value is not valid Unicode: it contains a lone surrogate, which UTF-8 cannot represent.';
     throw invalidArgument(message, 'Cut text between characters, or replace the surrogate with toWellFormed().');
   }
+  if (value === OMITTED_VALUE)
+    throw invalidArgument('The entry was listed with keysOnly, so it has no value.', 'List it without keysOnly.');
   if (isValue(value)) return value.bytes;
   if (value instanceof Uint8Array && value.length > 0) return value;
   if (isAnyArrayBuffer(value)) return viewOf(value);
   if (isUint8Array(value) || isDataView(value)) return viewOf(value.buffer, value);
+  if (typeof value === 'object' && value !== null) refuseReadResult(value);
   return toUtf8(jsonText(value));
+}
+
+/** Refuses the objects in which a read returns values, because JSON would store them in place of the value. */
+function refuseReadResult(object: object): void {
+  const { key, value, values, position, 0: first } = object as Readonly<Record<string, unknown>>;
+  if ((isValue(key) && isValue(value)) || (Array.isArray(values) && values.every(isValue) && position !== undefined))
+    throw invalidArgument('The whole result of a read is not a value.', 'Pass its property value.');
+  if (isValue(first) && !Array.isArray(object))
+    throw invalidArgument(
+      'The value is a spread array of Value objects.',
+      'The function of update receives an array. Decode its element, as in ([value]) => ({ ...value?.json() }).',
+    );
 }
 
 /**
@@ -86,18 +101,7 @@ export function comparisonOf(options: { readonly expected?: Writable | undefined
   readonly expected?: Uint8Array | null;
 } {
   if (!('expected' in options)) return {};
-  return { expected: options.expected == null ? null : operandOf(options.expected) };
-}
-
-/**
- * @internal Encodes the value with which a key is compared.
- * @throws HS-2406 for the whole result of a read, which would never be equal.
- */
-export function operandOf(operand: Writable): Uint8Array {
-  const { key, value, values, position } = Object(operand) as Readonly<Record<string, unknown>>;
-  if ((isValue(key) && isValue(value)) || (Array.isArray(values) && values.every(isValue) && position !== undefined))
-    throw invalidArgument('A key cannot be compared with the whole result of a read.', 'Pass its property value.');
-  return bytesOf(operand);
+  return { expected: options.expected == null ? null : bytesOf(options.expected) };
 }
 
 const DECODER = new TextDecoder('utf-8', { ignoreBOM: true });
@@ -115,13 +119,18 @@ export class Value {
     return DECODER.decode(this.bytes);
   }
 
-  /** @throws SyntaxError if the value is not valid JSON. */
+  /** @throws SyntaxError if the value is not valid JSON, and HS-2406 if parsing would change one of its numbers. */
   json(): unknown;
   /** Like `json()`, with a type that the caller asserts. The value is not checked against it. */
   // oxlint-disable-next-line typescript/no-unnecessary-type-parameters
   json<T>(): T;
   json(): unknown {
-    return JSON.parse(this.text().replace(/^\uFEFF/, ''));
+    const parsed: unknown = JSON.parse(this.text().replace(/^\uFEFF/, ''));
+    if (!hasInexactNumber(this.bytes)) return parsed;
+    throw invalidArgument(
+      'The value contains a number that JavaScript would round to another one.',
+      'Read it with text(), and use a parser that keeps such numbers. Or store the number as a string.',
+    );
   }
 
   toString(): string {
@@ -143,3 +152,6 @@ export class Value {
     return true;
   }
 }
+
+/** @internal The empty value of an entry that was listed with `keysOnly`. It cannot be written or compared. */
+export const OMITTED_VALUE: Value = new Value(new Uint8Array());

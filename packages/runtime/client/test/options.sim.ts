@@ -231,6 +231,23 @@ describe('a mistaken argument', () => {
     ['a misspelled end of a range to delete', (client) => client.kv.delete({ from: 'a', end: 'b' })],
     ['a misspelled end of a range to list', (client) => client.kv.list({ from: 'a', end: 'b' })],
     ['an end that is not set in a range to delete', (client) => client.kv.delete({ from: 'a', to: undefined })],
+    ['an inverted range to delete', (client) => client.kv.delete({ from: 'z', to: 'a' })],
+    ['a number to order values by', async () => compare.value('k', '>', 50)],
+    [
+      'an entry as a value',
+      async (client) => (await client.kv.put('k', 1), client.kv.put('l', await client.kv.get('k'))),
+    ],
+    [
+      'the spread argument of update',
+      async (client) => (await client.kv.put('k', {}), client.update('k', (values: object) => ({ ...values, b: 2 }))),
+    ],
+    [
+      'a value that keysOnly has left out',
+      async (client) => {
+        await client.kv.put('k', 1);
+        return client.kv.put('k', (await client.kv.list('k', { keysOnly: true })).entries[0].value);
+      },
+    ],
     ['a limit of 0', (client) => client.kv.list({ prefix: 'a' }, { limit: 0 })],
     ['a timeout of 0', (client) => client.kv.put('k', 1, { timeoutMs: 0 })],
     ['text for a flag', (client) => client.kv.list('k', { keysOnly: 'false' })],

@@ -144,7 +144,10 @@ describe('retention', () => {
   it('is extended by a write, but never shortened', async () => {
     const { at } = await cluster();
     const put = async (retainSeconds: number) => (await at('a').put({ ...ALICE, value, retainSeconds })).expiresAt;
-    expect([await put(60), await put(1), await put(90)]).toEqual([60, 60, 90].map((seconds) => 1e12 + 1000 * seconds));
+    expect([await put(60), await put(60), await put(90)]).toEqual([60, 60, 90].map((seconds) => 1e12 + 1000 * seconds));
+    await expect(put(1)).rejects.toThrow('cannot shorten');
+    await at('a').setRetention({ subject: 'alice', retainSeconds: null });
+    await expect(put(90)).rejects.toThrow('cannot shorten');
   });
 
   it('does not end because of one wrong clock, or on a member that missed an extension', async () => {

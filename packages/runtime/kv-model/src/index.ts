@@ -35,7 +35,14 @@ export type {
   PersonalOperation,
   PersonalRetention,
 } from './personal-data.ts';
-export { checkPersonalFields, checkPersonalInput, isDataOwner, isPurpose, SHARED_DATA } from './personal-input.ts';
+export {
+  checkPersonalFields,
+  checkPersonalInput,
+  checkPurposeIsSet,
+  isDataOwner,
+  isPurpose,
+  SHARED_DATA,
+} from './personal-input.ts';
 export * from './mechanism-state.ts';
 export { refuseUnconfirmedWipe, selectsEveryKey } from './wipe.ts';
 export { checkRequestFields, KEY_WATCH } from './request-fields.ts';

@@ -72,7 +72,13 @@ export function decodeWrite(bytes: Uint8Array): KeyWrite | null {
  */
 export function assertValidKey(key: string, maxBytes: number = LIMITS.keyBytes): void {
   if (!key.isWellFormed())
-    throw new HyperSyncError(codes.unsupportedOperation, 'The key is not valid Unicode: it contains a lone surrogate.');
+    throw new HyperSyncError(
+      codes.unsupportedOperation,
+      'The key is not valid Unicode: it contains a lone surrogate.',
+      {
+        hint: 'Cut text between characters, or replace the surrogate with toWellFormed().',
+      },
+    );
   const size = Buffer.byteLength(key);
   if (size > maxBytes)
     throw new HyperSyncError(codes.limitExceeded, `The key is ${size} bytes long; the limit is ${maxBytes}.`);

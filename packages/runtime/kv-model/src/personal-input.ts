@@ -60,6 +60,16 @@ export function checkPersonalFields(given: unknown, fields: readonly string[], w
   throw invalid(`${what} may have the fields ${fields.join(', ')}, but not ${JSON.stringify(unknown.slice(0, 40))}.`);
 }
 
+/** @throws HS-2661 if the purpose of data to erase is undefined, which usually comes from a variable that was not set. */
+export function checkPurposeIsSet(selector: { readonly purpose?: string | undefined }): void {
+  if (!('purpose' in selector) || selector.purpose !== undefined) return;
+  throw new HyperSyncError(
+    codes.invalidPersonalDataRequest,
+    'The purpose is undefined, so the request would cover every purpose of the subject.',
+    { hint: 'Check the variable that holds it. To cover every purpose, leave out "purpose".' },
+  );
+}
+
 function checkText(field: string, text: string): void {
   if (
     typeof text !== 'string' ||

@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { freePort } from '../../../runtime/network/src/index.ts';
 import { expect, it, onTestFinished } from 'vitest';
 import { fetchAgentStatus, Seals, startAgent, type AgentOptions } from '../src/index.ts';
+import { Role } from '../src/role/role.ts';
 
 const OPTIONS = { nodeId: 'a', environment: 'dev', listen: { host: '127.0.0.1', port: 0 } };
 
@@ -21,6 +22,11 @@ it.each<[Partial<AgentOptions>, string]>([
   [{ tls: { cert: 'no', key: 'no' } }, 'HS-2560'],
 ])('refuses %j with %s', async (changes, code) => {
   await expect(start(changes)).rejects.toMatchObject({ code });
+});
+
+it('refuses an empty node ID of a role, and a hook that is no function', () => {
+  expect(() => new Role({ nodeId: '' })).toThrow('is empty');
+  expect(() => new Role({ nodeId: 'a' }).onPromote(undefined as never)).toThrow('must be a function');
 });
 
 it('runs the hooks of prepare for the first promotion, and those of the demotion before stop resolves', async () => {

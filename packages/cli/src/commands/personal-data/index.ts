@@ -117,7 +117,13 @@ export const retention: Command = async (context, flags, [subject, period]) => {
     ...selectorOf(flags, subject!),
     retainSeconds: period === 'none' ? null : secondsIn(period!),
   };
-  const { purposes } = await remoteOf(context, flags).call('setRetention', { body: request });
+  const { purposes } = await remoteOf(context, flags)
+    .call('setRetention', { body: request })
+    .catch((error: unknown) => {
+      // The report below names the tenant and the purpose to which the request was limited.
+      if (isHyperSyncError(error) && error.code === codes.personalValueNotFound) return { purposes: [] };
+      throw error;
+    });
   return print(
     context,
     { purposes },

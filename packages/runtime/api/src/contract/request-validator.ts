@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { isObject } from '@hypersync/base/shape';
 import { explainProblem } from '@hypersync/manifest';
-import type { Ajv2020, ValidateFunction } from 'ajv/dist/2020.js';
+import type { Ajv2020, ErrorObject, ValidateFunction } from 'ajv/dist/2020.js';
 import type { Operation, Schema } from './operation.ts';
 import { SCHEMAS } from './schemas/index.ts';
 
@@ -74,6 +74,17 @@ async function openAjv({ coerceTypes }: { readonly coerceTypes: boolean }): Prom
 
 function assertValid(validate: ValidateFunction, value: unknown, source: string): void {
   if (validate(value)) return;
-  const { path, message, fix } = explainProblem(validate.errors?.[0], value);
-  throw new HyperSyncError(codes.invalidRequest, `${source}: ${path} ${message}`, { hint: fix, details: { path } });
+  const error = validate.errors?.[0];
+  const { path, message, fix } = explainProblem(error, value);
+  const hint = asksForExpiry(error) ? EXPIRY_HINT : fix;
+  throw new HyperSyncError(codes.invalidRequest, `${source}: ${path} ${message}`, { hint, details: { path } });
+}
+
+const EXPIRY_HINT = 'A key expires with its lease. Create one with POST /v1/leases, and send its ID as "lease".';
+
+/** Whether a put has a field such as `ttl`. Without the field, the key would stay forever. */
+function asksForExpiry(error: ErrorObject | undefined): boolean {
+  const field: unknown = error?.params['additionalProperty'];
+  const known: unknown = error?.parentSchema?.['properties'];
+  return typeof field === 'string' && /^(ttl|expir)/i.test(field) && isObject(known) && 'keepLease' in known;
 }

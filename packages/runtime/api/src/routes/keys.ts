@@ -13,7 +13,7 @@ import { KeyEvents, parseEventId } from '../store/key-events.ts';
 import { execute, invalidRequest, keyAsText, keyIn, optionsOf, rangeIn } from '../store/parameters.ts';
 import { requirePrevious } from '../store/previous-values.ts';
 import { readablePrefixes } from '../store/readable-prefixes.ts';
-import { putOf, transactionOf, type PutBody, type TransactionBody } from '../store/requests.ts';
+import { checkOrder, putOf, transactionOf, type PutBody, type TransactionBody } from '../store/requests.ts';
 import { deleteAsJson, putAsJson, transactionAsJson } from '../store/responses.ts';
 import { sessionAfter } from '../store/session-token.ts';
 import type { StreamedEvent } from '../streams.ts';
@@ -95,6 +95,7 @@ export const deleteValue: Handler = async (call, context) => {
 export const deleteValues: Handler = async (call, context) => {
   const { all = false, limit, previous } = call.parameters as Parameters;
   const range = rangeIn(call);
+  checkOrder(range, 'The request URL');
   // An unset variable in a script must not empty the store.
   if (selectsEveryKey(range) && !all)
     throw invalidRequest('The request URL selects every key. Give a prefix or a range, or confirm it with all=true.');

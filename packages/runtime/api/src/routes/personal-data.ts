@@ -85,9 +85,11 @@ export const exportPersonalValues: Handler = async (call, context) => {
   return { values: page.values.map(withValue), next: page.next, ...missingIn(page) };
 };
 
-export const setRetention: Handler = async (call, context) => ({
-  purposes: (await perform('retention', call, context)).purposes.map(retentionOf),
-});
+export const setRetention: Handler = async (call, context) => {
+  const { purposes } = await perform('retention', call, context);
+  if (purposes.length > 0) return { purposes: purposes.map(retentionOf) };
+  throw new HyperSyncError(codes.personalValueNotFound, 'No data matches, so no retention period was set.');
+};
 
 export const eraseSubject: Handler = async (call, context) => {
   const erasure = await perform('erase', call, context);

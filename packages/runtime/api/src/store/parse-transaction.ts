@@ -1,5 +1,6 @@
 import { parseJson } from '@hypersync/base';
 import type { TxnRequest } from '@hypersync/kv-model';
+import { checkNumbers } from '../bytes-as-json.ts';
 import { bodyLimitsOf } from '../contract/body-limits.ts';
 import { KEYS } from '../contract/operations/keys.ts';
 import { RequestValidator } from '../contract/request-validator.ts';
@@ -16,6 +17,7 @@ export const MAX_TRANSACTION_BYTES: number = bodyLimitsOf(KEYS.transact).maxByte
  */
 export async function parseTransaction(json: Uint8Array, source: string): Promise<TxnRequest> {
   const body = parseJson(json, { ...bodyLimitsOf(KEYS.transact), source });
+  checkNumbers(json, source);
   await new RequestValidator().body(KEYS.transact, body);
   return transactionOf(body as TransactionBody, '$');
 }

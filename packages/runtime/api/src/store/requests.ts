@@ -43,6 +43,10 @@ export interface TransactionBody {
 export function putOf(key: Uint8Array, { value, lease, keepLease, previous }: PutBody, path: string): PutRequest {
   if (keepLease === true && lease !== undefined)
     throw invalidRequest(`The request body: ${path}.keepLease cannot be combined with ${path}.lease.`);
+  if (value === undefined && lease === undefined)
+    throw invalidRequest(
+      `The request body: ${path} has neither a value nor a lease. Send "value", or "lease": 0 to detach the key from its lease.`,
+    );
   const bytes = value === undefined ? undefined : valueOf(value, `${path}.value`);
   return { type: 'put', key, value: bytes, lease: keepLease === true ? 'keep' : lease, previous };
 }
@@ -70,12 +74,23 @@ function operationOf(body: OperationBody, path: string): KeyRequest {
     throw invalidRequest(
       `The request body: ${path}.delete selects every key. Give a prefix or a range, or confirm it with "all": true.`,
     );
+  checkOrder(range, `The request body: ${path}.delete`);
   return { type: 'delete', ...range, limit, previous, all };
+}
+
+/** @throws HS-2306 if a range to delete ends before its start, so that it selects nothing. */
+export function checkOrder({ key, end }: KeyRange, source: string): void {
+  if (end !== undefined && end.length > 0 && Buffer.compare(key, end) > 0)
+    throw invalidRequest(`${source} selects a range that ends before its start. Swap "from" and "to".`);
 }
 
 function comparisonOf(body: ComparisonBody, path: string): Comparison {
   const { target, operator, operand } = body;
   const range = selectionOf(body, path);
+  if (target === 'value' && typeof operand === 'number' && (operator === '<' || operator === '>'))
+    throw invalidRequest(
+      `The request body: ${path}.operand cannot be a number, because values compare as bytes, where 9 is greater than 50. Store and compare strings that are padded to one width.`,
+    );
   if (target === 'value') return { ...range, target, operator, operand: valueOf(operand, `${path}.operand`) };
   if (typeof operand === 'number') return { ...range, target, operator, operand };
   throw invalidRequest(`The request body: ${path}.operand must be an integer for the target ${target}.`);

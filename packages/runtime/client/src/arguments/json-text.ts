@@ -57,6 +57,7 @@ function isThenable(value: unknown): boolean {
 
 function hintFor(value: unknown): string {
   if (isThenable(value)) return 'Await the promise, and pass its result.';
-  if (value === undefined) return 'Pass null for no value. A function that is given to update must return the value.';
+  if (value === undefined)
+    return 'Pass a value. A function that is given to update must return one. To remove a key, delete it.';
   return 'Convert it to text, a Uint8Array, or plain objects and arrays of text, finite numbers, booleans and null.';
 }

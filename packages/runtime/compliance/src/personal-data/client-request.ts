@@ -70,7 +70,8 @@ export class ClientRequest {
     checkPersonalInput(request);
     this.#request = request;
     this.#caller = caller;
-    this.#selector = { subject: request.subject, purpose: request.purpose, ...authorize(request, caller) };
+    const { subject, purpose } = request;
+    this.#selector = { subject, ...(purpose !== undefined && { purpose }), ...authorize(request, caller) };
   }
 
   async perform(data: PersonalData, backups: KeyBackups): Promise<PersonalDataResult> {

@@ -1,5 +1,5 @@
 import { codes, errorFrom, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
-import { checkPersonalFields, checkPersonalInput } from '@hypersync/kv-model';
+import { checkPersonalFields, checkPersonalInput, checkPurposeIsSet } from '@hypersync/kv-model';
 import { decrypt, encrypt, prefixOf, storeKeyOf } from './envelope.ts';
 import { hashSubject, type DataKey, type KeyEntry } from './key-entry.ts';
 import {
@@ -94,7 +94,7 @@ export class PersonalData {
     this.#deps = deps;
   }
 
-  /** Writes a value. `retainSeconds` starts or extends the retention period of its purpose, and never shortens it. */
+  /** Writes a value. `retainSeconds` starts or extends its purpose's retention period, and is refused if shorter. */
   async put(
     request: ValueAddress & { value: Uint8Array; retainSeconds?: number | undefined },
     before?: BeforeUse,
@@ -104,6 +104,7 @@ export class PersonalData {
     checkPersonalInput(request);
     store.checkAvailable();
     let keys = await this.#keysOf(request);
+    if (retainSeconds !== undefined) this.#refuseShortening(keys, retainSeconds);
     const created = keyForWriting(keys, request) === undefined ? [this.#newKey(request, keys[0])] : [];
     const changes = [...created, ...this.#extended([...keys, ...created], retainSeconds)];
     if (changes.length > 0) keys = await this.#keysOf(request, changes);
@@ -156,6 +157,7 @@ export class PersonalData {
     before?: BeforeUse,
   ): Promise<Retention[]> {
     checkSelector(request);
+    checkPurposeIsSet(request);
     const changes = (await this.#keysOf(request)).map((key) => this.#withRetention(key, request.retainSeconds));
     await runBeforeUse(changes, before);
     const keys = await this.#keysOf(request, changes);
@@ -167,6 +169,7 @@ export class PersonalData {
   /** Destroys the keys of the selected data on all members. It is safe to repeat. */
   async erase(selector: SubjectSelector, before?: BeforeUse): Promise<Erasure> {
     checkSelector(selector);
+    checkPurposeIsSet(selector);
     const subjectHash = hashSubject(selector.subject);
     const found = await this.#deps.replica.settle(subjectHash, [], 'all');
     const keyIds = (await runBeforeUse(select(found.keys, selector), before)).map(({ id }) => id);
@@ -264,6 +267,20 @@ export class PersonalData {
     const key = { state: 'live', ...material, subjectHash, purpose, expiresAt: null, updatedAt: 0 } as const;
     const retained = this.#withRetention(key, retainSeconds ?? null);
     return shared === undefined ? retained : { ...retained, expiresAt: shared.expiresAt };
+  }
+
+  /** A shorter period would erase the other values of the purpose early, which the right to write does not allow. */
+  #refuseShortening(keys: readonly DataKey[], seconds: number): void {
+    const now = this.#deps.clock.now();
+    // The member that set the period may have a clock that is ahead of this one.
+    const outlasts = ({ expiresAt, updatedAt }: DataKey): boolean =>
+      expiresAt === null || expiresAt > Math.max(now, updatedAt) + 1000 * seconds;
+    if (!keys.some(outlasts)) return;
+    throw new HyperSyncError(
+      codes.invalidPersonalDataRequest,
+      'The data of this subject and purpose is kept for longer than the given period, and a put cannot shorten that.',
+      { hint: 'Leave out the period, or shorten it first with setRetention or hypersync personal-data retention.' },
+    );
   }
 
   /** Returns the keys whose retention `seconds` would extend, with the extended retention. */

@@ -1,6 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { MemoryPlan } from '@hypersync/base/memory-plan';
-import { checkOptions, type OptionRules } from '@hypersync/base/options';
+import { checkOptions, kindOf, type OptionRules } from '@hypersync/base/options';
 import type { AdaptiveQuorumManager } from '@hypersync/governance';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { OperationAnswer } from '@hypersync/kv-model';
@@ -384,6 +384,8 @@ export class Node {
     if (!(proposal instanceof CommandOp)) checkOptions('node.propose', options, PROPOSE_OPTIONS);
     if (typeof proposal === 'object' && 'key' in proposal && !('kind' in proposal))
       checkOptions('The proposal', proposal, KEYED_VALUE);
+    else if (typeof proposal === 'object' && 'key' in proposal && proposal.key !== undefined)
+      checkKeyIsText('node.propose', proposal.key);
     const large = this.store.proposeIfLarge(proposal, options);
     if (large !== null) return large;
 
@@ -414,6 +416,7 @@ export class Node {
    * comes from the state machine once it has applied everything that the read must see. Throws the errors of `propose`.
    */
   async read(key: string, options: ReadOptions = {}): Promise<ReadAnswer> {
+    checkKeyIsText('node.read', key);
     if (options?.isBarrier !== true) checkOptions('node.read', options, READ_OPTIONS);
     const read = (): Promise<ReadAnswer> =>
       new Promise((resolve, reject) =>
@@ -560,4 +563,11 @@ export class Node {
     if (fault === null || this.#autoRestart) return member;
     throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.id}" is not running: ${fault.message}`);
   }
+}
+
+function checkKeyIsText(call: string, key: unknown): void {
+  if (typeof key === 'string') return;
+  throw new HyperSyncError(codes.invalidArgument, `The key of ${call} must be a string, not ${kindOf(key)}.`, {
+    hint: 'Pass the key itself, as text.',
+  });
 }

@@ -1,5 +1,6 @@
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
 import { checkOptions, type OptionRules } from '@hypersync/base/options';
+import { refuseEmptyNames } from '../protocol/empty-names.ts';
 import type { Log } from '../protocol/log.ts';
 import type { Seals } from '../protocol/signing.ts';
 import type { DeploymentStore, Workload } from '../protocol/workload.ts';
@@ -130,6 +131,7 @@ const HANDOVER_OPTIONS: OptionRules<HandoverOptions> = {
  */
 export async function openHandover(options: HandoverOptions): Promise<Handover> {
   checkOptions('openHandover', options, HANDOVER_OPTIONS);
+  refuseEmptyNames('openHandover', options);
   return openAgentHandover(options);
 }
 

@@ -4,6 +4,7 @@ import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { Client, Lease } from '@hypersync/client';
 import { abortable } from '@hypersync/client/abort';
 import { isTransient } from '@hypersync/client/retry';
+import { refuseEmptyNames } from '../protocol/empty-names.ts';
 import { Campaign, RELEASE_TIMEOUT_MS } from './campaign.ts';
 import { CandidateRegister } from './candidate-register.ts';
 import { leaderIn, type CandidateState, type ElectionView, type Registration } from './cluster/election-view.ts';
@@ -75,6 +76,7 @@ export class ConsensusLeaseElection implements Election {
 
   constructor(options: ConsensusLeaseOptions) {
     checkOptions('ConsensusLeaseElection', options, CONSENSUS_LEASE_OPTIONS);
+    refuseEmptyNames('ConsensusLeaseElection', options);
     const settings = settingsOf(options);
     this.#settings = settings;
     this.#client = options.client;

@@ -1,5 +1,6 @@
 import { codes, type HyperSyncError } from '@hypersync/base';
 import { checkOptions, type OptionRules } from '@hypersync/base/options';
+import { refuseEmptyNames } from '../protocol/empty-names.ts';
 import type { HeartbeatAnswer, LeaderAnswer, OfflineLeadership } from '../protocol/messages.ts';
 import { compareCandidates } from '../protocol/ranking.ts';
 import type { Election, HighestEpochOptions, Peer } from './election.ts';
@@ -64,6 +65,7 @@ export class HighestEpochElection implements Election {
 
   constructor(options: HighestEpochOptions) {
     checkOptions('HighestEpochElection', options, HIGHEST_EPOCH_OPTIONS);
+    refuseEmptyNames('HighestEpochElection', options);
     this.#settings = settingsOf(options);
     this.#electsItself = options.selfElection ?? false;
     this.#driver = new RoleDriver(this.#settings, {

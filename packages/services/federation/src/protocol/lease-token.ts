@@ -1,5 +1,6 @@
 import { codes, HyperSyncError, systemClock, type Clock } from '@hypersync/base';
 import { checkOptions, type OptionRules } from '@hypersync/base/options';
+import { refuseEmptyNames } from './empty-names.ts';
 import type { AgentIdentity, LeaseKeys } from './messages.ts';
 
 /** The JWT algorithm, issuer and type of a lease token. */
@@ -44,6 +45,7 @@ const LEASE_EXPECTATIONS: OptionRules<LeaseExpectations> = {
  */
 export async function verifyLeaseToken(token: string, expected: LeaseExpectations): Promise<LeaseClaims> {
   checkOptions('verifyLeaseToken', expected, LEASE_EXPECTATIONS);
+  refuseEmptyNames('verifyLeaseToken', expected);
   const { keys, environment, minimumTerm = 0, clock = systemClock } = expected;
   const { createLocalJWKSet, jwtVerify } = await import('jose');
   const { payload } = await jwtVerify<Payload>(token, createLocalJWKSet({ keys: [...keys.keys] }), {

@@ -1,4 +1,4 @@
-import { errorFrom } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { Log } from '../protocol/log.ts';
 
 /** A function that runs after a change of role. The role waits for a promise that it returns. */
@@ -26,6 +26,10 @@ export class Hooks<Event> {
 
   /** Adds a hook, and returns a function that removes it. */
   add(hook: Hook<Event>, { timeoutMs = DEFAULT_TIMEOUT_MS }: HookOptions = {}): () => void {
+    if (typeof hook !== 'function')
+      throw new HyperSyncError(codes.invalidArgument, `A ${this.#kind} hook must be a function.`, {
+        hint: 'Pass the function itself, without calling it.',
+      });
     const entry = { hook, timeoutMs };
     this.#hooks.add(entry);
     return () => void this.#hooks.delete(entry);

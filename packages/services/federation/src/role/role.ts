@@ -1,4 +1,5 @@
 import { checkOptions, type OptionRules } from '@hypersync/base/options';
+import { refuseEmptyNames } from '../protocol/empty-names.ts';
 import { noLog, type Log } from '../protocol/log.ts';
 import { runGuarded, type GuardedOptions, type GuardedResult } from './guarded-command.ts';
 import { Hooks, type Hook, type HookOptions } from './hooks.ts';
@@ -107,6 +108,7 @@ export class Role {
 
   constructor(options: RoleOptions) {
     checkOptions('Role', options, ROLE_OPTIONS);
+    refuseEmptyNames('Role', options);
     const { nodeId, log = noLog } = options;
     this.nodeId = nodeId;
     this.#log = log;

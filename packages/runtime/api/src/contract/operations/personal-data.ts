@@ -85,7 +85,7 @@ export const PERSONAL_DATA = {
     action: 'personal-data:erase',
     body: { schema: 'RetentionRequest', example: { ...SUBJECT, retainSeconds: 86_400 } },
     answers: { 200: { description: 'The purposes that were changed.', schema: 'Retentions' } },
-    errors: [...ERRORS, codes.storageFailed],
+    errors: [...ERRORS, codes.personalValueNotFound, codes.storageFailed],
   },
   eraseSubject: {
     ...post('erase'),

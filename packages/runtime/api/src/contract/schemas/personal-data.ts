@@ -40,7 +40,9 @@ export const PERSONAL_DATA_SCHEMAS: Readonly<Record<string, Schema>> = {
       purpose,
       name,
       value: proposedValue('The value.'),
-      retainSeconds: count('Starts or extends the retention period, from now. It never shortens it.'),
+      retainSeconds: count(
+        'Starts or extends the retention period, from now. The request fails if the purpose is already kept for longer.',
+      ),
     },
     ['tenant', 'retainSeconds'],
   ),

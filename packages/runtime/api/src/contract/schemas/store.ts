@@ -34,7 +34,9 @@ const LEASE = { lease: count('Lease ID.'), ttlSeconds: count('Time to live, in s
 const LEASE_INFO = { ...LEASE, remainingSeconds: count('The time left, as the responding node measures it.') };
 
 const PUT = {
-  value: proposedValue('The value to write, which cannot be null. If absent, the existing key keeps its value.'),
+  value: proposedValue(
+    'The value to write, which cannot be null. If absent, `lease` is required, and the existing key keeps its value.',
+  ),
   lease: integer('The lease to attach the key to. If absent or 0, the key is detached from its lease.', 0),
   keepLease: flag('The existing key keeps its lease. It excludes `lease`.'),
   previous: flag('Returns the entry that was replaced.'),

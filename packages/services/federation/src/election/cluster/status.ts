@@ -2,6 +2,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { checkOptions } from '@hypersync/base/options';
 import type { Client } from '@hypersync/client';
+import { refuseEmptyNames } from '../../protocol/empty-names.ts';
 import {
   HISTORY_QUERY,
   NAME_PATTERN,
@@ -44,6 +45,7 @@ export async function readClusterStatus(client: Client, environment?: string): P
  */
 export async function readClusterHistory(client: Client, query: HistoryQuery = {}): Promise<HistoryEntry[]> {
   checkOptions('readClusterHistory', query, HISTORY_QUERY);
+  refuseEmptyNames('readClusterHistory', query);
   const { environment, limit = 100, before } = query;
   const names = environment === undefined ? await listEnvironments(client) : [environment];
   if (before !== undefined && names.length > 1)

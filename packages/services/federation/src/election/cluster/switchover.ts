@@ -5,6 +5,7 @@ import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import { compare, op, type Client } from '@hypersync/client';
 import { abortable } from '@hypersync/client/abort';
+import { refuseEmptyNames } from '../../protocol/empty-names.ts';
 import type { SwitchoverRequest } from '../../protocol/messages.ts';
 import { leaderIn, readElection, type ElectionView, type Registration, type Switchover } from './election-view.ts';
 import { keysOf } from './keys.ts';
@@ -36,6 +37,7 @@ export async function switchOver(
   checkOptions('switchOver', request, { environment: 'string', nodeId: 'string' } satisfies OptionRules<
     typeof request
   >);
+  refuseEmptyNames('switchOver', request);
   const { environment, nodeId } = request;
   const keys = keysOf(environment);
   const read = (): Promise<ElectionView> => abortable(readElection(client, keys), signal);
