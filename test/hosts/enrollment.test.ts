@@ -235,7 +235,7 @@ it('a host leaves, is refused by a full license, and joins again', async () => {
 
 it('the last member leaves only with --force, and takes the CA with it', async () => {
   await h1.run('hypersync leave --yes');
-  expect((await h2.attempt('hypersync leave')).stderr).toContain('--force');
+  expect((await h2.attempt('hypersync leave --yes')).stderr).toContain('--force');
   expect(await json(h2, 'hypersync leave --force')).toMatchObject({ hasIssuer: false });
   await expectNoNode(h2);
 });
