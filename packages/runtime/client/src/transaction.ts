@@ -5,7 +5,7 @@ import { checkCallOptions } from './arguments/options.ts';
 import { entryOf, keyBytes, rangeOf, rangeToDelete, type Entry, type Key, type Keys } from './keys.ts';
 import { leaseIdOf, type LeaseReference } from './lease.ts';
 import type { CommandOptions, StoreAccess } from './store-access.ts';
-import { bytesOf, type Writable } from './value.ts';
+import { OMITTED_VALUE, bytesOf, type Writable } from './value.ts';
 
 /** The options of `op.put`, which `kv.put` takes too. */
 export interface PutOptions {
@@ -127,8 +127,8 @@ export class Transaction {
   /** Runs the transaction atomically, under one revision. Throws like `Client.execute`. */
   async commit(options: CommandOptions = {}): Promise<TransactionResult> {
     const { request } = this;
-    const { succeeded, results, revision } = await this.#store.execute(request, checkCallOptions('commit', options));
-    return { succeeded, results: results.map(resultOf), revision };
+    const answer = await this.#store.execute(request, checkCallOptions('commit', options));
+    return { succeeded: answer.succeeded, results: resultsOf(request, answer), revision: answer.revision };
   }
 
   /** @internal Makes `await` fail, because it would otherwise return the builder as if the transaction had run. */
@@ -146,15 +146,24 @@ export class Transaction {
   }
 }
 
-function resultOf(result: KeyResult): KeyResult<Entry> {
+function resultsOf(
+  { success, failure }: TxnRequest,
+  { succeeded, results }: { readonly succeeded: boolean; readonly results: readonly KeyResult[] },
+): readonly KeyResult<Entry>[] {
+  return results.map((result, i) => resultOf((succeeded ? success : failure)[i]!, result));
+}
+
+function resultOf(operation: KeyRequest, result: KeyResult): KeyResult<Entry> {
   switch (result.type) {
-    case 'range':
-      return { ...result, entries: result.entries.map(entryOf) };
+    case 'range': {
+      const omitted = operation.type === 'range' && operation.keysOnly === true ? { value: OMITTED_VALUE } : {};
+      return { ...result, entries: result.entries.map((entry) => ({ ...entryOf(entry), ...omitted })) };
+    }
     case 'put':
       return { ...result, previous: result.previous && entryOf(result.previous) };
     case 'delete':
       return { ...result, previous: result.previous.map(entryOf) };
     case 'txn':
-      return { ...result, results: result.results.map(resultOf) };
+      return { ...result, results: resultsOf(operation as TxnRequest, result) };
   }
 }

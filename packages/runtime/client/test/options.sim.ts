@@ -248,6 +248,17 @@ describe('a mistaken argument', () => {
         return client.kv.put('k', (await client.kv.list('k', { keysOnly: true })).entries[0].value);
       },
     ],
+    [
+      'a value that keysOnly has left out in a transaction',
+      async (client) => {
+        await client.kv.put('k', 1);
+        const { results } = await client.kv
+          .txn()
+          .success(op.get('k', { keysOnly: true }))
+          .commit();
+        return client.kv.put('k', results[0].entries[0].value);
+      },
+    ],
     ['a limit of 0', (client) => client.kv.list({ prefix: 'a' }, { limit: 0 })],
     ['a timeout of 0', (client) => client.kv.put('k', 1, { timeoutMs: 0 })],
     ['text for a flag', (client) => client.kv.list('k', { keysOnly: 'false' })],
