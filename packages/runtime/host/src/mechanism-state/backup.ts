@@ -111,15 +111,26 @@ export async function prepareRestore(
     skipped: present.length - wanted.length,
   };
   if (!allowWeaker) refuseLosses(lost, losses);
-  if (isKeyed(state.plugin)) await requireFit(planOf(await saveState(state, callOptions), entries, exact));
+  const before = isKeyed(state.plugin) ? await saveState(state, callOptions) : null;
+  if (before !== null) await requireFit(planOf(before, entries, exact));
 
-  const importer = new Importer(state, entries, mayHideTypes, { timeoutMs: TIMEOUT_MS, ...options });
+  const importOptions = { timeoutMs: TIMEOUT_MS, ...options };
+  const importer = new Importer(state, entries, mayHideTypes, importOptions);
   return async () => {
     try {
       await importer.importAll();
     } catch (thrown) {
       const { restored, deleted } = importer;
       if (restored + deleted === 0) throw thrown;
+      // Only the mechanism knows what data types and tombstones cost, so a restore can pass the check and not fit.
+      if (exact && before !== null && errorFrom(thrown).code === codes.stateFull) {
+        const former = before.entries.filter(({ key, values }) => values.length > 0 && !isReserved(key));
+        await new Importer(state, former.map(stateEntryOf), false, importOptions).importAll();
+        throw new HyperSyncError(codes.stateFull, 'The backup does not fit, so the former keys were put back.', {
+          hint: "Raise the mechanism's limit, or restore into a total-order cluster, which keeps its keys on disk.",
+          cause: thrown,
+        });
+      }
       throw partlyDone(
         thrown,
         `The restore has written ${restored} of ${entries.length} keys, and deleted ${deleted}.`,

@@ -161,6 +161,18 @@ describe('a member with much memory', () => {
     });
   });
 
+  it('puts the former keys back if the data types of a backup turn out not to fit', () =>
+    inWorld(cluster('crdt', { config: { maxStateBytes: 2 ** 20 } }), async (world) => {
+      await meet(world);
+      const node = world.node('a');
+      for (let i = 0; i < 12; i++) await node.mechanism.call('set.add', { key: 'set', element: `${i}` }, OPTIONS);
+      const before = await node.mechanism.save({});
+      const set = before.entries.find(({ key }) => key === 'set')!;
+      const entries = Array.from({ length: 600 }, (_, i) => ({ ...set, key: `k${i}` }));
+      await expect(node.mechanism.restore({ ...before, entries }, { exact: true })).rejects.toThrow('were put back');
+      expect((await node.mechanism.save({})).entries).toEqual(before.entries);
+    }));
+
   it('remembers a small member that is down across its own restart', () =>
     inWorld(cluster('raft'), async (world) => {
       await meet(world);
