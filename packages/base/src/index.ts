@@ -11,7 +11,7 @@ export { invariant, InvariantError, type InvariantValues } from './invariant.ts'
 export { codes } from './errors/codes.ts';
 export { ERRORS, EXIT_CODES, describeError, type ErrorCode, type ErrorEntry, type ExitCode } from './errors/table.ts';
 export { canonicalJson, canonicalJsonBytes, type JsonValue, type JsonObject } from './encoding/canonical-json.ts';
-export { hasInexactNumber } from './encoding/inexact-number.ts';
+export { checkNumbers, hasInexactNumber } from './encoding/inexact-number.ts';
 export { parseJson, type JsonLimits } from './encoding/parse-json.ts';
 export {
   sha256Hex,

@@ -1,3 +1,6 @@
+import { HyperSyncError } from '../error.ts';
+import { codes } from '../errors/codes.ts';
+
 const [QUOTE, BACKSLASH, ZERO, NINE] = [0x22, 0x5c, 0x30, 0x39];
 const NUMBER_MARKS = new Set(Array.from('.eE+-', (mark) => mark.charCodeAt(0)));
 const DECODER = new TextDecoder();
@@ -6,6 +9,14 @@ const DECODER = new TextDecoder();
 const [SAFE_DIGITS, ROUND_TRIP_DIGITS] = [15, 17];
 
 const isDigit = (byte: number): boolean => byte >= ZERO && byte <= NINE;
+
+/** @throws HS-2306 if valid JSON contains a number that parsing changes. */
+export function checkNumbers(json: Uint8Array, source: string): void {
+  if (!hasInexactNumber(json)) return;
+  throw new HyperSyncError(codes.invalidRequest, `${source} contains a number that would be rounded to another one.`, {
+    hint: 'Send the number, or the whole JSON text of the value, as a string.',
+  });
+}
 
 /** Returns whether valid JSON contains a number that `JSON.parse` would turn into another one. */
 export function hasInexactNumber(json: Uint8Array): boolean {

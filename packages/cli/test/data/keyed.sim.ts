@@ -7,6 +7,7 @@ import { clientHandler, snapshotLines } from '@hypersync/host';
 import { RESERVED_PREFIX } from '@hypersync/kv-model';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { openClientService } from '@hypersync/network';
+import { parseOperationInput } from '@hypersync/kv-model';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { eventually } from '../../../../test/world/member.ts';
 import { encodeMutation } from '../../../mechanisms/crdt/src/mutation.ts';
@@ -118,6 +119,8 @@ describe('a mechanism with siblings', () => {
     expect((await cluster.run('operations siblings.put')).out).toMatch(/context +string +optional/);
     expect((await cluster.rest('/v1/operations/constructor', { body: {} })).body['hint']).toContain('siblings.get');
     expect((await cluster.run('call siblings.get key:=5')).err).toMatch(/HS-2306.*\$\.key/s);
+    expect((await cluster.run('call siblings.get key:=9007199254740993')).err).toContain('would be rounded');
+    expect(() => parseOperationInput('{"by":9007199254740993}')).toThrow('would be rounded');
     const large = { key: 'k', value: 'x'.repeat(LIMITS.operationInputBytes) };
     expect((await cluster.rest('/v1/operations/siblings.put', { body: large })).status).toBe(413);
     const rejected = await cluster.rest('/v1/operations/siblings.put', { body: { key: 'k', value: '', context: '!' } });

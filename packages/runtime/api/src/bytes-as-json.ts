@@ -1,14 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import {
-  bytesToJson,
-  codes,
-  hasInexactNumber,
-  HyperSyncError,
-  LIMITS,
-  toUtf8,
-  type JsonBytes,
-  type JsonValue,
-} from '@hypersync/base';
+import { bytesToJson, codes, HyperSyncError, LIMITS, toUtf8, type JsonBytes, type JsonValue } from '@hypersync/base';
 
 /**
  * Length up to which a string is returned however many escapes it needs. With this bound, a request has room for any
@@ -62,14 +53,6 @@ function fromBase64(text: unknown, path: string): Uint8Array {
   const padded = bytes.toString('base64');
   if (text === padded || text === padded.replace(/={1,2}$/, '')) return new Uint8Array(bytes);
   throw invalid(path, 'is not valid base64', 'Use the standard alphabet of RFC 4648, without spaces or line breaks.');
-}
-
-/** @throws HS-2306 if valid JSON contains a number that parsing changes. */
-export function checkNumbers(json: Uint8Array, source: string): void {
-  if (!hasInexactNumber(json)) return;
-  throw new HyperSyncError(codes.invalidRequest, `${source} contains a number that would be rounded to another one.`, {
-    hint: 'Send the number, or the whole JSON text of the value, as a string.',
-  });
 }
 
 /** Rejects a number whose digits parsing may have changed. */

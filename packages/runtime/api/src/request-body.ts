@@ -1,9 +1,8 @@
 /** @file Reads the JSON body of a request, within the limits of its operation and of the memory. */
 import type { IncomingMessage } from 'node:http';
-import { codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
+import { checkNumbers, codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
 import { CountedBody, overheadOfJson, type Intake } from '@hypersync/network/server';
 import type { FastifyRequest } from 'fastify';
-import { checkNumbers } from './bytes-as-json.ts';
 import type { ApiContext } from './call.ts';
 import { bodyLimitsOf, type BodyLimits } from './contract/body-limits.ts';
 import type { Operation } from './contract/operation.ts';

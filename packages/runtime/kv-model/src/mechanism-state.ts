@@ -1,5 +1,5 @@
 /** @file The requests to a mechanism that holds its own state, other than those for keys. */
-import { codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonObject } from '@hypersync/base';
+import { checkNumbers, codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonObject } from '@hypersync/base';
 import { isObject } from '@hypersync/base/shape';
 import { AbiReader, type NodeId, type OperationSpec, type Position } from '@hypersync/interface';
 
@@ -97,11 +97,14 @@ export function encodeOperationInput(input: object): string {
 
 /**
  * Parses the input of an operation.
- * @throws HS-1008 if the input is too large, HS-2306 if it is not an object, and the other errors of `parseJson`.
+ * @throws HS-1008 if the input is too large, HS-2306 if it is not an object or has a number that would be rounded, and
+ * the other errors of `parseJson`.
  */
 export function parseOperationInput(json: string): JsonObject {
   const limits = { maxBytes: LIMITS.operationInputBytes, maxDepth: LIMITS.operationInputDepth, source: 'The input' };
-  const input = parseJson(toUtf8(json), limits);
+  const bytes = toUtf8(json);
+  const input = parseJson(bytes, limits);
+  checkNumbers(bytes, limits.source);
   if (isObject(input)) return input;
   throw new HyperSyncError(codes.invalidRequest, 'The input of an operation must be a JSON object.');
 }

@@ -1,5 +1,5 @@
 /** @file Reads and describes the fields of a mechanism's own operation, according to its JSON Schema. */
-import type { JsonObject, JsonValue } from '@hypersync/base';
+import { checkNumbers, toUtf8, type JsonObject, type JsonValue } from '@hypersync/base';
 import { isObject } from '@hypersync/base/shape';
 import { usageError } from '../../context.ts';
 import { oneLine } from '../../escape.ts';
@@ -42,7 +42,9 @@ function typesOf({ type, enum: choices }: JsonObject): readonly string[] {
 
 function parseValue(name: string, text: string, types: readonly string[]): JsonValue {
   try {
-    return JSON.parse(text) as JsonValue;
+    const value = JSON.parse(text) as JsonValue;
+    checkNumbers(toUtf8(text), `The field ${name}`);
+    return value;
   } catch (thrown) {
     if (!(thrown instanceof SyntaxError)) throw thrown;
     throw usageError(

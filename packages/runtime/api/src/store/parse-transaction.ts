@@ -1,6 +1,5 @@
-import { parseJson } from '@hypersync/base';
+import { checkNumbers, parseJson } from '@hypersync/base';
 import type { TxnRequest } from '@hypersync/kv-model';
-import { checkNumbers } from '../bytes-as-json.ts';
 import { bodyLimitsOf } from '../contract/body-limits.ts';
 import { KEYS } from '../contract/operations/keys.ts';
 import { RequestValidator } from '../contract/request-validator.ts';
