@@ -42,8 +42,9 @@ export function bytesOf(value: Writable): Uint8Array {
 
 /** Refuses the objects in which a read returns values, because JSON would store them in place of the value. */
 function refuseReadResult(object: object): void {
-  const { key, value, values, position, 0: first } = object as Readonly<Record<string, unknown>>;
-  if ((isValue(key) && isValue(value)) || (Array.isArray(values) && values.every(isValue) && position !== undefined))
+  const { key, purpose, value, values, position, 0: first } = object as Readonly<Record<string, unknown>>;
+  const isEntry = isValue(value) && (isValue(key) || (purpose !== undefined && 'writtenAt' in object));
+  if (isEntry || (Array.isArray(values) && values.every(isValue) && position !== undefined))
     throw invalidArgument('The whole result of a read is not a value.', 'Pass its property value.');
   if (isValue(first) && !Array.isArray(object))
     throw invalidArgument(

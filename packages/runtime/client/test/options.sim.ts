@@ -2,7 +2,16 @@ import { clientHandler } from '@hypersync/host';
 import * as fc from 'fast-check';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { SEED } from '../../../../test/seed.ts';
-import { compare, connect, errorCodes, mayHaveTakenEffect, op, type Client, type Transaction } from '../src/index.ts';
+import {
+  compare,
+  connect,
+  errorCodes,
+  mayHaveTakenEffect,
+  op,
+  Value,
+  type Client,
+  type Transaction,
+} from '../src/index.ts';
 import { clientOf, serve, type ServedCluster } from './served-cluster.ts';
 import { simulateEachTest } from './simulated-cluster.ts';
 
@@ -240,6 +249,17 @@ describe('a mistaken argument', () => {
     [
       'the spread argument of update',
       async (client) => (await client.kv.put('k', {}), client.update('k', (values: object) => ({ ...values, b: 2 }))),
+    ],
+    [
+      'the extended argument of update',
+      async (client) => (await client.kv.put('k', ['a']), client.update('k', (values) => [...values, 'b'])),
+    ],
+    [
+      'a whole personal value',
+      (client) => {
+        const address = { subject: 's', purpose: 'p', name: 'n' };
+        return client.personalData.put(address, { ...address, writtenAt: 1, value: new Value(Uint8Array.of(1)) });
+      },
     ],
     [
       'a value that keysOnly has left out',

@@ -1,5 +1,6 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { abortable } from '../abort.ts';
+import { invalidArgument } from '../arguments/complaints.ts';
 import type { KeyValueStore } from '../key-value-store.ts';
 import type { CommandOptions } from '../store-access.ts';
 import { bytesOf, type Value, type Writable } from '../value.ts';
@@ -30,6 +31,11 @@ export async function update<T extends Writable>(
     // The bytes are copied, because `merge` may change them in place.
     const expected = values.length === 0 ? null : new Uint8Array(values.at(-1)!.bytes);
     const value = await abortable(Promise.resolve(merge(values)), options.signal);
+    if (Array.isArray(value) && values.some((one) => value.includes(one)))
+      throw invalidArgument(
+        'The function of update has returned an array of the Value objects that it received.',
+        'Decode them, as in ([value]) => [...(value?.json() ?? []), item].',
+      );
     if (position.class === 'causal') {
       const answer = await dispatcher.write({ key, value: bytesOf(value), seen: position }, options);
       return { success: true, value, position: answer.position, certificate: answer.certificate, node: answer.node };
