@@ -2,6 +2,19 @@ import type { Spellings } from '@hypersync/base/command-line';
 
 /** What `hyper-install` accepts beyond the names in its help. */
 export const SPELLINGS: Spellings = {
+  overridable: [
+    '--config',
+    '--root',
+    '--tier',
+    '--channel',
+    '--license',
+    '--registry',
+    '--ca',
+    '--token-file',
+    '--timeout',
+    '--retries',
+    '--output',
+  ],
   aliases: { gc: 'prune', install: 'apply', 'generations list': 'generations' },
   suggestions: {
     update: ['upgrade', 'self-update'],

@@ -16,6 +16,8 @@ const MARK = '<!-- Generated from the programs by `npm run docs`. Do not edit. -
 const SHARED_FROM = 4;
 
 const INTRODUCTION = `Every command prints its flags and examples with \`--help\`. Flags may stand before or after a subcommand.
+A flag that takes one value cannot be repeated with another, unless it only says how the program runs, as \`--config\` and
+\`--output\` do. Then the last value counts. Arguments must be UTF-8, without the replacement character U+FFFD.
 
 A duration is a number with one of the units \`ms\`, \`s\`, \`m\`, \`h\` and \`d\`, such as \`500ms\`, \`1h30m\` or \`90d\`.
 [Exit codes](../exit-codes.md) and [node settings](../configuration.md) have their own pages.`;

@@ -31,7 +31,8 @@ export interface Resolved<C> {
 
 /**
  * Finds the command that the arguments name, and adds the command's former flags as hidden flags. Flags may precede
- * the name of a subcommand. A wrong guess for which there is a suggestion is reported as an error of the parser.
+ * the name of a subcommand. A wrong guess for which there is a suggestion is reported as an error of the parser, and so
+ * is input that the parser would drop or change.
  */
 export function resolveCommand<C extends CommandNode>(
   program: C,
@@ -40,7 +41,13 @@ export function resolveCommand<C extends CommandNode>(
 ): Resolved<C> {
   // The meaning of a flag's alias depends on the command, so a first pass only finds the command.
   const { command } = findCommand(program, spellings, replaceFlagAliases(program, spellings, given));
-  return findCommand(program, spellings, replaceFlagAliases(command, spellings, given));
+  const resolved = findCommand(program, spellings, replaceFlagAliases(command, spellings, given));
+  // Node decodes arguments as UTF-8, so different names in another encoding would arrive as the same one.
+  const damaged = given.findIndex((word) => word.includes('\uFFFD'));
+  if (damaged >= 0)
+    resolved.command.error(`error: argument ${damaged + 1} is not valid UTF-8\nConvert it, for example with iconv.`);
+  refuseRepeatedFlags(resolved, spellings);
+  return resolved;
 }
 
 /** Whether the arguments select JSON output. Programs ask this to report an error that precedes the parsing. */
@@ -51,20 +58,47 @@ export function asksForJson(argv: readonly string[]): boolean {
 /** Replaces the aliases of flags that the command has. Values, and the words of a program to run, stay as they are. */
 function replaceFlagAliases(command: CommandNode, { flagAliases }: Spellings, given: readonly string[]): string[] {
   const aliases = { ...COMMON_FLAG_ALIASES, ...flagAliases };
+  const words = [...given];
+  for (const { at, name, value } of flagsIn(command, words)) {
+    const flag = lookUp(aliases, name)?.find((one) => findFlag(flagsBelow(command), one) !== undefined);
+    if (flag !== undefined) words[at] = words[at] === name ? flag : `${flag}=${value}`;
+  }
+  return words;
+}
+
+/** Commander keeps only the last value of a flag, so a command would silently do a part of what was asked. */
+function refuseRepeatedFlags({ command, argv }: Resolved<CommandNode>, { overridable = [] }: Spellings): void {
+  if (overridable.includes(pathOf(command).join(' '))) return;
+  const values = new Map<Flag, string | undefined>();
+  for (const { at, name, value: attached } of flagsIn(command, argv)) {
+    const flag = findFlag(command.options, name);
+    if (flag?.required !== true || isRepeatable(flag) || overridable.includes(flag.long!)) continue;
+    const value = argv[at] === name ? argv[at + 1] : attached;
+    if ((values.get(flag) ?? value) !== value)
+      command.error(`error: option '${flag.flags}' takes one value\nGive it once, or run the command for each value.`);
+    values.set(flag, value);
+  }
+}
+
+const isRepeatable = ({ variadic, parseArg, argChoices }: Flag): boolean =>
+  variadic || (parseArg !== undefined && argChoices === undefined);
+
+/** Finds the flags among the words, up to those of a program to run. The caller may replace the current word. */
+function* flagsIn(
+  command: CommandNode,
+  words: readonly string[],
+): Generator<{ readonly at: number; readonly name: string; readonly value: string }> {
   const place = childCommandPlaceIn(command);
   let operandsLeft = place < 0 ? Infinity : pathOf(command).length + place;
-  const words = [...given];
   for (let at = 0; at < words.length && words[at] !== '--' && operandsLeft >= 0; at++) {
-    const [, name, value] = /^(--[^=]+|-[a-z])=?(.*)$/s.exec(words[at]!) ?? [];
+    const [, name, value = ''] = /^(--[^=]+|-[a-z])=?(.*)$/s.exec(words[at]!) ?? [];
     if (name === undefined) {
       operandsLeft--;
       continue;
     }
-    const flag = lookUp(aliases, name)?.find((one) => findFlag(flagsBelow(command), one) !== undefined);
-    if (flag !== undefined) words[at] = words[at] === name ? flag : `${flag}=${value}`;
+    yield { at, name, value };
     if (isFollowedByValue(command, words[at]!)) at++;
   }
-  return words;
 }
 
 /** Walks down the command tree, replacing aliases of commands and moving each flag behind the command that has it. */

@@ -5,6 +5,9 @@ export interface Flag {
   readonly short?: string | undefined;
   /** Whether a value must follow. */
   readonly required: boolean;
+  readonly variadic: boolean;
+  /** Set if the flag has choices, or collects its values. */
+  readonly parseArg?: unknown;
   readonly argChoices?: readonly string[] | undefined;
   choices(values: readonly string[]): Flag;
   attributeName(): string;
@@ -38,6 +41,11 @@ export interface Spellings {
   readonly defaults?: Readonly<Record<string, readonly string[]>>;
   /** The groups that were released as one command. Each subcommand still accepts the flags of the others. */
   readonly sharedFlags?: readonly string[];
+  /**
+   * The flags, and the commands with only such flags, that say how the program runs and not what it acts on. Their last
+   * value counts, so that a caller can override a wrapper script. Any other flag takes only one value.
+   */
+  readonly overridable?: readonly string[];
   /** Released flags that had their unit in their name. */
   readonly unitFlags?: readonly (readonly [command: string, former: string, current: string, unit: 's' | 'd'])[];
 }

@@ -32,6 +32,18 @@ const GUESSED = {
 
 /** What `hypersync` accepts beyond the names in its help. */
 export const SPELLINGS: Spellings = {
+  overridable: [
+    'serve',
+    '--config',
+    '--root',
+    '--api',
+    '--ca',
+    '--cert',
+    '--key',
+    '--token-file',
+    '--timeout',
+    '--output',
+  ],
   aliases: { ...RELEASED, ...GUESSED },
   flagAliases: { '--endpoints': ['--clients', '--api'] },
   suggestions: {
