@@ -126,7 +126,7 @@ it('the story of a pass has its setup, the outcome of each event, the leaders an
     `s  crash ${first}\n`,
     `${first} was not ready all along: It is not running.`,
     'checked true-status: a write succeeds at each ready member (a b c)',
-    '--passphrase-file FILE.\n',
+    'erasures that came after the backup.\n',
     'checked recovery: all members (a b c) are ready in epoch 1',
     'checked durability: ',
     'of the acknowledged writes are lost, because the cluster was rebuilt',

@@ -106,7 +106,7 @@ describe('the client library', () => {
     [{ ...app, key: '/run/secrets/app' }, 'credentials.key holds a path'],
     [{ ...app, key: other.clients.get('app')!.key }, 'does not match the certificate'],
     [{ ...app, certificate: app.key }, 'credentials.certificate contains no certificate'],
-    [{ ca, cert: app.certificate, key: app.key }, 'credentials.certificate is missing'],
+    [{ ca, key: app.key }, 'credentials.certificate is missing'],
     [{ ca: Promise.resolve(ca) as never }, 'neither a string nor a Buffer'],
   ])('refuses invalid credentials before it connects (%#)', (credentials, cause) => {
     expect(() => connect({ addresses: [ports['client']!], credentials })).toThrow(

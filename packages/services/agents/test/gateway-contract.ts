@@ -156,7 +156,7 @@ function backpressureContract(pair: () => Promise<Pair>): void {
     const { a, b } = await pair();
     const gate = Promise.withResolvers<void>();
     let handled = 0;
-    await a.register({ id: 'slow', groups: ['g'] }, () => gate.promise.then(() => handled++));
+    await a.register({ id: 'slow', groups: ['g'] }, () => gate.promise.then(() => void handled++));
     await a.register({ id: 'fast', groups: ['g'] }, ignore);
     const results = await Promise.all(range(1100).map(() => codeOf(b.send('slow', ''))));
     expect(results).toEqual(range(1100).map((i) => (i < LIMITS.agentMailboxMessages ? 'ok' : codes.agentQueueFull)));
