@@ -33,7 +33,7 @@ function sourcesOf({ settings }: Context): readonly Source[] {
   ];
 }
 
-/** Lists the keys of `install.yaml` that would make upgrades use another source than the one that this command names. */
+/** Lists the keys of `install.yaml` that would make upgrades use another source than this command names. */
 export function overridingSources(context: Context): readonly string[] {
   const { environment, settings } = context;
   if (environment.fs.stat(SOURCES_FILE) === null) return [];

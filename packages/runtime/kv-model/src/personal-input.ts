@@ -60,7 +60,7 @@ export function checkPersonalFields(given: unknown, fields: readonly string[], w
   throw invalid(`${what} may have the fields ${fields.join(', ')}, but not ${JSON.stringify(unknown.slice(0, 40))}.`);
 }
 
-/** @throws HS-2661 if the purpose of data to erase is undefined, which usually comes from a variable that was not set. */
+/** @throws HS-2661 if the purpose of data to erase is undefined, which usually comes from an unset variable. */
 export function checkPurposeIsSet(selector: { readonly purpose?: string | undefined }): void {
   if (!('purpose' in selector) || selector.purpose !== undefined) return;
   throw new HyperSyncError(

@@ -279,7 +279,7 @@ export class PersonalData {
     throw new HyperSyncError(
       codes.invalidPersonalDataRequest,
       'The data of this subject and purpose is kept for longer than the given period, and a put cannot shorten that.',
-      { hint: 'Leave out the period, or shorten it first with setRetention or hypersync personal-data retention.' },
+      { hint: 'Leave out the period, or shorten it first, as with hypersync personal-data retention.' },
     );
   }
 
