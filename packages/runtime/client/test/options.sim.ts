@@ -252,7 +252,7 @@ describe('a mistaken argument', () => {
     ],
     [
       'the extended argument of update',
-      async (client) => (await client.kv.put('k', ['a']), client.update('k', (values) => [...values, 'b'])),
+      async (client) => (await client.kv.put('k', ['a']), client.update('k', (all: readonly Value[]) => [...all, 'b'])),
     ],
     [
       'a whole personal value',
