@@ -60,7 +60,8 @@ describe.for(RELEASES.filter(isSince040))('the files that init and join of $vers
       requiredKeys: async () => ({ auditCheckpoints: false, multiSignatures: false }),
       async checkSize() {},
       async add() {},
-      record: (_known, _view, keys) => expect.unreachable(`The issuer revokes ${JSON.stringify(keys)}.`),
+      // This cluster has no records, so the issuer may send it the revoked invitation, but no other key.
+      record: async (_known, _view, keys) => expect(keys.filter(({ role }) => role !== 'invitation')).toEqual([]),
       refuses: async () => false,
     };
     const [registry, signer] = [

@@ -2,7 +2,7 @@ import type { Spellings } from '@hypersync/base/command-line';
 
 /** What `hyper-publish` accepts beyond the names in its help. */
 export const SPELLINGS: Spellings = {
-  overridable: ['--vendor', '--workspace', '--passphrase-file', '--output'],
+  overridable: ['--workspace', '--passphrase-file', '--output'],
   aliases: {
     'sigstore configure': 'sigstore set',
     'keys ceremony new-key': 'keys ceremony keygen',

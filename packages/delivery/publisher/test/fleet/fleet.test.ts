@@ -28,7 +28,8 @@ const rollout = () => readHistory(vendor.workspace).channels['stable']?.rollout;
 const files = () => readTree(vendor.workspace.directory);
 
 async function advance(...flags: readonly string[]): Promise<unknown> {
-  const result = (await runSigning(vendor, 'fleet', 'advance', '--output=json', '--min-successes=0', ...flags)).json();
+  const least = flags.some((flag) => flag.startsWith('--min-successes')) ? [] : ['--min-successes=0'];
+  const result = (await runSigning(vendor, 'fleet', 'advance', '--output=json', ...least, ...flags)).json();
   return result['kind'] === 'error' ? result['error']!['code'] : result['rollouts']![0]?.['action'];
 }
 
