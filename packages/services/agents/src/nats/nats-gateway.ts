@@ -195,7 +195,12 @@ export class NatsGateway implements AgentGateway {
     const reply = await this.#connection.request(this.#subjects.query(gateway), JSON.stringify(query), options);
     return reply
       .json<AgentSpec[]>()
-      .map((agent) => ({ id: agent.id, ...checkSpec(agent), gateway, presence: 'online' }));
+      .map(({ id, capabilities, groups }) => ({
+        id,
+        ...checkSpec({ id, capabilities, groups }),
+        gateway,
+        presence: 'online',
+      }));
   }
 
   #serve(subject: string, answer: (message: Msg) => unknown): void {
