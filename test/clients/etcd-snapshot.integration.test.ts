@@ -56,8 +56,8 @@ describe('snapshots between the real etcd and HyperSync', () => {
   let configuration: string;
   let original: Awaited<ReturnType<typeof stateOf>>;
   const file = (name: string): string => join(host.folder, name);
-  const restore = (name: string) =>
-    node.hypersync('snapshot', 'restore', '--exact', file(name), '--config', configuration);
+  const restore = (name: string, ...flags: string[]) =>
+    node.hypersync('snapshot', 'restore', '--exact', file(name), '--config', configuration, ...flags);
 
   beforeAll(async () => {
     host = await NodeHost.create();
@@ -98,7 +98,10 @@ describe('snapshots between the real etcd and HyperSync', () => {
     ['the database of a stopped member', 'etcd/member/snap/db', false],
   ])('HyperSync restores %s with its revisions and leases', async (_case, name, checksum) => {
     const etcd = { checksum, leases: 2, leftOut: { history: 81, users: 1, members: 1, buckets: [] } };
-    expect(await restore(name)).toMatchObject({ revision: original.revision, etcd });
+    // A copy of the database may lack the member's latest writes, so it needs consent.
+    if (!checksum) await expect(restore(name)).rejects.toThrow('--allow-weaker');
+    const consent = checksum ? [] : ['--allow-weaker'];
+    expect(await restore(name, ...consent)).toMatchObject({ revision: original.revision, etcd });
     const { revision, content } = await stateOf(ours);
     expect([revision > original.revision, content]).toEqual([true, original.content]);
   });

@@ -14,6 +14,9 @@ const USER_DOCS = [
 /** The changes that have an upgrade step in the changelog. */
 const ANNOUNCED: readonly RegExp[] = [/\.identity\.(kind no longer includes "all-blank"|formerId was removed)$/];
 
+/** Names that the manual does not show, although it has each of their words. */
+const UNDOCUMENTED = /\.mechanism\.uploads\./;
+
 /** Keeps the results of `breakingTypeChanges` in which the manual shows the module and every name on the path. */
 export async function documentedChanges(changes: readonly string[]): Promise<readonly string[]> {
   const checkout = await checkOut(NEWEST);
@@ -23,6 +26,8 @@ export async function documentedChanges(changes: readonly string[]): Promise<rea
   return changes.filter((change) => {
     const path = change.replace(/ (was removed|no longer includes|may now be|is now required).*/, '');
     const names = path.replaceAll(/\(.*?\)|\[.*?\]/g, ' ').match(/@hypersync\/[\w/-]+|\w+/g) ?? [];
-    return names.every((name) => words.has(name)) && !ANNOUNCED.some((pattern) => pattern.test(change));
+    return (
+      names.every((name) => words.has(name)) && ![UNDOCUMENTED, ...ANNOUNCED].some((pattern) => pattern.test(change))
+    );
   });
 }

@@ -110,7 +110,8 @@ describe('a secret on the command line', () => {
     ['--builder', `https://ci:${SECRET}@ci.example`],
   ])('is refused in the URL of init %s before any key is made', async (flag) => {
     const directory = join(vendor.box, 'other');
-    const init = ['init', '-w', directory, '--vendor', 'Acme', '--registry', 'https://registry.example', ...flag];
+    const registry = flag[0] === '--registry' ? [] : ['--registry', 'https://registry.example'];
+    const init = ['init', '-w', directory, '--vendor', 'Acme', ...registry, ...flag];
     const { code, stdout, stderr } = await runSigning(vendor, ...init);
     expect([code, stderr]).toEqual([78, expect.stringContaining('contains credentials')]);
     expect(stdout + stderr).not.toContain(SECRET);

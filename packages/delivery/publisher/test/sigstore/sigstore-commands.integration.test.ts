@@ -111,9 +111,7 @@ describe('the keyless signer', () => {
   const WORKFLOW = 'https://ci.acme.example/release.yml';
   const configure = (identity: string): string[] => [
     ...services.configure,
-    ...services.keyless,
-    '--identity',
-    identity,
+    ...services.keyless.map((word) => (word === IDENTITY ? identity : word)),
   ];
 
   it.each([
