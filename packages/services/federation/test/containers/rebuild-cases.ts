@@ -2,8 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import type { HandoverOptions } from '../../src/containers/handover.ts';
+import { decodeRecord } from '../../src/containers/records/record.ts';
 import { EngineProxy } from './engine-proxy.ts';
-import { failure, type Rig } from './handover-rig.ts';
+import { SEALS, failure, type Rig } from './handover-rig.ts';
 import { MemoryStore } from './memory-store.ts';
 import type { RealEngine } from './real-engine.ts';
 import { dockerRun } from './settings-cases.ts';
@@ -27,6 +28,11 @@ function containerdStore(rig: Rig, real: RealEngine) {
   };
 }
 
+/** Returns the decrypted record of the rig's container, as JSON. */
+function recordIn({ records }: MemoryStore, { environment, appName }: Rig): string {
+  return JSON.stringify(decodeRecord(records.get(appName)!, { environment, name: appName, seals: SEALS }));
+}
+
 async function expectSecondBuild(rig: Rig): Promise<void> {
   const { Env, Cmd, ExposedPorts } = (await rig.app()).config;
   expect([Env, Cmd, ExposedPorts]).toEqual([['MODE=fast', 'BUILD=2', 'SAME=1'], ['sleep', '602'], { '2/tcp': {} }]);
@@ -41,7 +47,7 @@ export const REBUILD_CASES: Readonly<Record<string, (rig: Rig, real: RealEngine)
     await store.build(2);
     const deployments = new MemoryStore();
     const { handover } = await store.leader(2, { deployments });
-    expect(deployments.records.get(rig.appName)).toContain('"Env":["MODE=fast"]');
+    expect(recordIn(deployments, rig)).toContain('"Env":["MODE=fast"]');
     await handover.deploy({ image: store.image });
     await expectSecondBuild(rig);
   },
@@ -58,7 +64,7 @@ export const REBUILD_CASES: Readonly<Record<string, (rig: Rig, real: RealEngine)
 
     const deployments = new MemoryStore();
     const third = await store.leader(3, { deployments });
-    expect(deployments.records.get(rig.appName)).toContain(`"image":"${image}"`);
+    expect(recordIn(deployments, rig)).toContain(`"image":"${image}"`);
     await third.handover.deploy({ image });
     await expectSecondBuild(rig);
     await third.lead(4);
@@ -93,7 +99,7 @@ export const REBUILD_CASES: Readonly<Record<string, (rig: Rig, real: RealEngine)
     const deployments = new MemoryStore();
     const first = await store.leader(1, { deployments, onDemotion: 'drain' });
     await first.logged('The image of a container is gone, so some of its defaults may be kept as settings.');
-    expect(deployments.records.get(rig.appName)).toContain('"Env":["MODE=fast","BUILD=1"]');
+    expect(recordIn(deployments, rig)).toContain('"Env":["MODE=fast","BUILD=1"]');
     await leave(first);
     expect(await rig.states()).toEqual({ app: 'created' });
     await store.leader(2);
