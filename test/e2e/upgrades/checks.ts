@@ -35,7 +35,8 @@ let policies = 0;
 export async function enablePolicy(host: Host, window: 'open' | 'closed', ...flags: string[]): Promise<string> {
   const opens = Date.now() + (window === 'open' ? -1 : 3) * HOUR_MS + 60_000 * policies++;
   const start = new Date(opens).toISOString().slice(11, 16);
-  const policy = ['--channel', 'stable', '--window', `daily ${start} 6h`, '--soak', '0', ...flags];
+  const soak = flags.includes('--soak') ? [] : ['--soak', '0'];
+  const policy = ['--channel', 'stable', '--window', `daily ${start} 6h`, ...soak, ...flags];
   const enabled = await host.hypersync('upgrade', 'auto', 'enable', ...policy);
   expect(enabled).toMatchObject({ code: 0 });
   return enabled.json.window.opensAt;
