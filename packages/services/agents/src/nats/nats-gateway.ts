@@ -193,14 +193,12 @@ export class NatsGateway implements AgentGateway {
   async #ask(gateway: string, query: CheckedQuery): Promise<AgentInfo[]> {
     const options = { timeout: this.#settings.timeoutMs };
     const reply = await this.#connection.request(this.#subjects.query(gateway), JSON.stringify(query), options);
-    return reply
-      .json<AgentSpec[]>()
-      .map(({ id, capabilities, groups }) => ({
-        id,
-        ...checkSpec({ id, capabilities, groups }),
-        gateway,
-        presence: 'online',
-      }));
+    return reply.json<AgentSpec[]>().map(({ id, capabilities, groups }) => ({
+      id,
+      ...checkSpec({ id, capabilities, groups }),
+      gateway,
+      presence: 'online',
+    }));
   }
 
   #serve(subject: string, answer: (message: Msg) => unknown): void {
