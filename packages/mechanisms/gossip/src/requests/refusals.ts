@@ -6,7 +6,7 @@ export interface Refusal {
   readonly detail?: string;
 }
 
-/** Returns the refusal of a publish that would need the room of events which must not be evicted. */
+/** Returns the error for a publish that fits only by evicting events that must be kept. */
 export function backlogFull({ evicts }: { readonly evicts: boolean }): Required<Refusal> {
   const detail = evicts
     ? 'Too many events of this member have not reached another member. Bring back or remove the absent members, or publish at another member.'
