@@ -1,7 +1,5 @@
-/** @file A summary of the memory plan by shares, for the metrics and for programs written against release 0.4.0. */
-import { planFor, planForProcess, type MemoryPlan } from './memory/memory-plan.ts';
-
-export { allowedMemory, controlGroupLimit, memoryLimit, MIN_MEMORY_LIMIT } from './memory/memory-limit.ts';
+/** @file A summary of the memory plan by shares, for the metrics. */
+import type { MemoryPlan } from './memory/memory-plan.ts';
 
 /** A memory limit and the size of each share, in bytes. Holders take their figures from the plan instead. */
 export interface MemoryBudget {
@@ -14,12 +12,6 @@ export interface MemoryBudget {
   readonly state: number;
   readonly deletion: number;
 }
-
-/** @deprecated Use `planFor`. */
-export const budgetFor = (limit: number): MemoryBudget => budgetOf(planFor(limit));
-
-/** @deprecated Use `planForProcess`. */
-export const memoryBudget = (): MemoryBudget => budgetOf(planForProcess());
 
 /** @internal Adds up the holders of each share. */
 export function budgetOf(plan: MemoryPlan): MemoryBudget {
@@ -35,9 +27,4 @@ export function budgetOf(plan: MemoryPlan): MemoryBudget {
     state: plan.stateBytes,
     deletion: plan.deletionBytes,
   };
-}
-
-/** @internal Returns the plan for a budget's limit, with the budget's own shares for clients. */
-export function planOfBudget({ limit, requests, responses, connections }: MemoryBudget): MemoryPlan {
-  return { ...planFor(limit), requestBytes: requests, responseBytes: responses, connectionBytes: connections };
 }

@@ -64,7 +64,6 @@ export { SCHEMA_IDS, validateDocument } from './validate.ts';
 export { explainProblem } from '@hypersync/document-parser';
 export type { Documents, SchemaId } from './documents.ts';
 export { readDocument } from './read-document.ts';
-export * from './deprecated.ts';
 export {
   BUNDLE_KINDS,
   bundleExtension,

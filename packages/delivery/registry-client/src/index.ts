@@ -19,4 +19,3 @@ export { parseCertificates, withTrustedCertificates } from './http/authorities.t
 export { isUnknownPath } from './http/refusals.ts';
 export type { TransferTimeouts } from './http/transfer-watch.ts';
 export type { Wait } from './retry.ts';
-export type * from './deprecated.ts';

@@ -71,7 +71,6 @@ export type {
   StoreRequest,
   StoreResponse,
 } from '@hypersync/kv-model';
-export type { Place, WatchNews } from './deprecated.ts';
 
 /**
  * Creates a client. It connects in the background, and calls wait for the connection.

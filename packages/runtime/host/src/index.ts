@@ -89,7 +89,6 @@ export { recordInFolder, replayNode, summarizeRecord } from './replay/replay-nod
 export { packRecord, unpackRecord } from './replay/saved-record.ts';
 export type { EpochRecord } from './replay/record-files.ts';
 export type { Decided } from './replay/invariants.ts';
-export * from './deprecated.ts';
 export { runningQuarantines } from './metrics/running-quarantines.ts';
 export { describeQuarantine, type Quarantine, type Quarantines } from './plugins/quarantines.ts';
 export type { StoredEntry } from '@hypersync/state';

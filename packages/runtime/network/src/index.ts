@@ -78,5 +78,4 @@ export { Deadline, withDeadline, type Waiter } from './primitives/deadline.ts';
 export { PendingCalls } from './primitives/pending-calls.ts';
 export { ConnectionLimiter } from './grpc/connection-limiter.ts';
 export { TokenBucket } from '@hypersync/base/token-bucket';
-export { demandKey, OpenCalls, Places, within, type ClientNews, type Greeting, type Place } from './deprecated.ts';
 export * from '@hypersync/kv-model';

@@ -34,5 +34,4 @@ export { NO_RESUMPTION } from './tls/credentials.ts';
 export { chainOf } from './tls/chain.ts';
 export { parsePresented, presentedOn } from './tls/presented.ts';
 export { describeRefusedCertificate } from './tls/refused-certificate.ts';
-export { clientMemory } from './deprecated.ts';
 export { errorForClient } from './rpc/codec.ts';

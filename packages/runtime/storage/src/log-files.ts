@@ -26,7 +26,5 @@ export interface LogFile {
    * may keep any parts of the write, in any order.
    */
   write(bytes: Uint8Array, at: number): Promise<void>;
-  /** @deprecated It is never called, because a hung disk would block the thread that has to report it. */
-  writeSync?(bytes: Uint8Array, at: number): void;
   close(): Promise<void>;
 }

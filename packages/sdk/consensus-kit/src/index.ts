@@ -122,7 +122,6 @@ export { decodeSeriesMessage, encodeSeriesMessage, type SeriesMessage } from './
 export type { AgreementProtocol, StatementLimits } from './agreements/protocol.ts';
 export {
   SERIES_SETTINGS,
-  type SeriesOptions,
   type SeriesSetup,
   type SeriesSettings,
   type SeriesSpace,
@@ -162,24 +161,6 @@ export {
   type Spectrum,
 } from './numeric/matrices.ts';
 
-export {
-  type Bundle,
-  type BundleLimits,
-  BundlePool,
-  makeBundle,
-  readBundle,
-  writeBundle,
-  bundleStatement,
-  bundleSigned,
-  BUNDLE_OVERHEAD,
-  ClientDesk,
-  type ClientDeskOptions,
-  type Estate,
-  heritageOf,
-  stateOf,
-  keyRefusal,
-  type Made,
-} from './deprecated.ts';
 export type { Rejection } from './effects-builder.ts';
 export { Writers } from './convergence/writers.ts';
 export { BYTES_SCHEMA, bytesFromJson, bytesToJson, fromBase64, toBase64 } from './keyed/json-bytes.ts';

@@ -77,14 +77,3 @@ export {
   type StakeRecord,
 } from './accounts/stake-manager.ts';
 export { commitmentTo, drawLeader, nextSeed, type SeedContribution } from './draw.ts';
-
-export {
-  type Conviction,
-  decodeConvictions,
-  type Inquiry,
-  type OpenInquiry,
-  askOpen,
-  tellSealed,
-  type LaneLimits,
-  report,
-} from './deprecated.ts';

@@ -89,7 +89,6 @@ export {
   type InheritRequest,
 } from './abi/state-transfer.ts';
 export { readLineage, readVector, writeLineage, writeVector, type AbiValue } from './abi/values.ts';
-export { BorderReader, BorderWriter, type BorderValue } from './deprecated.ts';
 export { MECHANISM_FEATURES } from './features.ts';
 export { extendLineage, startLineage, writerId, type Lineage, type Writer } from './lineage.ts';
 export type {

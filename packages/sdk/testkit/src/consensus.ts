@@ -53,5 +53,4 @@ export { convictionsAgree, neverDecreases, oneLeaderPerTerm, ordered } from './i
 export { ofAgreements } from './agreement-invariants.ts';
 export { explore, type ExploreReport } from './explorer/explore.ts';
 export type { ExploreOptions } from './explorer/options.ts';
-export { accountsOf } from './deprecated.ts';
 export { KeyedCluster } from './clusters/keyed-cluster.ts';

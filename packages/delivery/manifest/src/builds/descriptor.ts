@@ -205,15 +205,6 @@ export function unknownFields(descriptor: Descriptor): readonly UnknownField[] {
   return unknownIn(descriptor, SCHEMA, '');
 }
 
-/** @deprecated Use {@link unknownFields}. */
-export function unknownCapabilities({
-  capabilities,
-}: Descriptor): readonly { readonly key: string; readonly nearest: string | null }[] {
-  const known = Object.keys(SCHEMA.properties.capabilities.properties);
-  const unknown = Object.keys(capabilities).filter((key) => !known.includes(key));
-  return unknown.map((key) => ({ key, nearest: nearestOf(key, known) }));
-}
-
 function unknownIn(value: unknown, part: SchemaPart, prefix: string): UnknownField[] {
   if (typeof value !== 'object' || value === null) return [];
   const { properties, additionalProperties }: SchemaPart = part.$ref === undefined ? part : SCHEMA.$defs.sizeLimit;

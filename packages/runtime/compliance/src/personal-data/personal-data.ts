@@ -193,11 +193,6 @@ export class PersonalData {
     return (await this.#destroy(subjectHash, expired, 'majority')).keys;
   }
 
-  /** @deprecated Use {@link syncAndExpireKeys}. */
-  liveKeys(subjectHash: string, changes: readonly KeyEntry[] = []): Promise<readonly DataKey[]> {
-    return this.syncAndExpireKeys(subjectHash, changes);
-  }
-
   async #keysOf(selector: SubjectSelector, changes?: readonly KeyEntry[]): Promise<readonly DataKey[]> {
     return select(await this.syncAndExpireKeys(hashSubject(selector.subject), changes), selector);
   }

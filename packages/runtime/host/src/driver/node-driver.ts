@@ -291,11 +291,6 @@ export class NodeDriver {
     for (const ticket of this.#pending.ids()) this.#resolve(ticket, { kind: 'unknown' });
   }
 
-  /** @deprecated Use {@link pendingRequests}. */
-  get openTickets(): number {
-    return this.pendingRequests;
-  }
-
   #submit(listener: OutcomeListener, input: Extract<Input, { ticket: Ticket }>): void {
     if (this.#rejectIfUnavailable(listener)) return;
     const { fence } = this.#options;

@@ -150,11 +150,6 @@ export class EpochMember {
     this.snapshots = deps.snapshots?.(this) ?? new InlineSnapshots(this);
   }
 
-  /** @deprecated Use `Node.entries()`. */
-  holdings(): Promise<ExportedState> {
-    return this.exportState();
-  }
-
   /** @internal Exports the mechanism's own state. Concurrent callers share one export. */
   exportState(): Promise<ExportedState> {
     return (this.#export ??= this.deps.exportState(this).finally(() => (this.#export = null)));
@@ -339,16 +334,6 @@ export class EpochMember {
     this.#disk = null;
     await realm?.release(reason);
     await disk?.close();
-  }
-
-  /** @deprecated Use {@link genesis}. */
-  get beginning(): Genesis & { readonly carried: Genesis['transferred'] } {
-    return { ...this.genesis, carried: this.genesis.transferred };
-  }
-
-  /** @deprecated Use {@link dedupSince}. */
-  get remembersSince(): number {
-    return this.dedupSince;
   }
 
   async #init(): Promise<MechanismInit> {

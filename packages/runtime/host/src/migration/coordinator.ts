@@ -251,11 +251,6 @@ export class Migration {
     this.#exchange.resendPrepare(peer);
   }
 
-  /** @deprecated Use {@link resendPrepare}. */
-  askAgain(peer: NodeId): void {
-    this.resendPrepare(peer);
-  }
-
   get #epoch(): Epoch {
     return this.#deps.member().genesis.epoch;
   }

@@ -51,11 +51,6 @@ export class Contradictions {
     this.#open.set(member, { offence, since: now });
   }
 
-  /** @deprecated Use {@link record}. */
-  saw(now: number, member?: NodeId, offence?: string): void {
-    this.record(now, member, offence);
-  }
-
   /** Closes the open equivocations when the node enters an epoch with these members. */
   entered(now: number, epoch: number, members: readonly NodeId[]): void {
     for (const [member, { offence, since }] of this.#open) {
@@ -68,7 +63,4 @@ export class Contradictions {
     this.#epoch = epoch;
     this.#members = members;
   }
-
-  /** @deprecated A decision does not resolve an equivocation, so this does nothing. */
-  decided(_now: number): void {}
 }

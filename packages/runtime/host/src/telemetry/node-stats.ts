@@ -113,11 +113,6 @@ export class NodeStats {
     this.#stream.push(noted);
   }
 
-  /** @deprecated Use {@link onEvent}. */
-  saw(event: NodeEvent): void {
-    this.onEvent(event);
-  }
-
   /** Notes that the node has entered an epoch. */
   entered({ number, members }: Epoch): void {
     this.contradictions.entered(

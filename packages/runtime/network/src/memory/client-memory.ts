@@ -1,5 +1,5 @@
 import { codes, formatSize, HyperSyncError } from '@hypersync/base';
-import { budgetOf, planOfBudget, type MemoryBudget } from '@hypersync/base/memory-budget';
+import { budgetOf, type MemoryBudget } from '@hypersync/base/memory-budget';
 import type { MemoryPlan } from '@hypersync/base/memory-plan';
 import { ConnectionMemory } from './connection-memory.ts';
 import { MemoryPool } from './pool.ts';
@@ -58,12 +58,7 @@ export class ClientMemory {
   /** The most that one request may need beyond its size. Any frame of the client port is within it. */
   readonly maxOverhead: number;
 
-  /** @internal */
-  constructor(plan: MemoryPlan);
-  /** For programs written against release 0.4.0. */
-  constructor(budget: MemoryBudget);
-  constructor(given: MemoryPlan | MemoryBudget) {
-    const plan = 'requestBytes' in given ? given : planOfBudget(given);
+  constructor(plan: MemoryPlan) {
     this.#plan = plan;
     this.budget = budgetOf(plan);
     this.requests = new Lanes(plan.requestBytes, requestPool);

@@ -279,16 +279,6 @@ export class ReplicatedState {
     this.#offers = null;
   }
 
-  /** @deprecated Use {@link awaitOffer}. */
-  await(): void {
-    this.awaitOffer();
-  }
-
-  /** @deprecated Use {@link canDeduplicate}. */
-  recognises(since: number, session?: { readonly id: number; readonly sequence: number }): boolean {
-    return this.canDeduplicate(since, session);
-  }
-
   #collectOffer(offers: OfferCollector, session: number, value: Uint8Array): void {
     const entries = offers.take(session, value);
     if (entries === null) return;

@@ -115,13 +115,6 @@ export interface SeriesSetup {
   readonly space?: SeriesSpace;
   /** `MechanismInit.featureVersion`. */
   readonly featureVersion?: number | undefined;
-  /** @deprecated This field is ignored, because a member without a reading gives no input. */
-  readonly origin?: Uint8Array;
-}
-
-/** @deprecated Use {@link SeriesSetup}, which needs no `origin`. */
-export interface SeriesOptions extends SeriesSetup {
-  readonly origin: Uint8Array;
 }
 
 /** Whether contributors, submitted readings and restores may be stored and sent. */

@@ -51,7 +51,6 @@ const SERIES_SETUP: OptionRules<SeriesSetup> = {
   admit: 'function',
   space: 'object?',
   featureVersion: 'number?',
-  origin: 'bytes?',
 };
 
 /**

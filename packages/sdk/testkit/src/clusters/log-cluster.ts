@@ -445,9 +445,3 @@ export function writeBeside(cluster: Cluster<'total-order'>, leader: NodeId, slo
     if (tenth % 20 === 19) compact(1000);
   }
 }
-
-/** @deprecated Use {@link ClusterMessage}. */
-export type Letter = ClusterMessage;
-
-/** @deprecated Use {@link SimulatedNode}. */
-export type Site<G extends Guarantee> = SimulatedNode<G>;

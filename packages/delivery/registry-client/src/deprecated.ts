@@ -1,4 +1,0 @@
-import type { TransferTimeouts } from './http/transfer-watch.ts';
-
-/** @deprecated Use {@link TransferTimeouts}. */
-export type Patience = TransferTimeouts;
