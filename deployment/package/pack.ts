@@ -20,9 +20,9 @@ await build({
   input: { 'hyper-publish': 'packages/delivery/publisher/src/main.ts', 'hyper-registry': 'registry/src/main.ts' },
   platform: 'node',
   tsconfig: false,
-  // rolldown has native code, so npm installs it for the vendor's platform. A vendor who uses an HSM installs pkcs11js
-  // beside this package. kerberos is optional and never installed.
-  external: [/^rolldown(\/|$)/, 'pkcs11js', 'kerberos'],
+  // rolldown and its plugin have native code, so npm installs them for the vendor's platform. A vendor who uses an HSM
+  // installs pkcs11js beside this package. kerberos is optional and never installed.
+  external: [/^rolldown(\/|$)/, 'rolldown-plugin-dts', 'pkcs11js', 'kerberos'],
   output: {
     // `ownCheckout` expects its module to be three levels below the root.
     dir: join(dist, 'programs'),

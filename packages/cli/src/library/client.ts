@@ -1,2 +1,2 @@
 /** @file `@hypersync/runtime/client`: the cluster client. */
-export * from '@hypersync/client';
+export * from '@hypersync/client/published';

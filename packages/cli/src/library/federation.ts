@@ -1,3 +1,17 @@
 /** @file `@hypersync/runtime/federation`: leader election, roles and guarded commands for your own programs. */
-export * from '@hypersync/federation';
+export {
+  ConsensusLeaseElection,
+  ForgeClient,
+  HighestEpochElection,
+  NotLeaderError,
+  openHandover,
+  readClusterHistory,
+  readClusterStatus,
+  Role,
+  Seals,
+  switchOver,
+  verifyLeaseToken,
+  type Election,
+  type LeaseClaims,
+} from '@hypersync/federation';
 export { connect, HyperSyncError, isHyperSyncError } from '@hypersync/client';

@@ -4,7 +4,6 @@ export {
   multiSignatureDriver,
   openHost,
   startCluster,
-  watchNode,
   type Cluster,
   type ClusterOptions,
   type Committed,
@@ -13,15 +12,10 @@ export {
   type MultiSignatureDriver,
   type NewNode,
   type Node,
-  type NodeStore,
-  type PeerOptions,
-  type ProposeOptions,
   type StateMachine,
-  type TrustAnchor,
 } from '@hypersync/host';
 export { parseTokens } from '@hypersync/api';
-export type { PersonalData, PersonalDataService } from '@hypersync/compliance/personal-data';
-export { openPersonalData, type PersonalDataDeps } from '@hypersync/server/personal-data';
+export { openPersonalData } from '@hypersync/server/personal-data';
 export { serveNode } from './serve-node.ts';
 export type { NodeServices, ServeOptions } from '@hypersync/server';
 /** The trust anchor of this installation. */

@@ -61,7 +61,6 @@ export async function buildPlugin(
   const libraries = await buildLibraries({
     ...request,
     outside,
-    packageName: subject.name,
     kind: 'plugin',
     replace: new Map(),
   });
@@ -107,7 +106,7 @@ export async function buildRuntime(
     for (const module of made.modules) modules.add(module);
     for (const [name, text] of made.files) code.set(name, text);
   }
-  const libraries = await buildLibraries({ ...request, packageName: request.name, kind: 'program', replace });
+  const libraries = await buildLibraries({ ...request, kind: 'program', replace });
   // `engines` matters only to applications, which install the runtime with npm. The installer reads the Node.js version
   // from the signed manifest instead.
   const engines = { node: `>=${isPortable(source) ? OLDEST_CLIENT_NODE : OLDEST_NODE}` };

@@ -48,6 +48,8 @@ export interface BundleRequest {
   readonly outside?: boolean;
   /** The specifiers that a program imports at run time instead of bundling them. */
   readonly external?: ReadonlySet<string>;
+  /** The specifiers that the output has in place of some of those in `external`. */
+  readonly renamed?: ReadonlyMap<string, string>;
   /** Whether to make source maps, which does not change the code. @default false */
   readonly maps?: boolean;
 }
@@ -152,6 +154,7 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
       entryFileNames: '[name].mjs',
       chunkFileNames: 'chunk-[hash].mjs',
       codeSplitting: codeSplitting(request),
+      ...(request.renamed && { paths: Object.fromEntries(request.renamed) }),
       // Startup time is dominated by parsing, so minify, but keep function names for stack traces. Emit only ASCII,
       // because V8 retains the source and uses two bytes per character if any character is outside Latin-1.
       ...(request.kind === 'program' && {

@@ -1,209 +1,99 @@
+/** @file Compiles the type declarations of libraries with tsc, and rolls them up with rolldown-plugin-dts. */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join, parse, posix, relative, sep } from 'node:path';
-import { promisify } from 'node:util';
+import { promisify, stripVTControlCharacters } from 'node:util';
 import { codes, HyperSyncError } from '@hypersync/base';
+import type { Plugin } from 'rolldown';
 import { readSourcePackage } from './bundle.ts';
 import { findPackages } from './layout.ts';
 
-/** Patterns for named imports and exports, `import *`, `export *` and inline `import()` types, as tsc emits them. */
-const NAMES = /^(import|export)( type)? \{([^}]*)\} from ['"]([^'"]+)['"];$/gm;
-const NAMESPACE = /^(import(?: type)? \* as \w+) from ['"]([^'"]+)['"];$/gm;
-const ALL = /^export \* from ['"]([^'"]+)['"];$/gm;
-const IN_PLACE = /\bimport\(['"]([^'"]+)['"]\)/g;
-
-/**
- * Generates the type declarations of a package's libraries: a `<name>.d.ts` for each, and a `types.d.ts` that declares
- * every module they need as an ambient module. Re-exports are resolved to their source, so that a library does not pull
- * in the types of a whole index file.
- * @throws HS-1708 if a type comes from a package that the library's users would not have.
- */
-export function declarationsOf(request: {
+/** The libraries of one package, whose declarations are rolled up together. */
+export interface RollUpRequest {
   readonly checkout: string;
   /** The package's folder, if it is outside the checkout. */
   readonly folder?: string | undefined;
-  /** Declarations that cover at least these libraries. */
-  readonly compiled: CompiledTypes;
-  /** The absolute entry path of each library, by name. */
-  readonly libraries: Readonly<Record<string, string>>;
-  /** The npm name of the package that contains the libraries. */
-  readonly packageName: string;
-  readonly portable?: boolean;
-}): Map<string, string> {
-  const { checkout, folder, compiled, libraries, packageName } = request;
-  const ambient = (module: string): string => `${packageName}/${module}`;
-  const source = new DeclarationLinker(compiled, findPackages(checkout), { specifierOf: ambient });
-  const entries = Object.entries(libraries).map(([name, path]) => [name, moduleAt(path, checkout, folder)] as const);
-  const types = source.linkedFrom(entries.map(([, entry]) => entry)).map(([module, text]) => {
-    // `declare` is not allowed inside an ambient module.
-    const body = text.replaceAll(/^(export )?(default )?declare /gm, '$1$2');
-    return `declare module '${ambient(module)}' {\n${body}}\n`;
-  });
-  const own = entries.map(
-    ([name, entry]) =>
-      [`${name}.d.ts`, `/// <reference path="./types.d.ts" />\nexport * from '${ambient(entry)}';\n`] as const,
-  );
-  if (request.portable !== true) return new Map([['types.d.ts', types.join('')], ...own]);
-  // The types of Node.js 20 lack this module, and the client library does not use it.
-  const portable = types.join('').replaceAll(/^import .* from ['"]node:sqlite['"]/gm, '// @ts-ignore\n$&');
-  return new Map([['types.d.ts', portable], ...own]);
-}
-
-/**
- * Generates the type declarations of an SDK package: a `<name>.d.ts` for each entry, and a file in `types/` for every
- * module that they need. Types of the `external` packages are imported, so that all packages share one declaration.
- * @throws HS-1708 if a type comes from any other package that is not in the checkout.
- */
-export function declarationFilesOf(request: {
-  readonly checkout: string;
+  /** Declarations that cover at least these entries. */
   readonly compiled: CompiledTypes;
   /** The absolute path of each entry, by name. */
   readonly entries: Readonly<Record<string, string>>;
-  /** The specifiers of the package's dependencies. */
-  readonly external: ReadonlySet<string>;
-}): Map<string, string> {
-  const { checkout, compiled, external } = request;
-  const source = new DeclarationLinker(compiled, findPackages(checkout), {
-    specifierOf: (module, importer) => `./${posix.relative(posix.dirname(importer), module)}.js`,
-    external,
-    keepsTypeModifiers: true,
-  });
-  const entries = Object.entries(request.entries).map(([name, path]) => [name, moduleAt(path, checkout)] as const);
-  const modules = source.linkedFrom(entries.map(([, entry]) => entry));
-  return new Map([
-    ...modules.map(([module, text]) => [`types/${module}.d.ts`, withoutNodeTypes(text)] as const),
-    ...entries.map(([name, entry]) => [`${name}.d.ts`, `export * from './types/${entry}.js';\n`] as const),
-  ]);
-}
-
-/**
- * Lets declarations compile in a project without `@types/node`. There, the types of Node.js modules become `any`. Only
- * internal functions use them, which share a module with a public type.
- */
-function withoutNodeTypes(text: string): string {
-  const library = /Disposable\b|Symbol\.(asyncD|d)ispose\b/.test(text)
-    ? '/// <reference lib="esnext.disposable" />\n'
-    : '';
-  return library + text.replaceAll(/^import .* from ['"]node:/gm, '// @ts-ignore\n$&');
-}
-
-/** The rules by which one module's declarations refer to other modules. */
-interface Linking {
-  readonly specifierOf: (module: string, importer: string) => string;
-  /** Specifiers that are kept, and whose modules are left out. */
+  /** The specifiers of the package's dependencies, whose types are imported instead of copied. */
   readonly external?: ReadonlySet<string>;
-  /**
-   * Whether to keep the modifier in `export type`. Plugins and the runtime drop the modifier, as their published
-   * versions have done.
-   */
-  readonly keepsTypeModifiers?: boolean;
 }
+
+/** The bundler sees the declarations in this imaginary folder, so that no real path can affect its output. */
+const ROOT = '/hypersync-types/';
 
 /**
- * Rewrites the specifiers in compiled declarations. A module's name is its path relative to the checkout, without the
- * extension.
+ * Returns a `<name>.d.ts` for each entry, and the files that several entries share. They declare only the entries'
+ * exports and the types that those need.
+ * @throws HS-1708 if a type comes from a package that the library's users would not have.
  */
-class DeclarationLinker {
-  readonly #texts: ReadonlyMap<string, string>;
-  readonly #packagePaths: ReadonlyMap<string, string>;
-  readonly #linking: Linking;
-
-  constructor(texts: ReadonlyMap<string, string>, packagePaths: ReadonlyMap<string, string>, linking: Linking) {
-    this.#texts = texts;
-    this.#packagePaths = packagePaths;
-    this.#linking = linking;
+export async function rollUpTypes(request: RollUpRequest): Promise<ReadonlyMap<string, string>> {
+  const { checkout, folder, entries, external } = request;
+  const [{ build }, { dts }] = await Promise.all([import('rolldown'), import('rolldown-plugin-dts')]);
+  const inputs = Object.entries(entries).map(([name, path]) => [name, idOf(moduleAt(path, checkout, folder))] as const);
+  const { output } = await build({
+    cwd: '/',
+    input: Object.fromEntries(inputs),
+    tsconfig: false,
+    logLevel: 'silent',
+    experimental: { attachDebugInfo: 'none' },
+    // The plugin's generator never runs, because every input is a declaration file.
+    plugins: [compiledModules(request), dts({ dtsOnly: true, generator: 'oxc', tsconfig: false })],
+    write: false,
+    output: { chunkFileNames: 'types-[hash].d.ts', minifyInternalExports: false },
+  }).catch((cause: Error) => {
+    throw refusal(stripVTControlCharacters(cause.message).slice(0, 2000));
+  });
+  const chunks = output.filter((item) => item.type === 'chunk');
+  const names = new Set(chunks.map(({ fileName }) => fileName));
+  for (const { fileName, imports } of chunks) {
+    const foreign = imports.find((id) => !names.has(id) && !isBuiltin(id) && external?.has(id) !== true);
+    if (foreign !== undefined)
+      throw refusal(`${fileName} uses a type from ${foreign}, which users of the package will not have installed`);
   }
-
-  /** Returns the rewritten declarations of these modules and of all that they use, sorted by module. */
-  linkedFrom(entries: readonly string[]): (readonly [string, string])[] {
-    const needed = new Map<string, string>();
-    const waiting = [...entries];
-    for (let module = waiting.pop(); module !== undefined; module = waiting.pop()) {
-      if (needed.has(module)) continue;
-      const { text, uses } = this.#linked(module);
-      needed.set(module, text);
-      waiting.push(...uses);
-    }
-    return [...needed].sort(([a], [b]) => (a < b ? -1 : 1));
-  }
-
-  /** Rewrites the specifiers in a module's declarations, and lists the modules that it uses. */
-  #linked(module: string): { readonly text: string; readonly uses: readonly string[] } {
-    const uses: string[] = [];
-    const use = (target: string): string => {
-      if (this.#isExternal(target)) return target;
-      uses.push(target);
-      return this.#linking.specifierOf(target, module);
-    };
-    const text = this.#textOf(module)
-      .replaceAll(NAMES, (whole, verb: string, type: string | undefined, names: string, specifier: string) => {
-        if (isBuiltin(specifier)) return whole;
-        return namesIn(names)
-          .map(({ theirs, ours, isType }) => {
-            const home = this.#declarationOf(this.#resolve(module, specifier), theirs);
-            const modifier = this.#linking.keepsTypeModifiers === true && (isType || type !== undefined) ? ' type' : '';
-            return `${verb}${modifier} { ${home.name} as ${ours} } from '${use(home.module)}';`;
-          })
-          .join('\n');
-      })
-      .replaceAll(NAMESPACE, (whole, clause: string, specifier: string) =>
-        isBuiltin(specifier) ? whole : `${clause} from '${use(this.#resolve(module, specifier))}';`,
-      )
-      .replaceAll(ALL, (_whole, specifier: string) => `export * from '${use(this.#resolve(module, specifier))}';`)
-      .replaceAll(IN_PLACE, (whole, specifier: string) =>
-        isBuiltin(specifier) ? whole : `import('${use(this.#resolve(module, specifier))}')`,
-      );
-    return { text, uses };
-  }
-
-  #isExternal(specifier: string): boolean {
-    return this.#linking.external?.has(specifier) === true;
-  }
-
-  /** Follows re-exports to the module that declares a name. */
-  #declarationOf(module: string, name: string): { readonly module: string; readonly name: string } {
-    for (const [, verb, , names = '', specifier = ''] of this.#textOf(module).matchAll(NAMES)) {
-      const passed = verb === 'export' ? namesIn(names).find(({ ours }) => ours === name) : undefined;
-      if (passed !== undefined) return this.#declarationOf(this.#resolve(module, specifier), passed.theirs);
-    }
-    const declares = new RegExp(String.raw`^export (declare |abstract )*\w+ ${name}\b`, 'm');
-    for (const [, specifier = ''] of this.#textOf(module).matchAll(ALL)) {
-      const home = this.#declarationOf(this.#resolve(module, specifier), name);
-      if (declares.test(this.#textOf(home.module))) return home;
-    }
-    return { module, name };
-  }
-
-  #resolve(module: string, specifier: string): string {
-    if (this.#isExternal(specifier)) return specifier;
-    const [, name, entry] = /^@hypersync\/([^/]+)(\/.+)?$/.exec(specifier) ?? [];
-    if (name !== undefined) {
-      // A package's entry points are named after a file or a folder of its sources.
-      const path = `${this.#packagePaths.get(name) ?? `packages/${name}`}/src${entry ?? ''}`;
-      return this.#texts.has(path) ? path : `${path}/index`;
-    }
-    if (specifier.startsWith('.')) return moduleName(posix.join(posix.dirname(module), specifier));
-    throw refusal(`${module} uses a type from ${specifier}, which users of the package will not have installed`);
-  }
-
-  #textOf(module: string): string {
-    if (this.#isExternal(module)) return '';
-    const text = this.#texts.get(module);
-    if (text === undefined) throw refusal(`the module ${module} has no declarations`);
-    return text;
-  }
+  return new Map(chunks.map(({ fileName, code }) => [fileName, withLibraries(code)]));
 }
 
-function namesIn(list: string): { readonly theirs: string; readonly ours: string; readonly isType: boolean }[] {
-  const names = list.split(',').map((name) => name.trim());
-  return names
-    .filter((name) => name !== '')
-    .map((name) => {
-      const [theirs = '', ours = theirs] = name.replace(/^type /, '').split(' as ');
-      return { theirs, ours, isType: name.startsWith('type ') };
-    });
+const idOf = (module: string): string => `${ROOT}${module}.d.ts`;
+
+/** Serves the compiled declarations to the bundler, and leaves every other import in place. */
+function compiledModules({ checkout, compiled, external }: RollUpRequest): Plugin {
+  const packages = findPackages(checkout);
+  const sources = entryPointsIn(checkout);
+  const moduleOf = (id: string): string => moduleName(id.slice(ROOT.length));
+
+  function resolve(specifier: string, importer: string): string | null {
+    if (specifier.startsWith('.')) return moduleName(posix.join(posix.dirname(moduleOf(importer)), specifier));
+    if (!specifier.startsWith('@hypersync/') || external?.has(specifier) === true) return null;
+    const source = sources[specifier]?.[0];
+    if (source !== undefined) return moduleAt(source, checkout);
+    const name = specifier.slice('@hypersync/'.length);
+    return `${packages.get(name) ?? `packages/${name}`}/src/index`;
+  }
+
+  return {
+    name: 'compiled-declarations',
+    resolveId: {
+      order: 'pre',
+      handler(specifier, importer) {
+        if (specifier.startsWith(ROOT)) return specifier;
+        const module = resolve(specifier, importer ?? ROOT);
+        const isOurs = module !== null && compiled.has(module);
+        return { id: isOurs ? idOf(module) : specifier, external: !isOurs, moduleSideEffects: false };
+      },
+    },
+    load: (id) => compiled.get(moduleOf(id)),
+  };
+}
+
+/** Lets declarations that use `Symbol.dispose` compile in a project whose `lib` setting lacks it. */
+function withLibraries(text: string): string {
+  const isDisposable = /Disposable\b|Symbol\.(asyncD|d)ispose\b/.test(text);
+  return isDisposable ? `/// <reference lib="esnext.disposable" />\n${text}` : text;
 }
 
 const moduleName = (path: string): string =>

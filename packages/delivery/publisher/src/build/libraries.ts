@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { JsonObject } from '@hypersync/base';
 import { bundle, isPortable, readSourcePackage, type BundleRequest } from './bundle.ts';
-import { compileTypes, declarationsOf, type CompiledTypes } from './declarations.ts';
+import { compileTypes, rollUpTypes, type CompiledTypes } from './declarations.ts';
 
 /** The importable libraries of a published package: every source export other than `.`, with type declarations. */
 export interface Libraries {
@@ -38,11 +38,9 @@ export async function buildLibraries(
   request: Pick<BundleRequest, 'checkout' | 'kind' | 'replace' | 'outside'> & {
     readonly directory: string;
     readonly types?: CompiledTypes;
-    /** The npm name under which the package is published. */
-    readonly packageName: string;
   },
 ): Promise<Libraries> {
-  const { checkout, kind, replace, directory, packageName, outside = false } = request;
+  const { checkout, kind, replace, directory, outside = false } = request;
   const entries = entriesIn(directory);
   const names = Object.keys(entries);
   if (names.length === 0) return { files: new Map(), modules: [], exports: null };
@@ -54,7 +52,7 @@ export async function buildLibraries(
     request.types ?? compileTypes(checkout, Object.values(entries), folder),
     ...groups.map((group) => bundle({ checkout, entries: group, replace, kind, outside, readable: true, portable })),
   ]);
-  const types = declarationsOf({ checkout, folder, compiled, libraries: entries, packageName, portable });
+  const types = await rollUpTypes({ checkout, folder, compiled, entries });
   return {
     files: new Map([...made.flatMap(({ files }) => [...files]), ...types]),
     modules: made.flatMap(({ modules }) => modules),

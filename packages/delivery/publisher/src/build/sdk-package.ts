@@ -3,8 +3,8 @@ import { codes, HyperSyncError, toUtf8, type JsonObject } from '@hypersync/base'
 import { OLDEST_CLIENT_NODE } from '@hypersync/base/old-node';
 import { commonFiles, packArtifact, runtimeInterfaceRange, type BuiltArtifact } from './artifact.ts';
 import { bundle, isPortable } from './bundle.ts';
-import { declarationFilesOf, type CompiledTypes } from './declarations.ts';
-import { specifiersOf, type SdkSource } from './sdk-sources.ts';
+import { rollUpTypes, type CompiledTypes } from './declarations.ts';
+import { internalSubpath, sharedSpecifiersOf, specifiersOf, type SdkSource } from './sdk-sources.ts';
 
 /** The checkout from which the SDK is built, and the options of the build. */
 export interface SdkRequest {
@@ -45,20 +45,23 @@ async function buildPackage(
   const others = request.sources.filter((other) => other !== source);
   const external = new Set([...others.flatMap(specifiersOf), ...Object.keys(manifest.peerDependencies ?? {})]);
   const entries = Object.fromEntries([...source.exports].map(([subpath, path]) => [entryName(subpath), path]));
+  const internals = [...source.shared].map(([subpath, path]) => [entryName(internalSubpath(subpath)), path] as const);
+  const renamed = new Map(others.flatMap(sharedSpecifiersOf));
   const programs = Object.entries(manifest.bin ?? {}).map(([name, path]) => [name, join(directory, path)] as const);
   const made = await bundle({
     checkout,
-    entries: { ...entries, ...Object.fromEntries(programs) },
+    entries: { ...entries, ...Object.fromEntries([...internals, ...programs]) },
     replace: new Map(),
     kind: 'program',
     readable: true,
     portable: isPortable(manifest),
-    external,
+    external: new Set([...external, ...renamed.keys(), ...renamed.values()]),
+    renamed,
   });
   checkNothingCopied(source, others, made.modules);
-  const code = new Map([...made.files, ...declarationFilesOf({ checkout, compiled: types, entries, external })]);
+  const code = new Map([...made.files, ...(await rollUpTypes({ checkout, compiled: types, entries, external }))]);
   const imported = importedBy(code.values());
-  const dependencies = others.filter((other) => specifiersOf(other).some((specifier) => imported.has(specifier)));
+  const dependencies = others.filter((other) => imported.has(other.manifest.name));
   // With a range, npm installs one copy of each package, and can replace a recalled version.
   const ranges = dependencies.map((other) => [other.manifest.name, `^${version ?? other.manifest.version}`] as const);
   const subject = { ...manifest, version: version ?? manifest.version };
@@ -74,21 +77,22 @@ async function buildPackage(
 }
 
 function entryName(subpath: string): string {
-  return subpath === '.' ? 'index' : subpath.slice('./'.length);
+  return subpath === '.' ? 'index' : subpath.slice('./'.length).replaceAll('/', '-');
 }
 
 /** Returns the fields of package.json that describe the code. */
-function fieldsOf({ manifest, exports }: SdkSource, dependencies: JsonObject): JsonObject {
+function fieldsOf({ manifest, exports, shared }: SdkSource, dependencies: JsonObject): JsonObject {
   const { bin, peerDependencies } = manifest;
   const targets = [...exports.keys()].map((subpath) => {
     const name = entryName(subpath);
     return [subpath, { types: `./${name}.d.ts`, default: `./${name}.mjs` }] as const;
   });
+  const internals = [...shared.keys()].map(internalSubpath).map((subpath) => [subpath, `./${entryName(subpath)}.mjs`]);
   const peers = Object.entries(peerDependencies ?? {});
   return {
     ...(isPortable(manifest) && { engines: { node: `>=${OLDEST_CLIENT_NODE}` } }),
     types: './index.d.ts',
-    exports: { ...Object.fromEntries(targets), './package.json': './package.json' },
+    exports: { ...Object.fromEntries([...targets, ...internals]), './package.json': './package.json' },
     ...(bin && { bin: Object.fromEntries(Object.keys(bin).map((name) => [name, `${name}.mjs`])) }),
     dependencies,
     ...(peers.length > 0 && {
@@ -99,9 +103,9 @@ function fieldsOf({ manifest, exports }: SdkSource, dependencies: JsonObject): J
   };
 }
 
-/** Lists the specifiers in generated code and declarations. */
+/** Lists the scoped packages that generated code and declarations import. */
 function importedBy(texts: Iterable<string>): ReadonlySet<string> {
-  const matches = [...texts].flatMap((text) => [...text.matchAll(/\b(?:from |import |import\()["']([^"']+)["']/g)]);
+  const matches = [...texts].flatMap((text) => [...text.matchAll(/\b(?:from |import |import\()["'](@[\w-]+\/[\w-]+)/g)]);
   return new Set(matches.map(([, specifier = '']) => specifier));
 }
 
@@ -113,7 +117,7 @@ function checkNothingCopied(source: SdkSource, others: readonly SdkSource[], mod
     throw new HyperSyncError(
       codes.packageNotSelfContained,
       `${source.manifest.name} would contain a copy of ${copied}, which ${manifest.name} does not publish.`,
-      { hint: `Add its entry point to "hypersync.exports" in ${join(directory, 'package.json')}.` },
+      { hint: `Add its entry point to "hypersync.shared" in ${join(directory, 'package.json')}.` },
     );
   }
 }

@@ -1,0 +1,2 @@
+/** @file The published names of `@hypersync/base`. */
+export { HyperSyncError, invariant, isHyperSyncError, type ErrorCode } from './index.ts';

@@ -1,0 +1,110 @@
+/** @file The published names of `@hypersync/consensus-kit`. */
+
+// Basics
+export {
+  ByteReader,
+  ByteWriter,
+  decodeUtf8,
+  EffectsBuilder,
+  encodeUtf8,
+  integerProblems,
+  invariant,
+  Prng,
+  settingProblems,
+  sha256,
+  StateWriter,
+  UnreachablePeers,
+  WeightTable,
+  withDefaults,
+} from './index.ts';
+
+// Signatures
+export { Authenticator, Authorship, type Verdict } from './index.ts';
+
+// Byzantine total order
+export {
+  certifierOf,
+  Compaction,
+  coveredBy,
+  Inbox,
+  isProven,
+  Ledger,
+  makeSignedBatch,
+  QuorumReads,
+  readCompaction,
+  readReadMessage,
+  readSignedBatch,
+  RequestTracker,
+  Savepoints,
+  ServingBudget,
+  Sessions,
+  SignedBatchPool,
+  writeCompaction,
+  writeReadMessage,
+  writeSignedBatch,
+  type ReadProgress,
+  type SignedBatch,
+} from './index.ts';
+
+// Mechanisms without a total order
+export {
+  AntiEntropyTimer,
+  BYTES_SCHEMA,
+  bytesFromJson,
+  bytesToJson,
+  compareKeys,
+  encodeFinalState,
+  EpochEnd,
+  FrontierCut,
+  KEY_BYTES,
+  readEntries,
+  scanKeys,
+  SessionTable,
+  SortedKeys,
+  StableOutput,
+  stateTransferHooks,
+  toBase64,
+  validateKey,
+  writeEntries,
+  Writers,
+  type StateFormat,
+} from './index.ts';
+
+// Version vectors
+export {
+  covers,
+  equalVectors,
+  fromRecord,
+  joinVectors,
+  meetVectors,
+  raised,
+  toRecord,
+  zeroVector,
+  type Vector,
+} from './index.ts';
+
+// Approximate agreement
+export { AgreementSeries, ReliableBroadcast, seriesApi, type AgreementProtocol, type SeriesSpace } from './index.ts';
+
+// Elementary functions and matrices
+export {
+  acos,
+  acosh,
+  asin,
+  asinh,
+  atan,
+  atan2,
+  cholesky,
+  cos,
+  cosh,
+  exp,
+  expm1,
+  log,
+  log1p,
+  nearestRotation,
+  sin,
+  sinh,
+  spectralMap,
+  spectrum,
+  tanh,
+} from './index.ts';
