@@ -24,7 +24,7 @@ export interface Machine {
   readonly isForDevelopment?: boolean;
   /** Whether the user is root. It determines the default installation directory. */
   readonly isAdministrator: boolean;
-  /** @internal Returns a text that differs between the copies of a machine image. It must not leave the machine. */
+  /** Returns a text that differs between the copies of a machine image. It must not leave the machine. */
   readonly identity?: () => string;
 }
 

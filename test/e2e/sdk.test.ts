@@ -105,7 +105,9 @@ describe('a new mechanism', () => {
     const specifiers = installedIn(mechanism).flatMap((id) => {
       const manifest = readFileSync(join(mechanism, 'node_modules/@hypersync', id, 'package.json'), 'utf8');
       const subpaths = Object.keys((JSON.parse(manifest) as { exports: object }).exports);
-      return subpaths.filter((path) => path !== './package.json').map((path) => join('@hypersync', id, path));
+      return subpaths
+        .filter((path) => !/^\.\/(package\.json|internal)/.test(path))
+        .map((path) => join('@hypersync', id, path));
     });
     const imports = specifiers.map((specifier, index) => `export * as entry${index} from '${specifier}';\n`);
     await checkSources(mechanism);

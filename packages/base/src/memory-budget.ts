@@ -13,7 +13,7 @@ export interface MemoryBudget {
   readonly deletion: number;
 }
 
-/** @internal Adds up the holders of each share. */
+/** Adds up the holders of each share. */
 export function budgetOf(plan: MemoryPlan): MemoryBudget {
   const { undecidedBytes, sendQueueBytes, duplicateFilterBytes, recentMessageBytes, inboxBytes, deliveryBytes } = plan;
   const messageBytes = sendQueueBytes + duplicateFilterBytes + recentMessageBytes + 2 * inboxBytes;

@@ -1,2 +1,10 @@
 /** @file The published names of `@hypersync/base`. */
-export { HyperSyncError, invariant, isHyperSyncError, type ErrorCode } from './index.ts';
+export {
+  HyperSyncError,
+  invariant,
+  isHyperSyncError,
+  type ErrorCode,
+  type JsonBytes,
+  type JsonObject,
+  type JsonValue,
+} from './index.ts';

@@ -1,7 +1,7 @@
+import { startAgent } from '@hypersync/federation';
 import { expect, it } from 'vitest';
 import { CrdtDocument, encodeMutation } from '../../mechanisms/crdt/src/types.ts';
 import { openGateway } from '../src/library/agents.ts';
-import { startAgent } from '../src/library/federation.ts';
 import { StakeManager } from '../src/library/governance.ts';
 import { createNode, serveNode, startCluster } from '../src/library/host.ts';
 

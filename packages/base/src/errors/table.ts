@@ -2,6 +2,7 @@ import { AGENTS_ERRORS } from './agents.ts';
 import { API_ERRORS } from './api.ts';
 import { BACKUP_ERRORS } from './backups.ts';
 import { BASE_ERRORS } from './base.ts';
+import type { codes } from './codes.ts';
 import { COMPLIANCE_ERRORS } from './compliance.ts';
 import { CONSENSUS_ERRORS } from './consensus.ts';
 import { ENTITLEMENT_ERRORS } from './delivery/entitlement.ts';
@@ -81,7 +82,7 @@ export const ERRORS = {
 } as const;
 
 /** A stable error code, such as `HS-1001`. */
-export type ErrorCode = keyof typeof ERRORS;
+export type ErrorCode = (typeof codes)[keyof typeof codes];
 
 /** Looks up an untrusted code, such as one from a user or a log. Returns null if it is unknown. */
 export function describeError(code: string): ErrorEntry | null {

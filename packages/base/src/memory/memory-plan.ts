@@ -11,8 +11,6 @@ const MIB = 1024 * KIB;
 /**
  * What each holder of memory may keep. The plan belongs to one member, and no decision depends on it, so members may
  * have different plans.
- *
- * @internal
  */
 export interface MemoryPlan {
   /** The memory limit that the plan divides. */
@@ -97,7 +95,6 @@ const clamp = (lowest: number, value: number, highest: number): number =>
  *
  * @param heapLimit What V8 gives the main thread: about half of the memory, and at most 4 GiB. It bounds the holders
  * that can become objects and strings there. The others are buffers, or belong to a plugin's own heap.
- * @internal
  */
 export function planFor(limit: number, heapLimit: number = Infinity): MemoryPlan {
   // The sizes of the largest requests are multiples of these two units. Applications depend on them.
@@ -162,7 +159,6 @@ export function planFor(limit: number, heapLimit: number = Infinity): MemoryPlan
  * Returns the plan for a node that has this process to itself. Only an entry point calls it, and passes the plan on.
  *
  * @throws The errors of `memoryLimit`.
- * @internal
  */
 export function planForProcess(): MemoryPlan {
   // Every command imports this file, and most would load the module for nothing.
@@ -172,8 +168,6 @@ export function planForProcess(): MemoryPlan {
 /**
  * Returns what one member may have undecided in large writes, and besides in small ones. A Byzantine mechanism holds
  * each write both as a request and in a block.
- *
- * @internal
  */
 export function proposalWindowsOf(
   { undecidedBytes }: MemoryPlan,

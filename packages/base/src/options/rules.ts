@@ -42,7 +42,7 @@ export type OptionRules<Options> = { readonly [Name in keyof Required<Options>]:
 type Rule = string | readonly unknown[] | Rules;
 type Rules = { readonly [name: string]: Rule };
 
-/** @internal Why a call is refused, and what to do instead. */
+/** Why a call is refused, and what to do instead. */
 export interface OptionProblem {
   readonly message: string;
   readonly hint: string;
@@ -73,7 +73,6 @@ export function kindOf(value: unknown): string {
 }
 
 /**
- * @internal
  * Returns the first reason why a call cannot honor its options, or null. An unknown option whose value is undefined
  * asks for nothing, and is accepted.
  * @param path The place of a nested object, such as `limits.`.

@@ -32,7 +32,6 @@ export function renameEntry(from: string, to: string): void {
  * Whether a path exists. Use it instead of `existsSync` where absence decides what happens to data, because
  * `existsSync` also returns false after an I/O error, a denial or a loop of links.
  * @throws HS-1004 if the system cannot tell.
- * @internal
  */
 export function pathExists(path: string): boolean {
   try {

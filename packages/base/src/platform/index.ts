@@ -2,9 +2,7 @@
  * @file Everything that differs between operating systems. Linux is the platform for production. On macOS, which is for
  * development, each function here has a fallback, and a feature that has none calls {@link requireLinux}.
  */
-/** @internal */
 export { machineId } from './machine-id.ts';
-/** @internal */
 export { pathExists } from './files.ts';
 export { HAS_DURABLE_DSYNC, renameEntry } from './files.ts';
 export {

@@ -37,8 +37,5 @@ export async function tcpTable(): Promise<string> {
   return (await Promise.all(tables)).join('');
 }
 
-/**
- * The file that holds 1 while SELinux is enforcing, and 0 while it is permissive. Other systems do not have it.
- * @internal
- */
+/** The file that holds 1 while SELinux is enforcing, and 0 while it is permissive. Other systems do not have it. */
 export const SELINUX_MODE_FILE = '/sys/fs/selinux/enforce';

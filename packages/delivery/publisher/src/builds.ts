@@ -45,7 +45,7 @@ import type { Workspace } from './workspace.ts';
 export interface StoredBuild extends BuiltArtifact {
   /** What the catalog said about a plugin when it was built. Builds of releases 0.1.0 and 0.2.0 have none. */
   readonly placement?: Placement;
-  /** @internal The `checkDigest` with which a plugin has passed its check. Builds of releases up to 0.4.0 have none. */
+  /** The `checkDigest` with which a plugin has passed its check. Builds of releases up to 0.4.0 have none. */
   readonly checked?: string;
 }
 

@@ -47,7 +47,7 @@ export interface ConnectionOptions {
   readonly environment?: Environment;
   readonly network?: NetworkLimits;
   readonly onRetry?: RetryListener;
-  /** @internal Replaces `dns.lookup`, also for the name of a proxy. */
+  /** Replaces `dns.lookup`, also for the name of a proxy. */
   readonly lookup?: LookupFunction;
   /** For tests: `random` supplies the jitter, `wait` sleeps between attempts, and `patience` sets the timeouts. */
   readonly random?: Random;

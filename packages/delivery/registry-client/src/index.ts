@@ -10,7 +10,6 @@ export { METADATA_PACKAGE, type Unpack } from './npm-registry.ts';
 export { parseSecret, readSecretFile, secretOf, type Secret } from './http/secret.ts';
 export { readCredentialFile } from './http/credentials.ts';
 export { publishPackage, type PublishRequest } from './publish-package.ts';
-/** @internal */
 export { latestVersion } from './publish-package.ts';
 export { isWebhookUrl, postWebhook } from './webhook.ts';
 export { parseAddress } from './http/address.ts';

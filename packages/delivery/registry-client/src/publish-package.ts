@@ -50,10 +50,7 @@ export async function publishPackage(request: PublishRequest): Promise<'publishe
   }
 }
 
-/**
- * Returns the version of a package that an npm registry tags `latest`, or null if there is none.
- * @internal
- */
+/** Returns the version of a package that an npm registry tags `latest`, or null if there is none. */
 export async function latestVersion(options: ConnectionOptions, name: string): Promise<string | null> {
   const connection = createConnection(options);
   try {

@@ -57,7 +57,7 @@ export interface VerifiedGeneration {
   readonly licenseKeys: Uint8Array;
   /** The saved license token. Null if there is none or this user cannot read it. */
   readonly license: string | null;
-  /** @internal Why this user cannot read the saved license. Absent if the license was read, or if there is none. */
+  /** Why this user cannot read the saved license. Absent if the license was read, or if there is none. */
   readonly licenseFailure?: HyperSyncError;
   /** The latest signed time in the stored metadata, in ms, or 0. The system clock should not be earlier than this. */
   readonly latestSignedTime: number;

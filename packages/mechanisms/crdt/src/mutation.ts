@@ -48,7 +48,6 @@ export type MutationOf<T extends TypeName> = Mutations[T];
  */
 export type Mutation = MutationOf<TypeName>;
 
-/** @internal */
 export function isCounterMutation(mutation: Mutation): mutation is MutationOf<'g-counter' | 'pn-counter'> {
   return 'amount' in mutation;
 }
@@ -91,7 +90,7 @@ const ARGUMENTS: { readonly [T in TypeName]: Readonly<Record<MutationOf<T>['acti
   list: { insert: { index: 'integer', values: 'array' }, delete: CUT, clear: {} },
 };
 
-/** @internal Throws a RangeError if an application's mutation has an unknown type, action or field. */
+/** Throws a RangeError if an application's mutation has an unknown type, action or field. */
 export function checkMutation(mutation: Mutation): void {
   const { type, action } = mutation;
   assertOptions('A mutation', { type }, { type: Object.keys(ARGUMENTS) });

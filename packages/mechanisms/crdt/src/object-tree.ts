@@ -89,7 +89,7 @@ export class ObjectNode {
   }
 }
 
-/** @internal Tells the entries from the sequences in the output of `ObjectNode.everything`. */
+/** Tells the entries from the sequences in the output of `ObjectNode.everything`. */
 export function isEntry(part: Entry | Sequence): part is Entry {
   return 'payload' in part;
 }

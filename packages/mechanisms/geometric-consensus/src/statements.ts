@@ -8,10 +8,7 @@ import {
 } from '@hypersync/consensus-kit';
 import type { Grid, GridPoint } from './grid.ts';
 
-/**
- * The tag in a report's first byte.
- * @internal
- */
+/** The tag in a report's first byte. */
 export const REPORT = FIRST_FREE_TAG;
 const DONE = FIRST_FREE_TAG + 1;
 

@@ -101,7 +101,7 @@ export class Replica {
     this.issue(this.set.next(this.writers.self, key, kind, value, this.wall), origin);
   }
 
-  /** @internal Applies and spreads this member's next row. */
+  /** Applies and spreads this member's next row. */
   issue(row: Row, origin: Origin = NO_SESSION): void {
     this.#record(this.set.apply(row), origin);
     this.spread(this.authorship.make(this.output, row, statementOf));

@@ -13,9 +13,9 @@ export const MAX_COUNTER = 2 ** 52;
 export const MAX_CLOCK = 2 ** 51;
 /** Key prefix of collect and shadow rows. Client keys must not start with it. */
 export const RESERVED = '\u0000';
-/** @internal The `sequence` of a row transferred from the previous epoch. Every version vector covers it. */
+/** The `sequence` of a row transferred from the previous epoch. Every version vector covers it. */
 export const TRANSFERRED = 0;
-/** @internal The size of a SHA-256 hash. */
+/** The size of a SHA-256 hash. */
 export const HASH_BYTES = 32;
 
 /**

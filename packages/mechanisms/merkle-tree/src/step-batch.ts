@@ -60,7 +60,6 @@ export class StepBatch {
     return this.#changes.length + this.#writes.length + this.#rows.length === 0;
   }
 
-  /** @internal */
   get changes(): readonly RowChange[] {
     return this.#changes;
   }

@@ -138,10 +138,7 @@ export class State extends ReplicaState<Setup, Message> {
     return { ledger: this.ledger.clone(), state };
   }
 
-  /**
-   * Writes one atomic batch without an fsync, so a crash may lose it.
-   * @internal
-   */
+  /** Writes one atomic batch without an fsync, so a crash may lose it. */
   persistWithoutSync(writes: readonly StoreOp[]): void {
     this.fx.persist(writes, false);
   }

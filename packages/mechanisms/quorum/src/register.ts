@@ -50,7 +50,6 @@ export const UNWRITTEN: Register = { tag: { ts: 0, writer: '' }, value: EMPTY, s
 
 /**
  * Whether a register was written or deleted in this epoch. Otherwise it holds the transferred value, if there is one.
- * @internal
  */
 export function isWritten({ tag }: Register): boolean {
   return tag.ts > 0;

@@ -16,7 +16,7 @@ const ANSWERS_PER_PENDING = 4;
 /** The `term` of a proposal that waits for a leader. */
 const NOT_SUBMITTED = 0;
 /**
- * @internal The `term` of a membership change whose joint configuration has committed. It is above every real term, so
+ * The `term` of a membership change whose joint configuration has committed. It is above every real term, so
  * the change is never submitted again.
  */
 export const CERTAIN_TO_COMMIT = Number.MAX_SAFE_INTEGER;

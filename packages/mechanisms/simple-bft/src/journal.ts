@@ -19,10 +19,7 @@ import { readCertificate, writeCertificate, type Certificate } from './vote.ts';
 const CHECKPOINT = 'checkpoint';
 const MAX_FINALIZATION_BYTES = 1 << 24;
 
-/**
- * The `sync` argument of `persist` for a write that no message waits for.
- * @internal
- */
+/** The `sync` argument of `persist` for a write that no message waits for. */
 export const WITHOUT_SYNC = false;
 
 /** The decoded persistent state. Lists are sorted by height. */

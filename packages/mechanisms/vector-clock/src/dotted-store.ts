@@ -24,10 +24,7 @@ export interface Snapshot {
 
 type Dot = Pick<Sibling, 'author' | 'counter'>;
 
-/**
- * The counter of the values inherited from a sealed epoch. No event has it, and every vector covers it.
- * @internal
- */
+/** The counter of the values inherited from a sealed epoch. No event has it, and every vector covers it. */
 export const INHERITED_COUNTER = 0;
 
 const NOTHING = new Uint8Array(0);

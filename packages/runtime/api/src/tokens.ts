@@ -24,7 +24,7 @@ export function parseTokens(text: string, source: string): readonly ClientToken[
 }
 
 /**
- * @internal Returns what remains of the list in force under a text that `parseTokens` has refused. Such a text grants
+ * Returns what remains of the list in force under a text that `parseTokens` has refused. Such a text grants
  * nothing new and lifts no revocation, but it withdraws every entry that it no longer lists correctly. A digest on an
  * invalid line counts as revoked, because that line may be a misspelled revocation.
  */

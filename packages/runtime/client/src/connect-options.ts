@@ -54,7 +54,7 @@ const CONNECT: OptionRules<Omit<ConnectOptions, 'credentialSource'>> = {
 /** The parts of `credentials` and of `credentialFiles`. The connection checks their values. */
 const PARTS: OptionRules<Credentials> = { ca: 'any', certificate: 'any', key: 'any' };
 
-/** @internal Throws HS-1007 without a list of addresses, HS-2406 for an option that cannot be honored. */
+/** Throws HS-1007 without a list of addresses, HS-2406 for an option that cannot be honored. */
 export function checkConnectOptions(options: ConnectOptions): void {
   const addresses: unknown = options?.addresses;
   if (!Array.isArray(addresses) || addresses.some((address) => typeof address !== 'string'))
@@ -68,7 +68,6 @@ export function checkConnectOptions(options: ConnectOptions): void {
   }
 }
 
-/** @internal */
 export function connectionFor(given: ConnectOptions): StoreConnection {
   const { credentialFiles: files } = given;
   // A connection that is opened in the middle of a renewal needs the last valid files too.

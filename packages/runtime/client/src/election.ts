@@ -21,7 +21,7 @@ export interface Leader {
 export class Election {
   readonly #deps: LockDeps;
 
-  /** @private */
+  /** @internal */
   constructor(deps: LockDeps) {
     this.#deps = deps;
   }

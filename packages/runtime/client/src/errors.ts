@@ -66,7 +66,7 @@ export function mayHaveTakenEffect(error: unknown): boolean {
   return sent === true || (closed !== true && misconfigured === undefined);
 }
 
-/** @internal Returns an error for which `mayHaveTakenEffect` holds: this one, or HS-2058 with this one as its cause. */
+/** Returns an error for which `mayHaveTakenEffect` holds: this one, or HS-2058 with this one as its cause. */
 export function asUncertain(error: unknown, message = 'The write may have taken effect.'): unknown {
   if (mayHaveTakenEffect(error)) return error;
   const reason = error instanceof Error ? ` ${error.message}` : '';

@@ -97,7 +97,7 @@ export class KeyValueStore {
   readonly #store: StoreAccess;
   readonly #leases: Leases;
 
-  /** @private */
+  /** @internal */
   constructor(store: StoreAccess, leases: Leases) {
     this.#store = store;
     this.#leases = leases;

@@ -41,7 +41,7 @@ export function keyBytes(key: Key): Uint8Array {
   return textBytes(key);
 }
 
-/** @internal Throws like `keyBytes`, and HS-1008 if the key is longer than `maxBytes`. */
+/** Throws like `keyBytes`, and HS-1008 if the key is longer than `maxBytes`. */
 export function checkTextKey(key: string, maxBytes = Infinity): void {
   if (typeof key === 'string') return assertValidKey(key, maxBytes);
   const hint = 'A key is text; client.kv also takes a Uint8Array or a Value. To read a range, use kv.list.';
@@ -58,7 +58,7 @@ const PREFIX: OptionRules<Extract<Range, { prefix: Key }>> = { prefix: 'any' };
 const BOUNDS: OptionRules<Extract<Range, { from: Key }>> = { from: 'any', to: 'any' };
 
 /**
- * @internal Like `rangeOf`, for a delete.
+ * Like `rangeOf`, for a delete.
  * @throws HS-2406 for an empty prefix or an undefined end, which usually come from a variable that was not set,
  * and for a range that ends before its start.
  */

@@ -36,7 +36,7 @@ export interface LeaseRequests {
 /** A lease, or its ID. */
 export type LeaseReference = number | { readonly id: number };
 
-/** @internal Throws HS-2406 for an object that is not a lease, such as a lock or a promise. */
+/** Throws HS-2406 for an object that is not a lease, such as a lock or a promise. */
 export function leaseIdOf(lease: LeaseReference): number {
   if (typeof lease !== 'object') return lease;
   if (typeof lease?.id === 'number') return lease.id;
@@ -45,7 +45,7 @@ export function leaseIdOf(lease: LeaseReference): number {
 }
 
 /**
- * @internal Waits for the revocation at the end of an `await using` block. A failure is only a warning, because the
+ * Waits for the revocation at the end of an `await using` block. A failure is only a warning, because the
  * lease expires anyway, and an exception would hide that of the block.
  */
 export async function disposeWith(revocation: Promise<void>, what: string): Promise<void> {
@@ -77,7 +77,7 @@ export class Lease implements AsyncDisposable {
   #timer: NodeJS.Timeout | undefined;
   #lastError: HyperSyncError | undefined;
 
-  /** @private */
+  /** @internal */
   constructor(store: StoreAccess, { id, ttlSeconds, sentAt, sentAtWall }: Renewal) {
     this.id = id;
     this.ttlSeconds = ttlSeconds;
@@ -120,7 +120,7 @@ export class Lease implements AsyncDisposable {
     await this.#requests.revoke(request).catch(ignoreMissingLease);
   }
 
-  /** @private Goes on with other requests, of which one has been confirmed. Other renewals no longer count. */
+  /** @internal Goes on with other requests, of which one has been confirmed. Other renewals no longer count. */
   continueWith(requests: LeaseRequests, { sentAt, sentAtWall }: SendTime): void {
     this.#requests = requests;
     this.#validUntil = sentAt + this.#validMs;
@@ -130,7 +130,7 @@ export class Lease implements AsyncDisposable {
     this.#tick();
   }
 
-  /** @private Ends the lease if either clock says that its time is over. */
+  /** @internal Ends the lease if either clock says that its time is over. */
   endIfOverdue(): void {
     if (this.remainingMs === 0) this.#end('not-renewed', 'could not be renewed in time');
   }

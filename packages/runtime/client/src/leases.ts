@@ -34,13 +34,13 @@ export class Leases {
   readonly #random: Random;
   readonly #kept = new Set<Lease>();
 
-  /** @private */
+  /** @internal */
   constructor(store: StoreAccess, random: Random) {
     this.#store = store;
     this.#random = random;
   }
 
-  /** @private Prepares the claim on a lock for one of these leases. */
+  /** @internal Prepares the claim on a lock for one of these leases. */
   static createClaim(leases: Leases, lock: string, lease: Lease): LockClaim {
     return new LockClaim(leases.#store, lock, lease);
   }

@@ -40,13 +40,13 @@ export interface LockDeps {
   readonly kv: KeyValueStore;
   readonly leases: Leases;
   readonly queue: LockQueue;
-  /** @internal The leases whose keys are in a queue although nobody acts under them. `Client.close` ends them. */
+  /** The leases whose keys are in a queue although nobody acts under them. `Client.close` ends them. */
   readonly idleLeases: Set<number>;
 }
 
 /** Leaves time for the grant and the first renewal under proof-of-stake, where each can take more than 10 s. */
 const DEFAULT_TTL_SECONDS = 60;
-/** @internal How long a caller is kept waiting while its contender leaves the queue. */
+/** How long a caller is kept waiting while its contender leaves the queue. */
 export const LEAVE_TIMEOUT_MS = 2000;
 /** The pause between requests for a claim that a former holder has. It doubles from the first value to the second. */
 const MIN_CLAIM_PAUSE_MS = 25;
@@ -55,7 +55,7 @@ const MAX_CLAIM_PAUSE_MS = 400;
 /** How a contender has fared. A `restored` key comes from a backup, and needs a new fencing token. */
 type Outcome = 'held' | 'busy' | 'restored';
 
-/** @internal The store checks the TTL. */
+/** The store checks the TTL. */
 export const ACQUIRE: OptionRules<LockOptions> = {
   ttlSeconds: 'any',
   timeoutMs: 'positive?',
@@ -84,7 +84,7 @@ export class Lock implements AsyncDisposable {
     lease.signal.addEventListener('abort', () => this.#lost.abort(lease.signal.reason), { once: true });
   }
 
-  /** @private Joins the queue with `value`, and resolves at its head once no former holder can be acting. */
+  /** @internal Joins the queue with `value`, and resolves at its head once no former holder can be acting. */
   static async acquire(deps: LockDeps, value: Writable, options: LockOptions): Promise<Lock> {
     return (await Lock.#contendInTime(deps, value, options, { waits: true }))!;
   }

@@ -52,7 +52,7 @@ export class PersonalData {
   readonly #send: Send;
   readonly #retrier: Retrier;
 
-  /** @private */
+  /** @internal */
   constructor(send: Send, retrier: Retrier) {
     this.#send = send;
     this.#retrier = retrier;

@@ -50,7 +50,7 @@ export {
 } from './index.ts';
 
 // Leases, locks and elections
-export { type Election, type Leader, type Lease, type Lock, type LockOptions } from './index.ts';
+export type { Election, Leader, Lease, Lock, LockOptions } from './index.ts';
 
 // The operations of particular mechanisms
 export { verifyKeyProof } from './index.ts';

@@ -84,7 +84,7 @@ const late = (): typeof LATE => LATE;
 const isAbort = (error: unknown, signal: AbortSignal | undefined): boolean =>
   signal?.aborted === true && error === signal.reason;
 
-/** @internal Returns a copy of an error that says that the request has reached a node. */
+/** Returns a copy of an error that says that the request has reached a node. */
 export function asSent(error: HyperSyncError, code: ErrorCode = error.code): HyperSyncError {
   const { message, hint, details } = error;
   return new HyperSyncError(code, message, { cause: error, hint, details: { ...details, sent: true } });
@@ -133,17 +133,17 @@ export class Retrier {
     return this.query({ timeoutMs: timeoutMs ?? undefined }, call);
   }
 
-  /** @internal Retries a request that changes nothing until it succeeds, its timeout expires or its signal aborts. */
+  /** Retries a request that changes nothing until it succeeds, its timeout expires or its signal aborts. */
   query<T>(options: CommandOptions, attempt: Attempt<T>): Promise<T> {
     return this.#run(options, attempt, false);
   }
 
-  /** @internal Like {@link query}, for a write. Its error says whether any attempt may have taken effect. */
+  /** Like {@link query}, for a write. Its error says whether any attempt may have taken effect. */
   write<T>(options: CommandOptions, attempt: Attempt<T>): Promise<T> {
     return this.#run(options, attempt, true);
   }
 
-  /** @internal Sends a request that cannot be repeated and may take long, so only a timeout of its own limits it. */
+  /** Sends a request that cannot be repeated and may take long, so only a timeout of its own limits it. */
   async once<T>({ timeoutMs, signal }: CommandOptions, send: () => Promise<T>): Promise<T> {
     signal?.throwIfAborted();
     const timedOut = (): Promise<never> => Promise.reject(noAnswer());

@@ -48,7 +48,6 @@ export const compare = {
 
 const GET: OptionRules<NonNullable<Parameters<typeof op.get>[1]>> = { limit: 'positive?', keysOnly: 'boolean?' };
 const DELETE: OptionRules<NonNullable<Parameters<typeof op.delete>[1]>> = { previous: 'boolean?' };
-/** @internal */
 export const PUT_OPERATION: OptionRules<PutOptions> = { lease: 'any', previous: 'boolean?' };
 
 /** The operations of a transaction. */
@@ -67,7 +66,7 @@ export const op = {
   },
 };
 
-/** @internal Like `op.put`, for options that have been checked. */
+/** Like `op.put`, for options that have been checked. */
 export function putOperation(key: Key, value: Writable, { lease, previous }: PutOptions): PutRequest {
   const id = typeof lease === 'object' ? leaseIdOf(lease) : lease;
   return { type: 'put', key: keyBytes(key), value: bytesOf(value), lease: id, previous };
@@ -93,7 +92,7 @@ export class Transaction {
   /** The builders from the same `kv.txn()` that have been neither extended nor used. They all share this set. */
   #unused = new Set<Transaction>();
 
-  /** @private */
+  /** @internal */
   constructor(store: StoreAccess, request: TxnRequest = { type: 'txn', compare: [], success: [], failure: [] }) {
     this.#store = store;
     this.#request = request;

@@ -15,7 +15,6 @@ export type Writable = string | Uint8Array | Value | number | boolean | null | o
 /** Marks a `Value`, also one from another copy of this library, which `instanceof` would miss. */
 const IS_VALUE = Symbol.for('hypersync.Value');
 
-/** @internal */
 export function isValue(value: unknown): value is Value {
   return typeof value === 'object' && value !== null && IS_VALUE in value;
 }
@@ -154,5 +153,5 @@ export class Value {
   }
 }
 
-/** @internal The empty value of an entry that was listed with `keysOnly`. It cannot be written or compared. */
+/** The empty value of an entry that was listed with `keysOnly`. It cannot be written or compared. */
 export const OMITTED_VALUE: Value = new Value(new Uint8Array());

@@ -80,7 +80,7 @@ export interface CreateNodeOptions extends BootstrapOptions {
   /** This node's data directory. It is locked from `start` until `stop`. */
   readonly dataDir: string;
   /**
-   * @private The caller already holds `lockDataFolder`, because it opens its own files there before the node starts.
+   * @internal The caller already holds `lockDataFolder`, because it opens its own files there before the node starts.
    */
   readonly holdsLock?: boolean;
   /** Credentials for mutual TLS. `null` disables TLS, which is allowed only on loopback. */
@@ -110,8 +110,9 @@ export interface CreateNodeOptions extends BootstrapOptions {
    * return quickly and must not throw.
    */
   readonly witness?: (event: NodeEvent) => void;
+  /** @internal */
   readonly random?: Random;
-  /** Exports request spans to an OpenTelemetry collector. */
+  /** @internal Exports request spans to an OpenTelemetry collector. */
   readonly traces?: Traces;
 }
 
@@ -142,7 +143,7 @@ export interface NewNode {
    * @throws HS-2202 if the credentials are unusable; the old ones then stay in use.
    */
   reload(credentials: Credentials): void;
-  /** Counts refused peer connections by error code; see `GrpcTransport.refusals`. */
+  /** @internal Counts refused peer connections by error code; see `GrpcTransport.refusals`. */
   refusals(): ReturnType<GrpcTransport['refusals']>;
 }
 

@@ -39,7 +39,6 @@ export { describeEvent, type EventDescription } from './telemetry/event-texts.ts
 export { LOG_LEVELS, logEvents, openLog, type Log, type LogLevel } from './telemetry/log.ts';
 export { requirePublicKeys } from './driver/key-ring.ts';
 export { validateMechanismConfig } from './plugins/config.ts';
-/** @internal */
 export { licenseWarning, type LicenseWarning } from './plugins/license-warning.ts';
 export { checkNodes, type NodeLimits } from './plugins/node-limits.ts';
 export { Metrics, type MetricsOptions } from './metrics/metrics.ts';
@@ -51,17 +50,12 @@ export { verifyAudit, type AuditSummary } from './audit/verify-audit.ts';
 export type { AuditEntry } from './audit/entry.ts';
 export type { LeaderMove, LeaderStatus } from './leadership/leadership.ts';
 export { moveLeaderFor } from './service/move-leader-for.ts';
-/** @internal */
 export { changesIn, targetSettings, type SettingChanges } from './migration/plan.ts';
-/** @internal */
 export { followDefaults } from './service/follow-defaults.ts';
-/** @internal */
 export { setupOf } from './node/report.ts';
 export type { SettingInForce } from './epoch/settings.ts';
 export { migrateFor } from './service/migrate-for.ts';
-/** @internal */
 export { followClusterKeys, loadClusterKeys } from './node/cluster-keys.ts';
-/** @internal */
 export type { ExpiringCertificate } from './security/api.ts';
 export { reportRefusals } from './telemetry/refusal-reports.ts';
 export { readTraceSettings } from './telemetry/otel-environment.ts';
@@ -142,10 +136,8 @@ export {
   type RevokedKey,
   type SecuritySettings,
 } from './epoch/security-settings.ts';
-/** @internal */
 export { keyRecordsOf, memberKeysOf, revokedKeysOf, withCredentials } from './epoch/credentials.ts';
 export * from './security/api.ts';
-/** @internal */
 export { repeatForPeers } from './primitives/repeat-interval.ts';
 export { describeSettings, SettingsComparison, type SettingsSummary } from './security/comparison.ts';
 export { quorumOf } from './epoch/quorum.ts';

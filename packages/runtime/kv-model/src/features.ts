@@ -66,17 +66,17 @@ export const FEATURES = {
   /** One command renews many leases. */
   batchedRenewals: 4,
 
-  /** @internal A readmitted member's log lists the changes after the damage in its former log. */
+  /** A readmitted member's log lists the changes after the damage in its former log. */
   salvagedWrites: 5,
-  /** @internal The epoch record names the settings that the operator has chosen. */
+  /** The epoch record names the settings that the operator has chosen. */
   chosenSettings: 5,
-  /** @internal The epoch record lists the keys that the cluster's issuer has certified. */
+  /** The epoch record lists the keys that the cluster's issuer has certified. */
   keyRecords: 5,
-  /** @internal An etcd lease gets an alternative store ID if another lease has its first. */
+  /** An etcd lease gets an alternative store ID if another lease has its first. */
   alternativeStoreIds: 5,
-  /** @internal A member stores when it entered a governed epoch. */
+  /** A member stores when it entered a governed epoch. */
   storedEpochStart: 5,
-  /** @internal A member of a large cluster expects its peers to repeat an unchanged status less often. */
+  /** A member of a large cluster expects its peers to repeat an unchanged status less often. */
   pacedStatus: 5,
 
   // Plugins cannot import this package, so the interface defines their rows.

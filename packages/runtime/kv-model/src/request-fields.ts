@@ -39,7 +39,7 @@ const COMPARISON: OptionRules<Comparison & { readonly target: 'lease' }> = {
   wideOperand: 'string?',
 };
 
-/** @internal The fields of a request for a watch. `checkKeyWatch` checks the numbers. */
+/** The fields of a request for a watch. `checkKeyWatch` checks the numbers. */
 export const KEY_WATCH: OptionRules<KeyWatchRequest> = {
   key: 'bytes',
   end: 'bytes?',
@@ -48,7 +48,7 @@ export const KEY_WATCH: OptionRules<KeyWatchRequest> = {
   progressMs: 'any',
 };
 
-/** @internal Throws HS-2406 for a field that is unknown or of the wrong kind. `checkStoreRequest` checks the type. */
+/** Throws HS-2406 for a field that is unknown or of the wrong kind. `checkStoreRequest` checks the type. */
 export function checkRequestFields(request: StoreRequest): void {
   if (!Object.hasOwn(FIELDS, request.type)) return;
   checkOptions(`A ${request.type} request`, request, FIELDS[request.type]);

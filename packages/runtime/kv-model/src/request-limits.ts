@@ -15,7 +15,7 @@ export interface RequestLimits {
   readonly leaseSeconds: number;
   /** The operations in all branches, if a member's memory allows fewer than the cluster. */
   readonly memberOperations?: number;
-  /** @internal The member whose memory sets `memberOperations`. */
+  /** The member whose memory sets `memberOperations`. */
   readonly smallestMember?: string;
 }
 

@@ -29,7 +29,7 @@ export function narrowLeaseId(id: bigint): number {
 }
 
 /**
- * @internal Returns the store ID at `index` among those that an etcd ID can have. The first is its `narrowLeaseId`. IDs
+ * Returns the store ID at `index` among those that an etcd ID can have. The first is its `narrowLeaseId`. IDs
  * that share the first have different strides, so their alternatives differ.
  */
 export function storeLeaseId(id: bigint, index: number): number {
@@ -45,7 +45,7 @@ function* storeLeaseIds(id: bigint): Generator<number> {
   for (let index = 0; index < count; index++) yield storeLeaseId(id, index);
 }
 
-/** @internal Returns the index of a store ID among those of an etcd ID, or -1. */
+/** Returns the index of a store ID among those of an etcd ID, or -1. */
 export function storeLeaseIndex(id: bigint, lease: number): number {
   return narrowLeaseId(id) === lease ? 0 : [...storeLeaseIds(id)].indexOf(lease);
 }
@@ -54,7 +54,6 @@ export function storeLeaseIndex(id: bigint, lease: number): number {
  * Returns the store ID of the lease with this etcd ID. If there is no such lease, returns the store ID that a grant
  * would give it, or undefined if other leases have taken all candidates.
  * @param etcdIdAt Returns the etcd ID of the lease that has a store ID, if there is one.
- * @internal
  */
 export function placeLease(id: bigint, etcdIdAt: (lease: number) => bigint | undefined): number | undefined {
   let free: number | undefined;
@@ -66,7 +65,7 @@ export function placeLease(id: bigint, etcdIdAt: (lease: number) => bigint | und
   return free;
 }
 
-/** @internal Returns what a lease with these two IDs stores as its wide ID. */
+/** Returns what a lease with these two IDs stores as its wide ID. */
 export function wideIdFor(id: bigint, lease: number): WideLeaseId | undefined {
   return id === BigInt(lease) ? undefined : String(id);
 }

@@ -5,12 +5,12 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { KeyRange, StoreRequest } from './model.ts';
 
-/** @internal Whether a range has neither a start nor an end. */
+/** Whether a range has neither a start nor an end. */
 export function selectsEveryKey({ key, end }: KeyRange): boolean {
   return key.length === 0 && end?.length === 0;
 }
 
-/** @internal Throws HS-2400 if a request, or any branch of it, deletes every key without `all`. */
+/** Throws HS-2400 if a request, or any branch of it, deletes every key without `all`. */
 export function refuseUnconfirmedWipe(request: StoreRequest): void {
   if (request.type === 'txn') {
     for (const operation of request.success) refuseUnconfirmedWipe(operation);

@@ -8,9 +8,7 @@ export type {
   UnexpectedCall,
 } from './peer/transport.ts';
 export { refusingEpoch } from './peer/non-member.ts';
-/** @internal */
 export { parseNonMember } from './peer/non-member.ts';
-/** @internal */
 export { NOT_CONNECTED_YET } from './peer/transport.ts';
 export { MemoryNetwork } from './peer/memory-network.ts';
 export { openTransport, type GrpcTransport, type TransportOptions } from './peer/open-transport.ts';
@@ -27,7 +25,6 @@ export {
   splitAddress,
 } from './primitives/address.ts';
 export { memberTlsOptions, tlsOptions, type ClientCredentials, type Credentials } from './tls/credentials.ts';
-/** @internal */
 export { followCredentialFiles, isRereadable } from './tls/credential-source.ts';
 export { readClientCredentials, type Pem, type PemCredentials } from './tls/client-credentials.ts';
 export {

@@ -8,7 +8,6 @@ export { WINDOW } from './grpc/dialer.ts';
 export { failCall, listen, type Call, type Method } from './grpc/listener.ts';
 export { MessageReader, PREFIX_BYTES, type InputErrors } from './grpc/message-reader.ts';
 export { paceConnections } from './grpc/pace-connections.ts';
-/** @internal */
 export { queueConnections } from './grpc/queue-connections.ts';
 export { openSocketServer, type SocketServerOptions } from './grpc/socket-server.ts';
 export { ClientMemory, Lanes, noMemoryFor, responsePool } from './memory/client-memory.ts';

@@ -38,10 +38,7 @@ export const OPERATIONS = {
 
 export type Operation = keyof typeof OPERATIONS;
 
-/**
- * The request of the operations that check a build.
- * @internal
- */
+/** The request of the operations that check a build. */
 export interface CheckRequest {
   readonly config: MechanismInit['config'];
   readonly previousConfig: MechanismInit['config'];
@@ -52,13 +49,13 @@ export interface CheckRequest {
   readonly featureVersion: number;
 }
 
-/** @internal The newest cluster feature version that makes a difference to a mechanism. */
+/** The newest cluster feature version that makes a difference to a mechanism. */
 export const NEWEST_FEATURE_VERSION: number = /* @__PURE__ */ Math.max(...Object.values(MECHANISM_FEATURES));
 
-/** @internal See `OPERATIONS.rehearse`. It is a key of the image, which the preludes of released runtimes ignore. */
+/** See `OPERATIONS.rehearse`. It is a key of the image, which the preludes of released runtimes ignore. */
 export const WARM_UP_ONLY = 'warm-up-only';
 
-/** @internal The name of a plugin's bundle in its package, and in stack positions. */
+/** The name of a plugin's bundle in its package, and in stack positions. */
 export const PLUGIN_FILE = 'plugin.mjs';
 
 /**
@@ -115,7 +112,7 @@ export interface PreludeExports {
    * written.
    */
   call(operation: number, length: number): number;
-  /** @internal Returns the value that caused the last error reply, and forgets it. */
+  /** Returns the value that caused the last error reply, and forgets it. */
   takeThrown(): unknown;
   readonly inbox: ArrayBuffer;
   readonly outbox: ArrayBuffer;

@@ -241,7 +241,7 @@ function placed(
   return new HyperSyncError(code, `${message} at ${stack[0]}.`, { details: { ...details, stack } });
 }
 
-/** @internal Returns the positions in the plugin's bundle that an error carries, innermost first and from 1. */
+/** Returns the positions in the plugin's bundle that an error carries, innermost first and from 1. */
 export function stackOf({ details }: HyperSyncError): readonly { readonly line: number; readonly column: number }[] {
   return ((details['stack'] ?? []) as readonly string[]).map((position) => {
     const [, line, column] = position.split(':');

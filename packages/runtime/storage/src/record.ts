@@ -87,7 +87,6 @@ export function hasHeader(bytes: Buffer, at: number, salt: number): boolean {
 
 /**
  * Returns the salt with which the header at `at` is valid, by running its CRC backwards. Any bytes have such a salt.
- * @internal
  */
 export function saltOf(bytes: Buffer, at: number): number {
   let crc = ~bytes.readUInt32LE(at);

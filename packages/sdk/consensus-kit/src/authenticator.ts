@@ -47,7 +47,7 @@ export interface AuthenticatorOptions {
 /** Maximum signature size, in bytes. It fits every supported scheme; an ML-DSA-87 signature has 4,627 bytes. */
 export const MAX_SIGNATURE = 8192;
 
-/** @internal Maximum size of an encoded member ID, in bytes. */
+/** Maximum size of an encoded member ID, in bytes. */
 export const MAX_ID_BYTES = 64;
 
 /** Accepts requests to sign and verify. */

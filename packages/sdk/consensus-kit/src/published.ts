@@ -19,7 +19,7 @@ export {
 } from './index.ts';
 
 // Signatures
-export { Authenticator, Authorship, type Verdict } from './index.ts';
+export { Authenticator, Authorship, type Signed, type Verdict } from './index.ts';
 
 // Byzantine total order
 export {
@@ -42,6 +42,7 @@ export {
   writeCompaction,
   writeReadMessage,
   writeSignedBatch,
+  type DecisionClaim,
   type ReadProgress,
   type SignedBatch,
 } from './index.ts';
@@ -78,13 +79,24 @@ export {
   joinVectors,
   meetVectors,
   raised,
+  readVector,
   toRecord,
+  writeVector,
   zeroVector,
   type Vector,
 } from './index.ts';
 
 // Approximate agreement
-export { AgreementSeries, ReliableBroadcast, seriesApi, type AgreementProtocol, type SeriesSpace } from './index.ts';
+export {
+  AgreementSeries,
+  decodeBroadcast,
+  encodeBroadcast,
+  ReliableBroadcast,
+  SERIES_SETTINGS,
+  seriesApi,
+  type AgreementProtocol,
+  type SeriesSpace,
+} from './index.ts';
 
 // Elementary functions and matrices
 export {
@@ -107,4 +119,5 @@ export {
   spectralMap,
   spectrum,
   tanh,
+  type Matrix,
 } from './index.ts';

@@ -3,6 +3,7 @@
 // A mechanism and its descriptor
 export {
   INTERFACE_VERSION,
+  type Complexity,
   type ConfigProblem,
   type ConsensusMechanism,
   type Descriptor,
@@ -13,33 +14,39 @@ export {
   type KeyedValues,
   type MechanismInit,
   type MechanismPlugin,
+  type OperationSpec,
+  type ReadLevel,
   type Status,
 } from './index.ts';
 
 // Inputs and effects
-export {
-  type CallRequest,
-  type Decision,
-  type Effects,
-  type Input,
-  type Outcome,
-  type Position,
-  type Sealed,
-  type StateRequest,
-  type StateResult,
-  type TypedValue,
+export type {
+  CallRequest,
+  ConvergentOp,
+  Decision,
+  Effects,
+  Input,
+  Install,
+  Lane,
+  Misbehaviour,
+  Op,
+  Outcome,
+  Persist,
+  Position,
+  RejectReason,
+  ScanRequest,
+  Sealed,
+  Send,
+  SessionToken,
+  StateRequest,
+  StateResult,
+  StopSign,
+  StoreOp,
+  TypedValue,
 } from './index.ts';
 
 // Basic types
-export {
-  type Epoch,
-  type Member,
-  type Membership,
-  type Micros,
-  type NodeId,
-  type Ticket,
-  type Token,
-} from './index.ts';
+export type { Epoch, Json, Member, Membership, Micros, NodeId, Ticket, Token, VersionVector } from './index.ts';
 
 // The encoding of inputs for the sandbox
 export { AbiWriter, decodeInputs, encodeInputs } from './index.ts';

@@ -4,7 +4,7 @@ import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { cannotWrite, codes, formatSize, HyperSyncError } from '@hypersync/base';
 
-/** @internal The start of the name of a folder in which a command downloads a backup. */
+/** The start of the name of a folder in which a command downloads a backup. */
 export const DOWNLOAD = 'download-';
 
 /** A backup leaves a tenth of its disk free, or this much if that is less, because a node may use the same disk. */

@@ -273,7 +273,7 @@ describe('libraries', () => {
     writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), exports }));
     mkdirSync(join(checkout, 'packages/base/src'), { recursive: true });
     writeFileSync(join(checkout, 'packages/base/src/index.ts'), "export { type Size as Bytes } from './size.ts';\n");
-    writeFileSync(join(checkout, 'packages/base/src/size.ts'), 'export type Size = number;\n');
+    writeFileSync(join(checkout, 'packages/base/src/size.ts'), 'export type Size = number;\nexport class Unused {}\n');
     const kit = 'export declare const kit: (x: number) => number;\nexport type Kit = 1;\n';
     writeFileSync(join(checkout, 'node_modules/kit/index.d.ts'), kit);
     writeFileSync(join(checkout, 'plugin/src/reader.ts'), library);
@@ -297,13 +297,8 @@ describe('libraries', () => {
     const text = (name: string): string => files.get(`package/${name}`)?.text ?? '';
     const code = `data:text/javascript;base64,${Buffer.from(text('reader.mjs')).toString('base64')}`;
     expect(((await import(code)) as { sizeOf(text: string): number }).sizeOf('abc')).toBe(4);
-    expect(text('reader.d.ts')).toContain("export * from '@hypersync/mechanism-toy/plugin/src/reader';");
-    expect([...text('types.d.ts').matchAll(/^declare module '(.*)' \{$/gm)].map(([, name]) => name)).toEqual([
-      '@hypersync/mechanism-toy/packages/base/src/size',
-      '@hypersync/mechanism-toy/plugin/src/reader',
-      '@hypersync/mechanism-toy/plugin/src/sizes',
-    ]);
-    expect(text('types.d.ts')).toContain('/** How long it is. */');
+    expect(text('reader.d.ts')).toMatch(/type Size = number;.*How long it is.*const sizeOf: \(text: string\) => Size/s);
+    expect(text('reader.d.ts')).not.toMatch(/Unused|import/);
   });
 
   it('are refused with types that come with another package', async () => {

@@ -102,7 +102,7 @@ describe('a mechanism in a folder outside the checkout', () => {
     };
     const built = await build(complete(folder));
     expect((await build(complete(writeSequencer(join(vendor.box, 'a', 'b', 'c'))))).sha512).toBe(built.sha512);
-    expect(fileIn(built, 'types.d.ts')).toContain('const n: number');
+    expect(fileIn(built, 'extra.d.ts')).toContain('const n: number');
     const sbom = fileIn(built, 'sbom.cdx.json');
     expect(cycloneDxViolations(sbom)).toEqual([]);
     expect(sbom).toContain('pkg:npm/old@3.0.0');

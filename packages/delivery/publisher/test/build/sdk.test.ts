@@ -26,10 +26,10 @@ function write(path: string, text: string): void {
 }
 
 /** Adds a package to the SDK of the checkout. Its entry point `./internal` is not published. */
-function addLibrary(id: string, source: string): void {
+function addLibrary(id: string, source: string, shared: readonly string[] = []): void {
   const published = { '.': './src/index.ts' };
   const exports = { ...published, './internal': './src/internal.ts' };
-  const hypersync = { kind: 'library', exports: published };
+  const hypersync = { kind: 'library', exports: published, shared };
   const manifest = { name: `@hypersync/${id}`, version: '0.3.0', type: 'module', exports, hypersync };
   write(`packages/sdk/${id}/package.json`, JSON.stringify(manifest));
   write(`packages/sdk/${id}/src/index.ts`, source);
@@ -72,7 +72,7 @@ describe('the SDK', () => {
     expect(fileIn(tools!, 'index.mjs')).not.toContain('extends Error');
     expect(cycloneDxViolations(fileIn(tools!, 'sbom.cdx.json'))).toEqual([]);
     // A class that is exported only as a type must not be declared as a value.
-    expect(fileIn(shapes!, 'types/packages/sdk/shapes/src/index.d.ts')).toContain('export type { Internal');
+    expect(fileIn(shapes!, 'index.d.ts')).toContain('export type { Internal');
   });
 
   it('has the same bytes from any path, and whatever else is built', async () => {
@@ -81,6 +81,16 @@ describe('the SDK', () => {
     const digests = (builds: readonly StoredBuild[]) =>
       builds.filter(({ kind }) => kind === 'library').map(({ sha512 }) => sha512);
     expect(digests(await build({ source: moved, only: ['sdk'] }))).toEqual(digests(await build({ sdk: true })));
+  });
+
+  it('imports a name that is not published from an entry point without types', async () => {
+    addLibrary('helpers', 'export const published: number = 1;\n', ['./internal']);
+    const source =
+      "import { Internal } from '@hypersync/helpers/internal';\nexport const one: object = new Internal();\n";
+    addLibrary('sharing', source);
+    const [sharing, helpers] = await build({ only: ['sharing'] });
+    expect(fileIn(sharing!, 'index.mjs')).toContain('"@hypersync/helpers/internal/internal"');
+    expect(helpers!.manifest['exports']).toMatchObject({ './internal/internal': './internal-internal.mjs' });
   });
 
   it('is refused if one package would contain a copy of another’s code', async () => {

@@ -12,7 +12,7 @@ const LONGEST_WAIT = 8;
  */
 const BYTES_PER_MICRO = 4;
 
-/** @internal The `count` of the empty part with which a sender says that it no longer has the transfer. */
+/** The `count` of the empty part with which a sender says that it no longer has the transfer. */
 export const TRANSFER_GONE = 0;
 
 /** One of the `count` parts of a reply that is too large for one message. `id` is the sender's transfer ID. */

@@ -24,7 +24,7 @@ interface Pending extends Placement {
   children: readonly Pending[];
 }
 
-/** @internal Returns the suffix of a record that `vector` does not cover, or null if it covers all of it. */
+/** Returns the suffix of a record that `vector` does not cover, or null if it covers all of it. */
 export function unseen(record: RunRecord, vector: Vector): RunRecord | null {
   const { author, start, length, content } = record;
   const skip = vector[author]! + 1 - start;

@@ -42,7 +42,7 @@ export interface RunOwner {
   collect(start: Run): void;
 }
 
-/** @internal The author of the empty run at the root of a sequence's tree. No writer has this index. */
+/** The author of the empty run at the root of a sequence's tree. No writer has this index. */
 export const ROOT_AUTHOR = -1;
 
 const NONE: readonly Run[] = [];

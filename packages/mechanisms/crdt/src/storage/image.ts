@@ -36,7 +36,6 @@ export const CLOCK = 'clock';
 export const FENCES = 'fences';
 export const FETCHING = 'fetching';
 
-/** @internal */
 export const PREFIXES = { entry: 'd/', receipt: 'q/', run: 'r/' } as const;
 
 export const entryKey = (dot: Dot): string => `${PREFIXES.entry}${dot.author}/${dot.counter}`;
@@ -144,7 +143,7 @@ function readMeta(
   return reader.done() && format === FORMAT && isInLineage && isComplete ? { epoch, count: ids.length } : null;
 }
 
-/** @internal Decodes the record of one sequence run. */
+/** Decodes the record of one sequence run. */
 export function readOneRun(reader: ByteReader, members: number): SequencePart {
   const address = readAddress(reader);
   if (!isSequence(address.type)) reader.fail();

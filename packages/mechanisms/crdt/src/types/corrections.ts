@@ -17,10 +17,7 @@ import {
   type Share,
 } from './counter.ts';
 
-/**
- * Returns a reset for each counter share of another writer among the dots that `self` removes. See `counter.ts`.
- * @internal
- */
+/** Returns a reset for each counter share of another writer among the dots that `self` removes. See `counter.ts`. */
 export function planResets(state: ReplicaState, remove: readonly DotRange[], self: number): NewEntry[] {
   const ofOthers = remove.filter(({ author }) => author !== self);
   return state.entriesWithin(ofOthers).filter(isWritableShare).map(resetOf);

@@ -5,7 +5,7 @@ import { statementOf, type Rumour } from '../rumour.ts';
 const FORMAT = 1;
 /** A tag covers only this many leading bytes of a rumour's value. */
 const TAGGED_BYTES = 64;
-/** @internal The tag of a mark whose rumour is not available. */
+/** The tag of a mark whose rumour is not available. */
 export const UNKNOWN_TAG = 0;
 
 /** The last rumour of an origin that a subscriber has read. */

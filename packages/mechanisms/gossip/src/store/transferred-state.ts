@@ -4,7 +4,7 @@ import type { KeyedValues, NodeId } from '@hypersync/interface';
 /** The key under which events appear where a key is required. */
 export const UNKEYED = 'value';
 export const ORIGIN_BYTES = 64;
-/** @internal The origin of an event whose publisher is unknown, such as a value from another mechanism. */
+/** The origin of an event whose publisher is unknown, such as a value from another mechanism. */
 export const NO_ORIGIN = '';
 
 /** A rumour from an earlier epoch. `origin` is `NO_ORIGIN` if the value came from another mechanism. */

@@ -41,10 +41,7 @@ export type Phase = 'PRE-PREPARE' | 'PREPARE' | 'COMMIT';
 const TAGS = ['PRE-PREPARE', 'PREPARE', 'COMMIT', 'CHECKPOINT', 'VIEW-CHANGE', 'NEW-VIEW'] as const;
 /** Maximum size of a signature, in bytes. It fits every supported scheme. */
 export const MAX_SIGNATURE = 8192;
-/**
- * Stands for a signature that does not exist or that this replica does not keep.
- * @internal
- */
+/** Stands for a signature that does not exist or that this replica does not keep. */
 export const NO_SIGNATURE = new Uint8Array(0);
 /** Maximum size in bytes of any statement except VIEW-CHANGE: a tag, two integers and a digest. */
 export const MAX_STATEMENT = 64;

@@ -45,10 +45,7 @@ export class SlotClock {
     return wall - (this.#offset ?? 0);
   }
 
-  /**
-   * Returns when a slot's committee attests, which is a third into the slot. The slot's block is due by then.
-   * @internal
-   */
+  /** Returns when a slot's committee attests, which is a third into the slot. The slot's block is due by then. */
   attestationTimeOf(slot: number): Micros {
     return this.timeOf(slot, 1);
   }

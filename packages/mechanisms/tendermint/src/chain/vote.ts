@@ -52,10 +52,7 @@ export const MAX_STATEMENT = 96;
 /** The block ID in a vote for no value, which the paper calls nil. */
 export const NIL = new Uint8Array(0);
 export const NIL_KEY = '';
-/**
- * The paper's round -1: there is no lock, valid value or proof of lock. It compares below every real round.
- * @internal
- */
+/** The paper's round -1: there is no lock, valid value or proof of lock. It compares below every real round. */
 export const NO_ROUND = -1;
 /** Upper bound on rounds. The timeouts keep a cluster below it for more than a century. */
 export const MAX_ROUND = 2 ** 32;

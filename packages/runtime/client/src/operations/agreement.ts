@@ -31,7 +31,7 @@ export type AgreementResult = Progress & (Point | { readonly status: 'waiting'; 
 export class Agreement {
   readonly #client: OperationAccess;
 
-  /** @private */
+  /** @internal */
   constructor(client: OperationAccess) {
     this.#client = client;
   }

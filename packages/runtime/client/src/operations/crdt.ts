@@ -62,7 +62,7 @@ export interface CrdtObject extends Edited {
 export class Crdt {
   readonly #client: OperationAccess;
 
-  /** @private */
+  /** @internal */
   constructor(client: OperationAccess) {
     this.#client = client;
   }

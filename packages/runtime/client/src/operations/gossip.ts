@@ -56,7 +56,7 @@ interface StreamAccess extends OperationAccess {
 export class Gossip {
   readonly #client: StreamAccess;
 
-  /** @private */
+  /** @internal */
   constructor(client: StreamAccess) {
     this.#client = client;
   }

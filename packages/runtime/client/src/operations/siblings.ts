@@ -16,7 +16,7 @@ export interface ConcurrentValues {
 export class Siblings {
   readonly #client: OperationAccess;
 
-  /** @private */
+  /** @internal */
   constructor(client: OperationAccess) {
     this.#client = client;
   }

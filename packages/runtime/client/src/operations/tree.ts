@@ -17,7 +17,7 @@ export interface ProvenKey {
 export class Tree {
   readonly #client: OperationAccess;
 
-  /** @private */
+  /** @internal */
   constructor(client: OperationAccess) {
     this.#client = client;
   }

@@ -12,7 +12,6 @@ export interface MigrationRequest {
   readonly allowWeaker?: boolean;
 }
 
-/** @internal */
 export const MIGRATION: OptionRules<MigrationRequest> = { mechanism: 'any', config: 'any', allowWeaker: 'boolean?' };
 
 /** What a migration does, and what prevents it. */

@@ -17,7 +17,6 @@ export interface WriteOptions extends CommandOptions {
   readonly expected?: Writable | undefined;
 }
 
-/** @internal */
 export const WRITE: OptionRules<WriteOptions> = { expected: 'any', ...COMMAND };
 
 /** Result of a write. */

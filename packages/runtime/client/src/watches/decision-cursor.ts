@@ -23,7 +23,7 @@ const POSITION: OptionRules<ResumePosition & { readonly class?: 'total-order' }>
   class: ['total-order', undefined],
 };
 
-/** @internal The position of a watch of decisions. */
+/** The position of a watch of decisions. */
 export class DecisionCursor implements Cursor<ClientWatchEvent, WatchEvent> {
   readonly #connection: StoreConnection;
   /** Position of the next decision; undefined until the first node has reported where the watch starts. */

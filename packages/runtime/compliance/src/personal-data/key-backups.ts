@@ -86,7 +86,6 @@ interface Deps {
 export class KeyBackups {
   readonly #deps: Deps;
 
-  /** @private */
   constructor(deps: Deps) {
     this.#deps = deps;
   }

@@ -167,7 +167,7 @@ export class KeyTable {
     });
   }
 
-  /** @internal Overwrites every entry, in the file and in memory. The table is then like that of a new member. */
+  /** Overwrites every entry, in the file and in memory. The table is then like that of a new member. */
   clear(): Promise<void> {
     return this.#enqueueWrite(async () => {
       if (this.size === 0) return;

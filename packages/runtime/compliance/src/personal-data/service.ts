@@ -32,7 +32,7 @@ export interface PersonalDataOptions {
   readonly onError: (error: HyperSyncError) => void;
   /** Called with the path of the key file after it was found damaged and has been rewritten from memory. */
   readonly onRepair?: (path: string) => void;
-  /** @internal Whether the cluster has removed this member. */
+  /** Whether the cluster has removed this member. */
   readonly isRemoved?: () => boolean;
   readonly clock?: Clock;
 }
@@ -60,6 +60,7 @@ export interface KeyReport extends KeyStatus {
 /** Runs personal data on one member: it answers the other members, enforces retention and deletes dead ciphertext. */
 export class PersonalDataService {
   readonly data: PersonalData;
+  /** @internal */
   readonly backups: KeyBackups;
   readonly #options: PersonalDataOptions;
   readonly #clock: Clock;
@@ -88,31 +89,33 @@ export class PersonalDataService {
     this.backups = new KeyBackups({ table, replica, store, missing });
   }
 
-  /** @throws HS-2663 if the key file is unusable. */
+  /** @internal @throws HS-2663 if the key file is unusable. */
   static async open(options: PersonalDataOptions): Promise<PersonalDataService> {
     return new PersonalDataService(await KeyTable.open(options.directory), options);
   }
 
+  /** @internal */
   get status(): KeyStatus {
     const { counts, isComplete: complete } = this.#table;
     return { liveKeys: counts.live, destroyedKeys: counts.destroyed, complete, unsynchronized: this.#unsynchronized };
   }
 
-  /** The figures for metrics, as of the last maintenance. Each is null until it is known. */
+  /** @internal The figures for metrics, as of the last maintenance. Each is null until it is known. */
   get gauges(): { readonly missingValues: number | null; readonly outdatedBackups: number | null } {
     return { missingValues: this.#missing.values, outdatedBackups: this.#outdatedBackups };
   }
 
+  /** @internal */
   get isClosed(): boolean {
     return this.#closed.signal.aborted;
   }
 
-  /** Carries out a client's request if the client may make it, and records it in the audit log. */
+  /** @internal Carries out a client's request if the client may make it, and records it in the audit log. */
   async perform(request: PersonalDataRequest, caller: PersonalDataCaller): Promise<PersonalDataResult> {
     return new ClientRequest(request, caller).perform(this.data, this.backups);
   }
 
-  /** Returns the status, and asks the cluster for the rest. It also answers without a quorum. */
+  /** @internal Returns the status, and asks the cluster for the rest. It also answers without a quorum. */
   async report(): Promise<KeyReport> {
     const timeout = sleep(REPORT_MS, null, { ref: false });
     // A report must also work while the cluster is failing, so a figure that cannot be obtained is null.
@@ -125,6 +128,7 @@ export class PersonalDataService {
    * Brings the members that stay up to date. Call it on each of them before the members change.
    *
    * @throws HS-2667 if the change would leave the data keys without a majority.
+   * @internal
    */
   prepareMemberChange(change: MemberChange): Promise<void> {
     return prepareMemberChange({ table: this.#table, replica: this.#replica, members: this.#options.members }, change);
@@ -133,6 +137,7 @@ export class PersonalDataService {
   /**
    * Marks the key file as incomplete, because it may be left from an earlier membership. Call it on a node that is
    * about to be added.
+   * @internal
    */
   prepareToJoin(): Promise<void> {
     return this.#table.markIncomplete();
@@ -143,22 +148,25 @@ export class PersonalDataService {
     if (this.#options.isRemoved?.() === true) await this.#table.clear();
   }
 
-  /** Registers a function that `close` calls first. */
+  /** @internal Registers a function that `close` calls first. */
   onClose(cleanUp: () => void): void {
     this.#cleanUp.defer(cleanUp);
   }
 
-  /** Handles a request that another member sent with `Members.call`. */
+  /** @internal Handles a request that another member sent with `Members.call`. */
   answer(request: Uint8Array): Promise<Uint8Array> {
     return this.#replica.answer(request);
   }
 
-  /** Starts to call `maintain` periodically. */
+  /** @internal Starts to call `maintain` periodically. */
   start(): void {
     this.#running ??= this.#run(this.#closed.signal);
   }
 
-  /** Checks a part of the key file, synchronizes the keys, enforces retention and sweeps one page of the store. */
+  /**
+   * Checks a part of the key file, synchronizes the keys, enforces retention and sweeps one page of the store.
+   * @internal
+   */
   async maintain(): Promise<void> {
     // A copy that was under way during the removal may have brought keys back.
     await this.destroyKeysIfRemoved();

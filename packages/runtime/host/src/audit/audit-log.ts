@@ -62,7 +62,6 @@ export class AuditLog {
   #problem: HyperSyncError | null = null;
   #cancelDigest: (() => void) | null = null;
 
-  /** @private */
   constructor(deps: AuditLogDeps) {
     this.#deps = deps;
     this.#head = deps.head;
@@ -121,13 +120,13 @@ export class AuditLog {
     this.#append(act);
   }
 
-  /** @private Logs that a file is damaged or lost. The loss of the newest file leaves no other trace in the chain. */
+  /** Logs that a file is damaged or lost. The loss of the newest file leaves no other trace in the chain. */
   noteDamage({ file, problem, isNewest = false }: { file: string; problem: string; isNewest?: boolean }): void {
     this.#append({ by: 'node', event: 'audit.damaged', facts: { file, problem, ...(isNewest && { newest: true }) } });
     this.#deps.onDamage?.(file, problem);
   }
 
-  /** @private Removes a file from the inventory. Call it before the file is deleted on purpose. */
+  /** Removes a file from the inventory. Call it before the file is deleted on purpose. */
   async release(path: string): Promise<void> {
     await (this.#writing = this.#writing.then(() => this.#deps.inventory?.forget(path)));
   }

@@ -74,10 +74,7 @@ export type EndResult = 'continued' | 'seal' | 'not-handed-over' | 'no-majority'
  * that leave.
  */
 export class Continuation {
-  /**
-   * The last epoch that this node has learned from a vote, even if this node is not a member of it.
-   * @internal
-   */
+  /** The last epoch that this node has learned from a vote, even if this node is not a member of it. */
   chosen: Genesis | null = null;
   readonly #deps: ContinuationDeps;
   #acceptor: Acceptor | null = null;
@@ -129,10 +126,7 @@ export class Continuation {
     return (await Promise.all(ids.map((id) => this.frontierOf(id, epoch)))).every((frontier) => frontier !== null);
   }
 
-  /**
-   * Resolves to the writes that a member has, or to null unless it is in the epoch and has fetched its state.
-   * @internal
-   */
+  /** Resolves to the writes that a member has, or to null unless it is in the epoch and has fetched its state. */
   async frontierOf(id: NodeId, epoch: number): Promise<VersionVector | null> {
     const reply = await this.#askFrontier(id, { epoch, leaves: false });
     return reply === 'joining' ? null : reply;

@@ -16,9 +16,7 @@ import { isRandomId } from '../epoch/identity.ts';
 export interface RememberedCluster {
   /** Null below feature version 4. */
   readonly clusterId: string | null;
-  /**
-   * @internal The node's storage ID in that epoch; empty if a deployment has written the file for the whole cluster.
-   */
+  /** The node's storage ID in that epoch; empty if a deployment has written the file for the whole cluster. */
   readonly storageId: string;
   readonly epoch: number;
   readonly mechanism: string;
@@ -50,7 +48,7 @@ const EMPTY: Content = { found: null, forgotten: null };
 /** Stands in for the file of a node that is configured without one. */
 export const NO_CLUSTER_FILE: ClusterFile = { ...EMPTY, isWritable: false, write: async () => {} };
 
-/** @internal The JSON form of a cluster in the file, which calls the storage ID `incarnation`. */
+/** The JSON form of a cluster in the file, which calls the storage ID `incarnation`. */
 type StoredCluster = Omit<RememberedCluster, 'storageId'> & { readonly incarnation: string };
 
 const isStoredCluster = record<StoredCluster>({
@@ -74,7 +72,7 @@ const hasForgotten = record<{ readonly forgotten: ForgottenCluster }>({
 });
 
 /**
- * @internal Returns the path of a node's cluster file, or undefined if it has none. The default lies beside the data
+ * Returns the path of a node's cluster file, or undefined if it has none. The default lies beside the data
  * directory, so it remains if that directory is deleted or its volume is not mounted.
  */
 export function clusterFileOf(node: {
@@ -102,13 +100,13 @@ export async function openClusterFile(path: string | undefined, isNeeded: boolea
   };
 }
 
-/** @internal An open cluster file as the package exports it. Like the file, it calls the storage ID `incarnation`. */
+/** An open cluster file as the package exports it. Like the file, it calls the storage ID `incarnation`. */
 export interface ExportedClusterFile extends Omit<ClusterFile, 'found' | 'write'> {
   readonly found: StoredCluster | null;
   write(cluster: StoredCluster | null): Promise<void>;
 }
 
-/** @internal Like {@link openClusterFile}, under whose name the package exports it. */
+/** Like {@link openClusterFile}, under whose name the package exports it. */
 export async function openExportedClusterFile(
   path: string | undefined,
   isNeeded: boolean,
@@ -121,7 +119,7 @@ export async function openExportedClusterFile(
   };
 }
 
-/** @internal Reads the cluster file for a caller that can do without it. An unusable file counts as empty. */
+/** Reads the cluster file for a caller that can do without it. An unusable file counts as empty. */
 export function readClusterFile(path: string | undefined): Promise<Pick<ClusterFile, 'found' | 'forgotten'>> {
   return openClusterFile(path, false);
 }

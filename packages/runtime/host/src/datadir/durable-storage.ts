@@ -32,7 +32,6 @@ const RECOVERY_ARCHIVE = 'before-recovery';
 
 interface StorageOptions {
   readonly random?: Random;
-  /** @internal */
   readonly logSegmentBytes?: number;
   readonly onCut?: OnCut;
   /** Checks the files that higher layers keep in the directory. It runs at the end of each scrub. */
@@ -131,7 +130,7 @@ export async function readStoredEpoch(directory: string, self: NodeId): Promise<
   return (await readStoredGenesis(directory, self))?.epoch ?? null;
 }
 
-/** @internal Like {@link readStoredEpoch}, but returns the whole genesis. */
+/** Like {@link readStoredEpoch}, but returns the whole genesis. */
 export async function readStoredGenesis(directory: string, self: NodeId): Promise<Genesis | null> {
   const epochs = join(directory, 'epochs');
   if (!pathExists(epochs)) return null;

@@ -86,12 +86,11 @@ export class EpochFolder {
     return this.#begin.write(bytes, encoderOf(entry, bytes));
   }
 
-  /** @internal */
   get isCatchingUp(): boolean {
     return pathExists(this.#behind);
   }
 
-  /** @internal @throws HS-2027 on an I/O error. */
+  /** @throws HS-2027 on an I/O error. */
   async markCatchingUp(isCatchingUp: boolean): Promise<void> {
     if (isCatchingUp) return writeDurably(this.#behind, MARKER);
     try {
@@ -103,7 +102,7 @@ export class EpochFolder {
   }
 
   /**
-   * @internal Returns when the node entered the epoch. If that time is missing or damaged, `now` is stored in its
+   * Returns when the node entered the epoch. If that time is missing or damaged, `now` is stored in its
    * place.
    */
   async enteredAt(now: number): Promise<number> {

@@ -14,23 +14,20 @@ import {
 /** A larger file is checked only against its own checksum, because producing its content would block the node. */
 const COMPARED_BYTES = 1024 * 1024;
 
-/** @internal The result of reading a file that may be missing or corrupt. */
+/** The result of reading a file that may be missing or corrupt. */
 export type FileReading<Content> =
   | { readonly kind: 'intact'; readonly content: Content }
   | { readonly kind: FileProblem };
 
-/** @internal */
 type FileProblem = 'missing' | 'corrupt';
 
-/** @internal The words with which a finding describes each problem. */
+/** The words with which a finding describes each problem. */
 export const FILE_PROBLEMS: Readonly<Record<FileProblem, string>> = {
   missing: 'it is missing',
   corrupt: 'its length or checksum is wrong',
 };
 
-/**
- * @internal Returns why a file in this condition was written again. An intact file is rewritten only if it is outdated.
- */
+/** Returns why a file in this condition was written again. An intact file is rewritten only if it is outdated. */
 export function rewriteReason(condition: 'intact' | FileProblem): string {
   return condition === 'intact' ? 'it is outdated' : FILE_PROBLEMS[condition];
 }
@@ -39,7 +36,7 @@ export function rewriteReason(condition: 'intact' | FileProblem): string {
 export const MARKER = Uint8Array.of(1);
 
 /**
- * @internal Reads a durable file that the node can do without.
+ * Reads a durable file that the node can do without.
  *
  * @throws HS-2027 if it cannot be read.
  */

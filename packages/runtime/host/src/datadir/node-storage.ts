@@ -6,7 +6,7 @@ import type { StoredExclusion } from './exclusion-file.ts';
 import { memoryStorageIds, type StorageIds } from './storage-ids.ts';
 import type { Volume } from './volume.ts';
 
-/** @internal What remains of a log that was set aside. */
+/** What remains of a log that was set aside. */
 export interface SetAsideLog extends IntactRecords {
   /** The cluster to which the log belongs, and the processes that have opened it. Each is null if it is unknown. */
   readonly clusterId: string | null;
@@ -27,42 +27,29 @@ export interface NodeStorage {
   begin(entry: EpochEntry): Promise<void>;
   /** Opens an epoch's disk, with the contents that the last run left. */
   openDisk(epoch: number): Promise<Disk>;
-  /**
-   * Returns the log of an epoch among the files that were last set aside, or null. Storage in memory lacks this.
-   * @internal
-   */
+  /** Returns the log of an epoch among the files that were last set aside, or null. Storage in memory lacks this. */
   readSetAside?(logEpoch: number): Promise<SetAsideLog | null>;
   /**
    * Sets an epoch's log aside if it was damaged when it was last opened, and returns whether it was. Storage in memory
    * lacks this.
-   * @internal
    */
   setAsideIfDamaged?(logEpoch: number): Promise<boolean>;
-  /** @internal Whether the member that uses an epoch's log has yet to catch up with its peers for the first time. */
+  /** Whether the member that uses an epoch's log has yet to catch up with its peers for the first time. */
   isCatchingUp?(logEpoch: number): Promise<boolean>;
-  /**
-   * @internal Durably stores whether the member has yet to catch up. Storage in memory has neither of the two methods.
-   */
+  /** Durably stores whether the member has yet to catch up. Storage in memory has neither of the two methods. */
   markCatchingUp?(logEpoch: number, isCatchingUp: boolean): Promise<void>;
   /**
    * Returns the time, in Unix ms, of the first call for an epoch that the node has entered. That call stores `now`. It
    * is absent without files.
-   * @internal
    */
   enteredAt?(epoch: number, now: number): Promise<number>;
   /** Returns the member's vote on the end of an epoch, or null if it has cast none. */
   readVote(epoch: number): Promise<Uint8Array | null>;
   /** Durably replaces the member's vote. Calls must not overlap. */
   writeVote(epoch: number, vote: Uint8Array): Promise<void>;
-  /**
-   * Returns a final state of an epoch by its digest, or null if it is missing or damaged.
-   * @internal
-   */
+  /** Returns a final state of an epoch by its digest, or null if it is missing or damaged. */
   readFinalState(epoch: number, digest: string): Promise<Uint8Array | null>;
-  /**
-   * Durably stores a final state that the member's vote names. It is discarded with the epoch.
-   * @internal
-   */
+  /** Durably stores a final state that the member's vote names. It is discarded with the epoch. */
   writeFinalState(epoch: number, digest: string, state: Uint8Array): Promise<void>;
   /** Stores the backup of what the end of an epoch drops, and returns its path. Storage in memory lacks this. */
   saveDropped?(epoch: number, lines: Iterable<string>): Promise<string>;

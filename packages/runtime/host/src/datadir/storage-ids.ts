@@ -6,7 +6,7 @@ import type { Capacity } from '../epoch/messages/capacity.ts';
 import type { StartHistory } from '../epoch/peer-messages.ts';
 import { FILE_PROBLEMS, readExpendable, rewriteReason, type FileReading, type GuardedFile } from './guarded-file.ts';
 
-/** @internal What a data directory records about itself. */
+/** What a data directory records about itself. */
 export interface StoredIdentity {
   /** The random ID of this data directory. */
   readonly storageId: string;
@@ -25,7 +25,7 @@ export interface StoredIdentity {
   readonly replacedIdIn: number | null;
 }
 
-/** @internal The first storage ID that each member has presented. */
+/** The first storage ID that each member has presented. */
 export interface SeenStorageIds {
   /** The latest epoch in which this node has seen another member; 0 if none. */
   readonly epoch: number;
@@ -39,17 +39,13 @@ export interface SeenStorageIds {
  * old copy of a directory, whose storage ID is unchanged.
  */
 export interface StorageIds {
-  /** @internal */
   readonly identity: StoredIdentity;
-  /** @internal A null `foundingVote` or `replacedIdIn` leaves the stored value as it is. */
+  /** A null `foundingVote` or `replacedIdIn` leaves the stored value as it is. */
   setIdentity(identity: StoredIdentity): void;
-  /** @internal */
   readonly seen: SeenStorageIds;
-  /** @internal */
   setSeen(seen: SeenStorageIds): void;
-  /** @internal What each peer has last announced about its memory. */
+  /** What each peer has last announced about its memory. */
   readonly capacities: Readonly<Record<NodeId, Capacity>>;
-  /** @internal */
   setCapacities(capacities: Readonly<Record<NodeId, Capacity>>): void;
   /** Returns how long the other members' logs of an epoch were when this node last stored that. */
   marksIn(epoch: number): WriterMarks;
@@ -64,7 +60,7 @@ export interface StorageIds {
   flush(): Promise<void>;
 }
 
-/** @internal The JSON content of the `lives` file. The field names are part of the on-disk format. */
+/** The JSON content of the `lives` file. The field names are part of the on-disk format. */
 export interface StoredIds {
   /** This directory's storage ID. */
   readonly own: string;
@@ -126,7 +122,7 @@ export async function durableStorageIds(
 
 const encodeIds = (ids: StoredIds): Uint8Array => canonicalJsonBytes({ ...ids });
 
-/** @internal Reads one copy of the storage IDs. */
+/** Reads one copy of the storage IDs. */
 export async function readIds(path: string): Promise<FileReading<StoredIds>> {
   const stored = await readExpendable(path, MAX_BYTES);
   if (stored.kind !== 'intact') return stored;
@@ -139,7 +135,7 @@ export async function readIds(path: string): Promise<FileReading<StoredIds>> {
 export const memoryStorageIds = (own = 'in memory'): StorageIds =>
   new StorageIdTable({ own, epoch: 0, others: {} }, async () => {});
 
-/** @internal Keeps the storage IDs in memory, and hands each new version to `write`. */
+/** Keeps the storage IDs in memory, and hands each new version to `write`. */
 export class StorageIdTable implements StorageIds {
   readonly #write: (current: StoredIds) => Promise<void>;
   #current: StoredIds;

@@ -52,7 +52,6 @@ export interface NodeOptions {
   readonly wantsWallTime: boolean;
   readonly disk: Disk;
   readonly keys: KeyRing;
-  /** @internal */
   readonly plan: MemoryPlan;
   readonly time: Time;
   readonly port: NodePort;
@@ -99,7 +98,7 @@ const MAX_OVERDUE_STEPS = 1000;
  * violation of the interface stops only this driver, and its pending requests resolve as `unknown`.
  */
 export class NodeDriver {
-  /** @private The number of requests that have ended in each way. */
+  /** The number of requests that have ended in each way. */
   readonly outcomes: Record<Outcome['kind'], number> = { committed: 0, values: 0, result: 0, rejected: 0, unknown: 0 };
   readonly #options: NodeOptions;
   readonly #writer = new AbiWriter(REQUEST_BYTES, 64 * 1024);
@@ -220,7 +219,7 @@ export class NodeDriver {
     this.#submit(listener, after === undefined ? input : { ...input, after });
   }
 
-  /** @private Asks a total-order mechanism for the position at which a read of any key may be answered. */
+  /** Asks a total-order mechanism for the position at which a read of any key may be answered. */
   readPosition(listener: OutcomeListener, level: ReadLevel): void {
     if (!this.#rejectIfUnavailable(listener)) this.#reads.add(listener, level);
   }

@@ -3,7 +3,7 @@ import type { OutcomeListener } from './outcome-listener.ts';
 
 /** Keeps clients' writes from a mechanism for a time. They are rejected as retryable, so their callers wait. */
 export class WriteFence {
-  /** @internal While it is set, writes are refused even if nothing holds the fence. */
+  /** While it is set, writes are refused even if nothing holds the fence. */
   isClosed = false;
   readonly #api: NonNullable<Descriptor['api']>;
   #holders = 0;

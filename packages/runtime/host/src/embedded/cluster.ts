@@ -39,7 +39,6 @@ export interface ClusterReport {
   readonly nodes: readonly NodeReport[];
 }
 
-/** @private */
 export interface ClusterDeps {
   readonly nodes: ReadonlyMap<NodeId, { readonly node: Node; readonly machine: KeyValue }>;
   /** The event stream, notifier and source of randomness are shared by all nodes. */
@@ -57,7 +56,7 @@ export class Cluster {
   #turn = 0;
   #stopped = false;
 
-  /** @private */
+  /** @internal */
   constructor(deps: ClusterDeps) {
     this.#deps = deps;
     this.#sessions = new SessionPool(deps.random);
@@ -128,6 +127,7 @@ export class Cluster {
   /**
    * Returns a node's built-in state under total order: the number of applied decisions, the most recent values, and key
    * lookup.
+   * @internal
    */
   state(node: NodeId): { readonly applied: number } & Pick<KeyValue, 'recent' | 'read'> {
     const { applied } = this.#node(node).member.state;
@@ -135,7 +135,7 @@ export class Cluster {
     return { applied, recent: machine.recent, read: (key) => this.#node(node).member.state.machine.read(key) };
   }
 
-  /** @private Returns the number of log entries that a node has applied in its epoch. */
+  /** @internal Returns the number of log entries that a node has applied in its epoch. */
   logIndexOf(node: NodeId): number {
     return this.#node(node).member.state.logIndex;
   }

@@ -48,7 +48,9 @@ export interface ClusterOptions {
   readonly eventBuffer?: number;
   /** A cluster for `diagnosis` needs no license. @default 'work' */
   readonly purpose?: 'work' | 'diagnosis';
+  /** @internal */
   readonly time?: Time;
+  /** @internal */
   readonly random?: Random;
 }
 

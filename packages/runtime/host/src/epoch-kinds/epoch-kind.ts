@@ -27,7 +27,7 @@ export interface StateUsage {
   readonly isFull?: true;
 }
 
-/** @internal A member as its kind sees it. */
+/** A member as its kind sees it. */
 export interface Replica {
   readonly self: NodeId;
   readonly descriptor: Descriptor;
@@ -42,28 +42,28 @@ export interface Replica {
   exportState(): Promise<{ readonly entries: readonly KeyedValues[] }>;
 }
 
-/** @internal The epoch that is to follow a member's. */
+/** The epoch that is to follow a member's. */
 export interface Successor {
   readonly epoch: Epoch;
   readonly descriptor: Descriptor;
   readonly kind: EpochKind;
 }
 
-/** @internal What a sealed member passes on to the next epoch. */
+/** What a sealed member passes on to the next epoch. */
 export interface Handover extends Pick<EpochEntry, 'offer'> {
   readonly transferred: TransferredState;
   /** Zero for a state that stays in place, which counts its own revisions. The default is the last revision. */
   readonly revision?: 0;
 }
 
-/** @internal How a member proposes its final state of the previous epoch. */
+/** How a member proposes its final state of the previous epoch. */
 export interface OfferOptions {
   readonly session: number;
   readonly notifier: ChangeNotifier;
   readonly cancelled: () => boolean;
 }
 
-/** @internal How the members of an epoch decide. */
+/** How the members of an epoch decide. */
 interface Deciding {
   /** The built-in store, retries of writes, resumable watches and comparisons at one position all need a log. */
   readonly hasLog: boolean;
@@ -91,7 +91,7 @@ interface Deciding {
   repairsFromAnyMember(descriptor: Descriptor): boolean;
 }
 
-/** @internal How an epoch keeps its state. */
+/** How an epoch keeps its state. */
 interface Keeping {
   /** Whether the keys are in the plugin's sandbox, and so count against the node's memory. */
   readonly holdsKeys: boolean;
@@ -114,7 +114,7 @@ interface Keeping {
   entries(member: Replica, form?: ScanRequest['form']): Promise<readonly StateEntry[]>;
 }
 
-/** @internal How an epoch hands its state over. `sealed` is the final state of a member's mechanism. */
+/** How an epoch hands its state over. `sealed` is the final state of a member's mechanism. */
 interface Ending {
   /** Whether the next mechanism can start from the members' final states, which may differ. */
   canHandOver(next: EpochKind, isSameMechanism: boolean): boolean;
@@ -136,7 +136,7 @@ interface Ending {
   ): Promise<Handover>;
 }
 
-/** @internal How an epoch takes over from another. A problem is a sentence for the operator; null means none. */
+/** How an epoch takes over from another. A problem is a sentence for the operator; null means none. */
 interface TakingOver {
   /** Checks before the present epoch ends whether this member's state would fit. */
   fitProblem(member: Replica, next: Successor): Promise<string | null>;
@@ -155,5 +155,5 @@ interface TakingOver {
   offer(member: Replica, offer: EpochEntry['offer'], options: OfferOptions): Promise<void>;
 }
 
-/** @internal All that the host does differently for a mechanism's guarantee. `kindOf` chooses it. */
+/** All that the host does differently for a mechanism's guarantee. `kindOf` chooses it. */
 export interface EpochKind extends Deciding, Keeping, Ending, TakingOver {}

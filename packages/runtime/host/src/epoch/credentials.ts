@@ -13,7 +13,7 @@ import type { RevokedKey } from './security-settings.ts';
 const RESERVED_BYTES = 2048;
 const RESERVED_BYTES_PER_MEMBER = 128;
 
-/** @internal Returns the recorded keys, marked with the revocations that follow from the rest of the epoch record. */
+/** Returns the recorded keys, marked with the revocations that follow from the rest of the epoch record. */
 export function keyRecordsOf({ credentials = [], members, security }: Epoch): readonly KeyRecord[] {
   const listed = new Set(security?.revoked?.map(({ sha256 }) => sha256));
   const hasLeft = ({ role, name, signingKey }: KeyRecord): boolean =>
@@ -21,14 +21,14 @@ export function keyRecordsOf({ credentials = [], members, security }: Epoch): re
   return credentials.map((key) => (listed.has(key.sha256) || hasLeft(key) ? { ...key, isRevoked: true } : key));
 }
 
-/** @internal Returns every key of a client, member or CA that no listener may accept. */
+/** Returns every key of a client, member or CA that no listener may accept. */
 export function revokedKeysOf(epoch: Epoch): readonly RevokedKey[] {
   const recorded = keyRecordsOf(epoch).filter(({ role, isRevoked }) => isRevoked && role !== 'invitation');
   const all = [...(epoch.security?.revoked ?? []), ...recorded];
   return [...new Map(all.map(({ name, sha256, expires }) => [sha256, { name, sha256, expires }])).values()];
 }
 
-/** @internal Returns the digests of a member's valid TLS keys, as far as they are recorded. */
+/** Returns the digests of a member's valid TLS keys, as far as they are recorded. */
 export function memberKeysOf(epoch: Epoch, member: string): readonly string[] {
   return keyRecordsOf(epoch)
     .filter(({ role, name, isRevoked }) => role === 'member' && name === member && !isRevoked)
@@ -41,7 +41,6 @@ export function memberKeysOf(epoch: Epoch, member: string): readonly string[] {
  * @throws HS-2019 below feature version 5, and HS-1007 for an invalid record.
  * @throws HS-2053 if the epoch would add a member whose keys are revoked.
  * @throws HS-1008 if the revocations do not fit.
- * @internal
  */
 export function withCredentials(next: Epoch, current: Epoch, added: readonly KeyRecord[] = []): Epoch {
   if (current.credentials === undefined && added.length === 0) return next;

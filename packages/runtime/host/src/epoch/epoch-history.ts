@@ -75,7 +75,7 @@ export function lastPeriods({ epoch, history = [] }: History, count: number): re
   return withEpoch(periods, epoch).slice(-count);
 }
 
-/** @internal Returns the most members that the cluster has had, as far as its history goes back. */
+/** Returns the most members that the cluster has had, as far as its history goes back. */
 export function largestSize(genesis: History): number {
   return periodsSince(genesis, 1).reduce((most, { members }) => Math.max(most, members.length), 0);
 }

@@ -10,23 +10,23 @@ export interface FaultModel {
   readonly members: readonly Member[];
   readonly faults: FaultBounds;
   readonly config: PlainConfig;
-  /** @internal Under governance, the recorded weights are already capped. */
+  /** Under governance, the recorded weights are already capped. */
   readonly governance?: NonNullable<Epoch['governance']>;
-  /** @internal If this is absent, the mechanism is assumed to apply weights. */
+  /** If this is absent, the mechanism is assumed to apply weights. */
   readonly capabilities?: Pick<Descriptor['capabilities'], 'weights'>;
 }
 
-/** @internal What the voting weights of an epoch follow from. */
+/** What the voting weights of an epoch follow from. */
 export type Electorate<M extends Member = Member> = Omit<FaultModel, 'faults' | 'members'> & {
   readonly members: readonly M[];
 };
 
-/** @internal Combines an epoch's record with what its mechanism declares. */
+/** Combines an epoch's record with what its mechanism declares. */
 export function faultModelOf({ faults, capabilities }: Descriptor, epoch: Epoch): FaultModel & Epoch {
   return { ...epoch, faults, capabilities };
 }
 
-/** @internal Whether the mechanism takes the recorded weights as stakes, which it caps. */
+/** Whether the mechanism takes the recorded weights as stakes, which it caps. */
 export const capsStakes = (epoch: Electorate): boolean => mechanismConfigOf(epoch)['weighting'] === 'capped';
 
 /** The capped stakes of each list of members. Capping is costly, and some callers count once for every member. */
@@ -36,8 +36,6 @@ const capped = new WeakMap<readonly Member[], ReadonlyMap<NodeId, number>>();
  * Returns the members with the weights that their votes have when the epoch begins. Every count of votes starts here.
  * It needs no running mechanism, so a node without data and a third party get the same result as a member. It returns
  * `members` itself if the recorded weights apply.
- *
- * @internal
  */
 export function votingMembers<M extends Member>(electorate: Electorate<M>): readonly M[] {
   const { members, capabilities } = electorate;

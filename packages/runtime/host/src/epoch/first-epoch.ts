@@ -11,7 +11,7 @@ interface Founding {
   readonly store?: Epoch['store'] | undefined;
 }
 
-/** @internal Returns the record of a cluster's first epoch, without governance. Every founder derives the same. */
+/** Returns the record of a cluster's first epoch, without governance. Every founder derives the same. */
 export function firstRecord(plugin: AdmittedPlugin, members: Epoch['members'], founding: Founding): Epoch {
   const features = nextFeatures(null, founding);
   const settings = firstSettings(buildOf(plugin), founding.config ?? {}, features);

@@ -6,11 +6,11 @@ import type { Epoch } from './epoch.ts';
 
 type Format = Pick<Epoch, 'format'>;
 
-/** @internal Returns the mechanism's format in an epoch. A record without the field has format 1. */
+/** Returns the mechanism's format in an epoch. A record without the field has format 1. */
 export const formatOf = ({ format = 1 }: Format): number => format;
 
 /**
- * @internal Returns the format of a new cluster. It is the newest format, because the cluster has no earlier build to
+ * Returns the format of a new cluster. It is the newest format, because the cluster has no earlier build to
  * roll back to.
  */
 export function firstFormat(descriptor: Descriptor, { featureVersion }: Pick<Epoch, 'featureVersion'>): Format {
@@ -21,7 +21,6 @@ export function firstFormat(descriptor: Descriptor, { featureVersion }: Pick<Epo
  * Returns the format of the epoch after `current`. After a migration, the new mechanism starts with its oldest format,
  * because a member may have an earlier build of the mechanism or be rolled back to one.
  *
- * @internal
  * @throws HS-1007 if the format is not possible.
  */
 export function nextFormat(
@@ -46,7 +45,7 @@ export function nextFormat(
   return fieldFor(format);
 }
 
-/** @internal Whether the next epoch keeps the mechanism, and raises its format. */
+/** Whether the next epoch keeps the mechanism, and raises its format. */
 export function raisesFormat(current: Epoch, next: Pick<Epoch, 'mechanism' | 'format'>): boolean {
   return next.mechanism === current.mechanism && formatOf(next) > formatOf(current);
 }

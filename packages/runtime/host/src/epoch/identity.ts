@@ -54,7 +54,7 @@ export function hasIdentity({ featureVersion }: Pick<IdentifiedEpoch, 'featureVe
   return hasFeature(featureVersion, 'clusterIdentity');
 }
 
-/** @internal Returns the storage ID with which the epoch has admitted a member, or null if the record names none. */
+/** Returns the storage ID with which the epoch has admitted a member, or null if the record names none. */
 export function storageIdIn({ incarnations: storageIds = {} }: EpochIdentity, member: NodeId): string | null {
   return Object.hasOwn(storageIds, member) ? storageIds[member]! : null;
 }
@@ -94,7 +94,7 @@ export function replacedBetween(before: IdentifiedEpoch, after: IdentifiedEpoch)
 }
 
 /**
- * @internal A node's relation to its cluster, as it reports that to its peers.
+ * A node's relation to its cluster, as it reports that to its peers.
  *
  * - `founding`: the node has the first epoch from its configuration, and no cluster ID yet.
  * - `member`: it takes part in its epoch.
@@ -107,7 +107,6 @@ export type MemberStatus = 'founding' | 'member' | 'blank' | 'lost';
 /** The new storage IDs of members that have lost their data. */
 export interface Readmission {
   readonly clusterId: string;
-  /** @internal */
   readonly storageIds: ReadonlyMap<NodeId, string>;
 }
 
@@ -117,11 +116,10 @@ export type RejoinRefusal = 'wrong-key' | 'duplicate' | 'too-often';
 /**
  * How far a recovery advances the epoch number: further than the survivor can have lagged. Members follow peers in a
  * later epoch, so a returning old member could otherwise make the recovered cluster discard its new writes.
- * @internal
  */
 export const EPOCH_JUMP = 100_000;
 
-/** @internal The most members that a report names as unreached. */
+/** The most members that a report names as unreached. */
 export const MAX_UNREACHED = 1024;
 
 /**
@@ -130,17 +128,15 @@ export const MAX_UNREACHED = 1024;
  */
 export interface IdentityReport {
   readonly t: 'identity';
-  /** @internal */
   readonly status: MemberStatus;
-  /** @internal Whether the sender still lacks writes that its peers had when it was admitted. */
+  /** Whether the sender still lacks writes that its peers had when it was admitted. */
   readonly lacksWrites?: boolean;
-  /** @internal The members that the sender cannot count on. Omitted if there are none, or its epoch has no rounds. */
+  /** The members that the sender cannot count on. Omitted if there are none, or its epoch has no rounds. */
   readonly unreached?: readonly NodeId[];
-  /** @internal The phase of the sender's lifecycle. Release 0.4.0 omits it. */
+  /** The phase of the sender's lifecycle. Release 0.4.0 omits it. */
   readonly phase?: string;
   /** The ID that the sender has or remembers. */
   readonly clusterId: string | null;
-  /** @internal */
   readonly storageId: string;
   /** Distinguishes the sender's process from others with the same name. */
   readonly process: string;
@@ -153,14 +149,14 @@ export interface IdentityReport {
   readonly asksToRejoin: boolean;
   /** The sender's signature of its storage ID, in hex; empty unless it asks and has a key. */
   readonly signature: string;
-  /** @internal The requests to rejoin that the sender supports. */
+  /** The requests to rejoin that the sender supports. */
   readonly supported: readonly { readonly id: NodeId; readonly storageId: string }[];
   /** The storage ID with which the receiver votes, as far as the sender knows. */
   readonly expected: string | null;
   readonly refusal: RejoinRefusal | null;
-  /** @internal Whether the sender reaches a quorum of members with data. Only a peer without data is told. */
+  /** Whether the sender reaches a quorum of members with data. Only a peer without data is told. */
   readonly hasQuorum?: boolean;
-  /** @internal Whether a write sent to the sender can commit. Release 0.4.0 omits it. */
+  /** Whether a write sent to the sender can commit. Release 0.4.0 omits it. */
   readonly isReady?: boolean;
 }
 
@@ -195,7 +191,7 @@ const isEncodedReport = record<EncodedReport>({
   isReady: optional(flag),
 });
 
-/** @internal Encodes a report for a peer. */
+/** Encodes a report for a peer. */
 export function encodeIdentityReport(report: IdentityReport): Uint8Array {
   const { t, status, phase, lacksWrites, unreached, clusterId, storageId, ...rest } = report;
   const supported = report.supported.map(({ id, storageId: incarnation }) => ({ id, incarnation }));
@@ -203,7 +199,7 @@ export function encodeIdentityReport(report: IdentityReport): Uint8Array {
   return encode({ ...head, ...rest, supported });
 }
 
-/** @internal Decodes a peer's report. Returns null if the bytes are malformed. */
+/** Decodes a peer's report. Returns null if the bytes are malformed. */
 export function decodeIdentityReport(bytes: Uint8Array): IdentityReport | null {
   const encoded = decode(bytes, isEncodedReport);
   if (encoded === null) return null;

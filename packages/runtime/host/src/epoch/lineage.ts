@@ -54,7 +54,6 @@ export function logEpochOf(genesis: Genesis, member: NodeId): number {
 /**
  * Whether a log's history of starts shows that the log is an old copy. A copy either lacks the run that the peer's mark
  * names, or was started again with fewer records than the mark.
- * @internal
  */
 export function hasForked(mark: LogMark, history: StartHistory): boolean {
   if (mark.start === undefined || mark.start < history.first) return false;

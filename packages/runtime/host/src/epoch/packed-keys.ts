@@ -8,7 +8,7 @@ import { AbiReader, AbiWriter } from '@hypersync/interface';
 const REVOKED = 1;
 const TEMPORARY = 2;
 
-/** @internal Encodes a key record as compact text. */
+/** Encodes a key record as compact text. */
 export function packKey(key: KeyRecord): string {
   const writer = new AbiWriter(1024, 256);
   writer.text(key.name);
@@ -21,7 +21,7 @@ export function packKey(key: KeyRecord): string {
   return Buffer.from(writer.written()).toString('base64url');
 }
 
-/** @internal Decodes a key record. Returns null unless `packKey` could have written the value. */
+/** Decodes a key record. Returns null unless `packKey` could have written the value. */
 export function unpackKey(packed: unknown): KeyRecord | null {
   if (typeof packed !== 'string') return null;
   try {

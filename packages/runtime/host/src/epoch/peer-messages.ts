@@ -37,9 +37,7 @@ export type PeerMessage =
   // `CapacityMessage`, spelled out because a published union cannot name an internal type.
   | {
       readonly t: 'capacity';
-      /** @internal */
       readonly capacity: CapacityMessage['capacity'];
-      /** @internal */
       readonly isReply: boolean;
     }
   | TransferMessage
@@ -65,14 +63,12 @@ export type PeerMessage =
       readonly t: 'handshake';
       readonly epoch: number;
       readonly record: string;
-      /** @internal */
       readonly introduction: string;
     }
   | { readonly t: 'data-lost'; readonly epoch: number }
   | {
       readonly t: 'vouch';
       readonly epoch: number;
-      /** @internal */
       readonly genesis: string;
       readonly plugin: string;
       readonly signature: Uint8Array;
@@ -139,15 +135,14 @@ export type ProgressMessage =
   | ({ readonly t: 'starts' } & StartHistory)
   | { readonly t: 'outdated'; readonly epoch: number; readonly run: number };
 
-/** @internal The parts of a member's status, each of which replaces the last of its type. */
+/** The parts of a member's status, each of which replaces the last of its type. */
 export type StatusMessage = Exclude<ProgressMessage, OutdatedNotice> | Vitals;
 
-/** @internal */
 export function isStatusMessage(message: PeerMessage): message is StatusMessage {
   return message.t === 'progress' || message.t === 'frontier' || message.t === 'starts' || message.t === 'vitals';
 }
 
-/** @internal Tells a member that it runs on an old copy of its data directory. */
+/** Tells a member that it runs on an old copy of its data directory. */
 export type OutdatedNotice = Extract<ProgressMessage, { t: 'outdated' }>;
 
 /** The messages of a migration's preflight. */

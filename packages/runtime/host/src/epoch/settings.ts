@@ -19,7 +19,7 @@ type Value = PlainConfig[string];
 type Settings = Pick<Epoch, 'config' | 'chosen'>;
 type Recorded = Settings & Pick<Epoch, 'featureVersion'>;
 
-/** @internal A plugin, with the defaults of the release in which it is installed. */
+/** A plugin, with the defaults of the release in which it is installed. */
 export interface Build {
   readonly descriptor: Descriptor;
   readonly defaults: PlainConfig;
@@ -35,7 +35,7 @@ export interface SettingInForce {
   readonly default: Value | null;
 }
 
-/** @internal Returns a plugin's descriptor together with the defaults of its release. */
+/** Returns a plugin's descriptor together with the defaults of its release. */
 export function buildOf({ descriptor, entry }: AdmittedPlugin): Build {
   return { descriptor, defaults: plainConfig(entry.config) };
 }
@@ -44,7 +44,6 @@ export function buildOf({ descriptor, entry }: AdmittedPlugin): Build {
  * Returns the settings with which a cluster is founded. A node's configuration may be older than the plugin, so former
  * names of settings are accepted.
  *
- * @internal
  * @throws HS-2015 if a value is not a scalar.
  */
 export function firstSettings(
@@ -59,7 +58,6 @@ export function firstSettings(
 /**
  * Returns the settings after an operator's changes. Null returns a setting to the vendor's default.
  *
- * @internal
  * @throws HS-2015 if a change names a setting that the plugin has dropped, or resets one that does not exist.
  */
 export function nextSettings(
@@ -88,13 +86,13 @@ export function nextSettings(
   return { config: Object.fromEntries(config), ...(isRecorded && { chosen: [...chosen].sort() }) };
 }
 
-/** @internal Returns the settings without former names, for an epoch that earlier builds cannot run anyway. */
+/** Returns the settings without former names, for an epoch that earlier builds cannot run anyway. */
 export function withCurrentNames(descriptor: Descriptor, { config, chosen = [] }: Settings): Settings {
   const names = chosen.flatMap((name) => currentName(descriptor, name) ?? []).sort();
   return { config: currentSettings(descriptor, config), ...(names.length > 0 && { chosen: names }) };
 }
 
-/** @internal Lists the epoch's settings and the release's defaults, under the names that the build uses. */
+/** Lists the epoch's settings and the release's defaults, under the names that the build uses. */
 export function settingsInForce(build: Build, epoch: Recorded): readonly SettingInForce[] {
   const { config, chosen = [] } = withCurrentNames(build.descriptor, { ...epoch, chosen: chosenIn(build, epoch) });
   return Object.keys({ ...build.defaults, ...config }).map((name) => ({
@@ -105,7 +103,7 @@ export function settingsInForce(build: Build, epoch: Recorded): readonly Setting
   }));
 }
 
-/** @internal Lists the settings that follow the vendor, and do not have the installed release's default yet. */
+/** Lists the settings that follow the vendor, and do not have the installed release's default yet. */
 export function pendingDefaults(build: Build, epoch: Recorded): readonly SettingInForce[] {
   if (!hasFeature(epoch.featureVersion, 'chosenSettings')) return [];
   return settingsInForce(build, epoch).filter((one) => one.source === 'vendor' && one.value !== one.default);
@@ -114,8 +112,6 @@ export function pendingDefaults(build: Build, epoch: Recorded): readonly Setting
 /**
  * Returns the settings with which a plugin runs an epoch. After a rollback, the record can have the default of a
  * setting that only a later build knows. The operator has not chosen such a setting, so it is left out.
- *
- * @internal
  */
 export async function settingsToRun(plugin: AdmittedPlugin, realm: Realm, epoch: Epoch): Promise<PlainConfig> {
   const config = currentSettings(plugin.descriptor, mechanismConfigOf(epoch));
@@ -126,7 +122,7 @@ export async function settingsToRun(plugin: AdmittedPlugin, realm: Realm, epoch:
   return Object.fromEntries(Object.entries(config).filter(([name]) => !unknown.includes(name)));
 }
 
-/** @internal Returns the settings and the versions with which a plugin runs an epoch. */
+/** Returns the settings and the versions with which a plugin runs an epoch. */
 export async function setupToRun(
   plugin: AdmittedPlugin,
   realm: Realm,
@@ -141,8 +137,6 @@ export async function setupToRun(
 /**
  * Returns the plugin's objection to the epoch's settings, or else to the pending defaults; null if it has none. A
  * plugin that was installed by hand runs even if it objects.
- *
- * @internal
  */
 export async function settingsProblemOf(plugin: AdmittedPlugin, realm: Realm, epoch: Epoch): Promise<string | null> {
   const build = buildOf(plugin);
@@ -161,7 +155,7 @@ export async function settingsProblemOf(plugin: AdmittedPlugin, realm: Realm, ep
   return null;
 }
 
-/** @internal Whether one of these settings, which have the build's names, differs between two epochs. */
+/** Whether one of these settings, which have the build's names, differs between two epochs. */
 export function changesAny(descriptor: Descriptor, names: readonly string[], from: Settings, to: Settings): boolean {
   const [before, after] = [currentSettings(descriptor, from.config), currentSettings(descriptor, to.config)];
   return names.some((name) => before[name] !== after[name]);

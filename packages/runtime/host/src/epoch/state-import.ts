@@ -54,10 +54,7 @@ export function inheritedBytes(transferred: TransferredState): number {
   return bytes;
 }
 
-/**
- * Writes an image to an empty disk, atomically. Reopen the disk afterwards, so that its tokens start at 1 again.
- * @internal
- */
+/** Writes an image to an empty disk, atomically. Reopen the disk afterwards, so that its tokens start at 1 again. */
 export async function writeImage(disk: Disk, image: DurableImage): Promise<void> {
   disk.write({ token: 1, sync: true, writes: [...image].map(([key, value]) => ({ op: 'put', key, value })) });
   await disk.flush();

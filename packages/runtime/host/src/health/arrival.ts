@@ -7,7 +7,6 @@ import { includesWrites } from '../epoch/lineage.ts';
  * - `available`: it is connected and takes part, or the first attempt to connect is under way.
  * - `inactive`: it is connected, but is stalled or does not take part.
  * - `unreachable`: its connection has ended, or an attempt to connect has failed.
- * @internal
  */
 export type Reach = 'available' | 'inactive' | 'unreachable';
 
@@ -16,7 +15,6 @@ export type Reach = 'available' | 'inactive' | 'unreachable';
  *
  * The target for a peer is the first frontier that it reports in the epoch. That frontier includes every write that the
  * peer had when the member was admitted. The target never moves, so steady writes cannot keep the member waiting.
- * @internal
  */
 export class Arrival {
   /** The peers whose writes the member may lack, with their targets. A target is null until the peer has reported. */

@@ -9,7 +9,6 @@ import type { StatusExchange } from './status-exchange.ts';
 
 const onReadFailed = bestEffortErrorHandler('Reading the frontier of the mechanism');
 
-/** @internal */
 export interface ArrivalDeps {
   readonly reachOf: (peer: NodeId) => Reach;
   /** Called when a new member has caught up, or must wait again. */
@@ -35,7 +34,7 @@ export class Frontiers {
     this.#onOutdated = onOutdated;
   }
 
-  /** @internal Keeps the `awaitedPeers` of a new member up to date from now on. */
+  /** Keeps the `awaitedPeers` of a new member up to date from now on. */
   awaitArrival(deps: ArrivalDeps): void {
     this.#arrival = { ...deps, rule: new Arrival(this.#member.peers) };
   }
@@ -66,7 +65,7 @@ export class Frontiers {
     if (!this.#isVerifying) this.#verifyOwnWrites(report.frontier).catch(onReadFailed);
   }
 
-  /** @internal Updates the peers for whose writes a new member waits. */
+  /** Updates the peers for whose writes a new member waits. */
   reviewArrival(): void {
     if (this.#arrival === null) return;
     const { rule, reachOf, onChange } = this.#arrival;

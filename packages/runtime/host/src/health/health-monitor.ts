@@ -30,19 +30,14 @@ export interface MonitoredNode {
   readonly ended: HyperSyncError | null;
   readonly fault: HyperSyncError | null;
   readonly peers: readonly PeerState[];
-  /** @internal The members that have not announced this epoch or a later one. */
+  /** The members that have not announced this epoch or a later one. */
   readonly behind: readonly NodeId[];
-  /** @internal */
   readonly waitingError: HyperSyncError;
-  /** @internal */
   readonly hasMissedEpoch: boolean;
-  /** @internal */
   readonly isAsking: boolean;
-  /** @internal */
   absenceOf(peer: NodeId): string | null;
-  /** @internal */
   conditionOf(peer: NodeId): Condition | null;
-  /** @internal The members that a peer cannot count on, by its last report. */
+  /** The members that a peer cannot count on, by its last report. */
   unreachedBy(peer: NodeId): readonly NodeId[];
 }
 
@@ -203,7 +198,6 @@ export class HealthMonitor {
   /**
    * The members that this node cannot count on, if its epoch runs in rounds. The list does not depend on the lists that
    * the peers report, so that two members never wait for each other's report.
-   * @internal
    */
   get unreached(): readonly NodeId[] {
     const { node } = this.#deps;

@@ -31,7 +31,7 @@ export interface MemberHealth {
   readonly versions: { readonly runtime: string; readonly plugin: string } | null;
 }
 
-/** @internal A member's state, and the reason if the member is not up. */
+/** A member's state, and the reason if the member is not up. */
 export type Condition = Pick<MemberHealth, 'state' | 'problem'>;
 
 /** Why a node cannot serve writes. */
@@ -82,9 +82,9 @@ export interface MemberFacts extends Pick<MemberHealth, 'id' | 'address' | 'vers
   readonly stall: Stall | null;
   /** Whether the cluster has moved on to an epoch that the member has not entered. */
   readonly missesEpoch: boolean;
-  /** @internal What follows from a peer's announcements; null if nothing does. */
+  /** What follows from a peer's announcements; null if nothing does. */
   readonly announced?: Condition | null;
-  /** @internal The members that a peer cannot count on. It names them only if the epoch runs in rounds. */
+  /** The members that a peer cannot count on. It names them only if the epoch runs in rounds. */
   readonly unreached?: readonly NodeId[];
   readonly lag: Lag | undefined;
 }
@@ -100,7 +100,7 @@ export interface HealthFacts {
   readonly fault: HyperSyncError | null;
   /** Whether the node refuses writes, because it is being removed. */
   readonly isLeaving?: boolean;
-  /** @internal Whether the node has restarted, and holds requests until its peers have announced their epochs. */
+  /** Whether the node has restarted, and holds requests until its peers have announced their epochs. */
   readonly isAsking?: boolean;
   /** Whether another member leads and has recently reported that it reaches a quorum. */
   readonly leaderHasQuorum: boolean;

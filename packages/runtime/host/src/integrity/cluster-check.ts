@@ -64,7 +64,7 @@ export interface ClusterCheck {
 
 type Verification = Pick<MemberCheck, 'damage' | 'repaired' | 'problem'>;
 
-/** @internal Has every member verify its files, and then compares their states. */
+/** Has every member verify its files, and then compares their states. */
 export class ClusterChecker {
   readonly #context: IntegrityContext;
   readonly #scrubber: Scrubber;

@@ -10,7 +10,6 @@ import type { Findings } from './findings.ts';
 /** What the parts of this folder share. */
 export interface IntegrityContext {
   readonly self: NodeId;
-  /** @internal */
   readonly plan: MemoryPlan;
   readonly epochs: () => EpochManager;
   readonly calls: PeerCalls;

@@ -28,7 +28,7 @@ export interface Round extends LogPosition {
   readonly digests: ReadonlyMap<NodeId, string>;
   /** For each member without a digest, the reason. */
   readonly problems: ReadonlyMap<NodeId, string>;
-  /** @internal Whether a member was not at this position, so that another attempt may collect more digests. */
+  /** Whether a member was not at this position, so that another attempt may collect more digests. */
   readonly wasMissed: boolean;
 }
 

@@ -33,7 +33,6 @@ export interface IntegrityReport {
   readonly scrubbedBytes: number;
 }
 
-/** @internal */
 export interface IntegrityDeps extends Pick<IntegrityContext, 'epochs' | 'calls'> {
   readonly node: Pick<NodeDeps, 'self' | 'plan' | 'storage' | 'reporting'>;
   readonly emit: (event: NodeEvent) => void;
@@ -50,10 +49,8 @@ export class Integrity {
   readonly #comparison: Comparison;
   readonly #checker: ClusterChecker;
   #isStarted = false;
-  /** @private */
   readonly observer: StateObserver;
 
-  /** @internal */
   constructor({ node, epochs, calls, emit }: IntegrityDeps) {
     const { self, plan } = node;
     const context = { self, plan, epochs, calls, findings: new Findings(self, emit), signal: this.#stopping.signal };
@@ -103,7 +100,6 @@ export class Integrity {
     return this.#node.storage.blobs.diskBytes();
   }
 
-  /** @private */
   start(): void {
     if (this.#isStarted || this.#node.reporting === undefined) return;
     this.#isStarted = true;
@@ -112,7 +108,7 @@ export class Integrity {
     void this.#releaseWhenIdle();
   }
 
-  /** @private Resolves when nothing here uses the data directory any more. */
+  /** Resolves when nothing here uses the data directory any more. */
   async stop(): Promise<void> {
     this.#stopping.abort();
     this.#context.findings.changes.notify();

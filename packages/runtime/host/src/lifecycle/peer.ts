@@ -18,7 +18,7 @@ export interface Introduction {
   readonly epoch: number;
 }
 
-/** @internal Whether a peer has introduced itself as a node that votes. */
+/** Whether a peer has introduced itself as a node that votes. */
 export function isVoter({ storageId }: Introduction): boolean {
   return storageId !== '';
 }

@@ -83,7 +83,6 @@ export function requireWholeState({ partial }: Pick<SavedState, 'partial'>): voi
  *
  * @param requireFit Throws if the state cannot hold the result.
  * @throws HS-2947 if a part of the backup would be lost without `allowWeaker`.
- * @internal
  */
 export async function prepareRestore(
   state: StateRequests,

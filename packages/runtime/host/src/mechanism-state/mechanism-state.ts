@@ -14,7 +14,6 @@ import { SnapshotUploads } from './snapshot-upload.ts';
 import { StateRequests, type RequestDeps } from './state-requests.ts';
 
 interface StateHost {
-  /** @internal */
   readonly plan: MemoryPlan;
   readonly member: EpochMember;
 }
@@ -33,12 +32,12 @@ export class MechanismState {
   #lastSave: Promise<unknown> = Promise.resolve();
   /** The save without options that has not started yet. */
   #nextSave: Promise<SavedState> | null = null;
-  /** @private */
+  /** @internal */
   readonly watches: KeyedWatches;
-  /** @private */
+  /** @internal */
   readonly uploads: SnapshotUploads;
 
-  /** @private */
+  /** @internal */
   constructor(node: StateHost, deps: RequestDeps) {
     this.#node = node;
     this.#deps = deps;
@@ -46,7 +45,7 @@ export class MechanismState {
     this.uploads = new SnapshotUploads(node.plan.snapshotUploadBytes);
   }
 
-  /** @private Sends requests to the current mechanism. */
+  /** @internal Sends requests to the current mechanism. */
   get requests(): StateRequests {
     return new StateRequests(this.#node.member.deps.plugin, this.#deps);
   }
@@ -56,7 +55,7 @@ export class MechanismState {
     return listOperations(this.#node.member.deps.plugin);
   }
 
-  /** @private Implements `Node.call`. */
+  /** @internal Implements `Node.call`. */
   async call(name: string, input: object, options: ProposeOptions): Promise<OperationAnswer> {
     const { self: node, genesis } = this.#node.member;
     const call = { name, input: input as JsonObject };
@@ -65,7 +64,7 @@ export class MechanismState {
   }
 
   /**
-   * @private Returns the whole state. Each save copies the whole state, so they take turns, and callers that wait
+   * @internal Returns the whole state. Each save copies the whole state, so they take turns, and callers that wait
    * together share one.
    */
   save(options: CallOptions): Promise<SavedState> {

@@ -11,7 +11,6 @@ const KEY_OVERHEAD = 1024;
 /** A convergent mechanism imports this much of its limit, because concurrent writes can take a state beyond it. */
 const CONVERGENT_MARGIN = 17 / 16;
 
-/** @internal */
 export interface PlannedRestore {
   /** The keys of the cluster before the restore. */
   readonly present: readonly KeyedValues[];
@@ -29,7 +28,6 @@ const bytesOf = (entries: readonly KeyedValues[]): number => inheritedBytes({ ki
  *
  * @param bound The member that has the least memory for the state.
  * @throws HS-2060 if the result would not fit.
- * @internal
  */
 export async function requireFit(member: EpochMember, bound: StateBound, plan: PlannedRestore): Promise<void> {
   const { present, result, lastKeys } = plan;

@@ -10,7 +10,7 @@ const IDLE_MS = 60_000;
 /** The memory that an entry takes besides its bytes. */
 const ENTRY_BYTES = 400;
 
-/** @internal The content of an uploaded file. */
+/** The content of an uploaded file. */
 export interface UploadedState extends SavedState, Pick<SnapshotHead, 'security'> {
   readonly leasedKeys: number;
 }
@@ -20,13 +20,12 @@ export class SnapshotUploads {
   readonly #maxBytes: number;
   #current: { readonly owner: string; readonly file: PartialFile; readonly expiry: NodeJS.Timeout } | null = null;
 
-  /** @internal */
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
 
   /**
-   * @internal Returns the state after the last part, or after an empty part that follows a complete file. Otherwise it
+   * Returns the state after the last part, or after an empty part that follows a complete file. Otherwise it
    * returns null.
    *
    * @throws HS-2405 if the part does not continue the current upload.

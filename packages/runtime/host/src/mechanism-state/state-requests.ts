@@ -11,7 +11,7 @@ import type { Traces } from '../telemetry/traces.ts';
 export interface StateOptions extends ProposeOptions {
   readonly level?: ReadLevel;
   readonly waitMs?: number;
-  /** @internal See `StateCallOptions`. */
+  /** See `StateCallOptions`. */
   readonly cannotGrow?: boolean;
 }
 

@@ -16,7 +16,7 @@ const RESTORE_ATTEMPTS = 16;
 export interface CheckpointDeps {
   readonly log: CheckpointLog;
   readonly machine: Persistence;
-  /** @internal The number of checkpoints that may wait for the disk. */
+  /** The number of checkpoints that may wait for the disk. */
   readonly maxBacklog: number;
   /** Obtains all blobs of a checkpoint, or of a later one of this epoch, and returns that one. */
   readonly fetch: (wanted: Checkpoint, signal: AbortSignal) => Promise<Checkpoint>;

@@ -55,7 +55,6 @@ export interface MemberDeps {
   readonly keys: KeyRing;
   /** The keys of former members, with which the mechanism may still verify their writes. */
   readonly formerKeys?: readonly (readonly [NodeId, KeyRing])[];
-  /** @internal */
   readonly plan: MemoryPlan;
   readonly time: Time;
   /** The previous epoch's `dedupSince`, if this process took part in that epoch. */
@@ -113,14 +112,13 @@ export class EpochMember {
    */
   readonly dedupSince: number;
   readonly deps: MemberDeps;
-  /** @internal */
   readonly kind: EpochKind;
   readonly snapshots: Snapshots;
   /** Null unless the mechanism can continue an epoch. */
   readonly fence: WriteFence | null;
   /** While it is set, the mechanism neither sends nor receives messages, as in a partition. */
   isWithdrawn = false;
-  /** @internal The peers whose writes a new member lacks. It serves no clients until there are none. */
+  /** The peers whose writes a new member lacks. It serves no clients until there are none. */
   awaitedPeers: readonly NodeId[] = [];
   #stage: Stage = { kind: 'active' };
   #driver: NodeDriver | null = null;
@@ -150,13 +148,13 @@ export class EpochMember {
     this.snapshots = deps.snapshots?.(this) ?? new InlineSnapshots(this);
   }
 
-  /** @internal Exports the mechanism's own state. Concurrent callers share one export. */
+  /** Exports the mechanism's own state. Concurrent callers share one export. */
   exportState(): Promise<ExportedState> {
     return (this.#export ??= this.deps.exportState(this).finally(() => (this.#export = null)));
   }
 
   /**
-   * @internal Returns how much room the sandbox needs for a state that is on the disk or, if that is empty, in the
+   * Returns how much room the sandbox needs for a state that is on the disk or, if that is empty, in the
    * genesis.
    */
   capacityFor(diskBytes: number): number {
@@ -170,12 +168,11 @@ export class EpochMember {
     return this.#driver;
   }
 
-  /** @internal The other members of the epoch. */
+  /** The other members of the epoch. */
   get peers(): readonly NodeId[] {
     return this.genesis.epoch.members.map(({ id }) => id).filter((id) => id !== this.self);
   }
 
-  /** @internal */
   get isCatchingUp(): boolean {
     return this.awaitedPeers.length > 0;
   }

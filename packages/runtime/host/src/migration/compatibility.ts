@@ -40,7 +40,6 @@ const LOST: Readonly<Record<Exclude<Guarantee, 'approximate'>, string>> = {
  * or to more members than `faultyStores`.
  *
  * The mechanism counts these requests in its log, and below feature version 5 it does not cap their stakes.
- * @internal
  */
 export function requiredAuthorizers(
   { faults, capabilities }: Pick<Descriptor, 'faults'> & Partial<Pick<Descriptor, 'capabilities'>>,

@@ -62,22 +62,15 @@ export interface MigrationDeps extends PreflightDeps, Mechanisms, JoinerDeps {
   readonly continuation: Pick<Continuation, 'decide'>;
   /**
    * Returns the last epoch that this node has learned from a majority, even if this node is not a member of that epoch.
-   * @internal
    */
   readonly continuedWith: () => EpochStart | null;
-  /**
-   * Whether a peer is known to be ready in an epoch or a later one.
-   * @internal
-   */
+  /** Whether a peer is known to be ready in an epoch or a later one. */
   readonly isReadyIn: (peer: NodeId, epoch: number) => Promise<boolean>;
   /** Whether a reachable peer does not take part in the epoch. */
   readonly isInactive: (peer: NodeId) => boolean;
   /** Whether a member has lost its data, and waits to rejoin. */
   readonly isWithoutData: (member: NodeId) => boolean;
-  /**
-   * Whether a member announces that it is switching epochs, or runs a release that announces no phase.
-   * @internal
-   */
+  /** Whether a member announces that it is switching epochs, or runs a release that announces no phase. */
   readonly maySwitch: (member: NodeId) => boolean;
   /** Adds the cluster's ID and the new members' storage IDs, which are known once they have answered. */
   readonly identify: (current: Epoch, next: Epoch) => Epoch;
@@ -123,6 +116,7 @@ export class Migration {
   #isCancelled = false;
   #saved: Extract<NodeEvent, { type: 'data-saved' }> | null = null;
 
+  /** @internal */
   constructor(deps: MigrationDeps) {
     this.#deps = deps;
     this.#joiners = new Joiners(deps);
@@ -140,7 +134,7 @@ export class Migration {
   }
 
   /**
-   * @private Whether a scheduled epoch change is in progress, so that members may briefly lag. The name is released.
+   * @internal Whether a scheduled epoch change is in progress, so that members may briefly lag. The name is released.
    */
   get isRenewing(): boolean {
     return this.#recent.isEpochChanging;
@@ -149,6 +143,7 @@ export class Migration {
   /**
    * For each other member, whether it started this epoch with the same record and state; null if it has not reported
    * yet. `hypersync migrate verify` shows this.
+   * @internal
    */
   get agreement(): Readonly<Record<NodeId, boolean | null>> {
     return this.#deps.agreement();
@@ -163,17 +158,17 @@ export class Migration {
     return this.#isCancelled;
   }
 
-  /** @private Whether this node itself is about to end the epoch. Unlike `phase`, no peer can influence it. */
+  /** @internal Whether this node itself is about to end the epoch. Unlike `phase`, no peer can influence it. */
   get isCoordinating(): boolean {
     return this.#phase !== 'idle' && this.joining.length === 0;
   }
 
-  /** The nodes that are fetching the state before the migration that this node coordinates adds them. */
+  /** @internal The nodes that are fetching the state before the migration that this node coordinates adds them. */
   get joining(): readonly JoinProgress[] {
     return this.#joiners.progress;
   }
 
-  /** The members that have not entered the current epoch yet, as far as this node knows. */
+  /** @internal The members that have not entered the current epoch yet, as far as this node knows. */
   get behind(): readonly NodeId[] {
     return this.#deps.behind();
   }
@@ -233,7 +228,7 @@ export class Migration {
     return unready.length === 0 ? plan : { ...plan, unready };
   }
 
-  /** @private Follows the node from epoch to epoch. */
+  /** @internal Follows the node from epoch to epoch. */
   onEvent(event: NodeEvent): void {
     if (event.type === 'epoch') this.#recent.enter(this.#deps.member().genesis);
     else if (event.type === 'sealed') this.#recent.seal(event.end.sign);
@@ -241,12 +236,12 @@ export class Migration {
     else if (event.type === 'peer' && event.peer.connected) this.resendPrepare(event.peer.id);
   }
 
-  /** Handles a peer's migration message. */
+  /** @internal Handles a peer's migration message. */
   receive(from: NodeId, message: MigrationMessage): void {
     this.#exchange.receive(from, message);
   }
 
-  /** @private Repeats unanswered `prepare` requests to a peer that has reconnected. */
+  /** @internal Repeats unanswered `prepare` requests to a peer that has reconnected. */
   resendPrepare(peer: NodeId): void {
     this.#exchange.resendPrepare(peer);
   }

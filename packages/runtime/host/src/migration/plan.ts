@@ -61,7 +61,6 @@ export interface MigrationTarget {
   readonly credentials?: Epoch['credentials'];
 }
 
-/** @internal */
 export const MIGRATION_TARGET: OptionRules<MigrationTarget> = {
   mechanism: 'string',
   config: 'object?',
@@ -110,15 +109,15 @@ export interface Mechanisms {
 
 type ConnectionProblem = (member: NodeId) => string | null;
 
-/** @internal Settings as requests give them: null returns one to its default. */
+/** Settings as requests give them: null returns one to its default. */
 export type SettingChanges = Readonly<Record<string, Epoch['config'][string] | null>>;
 
-/** @internal Returns a target's settings and resets as one set of changes. */
+/** Returns a target's settings and resets as one set of changes. */
 export function changesIn({ config, resets = [] }: MigrationTarget): SettingChanges {
   return { ...Object.fromEntries(resets.map((name) => [name, null])), ...config };
 }
 
-/** @internal Splits a set of changes into the settings and the resets of a target. */
+/** Splits a set of changes into the settings and the resets of a target. */
 export function targetSettings(changes: SettingChanges): Pick<MigrationTarget, 'config' | 'resets'> {
   const entries = Object.entries(changes);
   const resets = entries.flatMap(([name, value]) => (value === null ? name : []));

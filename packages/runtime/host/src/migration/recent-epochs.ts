@@ -34,10 +34,7 @@ export class RecentEpochs {
     return performance.now() < this.#changingUntil;
   }
 
-  /**
-   * The record in the last stop sign that this node saw decided.
-   * @internal
-   */
+  /** The record in the last stop sign that this node saw decided. */
   get decided(): Epoch | null {
     return this.#decided && decodeEpoch(this.#decided, "The migration's stop sign");
   }

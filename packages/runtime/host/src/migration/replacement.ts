@@ -36,10 +36,7 @@ export function areReplaced(before: Epoch, after: Epoch, replaces: readonly Node
   return replaces.every((name) => replacedBetween(before, after).includes(name));
 }
 
-/**
- * Whether a member has the same key and address in both epochs.
- * @internal
- */
+/** Whether a member has the same key and address in both epochs. */
 export function keepsKeyAndAddress(current: Epoch, next: Epoch, name: NodeId): boolean {
   const [before, after] = [current, next].map(({ members }) => members.find(({ id }) => id === name));
   return before?.publicKey === after?.publicKey && !movedBetween(current, next).some(({ id }) => id === name);

@@ -13,7 +13,7 @@ export function fileNameOf(statement: Statement): string {
   return type === 'epoch' ? `epoch-${epoch}.json` : `checkpoint-${epoch}-${statement.index}.json`;
 }
 
-/** @internal Returns a member's line in a members file. */
+/** Returns a member's line in a members file. */
 export const memberLine = (id: string, key: Uint8Array): string => `${id} ${Buffer.from(key).toString('base64')}`;
 
 /** Stores the members file with which the certificate of an epoch verifies. */

@@ -107,7 +107,6 @@ export async function verifyCertificate(
  * honest, and its signature covers all of `keys`.
  *
  * @throws HS-2681 if they have not.
- * @internal
  */
 export function requireEndorsement(signers: readonly string[], keys: MemberKeys, trusted: MemberKeys): void {
   const { length } = signers.filter((id) => trusted.has(id) && bytesEqual(trusted.get(id)!, keys.get(id)!));

@@ -3,7 +3,5 @@ export { multiSignatureDriver } from '../driver/multi-signatures.ts';
 export { meets } from '../epoch/confidence.ts';
 export { verifyCertificate, type MemberKeys, type MultiSignatureCertificate } from './certificate.ts';
 export { MultiSigner } from './multisigner.ts';
-/** @internal */
 export { requireEndorsement } from './certificate.ts';
-/** @internal */
 export { memberLine } from './certificate-files.ts';

@@ -11,7 +11,7 @@ export async function hasAdoptedSecurity(dataDir: string, self: NodeId): Promise
   return (await readStoredEpoch(dataDir, self))?.security !== undefined;
 }
 
-/** @internal Returns the mechanism of the last epoch in a data directory; null if there is none. */
+/** Returns the mechanism of the last epoch in a data directory; null if there is none. */
 export async function storedMechanism(dataDir: string, self: NodeId): Promise<string | null> {
   return (await readStoredEpoch(dataDir, self))?.mechanism ?? null;
 }

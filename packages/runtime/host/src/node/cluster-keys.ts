@@ -11,7 +11,7 @@ import { periodsSince } from '../epoch/epoch-history.ts';
 import type { Genesis } from '../epoch/epoch.ts';
 import type { Node } from './node.ts';
 
-/** @internal Returns what a certificate check needs to know about an epoch and its history. */
+/** Returns what a certificate check needs to know about an epoch and its history. */
 export function clusterKeysOf({ epoch, history = [] }: Pick<Genesis, 'epoch' | 'history'>): ClusterKeys {
   // The history can be long, and is rarely needed.
   let ever: ReadonlyMap<NodeId, ReadonlySet<string>> | undefined;
@@ -32,7 +32,7 @@ function signingKeysEver(genesis: Pick<Genesis, 'epoch' | 'history'>): ReadonlyM
   return keys;
 }
 
-/** @internal Keeps a check in step with a node's epochs, until the returned function is called. */
+/** Keeps a check in step with a node's epochs, until the returned function is called. */
 export function followClusterKeys(node: Node, check: CertificateCheck): () => void {
   const update = (): void => {
     if (node.isMember) check.setCluster(clusterKeysOf(node.member.genesis));
@@ -43,7 +43,7 @@ export function followClusterKeys(node: Node, check: CertificateCheck): () => vo
   });
 }
 
-/** @internal Gives a check the epoch in a data directory, for a listener that opens before the node. */
+/** Gives a check the epoch in a data directory, for a listener that opens before the node. */
 export async function loadClusterKeys(dataDir: string, self: NodeId, check: CertificateCheck): Promise<void> {
   try {
     const genesis = await readStoredGenesis(dataDir, self);

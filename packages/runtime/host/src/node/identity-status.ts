@@ -16,7 +16,7 @@ export interface IdentityStatus {
   readonly alarms: readonly (IdentityAlarm & { readonly message: string })[];
 }
 
-/** @internal Derives a node's identity status from its lifecycle. */
+/** Derives a node's identity status from its lifecycle. */
 export function identityStatusOf(node: Lifecycle): IdentityStatus {
   const alarms = alarmsOf(node).map((alarm) => ({ ...alarm, message: describeAlarm(alarm) }));
   const blank = connectedOf(node).filter((id) => isWithoutData(peerOf(node, id).report?.status));

@@ -86,14 +86,15 @@ import type { StoreHousekeeping } from './store-housekeeping.ts';
 export interface StoreOptions extends ProposeOptions {
   /** The consistency level of a query. The default is the mechanism's strongest. */
   readonly level?: ReadLevel;
-  /** Confines the request to the leases of one owner. A listener sets it under an access policy. */
+  /** @internal Confines the request to the leases of one owner. A listener sets it under an access policy. */
   readonly actor?: LeaseActor | undefined;
   /**
    * Lets the keys and values of a page share buffers with other data, which is much cheaper to allocate and collect. It
    * suits a listener, which encodes them and drops them.
+   * @internal
    */
   readonly poolsBytes?: boolean;
-  /** Delays reading the response until the listener has memory for it. */
+  /** @internal Delays reading the response until the listener has memory for it. */
   readonly room?: ResponseRoom | undefined;
 }
 
@@ -123,7 +124,7 @@ export interface StoreWatch extends AsyncIterableIterator<KeyWatchBatch> {
   ready(): Promise<boolean>;
   /** Returns the next batch, or null if there is none yet. */
   poll(): Promise<KeyWatchBatch | null>;
-  /** Like `poll`, but it leaves the values in the store, from where the `reader` can get them. */
+  /** @internal Like `poll`, but it leaves the values in the store, from where the `reader` can get them. */
   pollEntries(reader: () => StoreReader): Promise<RecordBatch<StoredEntry> | null>;
   /**
    * Returns at once the next whole revisions that take at most `maxBytes`, or null if the watch must be polled instead.
@@ -171,7 +172,7 @@ export class NodeStore {
   readonly #watches = new Set<KeyWatch>();
   #limits: { readonly epoch: object; readonly bound: MemberCapacity; readonly limits: RequestLimits } | null = null;
 
-  /** @private */
+  /** @internal */
   constructor(node: StoreHost, housekeeping: StoreHousekeeping) {
     this.#node = node;
     this.#housekeeping = housekeeping;
@@ -188,7 +189,7 @@ export class NodeStore {
     return this.#node.isMember && isKeyed(this.#node.member.deps.plugin);
   }
 
-  /** The limits on a request in the current epoch. A node that waits to join has those of a new cluster. */
+  /** @internal The limits on a request in the current epoch. A node that waits to join has those of a new cluster. */
   get limits(): RequestLimits {
     if (!this.#node.isMember) return requestLimitsOf(FEATURE_VERSION);
     const { epoch } = this.#node.member.genesis;
@@ -289,24 +290,25 @@ export class NodeStore {
    * Starts a long read of this node's copy, which may lag. The caller must close it.
    *
    * @throws HS-2019 if the store is not available, or HS-2020 while it is being loaded.
+   * @internal
    */
   openReader(): StoreReader {
     return new StoreReader(this.#store(), this.#pacer);
   }
 
-  /** @private Reads a key of this node's copy in place, or returns null if that needs a reader. */
+  /** @internal Reads a key of this node's copy in place, or returns null if that needs a reader. */
   viewSmallValue(key: Uint8Array, revision: number, maxValueBytes: number): RecordView | null {
     return viewSmallValue(this.#store().state.keyspace, keyOf(key), revision, maxValueBytes);
   }
 
-  /** @private Returns what to wait for until a listener has memory for the response to a query, or null. */
+  /** @internal Returns what to wait for until a listener has memory for the response to a query, or null. */
   roomFor(query: StoreQuery, room: ResponseRoom | undefined): Promise<void> | null {
     if (room === undefined) return null;
     const state = (): StoreState | null => (this.isReadable ? this.#store().state : null);
     return roomForQuery(room, query, { entryBytes: this.limits.requestBytes, state });
   }
 
-  /** @private Runs a short part of a read, in turn with those of all readers and watches. */
+  /** @internal Runs a short part of a read, in turn with those of all readers and watches. */
   pace<T>(step: () => T): Promise<T> {
     return this.#pacer.run(step);
   }
@@ -316,28 +318,28 @@ export class NodeStore {
     return this.#node.isMember && hasFeature(this.#featureVersion, 'alternativeStoreIds');
   }
 
-  /** @private Returns the ID by which etcd's clients know a lease, if this node has the lease now. */
+  /** @internal Returns the ID by which etcd's clients know a lease, if this node has the lease now. */
   etcdIdOfLease(id: number): bigint | undefined {
     const store = this.isAvailable ? this.#store() : null;
     return store?.isUsable === true ? store.state.leases.etcdIdOf(id) : undefined;
   }
 
-  /** @private Whether this node's copy has another contender's claim on the lock to which a key belongs. */
+  /** @internal Whether this node's copy has another contender's claim on the lock to which a key belongs. */
   isBlockedByClaim(key: Uint8Array): boolean {
     return this.#store().state.leases.claims.blocks(keyOf(key));
   }
 
-  /** @private Reads a range from this node's copy, which may lag, without asking the cluster. */
+  /** @internal Reads a range from this node's copy, which may lag, without asking the cluster. */
   async readLocal(request: RangeRequest): Promise<StoreResponse<RangeRequest>> {
     return (await this.#query(request, {}).catch(asError)) as StoreResponse<RangeRequest>;
   }
 
-  /** @private Makes the watches check whether they can go on. Call when the epoch changes or the node ends. */
+  /** @internal Makes the watches check whether they can go on. Call when the epoch changes or the node ends. */
   recheckWatches(): void {
     for (const watch of this.#watches) watch.wake();
   }
 
-  /** @private Carries out a write to a key that exceeds one log entry. Returns null for any other proposal. */
+  /** @internal Carries out a write to a key that exceeds one log entry. Returns null for any other proposal. */
   proposeIfLarge(proposal: Proposal, options: ProposeOptions): Promise<Committed> | null {
     const write = findLargeWrite(proposal);
     if (write === null || !this.isAvailable || !hasFeature(this.#featureVersion, 'etcdLimits')) return null;

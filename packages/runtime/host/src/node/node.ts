@@ -97,34 +97,37 @@ export class Node {
   readonly store: NodeStore;
   /** The operations and restores of a mechanism without total order. */
   readonly mechanism: MechanismState;
-  /** @private Calls between members, for optional services. */
+  /** @internal Calls between members, for optional services. */
   readonly peerCalls: PeerCalls = peerCallsOf(this, () => this.#epochs.links);
   /** @internal */
   readonly crashes: PluginCrashes = new PluginCrashes(this);
-  /** Reports and moves the leader. */
+  /** @internal Reports and moves the leader. */
   readonly leadership: Leadership = new Leadership(this);
-  /** @private The preflight checks of optional services. */
+  /** @internal The preflight checks of optional services. */
   readonly epochChecks = new EpochChecks();
-  /** @private The node's link to personal data. */
+  /** @internal The node's link to personal data. */
   readonly personalData: NodePersonalData = new NodePersonalData(this);
-  /** Comparison with the other members, scrubbing and repair. */
+  /** @internal Comparison with the other members, scrubbing and repair. */
   readonly integrity: Integrity;
-  /** Upgrades of the cluster. It is null unless `hypersync serve` runs the node, which an updater can then restart. */
+  /**
+   * Upgrades of the cluster. It is null unless `hypersync serve` runs the node, which an updater can then restart.
+   * @internal
+   */
   upgrades: Upgrades | null = null;
-  /** The security settings in force. It is null unless `hypersync serve` or `serveNode` serves the node. */
+  /** @internal The security settings in force. It is null unless `hypersync serve` or `serveNode` serves the node. */
   security: NodeSecurity | null = null;
-  /** The state of the node's multi-signatures. It is null unless a `MultiSigner` runs. */
+  /** @internal The state of the node's multi-signatures. It is null unless a `MultiSigner` runs. */
   multiSignatures: MultiSignatureStatus | null = null;
   readonly #listeners = new Set<(event: NodeEvent) => void>();
   readonly #housekeeping: StoreHousekeeping;
   readonly #governor: Governor;
-  /** The node's statistics and recent events since it started. */
+  /** @internal The node's statistics and recent events since it started. */
   readonly record: NodeStats;
   readonly #onEvent: (event: NodeEvent) => void;
   readonly #traces: Traces | undefined;
   readonly #release: NodeDeps['release'];
 
-  /** @private The nodes of an embedded cluster share `events` and `notifier`. */
+  /** @internal The nodes of an embedded cluster share `events` and `notifier`. */
   constructor(deps: NodeDeps, events: EventStream<NodeEvent>, notifier: ChangeNotifier) {
     this.id = deps.self;
     this.plan = deps.plan;
@@ -196,7 +199,7 @@ export class Node {
     this.migration = this.#changes.migration;
   }
 
-  /** Loads the mechanism and connects to peers. The node can receive messages from then on. */
+  /** @internal Loads the mechanism and connects to peers. The node can receive messages from then on. */
   async load(): Promise<void> {
     await this.#epochs.start();
     await this.#changes.continuation.start();
@@ -206,6 +209,7 @@ export class Node {
    * Starts the loaded mechanism from its durable state.
    *
    * @throws HS-2009 to HS-2011 if the plugin fails.
+   * @internal
    */
   run(): Promise<void> {
     this.integrity.start();
@@ -218,7 +222,7 @@ export class Node {
     await this.run();
   }
 
-  /** @private This node's member in the current epoch. */
+  /** @internal This node's member in the current epoch. */
   get member(): EpochMember {
     return this.#epochs.member;
   }
@@ -261,12 +265,12 @@ export class Node {
     return clusterIdOf(this.#epochs.lifecycle);
   }
 
-  /** Whether the node waits to rejoin, and which peers are not who they should be. */
+  /** @internal Whether the node waits to rejoin, and which peers are not who they should be. */
   get identity(): IdentityStatus {
     return identityStatusOf(this.#epochs.lifecycle);
   }
 
-  /** @private Whether founders that have just met are about to take part. */
+  /** @internal Whether founders that have just met are about to take part. */
   get isFounding(): boolean {
     return isAboutToVote(this.#epochs.lifecycle);
   }
@@ -281,12 +285,12 @@ export class Node {
     return this.#epochs.certifier.certificate;
   }
 
-  /** @private A copy of the adaptive quorum that the committed convictions produce. Kept for programs of 0.1.0. */
+  /** @internal A copy of the adaptive quorum that the committed convictions produce. Kept for programs of 0.1.0. */
   get quorum(): AdaptiveQuorumManager | null {
     return adaptiveQuorumOf(this.member.genesis);
   }
 
-  /** @private The checkpoints that this node holds, oldest first. */
+  /** @internal The checkpoints that this node holds, oldest first. */
   get checkpoints(): readonly Checkpoint[] {
     return this.#epochs.state.checkpoints;
   }
@@ -296,7 +300,7 @@ export class Node {
     return this.member.descriptor;
   }
 
-  /** Null unless this node is fetching the state from its peers. */
+  /** @internal Null unless this node is fetching the state from its peers. */
   get stateTransfer(): TransferProgress | null {
     return this.#epochs.downloadProgress ?? this.#epochs.state.checkpointed?.transfer.progress ?? null;
   }
@@ -306,12 +310,12 @@ export class Node {
     return this.#epochs.peers;
   }
 
-  /** @private Returns the feature versions that a member's build supports, or null if it sends no reports. */
+  /** @internal Returns the feature versions that a member's build supports, or null if it sends no reports. */
   supportOf(member: NodeId): FeatureSupport | null {
     return this.#epochs.health.supportOf(member);
   }
 
-  /** Returns why a reachable member is not participating, or null if no reason is known. */
+  /** @internal Returns why a reachable member is not participating, or null if no reason is known. */
   absenceOf(peer: NodeId): string | null {
     return this.#epochs.health.absenceOf(peer);
   }
@@ -325,7 +329,7 @@ export class Node {
     return this.#epochs.health.judge();
   }
 
-  /** The target of the migration in progress and which members are ready for it; null if there is none. */
+  /** @internal The target of the migration in progress and which members are ready for it; null if there is none. */
   get migrationTarget(): MigrationReadiness | null {
     const { phase, behind } = this.migration;
     if (phase === 'idle') return null;
@@ -346,12 +350,12 @@ export class Node {
     return this.unreadiness === null;
   }
 
-  /** @private The reason of `health`, also for a node that is not a member yet. */
+  /** @internal The reason of `health`, also for a node that is not a member yet. */
   get unreadiness(): Unreadiness | null {
     return this.#epochs.health.unreadiness;
   }
 
-  /** @private The delays and the space of the node's disk; null without a data directory. */
+  /** @internal The delays and the space of the node's disk; null without a data directory. */
   get disk(): DiskReport | null {
     return this.#epochs.health.selfCheck.disk;
   }
@@ -402,7 +406,7 @@ export class Node {
     );
   }
 
-  /** @private Callback form of `propose`, for the client service, where thousands of requests are in flight. */
+  /** @internal Callback form of `propose`, for the client service, where thousands of requests are in flight. */
   proposeFor(caller: Caller<Committed>, proposal: Proposal, options: ProposeOptions): void {
     const { session } = options;
     const large = this.store.proposeIfLarge(proposal, options);
@@ -434,7 +438,7 @@ export class Node {
     return this.read('', { ...options, isBarrier: true });
   }
 
-  /** @private Callback form of `read`, for the client service. */
+  /** @internal Callback form of `read`, for the client service. */
   readFor(caller: Caller<ReadAnswer>, key: string, options: ReadOptions): void {
     if (this.#traces !== undefined) settle(caller, this.read(key, options));
     else submitWithRetries(new ReadCall(this.#context, caller, key, options), this.#context);
@@ -463,12 +467,15 @@ export class Node {
     return savedEntriesOf(this, options);
   }
 
-  /** @private Returns the state as the next epoch would take it over. No further decision may be applied. */
+  /** @internal Returns the state as the next epoch would take it over. No further decision may be applied. */
   finalState(): Promise<TransferredState> {
     return this.#epochs.state.handOver(this.member, this.epoch, this.descriptor);
   }
 
-  /** Returns the size of the state on this node and its quota; null if the state has neither or is not available. */
+  /**
+   * Returns the size of the state on this node and its quota; null if the state has neither or is not available.
+   * @internal
+   */
   stateUsage(): Promise<StateUsage | null> {
     return usageWithin(this.member, this.capacities.stateBytes);
   }
@@ -487,7 +494,7 @@ export class Node {
   }
 
   /**
-   * @private Calls `listener` with the events of the lifecycle, until the returned function is called. It learns of an
+   * @internal Calls `listener` with the events of the lifecycle, until the returned function is called. It learns of an
    * epoch before anything is decided in it, and must not throw.
    */
   onLifecycle(listener: (event: NodeEvent) => void): () => void {
@@ -528,7 +535,7 @@ export class Node {
     await this.#release?.(reason);
   }
 
-  /** @private Publishes an event to the statistics, the `witness` callback and all subscribers. */
+  /** @internal Publishes an event to the statistics, the `witness` callback and all subscribers. */
   emit(event: NodeEvent): void {
     this.record.onEvent(event);
     this.mechanism.watches.onEvent(event);

@@ -19,7 +19,7 @@ interface WatchedNode {
 }
 
 /**
- * @internal Distinguishes a plugin that keeps crashing from a plugin that has restarted once, on this member and on the
+ * Distinguishes a plugin that keeps crashing from a plugin that has restarted once, on this member and on the
  * others.
  */
 export class PluginCrashes {

@@ -167,7 +167,7 @@ function availableFormat({ descriptor, epoch }: Node, { members }: Health): numb
   return areAlike ? formatsOf(descriptor).max : formatOf(epoch);
 }
 
-/** @internal Describes the settings and the format with which a node's cluster runs its mechanism. */
+/** Describes the settings and the format with which a node's cluster runs its mechanism. */
 export function setupOf({ member, epoch, descriptor }: Node): {
   readonly settings: readonly SettingInForce[];
   readonly format: number;

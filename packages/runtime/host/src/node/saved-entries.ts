@@ -15,7 +15,7 @@ export async function savedEntriesOf(node: StoreHost, options: CallOptions): Pro
   return appliedEntriesOf(node);
 }
 
-/** @internal Returns the entries of the state machine as this node has applied them. */
+/** Returns the entries of the state machine as this node has applied them. */
 export function appliedEntriesOf(node: StoreHost): SavedState {
   const { descriptor, kind, genesis, state } = node.member;
   const entries = kind.hasLog ? state.machine.entries?.() : undefined;

@@ -12,7 +12,6 @@ export interface StoreHost {
   readonly id: NodeId;
   readonly isMember: boolean;
   readonly member: EpochMember;
-  /** @internal */
   readonly capacities: LowestCapacities;
   readonly ended: HyperSyncError | null;
   readonly isReady: boolean;

@@ -85,7 +85,7 @@ export async function validateMechanismConfig(
   return inTemporaryRealm(host, plugin, (realm) => configProblems(realm, complete, nodes));
 }
 
-/** @internal Runs `work` with a sandbox of its own. Rejects as `validateMechanismConfig` does. */
+/** Runs `work` with a sandbox of its own. Rejects as `validateMechanismConfig` does. */
 export function inTemporaryRealm<T>(
   host: Host,
   plugin: AdmittedPlugin,

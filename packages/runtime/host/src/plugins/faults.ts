@@ -7,7 +7,7 @@ const FAULTS: ReadonlySet<string> = new Set([
   codes.pluginTerminated,
 ]);
 
-/** @internal Whether an error shows that a plugin has thrown, hung, run out of memory or broken an invariant. */
+/** Whether an error shows that a plugin has thrown, hung, run out of memory or broken an invariant. */
 export function isPluginFault(thrown: unknown): boolean {
   if (!isHyperSyncError(thrown)) return false;
   const { code, details, cause } = thrown;

@@ -1,7 +1,7 @@
 import { codes, fromUtf8, HyperSyncError, isHyperSyncError, systemClock } from '@hypersync/base';
 import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import { hasFeature } from '@hypersync/kv-model';
-import type { MechanismFacts, RevocationList, TierManifest } from '@hypersync/manifest';
+import type { MechanismFacts, RevocationList, TierId, TierManifest } from '@hypersync/manifest';
 import { runtimeCapabilities } from '@hypersync/manifest/builds';
 import type { SandboxCode } from '@hypersync/sandbox';
 import {
@@ -23,8 +23,8 @@ const SANDBOX_FILES = { worker: 'worker.mjs', prelude: 'prelude.mjs' } as const;
 /** A verified generation of an installation, with all its plugins ready to load. */
 export interface Host {
   readonly generation: number;
-  readonly tier: TierManifest['tier'];
-  /** The signed tier manifest of this installation. */
+  readonly tier: TierId;
+  /** @internal The signed tier manifest of this installation. */
   readonly manifest: TierManifest;
   readonly runtimeVersion: string;
   /** The installed mechanisms, sorted by ID. */
@@ -34,17 +34,24 @@ export interface Host {
    *
    * @throws HS-2012 if it is not installed; the hint lists those that are.
    * @throws HS-1212 if it was left out of the installation because it is quarantined.
+   * @internal
    */
   plugin(mechanism: string): AdmittedPlugin;
-  /** The limits of the tier and the license. They follow a renewal of the license until the host is closed. */
+  /**
+   * The limits of the tier and the license. They follow a renewal of the license until the host is closed.
+   * @internal
+   */
   readonly limits: NodeLimits;
-  /** The vendor's recalls as this host knows them, including those that it learns of while the process runs. */
+  /**
+   * The vendor's recalls as this host knows them, including those that it learns of while the process runs.
+   * @internal
+   */
   readonly quarantines?: Quarantines;
-  /** Reads which generation a restart would open, without verifying it. Returns null if it is damaged. */
+  /** @internal Reads which generation a restart would open, without verifying it. Returns null if it is damaged. */
   activeGeneration?(): ActiveGeneration | null;
   /** Releases the generation so that `hyper-install prune` may remove it. Running clusters are not affected. */
   close(): void;
-  /** The verified code of the sandbox. */
+  /** @internal The verified code of the sandbox. */
   readonly parts: SandboxCode;
 }
 
@@ -76,8 +83,9 @@ export async function openHost(options: {
   readonly anchor: TrustAnchor | null;
   /** The generation to open. The default is the one that `current` points to. */
   readonly generation?: number;
+  /** @internal */
   readonly fs?: FileSystem;
-  /** The sandbox code. The default is `worker.mjs` and `prelude.mjs` of the verified runtime. */
+  /** @internal The sandbox code. The default is `worker.mjs` and `prelude.mjs` of the verified runtime. */
   readonly parts?: SandboxCode;
 }): Promise<Host> {
   checkOptions('openHost', options, {

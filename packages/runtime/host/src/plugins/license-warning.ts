@@ -3,14 +3,13 @@ import { clip, oneOf, record, text } from '@hypersync/base/shape';
 import { graceEnd } from '@hypersync/entitlement';
 import type { NodeLimits } from './node-limits.ts';
 
-/** @internal A license that needs the operator's attention. */
+/** A license that needs the operator's attention. */
 export interface LicenseWarning {
   /** A node whose license is `unusable` runs on, but cannot start again. */
   readonly state: 'expiring' | 'grace' | 'expired' | 'unusable';
   readonly message: string;
 }
 
-/** @internal */
 export const isLicenseWarning = record<LicenseWarning>({
   state: oneOf('expiring', 'grace', 'expired', 'unusable'),
   message: text,
@@ -20,7 +19,7 @@ const WARNING_MS = 30 * 86_400_000;
 
 const dayOf = (time: number): string => new Date(time).toISOString().slice(0, 10);
 
-/** @internal Returns null if the license needs no attention in a cluster of this many members. */
+/** Returns null if the license needs no attention in a cluster of this many members. */
 export function licenseWarning(limits: NodeLimits, members: number, now: number): LicenseWarning | null {
   const { license, nextRefusal = null } = limits;
   const unusable = (why: string): LicenseWarning => ({

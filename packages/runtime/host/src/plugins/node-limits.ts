@@ -25,7 +25,7 @@ export interface NodeLimits {
   readonly latestSignedTime: number;
   /** Why no cluster may be formed at all, or null if one may. */
   readonly refusal: HyperSyncError | null;
-  /** @internal Why the license that is saved now would be refused at the next start. */
+  /** Why the license that is saved now would be refused at the next start. */
   readonly nextRefusal?: HyperSyncError | null;
 }
 
@@ -36,7 +36,7 @@ export interface NodeLimits {
 export async function readNodeLimits(options: {
   readonly manifest: TierManifest;
   readonly license: string | null;
-  /** @internal Why the saved license could not be read. */
+  /** Why the saved license could not be read. */
   readonly licenseFailure?: HyperSyncError;
   readonly licenseKeys: Uint8Array;
   readonly latestSignedTime: number;

@@ -15,7 +15,7 @@ const RUNTIME_BYTES = 96 * MIB;
 const GARBAGE_BYTES = 48 * MIB;
 const LANES = 2;
 
-/** @internal The role of a member, and the cluster for which its memory is added up. */
+/** The role of a member, and the cluster for which its memory is added up. */
 export interface Situation {
   /**
    * A leader is ahead of its peers and sends them what they lack. A follower is behind, and receives it. Under a
@@ -27,7 +27,7 @@ export interface Situation {
   readonly mechanism: 'crash' | 'byzantine' | 'own-state';
 }
 
-/** @internal The most memory that a member holds, in total and for each holder. */
+/** The most memory that a member holds, in total and for each holder. */
 export interface WorstCase {
   /** The bytes of each holder. */
   readonly holders: Readonly<Record<string, number>>;
@@ -37,8 +37,6 @@ export interface WorstCase {
 /**
  * Returns the most that a member holds at once. It assumes that the rare and brief holders, such as the largest delete
  * and the largest response, do not coincide.
- *
- * @internal
  */
 export function worstCaseOf(plan: MemoryPlan, { role, members, mechanism }: Situation): WorstCase {
   const isByzantine = mechanism === 'byzantine';
@@ -104,7 +102,7 @@ export function worstCaseOf(plan: MemoryPlan, { role, members, mechanism }: Situ
   return { holders, totalBytes: Object.values(holders).reduce((sum, bytes) => sum + bytes, 0) };
 }
 
-/** @internal Returns the most that a member holds in either role. */
+/** Returns the most that a member holds in either role. */
 export function worstCaseBytes(plan: MemoryPlan, cluster: Omit<Situation, 'role'>): number {
   const roles = ['leader', 'follower'] as const;
   return Math.max(...roles.map((role) => worstCaseOf(plan, { ...cluster, role }).totalBytes));

@@ -20,7 +20,7 @@ import { Preloader } from '../runner/preload.ts';
 import { scanStored } from '../runner/state-export.ts';
 import { commitWholeLog, salvageEntry, type SalvageDeps } from './salvage.ts';
 
-/** @internal The request to recover a cluster with another mechanism. */
+/** The request to recover a cluster with another mechanism. */
 export interface Departure {
   /** The mechanism of the recovered cluster. */
   readonly to: string;
@@ -28,7 +28,7 @@ export interface Departure {
   readonly allowWeaker: boolean;
 }
 
-/** @internal The state of a surviving member, and the epoch that the recovered cluster starts with it. */
+/** The state of a surviving member, and the epoch that the recovered cluster starts with it. */
 export interface Salvaged {
   /** The last epoch, with the state that the next one starts from. */
   readonly last: Genesis;
@@ -41,7 +41,7 @@ export interface Salvaged {
 type Reading = Pick<Salvaged, 'gap'> & { readonly transferred: TransferredState };
 
 /**
- * @internal Returns the function that reads the survivor's state. The recovery keeps the mechanism unless there is a
+ * Returns the function that reads the survivor's state. The recovery keeps the mechanism unless there is a
  * departure.
  */
 export function salvageFor(

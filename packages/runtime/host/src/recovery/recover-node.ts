@@ -23,11 +23,10 @@ export interface RecoverOptions extends BootstrapOptions {
   readonly random?: Random;
   /** Recovers even from a node that was removed, which lacks every later write and erasure. */
   readonly allowWeaker?: boolean;
-  /** @internal */
   readonly members?: MemberChoice;
-  /** @internal Whether nobody maintains `peers`, as on a host from `init`, so that they express no choice. */
+  /** Whether nobody maintains `peers`, as on a host from `init`, so that they express no choice. */
   readonly hasStalePeers?: boolean;
-  /** @internal Starts the new cluster with another mechanism. */
+  /** Starts the new cluster with another mechanism. */
   readonly departure?: Departure | undefined;
 }
 
@@ -37,7 +36,6 @@ interface Recovery {
   readonly kept: string;
   /** The former members that the epoch lacks. */
   readonly leftOut: readonly NodeId[];
-  /** @internal */
   readonly gap: Salvaged['gap'];
 }
 

@@ -90,7 +90,7 @@ export async function salvage(
   return salvageWith(salvageEntry, { host, dataDir, self, machine });
 }
 
-/** @internal Opens a data directory for `read`, and ends the sandboxes afterwards. Throws as `salvage` does. */
+/** Opens a data directory for `read`, and ends the sandboxes afterwards. Throws as `salvage` does. */
 export async function salvageWith<T>(
   read: (entry: EpochEntry, storage: NodeStorage, deps: SalvageDeps) => Promise<T>,
   { host, dataDir, self, machine }: Pick<SalvageDeps, 'host' | 'self' | 'machine'> & { readonly dataDir: string },
@@ -178,8 +178,6 @@ const DECIDE_MS = 60_000;
  * Commits the survivor's whole log and returns the resulting state. Simulated members supply the quorum. The
  * survivor cannot simply run as a cluster of one, because a mechanism may store its membership in the log, as Raft
  * does.
- *
- * @internal
  */
 export async function commitWholeLog(
   entry: EpochEntry,

@@ -24,7 +24,7 @@ export interface RecordHead {
   readonly module: string;
 }
 
-/** @internal The number of a run's first call, which is `create`. All later calls are `step`. */
+/** The number of a run's first call, which is `create`. All later calls are `step`. */
 export const CREATE_CALL = 0;
 
 /** A `create` or `step` call, or its result. */

@@ -65,13 +65,12 @@ export interface CallOptions {
   /** The client's W3C `tracestate` header, if any. */
   readonly tracestate?: string;
   /**
-   * @private Reauthorizes the request before it is repeated in a later epoch, which may have another access policy. If
+   * @internal Reauthorizes the request before it is repeated in a later epoch, which may have another access policy. If
    * the function throws, the call fails with that error and has had no effect. The option's name is released.
    */
   readonly readmit?: (() => void) | undefined;
 }
 
-/** @internal */
 export const CALL_OPTIONS: OptionRules<CallOptions> = {
   timeoutMs: 'number?',
   after: 'object?',
@@ -94,18 +93,17 @@ export interface ProposeOptions extends CallOptions {
   readonly repeats?: number;
 }
 
-/** @internal */
 export const PROPOSE_OPTIONS: OptionRules<ProposeOptions> = { session: 'object?', repeats: 'number?', ...CALL_OPTIONS };
 
 /** The options of a read. */
 export interface ReadOptions extends CallOptions {
   /** The consistency level. The default is the mechanism's strongest. */
   readonly level?: ReadLevel;
-  /** @private Under total order, only waits until the node has applied what the read must see, and gets no values. */
+  /** @internal Under total order, only waits until the node has applied what the read must see, and gets no values. */
   readonly isBarrier?: boolean;
 }
 
-/** @internal The mechanism decides which levels exist. */
+/** The mechanism decides which levels exist. */
 export const READ_OPTIONS: OptionRules<ReadOptions> = { level: 'string?', isBarrier: 'boolean?', ...CALL_OPTIONS };
 
 /** The result of a proposal that is committed under the mechanism's guarantee. */
@@ -148,9 +146,7 @@ export interface CallContext extends RequestTarget {
   readonly timeoutMs: number;
   readonly record: NodeStats;
   readonly certifier: Pick<DecisionCertifier, 'certify'>;
-  /** @internal */
   readonly capacities: () => LowestCapacities;
-  /** @internal */
   readonly stateMemory: StateMemory;
 }
 
@@ -177,7 +173,6 @@ export class ProposeCall implements RetryableRequest {
   session: OperationId;
   readonly bytes: number;
   readonly repeats: number | undefined;
-  /** @internal */
   readonly after: SessionToken | undefined;
   readonly timeoutMs: number;
   readonly until: number;
@@ -230,7 +225,7 @@ export class ProposeCall implements RetryableRequest {
   }
 
   /**
-   * @internal Checks the client's access again. A write that an earlier epoch has decided is exempt, because it only
+   * Checks the client's access again. A write that an earlier epoch has decided is exempt, because it only
    * fetches its result.
    */
   reauthorize({ state }: EpochMember): void {
@@ -323,7 +318,6 @@ export class ProposeCall implements RetryableRequest {
 /** One read, which the retry loop submits until it has an answer. */
 export class ReadCall implements RetryableRequest {
   readonly what = 'read';
-  /** @internal */
   readonly after: SessionToken | undefined;
   readonly timeoutMs: number;
   readonly until: number;
@@ -346,7 +340,6 @@ export class ReadCall implements RetryableRequest {
     this.#began = context.record.clock();
   }
 
-  /** @internal */
   reauthorize(): void {
     this.#options.readmit?.();
   }
@@ -485,7 +478,6 @@ export function unexpectedOutcome(
  * when it applies the write.
  *
  * @throws HS-2060 if the quota would be exceeded.
- * @internal
  */
 export function checkStateQuota(
   { state, genesis: { epoch }, snapshots }: EpochMember,

@@ -8,10 +8,7 @@ import { countIn, includesWrites, lineageOf } from '../epoch/lineage.ts';
 /** The longest that a request waits for the members' frontiers before it is tried again. */
 const SURVEY_MS = 1000;
 
-/**
- * Resolves to the writes that a member has, or to null unless it answers from this epoch and has the state.
- * @internal
- */
+/** Resolves to the writes that a member has, or to null unless it answers from this epoch and has the state. */
 export type AskFrontier = (member: NodeId, epoch: number) => Promise<VersionVector | null>;
 
 /** The writers of an epoch by their IDs, and the first epoch of its lineage. */
@@ -40,7 +37,6 @@ interface WaitingContext {
  * Detects requests that wait for a lost write. A session's write is lost if every member lacks it when asked after the
  * request has arrived. Frontiers only grow, and a member that has lost its data or is catching up gives no answer.
  * While any member is silent, nothing is concluded, because it may have the write.
- * @internal
  */
 export class LostWrites {
   readonly #ask: AskFrontier;

@@ -12,12 +12,12 @@ import type { Capacity } from '../epoch/messages/capacity.ts';
 
 type Figure = Exclude<keyof Capacity, 'limit'>;
 
-/** @internal A capacity, together with the member that has it. */
+/** A capacity, together with the member that has it. */
 export interface MemberCapacity extends Capacity {
   readonly node: NodeId;
 }
 
-/** @internal For each figure, the member that has the lowest. */
+/** For each figure, the member that has the lowest. */
 export type LowestCapacities = Readonly<Record<Figure, MemberCapacity>>;
 
 /**
@@ -28,8 +28,6 @@ const SMALLEST: Capacity = planFor(0);
 /**
  * Keeps the capacities of the members. They are stored, because a member that is down will apply the request later,
  * also if this node has restarted meanwhile.
- *
- * @internal
  */
 export class MemberLimits {
   readonly #own: MemberCapacity;

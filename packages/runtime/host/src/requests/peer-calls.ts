@@ -125,7 +125,7 @@ export function peerCallsOf(
   });
 }
 
-/** @internal The failure of a call whose topic the peer does not serve. */
+/** The failure of a call whose topic the peer does not serve. */
 export class UnknownTopicError extends HyperSyncError {}
 
 /** Converts a failed reply to an error. Released peers send only a text, so only its wording shows an unknown topic. */

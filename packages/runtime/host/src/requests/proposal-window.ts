@@ -28,7 +28,6 @@ export class ProposalWindow {
   readonly #small: Queue = { limit: 0, usedBytes: 0, waiting: new Set() };
   readonly #large: Queue = { limit: 0, usedBytes: 0, waiting: new Set() };
 
-  /** @internal */
   constructor(plan: MemoryPlan) {
     this.#plan = plan;
   }

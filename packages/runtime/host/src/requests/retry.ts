@@ -26,7 +26,7 @@ export interface RetryPolicy {
 /** One attempt, which may take the whole default timeout. */
 export const DEFAULT_RETRY_POLICY: RetryPolicy = { attemptMs: DEFAULT_TIMEOUT_MS, retries: 0 };
 
-/** @internal Returns the timeout of a call for which neither its caller nor a retry policy gives one. */
+/** Returns the timeout of a call for which neither its caller nor a retry policy gives one. */
 export function defaultTimeoutOf(mechanism: Pick<Descriptor, 'timing'> | null): number {
   return mechanism?.timing === 'synchronous-slots' ? SLOTTED_TIMEOUT_MS : DEFAULT_TIMEOUT_MS;
 }
@@ -49,7 +49,7 @@ export interface RetryableRequest {
   readonly repeats?: number | undefined;
   /** The session and sequence number of a proposal. */
   readonly session?: { readonly id: number; readonly sequence: number } | undefined;
-  /** @internal What the client's causal session has seen. */
+  /** What the client's causal session has seen. */
   readonly after?: SessionToken | undefined;
   /** The size of a write that counts against the node's window. */
   readonly bytes?: number | undefined;
@@ -63,7 +63,7 @@ export interface RetryableRequest {
   readonly timeoutMs: number;
   /** Called before each attempt, once the member has its state. It may change `session`. */
   prepare?(member: EpochMember): void;
-  /** @internal Checks the client's access again, before the first attempt in a later epoch. It may throw. */
+  /** Checks the client's access again, before the first attempt in a later epoch. It may throw. */
   reauthorize?(member: EpochMember): void;
   /** Submits one attempt. */
   submit(member: EpochMember, listener: OutcomeListener): void;
@@ -81,12 +81,11 @@ export interface RequestTarget {
   readonly member: () => EpochMember;
   /** Whether the node has been stopped or excluded. `member` then throws the reason. */
   readonly hasEnded: () => boolean;
-  /** @internal Returns why requests must wait, or null. */
+  /** Returns why requests must wait, or null. */
   readonly delay?: () => string | null;
   /** Throws if the node takes no new write. */
   readonly admitWrite?: () => void;
   readonly window?: ProposalWindow;
-  /** @internal */
   readonly lostWrites?: LostWrites;
   readonly notifier: ChangeNotifier;
   readonly congestion?: () => Congestion;

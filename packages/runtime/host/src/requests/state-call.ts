@@ -36,7 +36,7 @@ export interface StateCallOptions extends ProposeOptions {
   readonly mechanism: string;
   /** How long the mechanism may hold the request, in ms. It extends the timeout. */
   readonly waitMs?: number;
-  /** @internal Whether the write cannot grow the state, so that a full state takes it like a delete. */
+  /** Whether the write cannot grow the state, so that a full state takes it like a delete. */
   readonly cannotGrow?: boolean;
 }
 
@@ -47,7 +47,6 @@ export class StateCall implements RetryableRequest {
   readonly what: 'propose' | 'read';
   readonly bytes: number | undefined;
   readonly repeats: number | undefined;
-  /** @internal */
   readonly after: SessionToken | undefined;
   readonly timeoutMs: number;
   readonly until: number;
@@ -82,7 +81,6 @@ export class StateCall implements RetryableRequest {
     this.#began = context.record.clock();
   }
 
-  /** @internal */
   reauthorize(): void {
     this.#options.readmit?.();
   }
@@ -121,7 +119,7 @@ export class StateCall implements RetryableRequest {
   }
 }
 
-/** @internal A request was made for another mechanism than the one that runs now. It has had no effect. */
+/** A request was made for another mechanism than the one that runs now. It has had no effect. */
 export class MigratedError extends HyperSyncError {
   constructor({ descriptor }: EpochMember) {
     super(codes.operationRejected, `The cluster migrated to "${descriptor.id}" during the request.`, {

@@ -19,7 +19,7 @@ const FRESH_MS = 250;
 /** The outcome of a write that has to wait for a measurement. */
 export const UNMEASURED: Outcome = { kind: 'rejected', reason: 'overloaded', retryable: true, hint: null };
 
-/** @internal The most state that every member can hold, and the member that sets this bound. */
+/** The most state that every member can hold, and the member that sets this bound. */
 export type StateBound = Pick<MemberCapacity, 'node' | 'stateBytes'>;
 
 /** What is known of the size of the state in one epoch. */
@@ -33,10 +33,7 @@ interface Estimate {
   isMeasuring: boolean;
 }
 
-/**
- * Estimates the size of a mechanism's own state from its last report and the writes since.
- * @internal
- */
+/** Estimates the size of a mechanism's own state from its last report and the writes since. */
 export class StateMemory {
   #estimate: Estimate | null = null;
 
@@ -91,7 +88,7 @@ async function measure({ driver }: EpochMember, estimate: Estimate): Promise<voi
   estimate.addedBytes -= counted;
 }
 
-/** @internal Returns the error for a write that would grow the state beyond a member's memory. */
+/** Returns the error for a write that would grow the state beyond a member's memory. */
 export function stateExceedsMemory({ node, stateBytes }: StateBound): HyperSyncError {
   return new HyperSyncError(
     codes.stateFull,
@@ -100,14 +97,14 @@ export function stateExceedsMemory({ node, stateBytes }: StateBound): HyperSyncE
   );
 }
 
-/** @internal Returns the size of a member's state, and the limit that its writes meet first. */
+/** Returns the size of a member's state, and the limit that its writes meet first. */
 export async function usageWithin(member: EpochMember, { stateBytes }: StateBound): Promise<StateUsage | null> {
   const usage = await member.kind.usage(member);
   const isInMemory = member.kind.holdsKeys || member.state.machine instanceof KeyValue;
   return usage !== null && isInMemory ? { ...usage, quotaBytes: Math.min(usage.quotaBytes, stateBytes) } : usage;
 }
 
-/** @internal Returns why the built-in store cannot move into the memory of the next mechanism, or null if it can. */
+/** Returns why the built-in store cannot move into the memory of the next mechanism, or null if it can. */
 export function memoryProblem(
   { state: { machine } }: EpochMember,
   { descriptor, kind }: Successor,

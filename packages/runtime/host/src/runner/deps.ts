@@ -59,7 +59,6 @@ export interface NodeDeps {
   readonly keepsRecentValues?: boolean;
   /** Overrides the sizes of segments and checkpoints, for tests. All members must use the same. */
   readonly geometry?: Geometry;
-  /** @internal */
   readonly plan: MemoryPlan;
   readonly time: Time;
   readonly random: Random;
@@ -104,10 +103,7 @@ export interface EpochManagerEvents {
   readonly servedSecurity?: () => SecuritySettings | undefined;
   /** Receives peers' migration messages. */
   readonly peerMessage: (from: NodeId, message: MigrationMessage) => void;
-  /**
-   * Has the members agree on the end of an epoch that a mechanism has sealed. Calls `conclude` with the agreed end.
-   * @internal
-   */
+  /** Has the members agree on the end of an epoch that a mechanism has sealed. Calls `conclude` with the agreed end. */
   readonly settleSeal: (member: EpochMember, end: Sealed, conclude: (agreed: Sealed) => void) => void;
   readonly readmit?: (member: EpochMember, readmission: Readmission) => void;
   readonly peerCall?: (from: NodeId, message: CallMessage) => void;

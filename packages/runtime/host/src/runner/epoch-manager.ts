@@ -62,7 +62,6 @@ export class EpochManager {
   readonly certifier: EpochCertifier;
   readonly health: HealthMonitor;
   readonly failures: Failures;
-  /** @internal */
   readonly limits: MemberLimits;
   #transport: Transport | null = null;
   #member: EpochMember | null = null;

@@ -34,7 +34,6 @@ export interface PeerRoutes {
   readonly send: (to: NodeId, message: PeerMessage) => void;
   readonly certifier: Pick<EpochCertifier, 'receive'>;
   readonly health: Pick<HealthMonitor, 'progress' | 'receive'>;
-  /** @internal */
   readonly capacity: (from: NodeId, message: CapacityMessage) => void;
   readonly reports: Pick<EpochReports, 'peerIgnored'>;
   readonly migration: (from: NodeId, message: MigrationMessage) => void;

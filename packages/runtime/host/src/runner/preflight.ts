@@ -18,7 +18,6 @@ import type { Preloader } from './preload.ts';
  * @param current This node's member in the current epoch; null for a joining node.
  * @param bound The member of the epoch that has the least memory. That member may be down, and so unable to object by
  * itself.
- * @internal
  */
 export async function preflight(
   epoch: Epoch,

@@ -70,7 +70,6 @@ interface Stored {
 /**
  * Reads a stored state without the member's running mechanism, and with its types if the plugin can export them.
  *
- * @internal
  * @throws The errors of `exportState`, and HS-2020 if the member has not fetched the state yet.
  */
 export function scanStored(

@@ -66,7 +66,7 @@ export interface SecurityPlan {
   readonly policyWarnings?: readonly string[];
 }
 
-/** @internal A certificate in use that expires soon, or has expired. */
+/** A certificate in use that expires soon, or has expired. */
 export interface ExpiringCertificate {
   readonly kind: 'client' | 'member' | 'authority';
   readonly name: string;
@@ -78,7 +78,6 @@ export interface ExpiringCertificate {
 
 /** The security settings of a served node, and the means to compare and change them. */
 export interface NodeSecurity {
-  /** @internal */
   readonly expiring?: readonly ExpiringCertificate[];
   /** The settings in force on this node. */
   readonly settings: SecuritySettings;

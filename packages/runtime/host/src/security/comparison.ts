@@ -87,7 +87,7 @@ export class SettingsComparison implements Disposable {
   }
 
   /**
-   * @internal Like `refresh`, for a report that someone is waiting for. A member that has just lost power still seems
+   * Like `refresh`, for a report that someone is waiting for. A member that has just lost power still seems
    * connected, and must not delay the report. `differences` then uses the last summary of that member.
    */
   async refreshForReport(): Promise<void> {

@@ -19,10 +19,7 @@ interface Sinks {
   readonly audit: AuditLog | null;
 }
 
-/**
- * Applies changed defaults until the result is disposed of. While there are none, it contacts nobody.
- * @internal
- */
+/** Applies changed defaults until the result is disposed of. While there are none, it contacts nobody. */
 export function followDefaults(node: Node, sinks: Sinks): Disposable {
   const stopServing = node.peerCalls.serve(TOPIC, async () => digestOf(node, dueOn(node)));
   let timer: NodeJS.Timeout | null = null;

@@ -60,7 +60,7 @@ export class NodeStats {
   /** The history buffer that watches read from. */
   readonly journal = new WatchBuffer();
   readonly traffic = new Map<NodeId, Traffic>();
-  /** @private Called when the store has refused a write of this node for lack of space. They must not throw. */
+  /** Called when the store has refused a write of this node for lack of space. They must not throw. */
   readonly storeFullListeners = new Set<() => void>();
   /** Whether a write was refused for the size of the state, and none has been committed since. */
   wasLastWriteTooMuch = false;

@@ -8,7 +8,7 @@ export const COPY_EXPIRY_MS = 300_000;
 /** Replaces `COPY_EXPIRY_MS` once a new member has asked for the genesis. */
 const FINAL_EXPIRY_MS = 30_000;
 
-/** @internal The `base` of a request for a whole copy instead of a delta. */
+/** The `base` of a request for a whole copy instead of a delta. */
 export const NO_BASE = '';
 
 const UNAVAILABLE: Part = { total: 0, bytes: new Uint8Array() };

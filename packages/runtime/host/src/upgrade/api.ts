@@ -136,7 +136,7 @@ export interface PendingRequest {
 
 /** The latest upgrade of a cluster, and the state of each member. */
 export interface UpgradeStatus {
-  /** @internal The members whose licenses need attention, as they last reported; absent if there are none. */
+  /** The members whose licenses need attention, as they last reported; absent if there are none. */
   readonly licenses?: readonly (LicenseWarning & { readonly member: NodeId })[];
   /** The upgrade in progress, or else the last one; null if there has been none. */
   readonly upgrade: UpgradeProgress | null;

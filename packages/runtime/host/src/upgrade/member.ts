@@ -14,7 +14,6 @@ export interface MemberDeps {
   readonly run: number;
   readonly generation: number;
   readonly release: number;
-  /** @internal */
   readonly license?: () => LicenseWarning | null;
   /** Returns null while the node is not a member. */
   readonly cluster: () => ClusterView | null;

@@ -54,7 +54,7 @@ export interface Report {
   readonly serial: number;
   readonly release: number;
   readonly hasUpdater: boolean;
-  /** @internal Present if the sender's license needs attention. */
+  /** Present if the sender's license needs attention. */
   readonly license?: LicenseWarning | undefined;
   readonly part: Part | null;
   /** Under a Byzantine mechanism, what the sender has been asked for and waits for others to authorize. */

@@ -69,7 +69,7 @@ export class ConnectionLimiter {
     });
   }
 
-  /** @internal When a new connection has last sent its first request. */
+  /** When a new connection has last sent its first request. */
   get lastArrival(): number {
     return this.#lastArrival;
   }
@@ -77,7 +77,6 @@ export class ConnectionLimiter {
   /**
    * Returns when the connection that a new one would evict was opened. Returns null if there is room, or if the
    * connection has already been answered.
-   * @internal
    */
   nextVictimSince(): number | null {
     const hasMemory =
@@ -88,7 +87,7 @@ export class ConnectionLimiter {
     return (oldest && this.#unansweredSince.get(oldest)) ?? null;
   }
 
-  /** @internal Notes that a request has been answered. If its connection is unauthenticated, eviction loses nothing. */
+  /** Notes that a request has been answered. If its connection is unauthenticated, eviction loses nothing. */
   noteAnswer(socket: Socket): void {
     const tracked = this.#unauthenticated.get(peerOf(socket));
     if (tracked !== undefined && this.#unansweredSince.delete(tracked)) this.#lastArrival = performance.now();

@@ -18,7 +18,6 @@ const POLL_MS = 5;
  * a flood cannot lock anybody out.
  *
  * Call it after all other `connection` listeners have been added.
- * @internal
  */
 export function queueConnections(server: Server, limiter: ConnectionLimiter, limit: number): void {
   const listeners = server.listeners('connection');

@@ -70,10 +70,7 @@ export class ClientMemory {
     this.maxOverhead = plan.requestOverheadBytes;
   }
 
-  /**
-   * Returns the memory plan. It is static, because a released type that programs pass in cannot gain a member.
-   * @internal
-   */
+  /** Returns the memory plan. It is static, because a released type that programs pass in cannot gain a member. */
   static planOf(memory: ClientMemory): MemoryPlan {
     return memory.#plan;
   }

@@ -24,12 +24,10 @@ export class MemoryNetwork {
     this.#cut.clear();
   }
 
-  /** @private */
   reach(from: NodeId, to: NodeId): MemoryTransport | null {
     return this.#cut.has(`${from} ${to}`) ? null : (this.#nodes.get(to) ?? null);
   }
 
-  /** @private */
   leave(self: NodeId): void {
     this.#nodes.delete(self);
     for (const other of this.#nodes.values()) other.lose(self);
@@ -95,7 +93,6 @@ class MemoryTransport implements Transport {
     return Promise.resolve();
   }
 
-  /** @private */
   lose(id: NodeId): void {
     const peer = this.peers().find((one) => one.id === id);
     if (peer === undefined) return;

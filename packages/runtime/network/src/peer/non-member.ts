@@ -19,7 +19,6 @@ export function refusingEpoch(peer: PeerState): number | null {
 
 /**
  * Returns the epoch and the cluster in which a peer does not list this node. Each is null unless a refusal names it.
- * @internal
  */
 export function parseNonMember({ connected, problem }: Pick<PeerState, 'connected' | 'problem'>): {
   readonly epoch: number | null;

@@ -54,7 +54,7 @@ export interface TransportOptions {
    * Use plaintext instead of `credentials`. Peers are then not authenticated, so only loopback addresses are allowed.
    */
   readonly insecure?: true;
-  /** @internal Decides which certificates are accepted after their handshake, also on open connections. */
+  /** Decides which certificates are accepted after their handshake, also on open connections. */
   readonly check?: CertificateCheck;
   /** Cluster identity, such as the genesis digest. Peers with a different one are rejected. */
   readonly cluster: string;
@@ -70,7 +70,7 @@ export interface TransportOptions {
   readonly suspectThreshold?: number;
   /** Overrides for the defaults in `LIMITS`. */
   readonly limits?: Partial<TransportLimits>;
-  /** @internal The node's memory plan. */
+  /** The node's memory plan. */
   readonly plan?: MemoryPlan;
   readonly time?: TransportTime;
   readonly random?: Random;

@@ -26,10 +26,7 @@ export interface UnexpectedCall {
   readonly address: string;
   /** The epoch in which the caller lists this node as a member; 0 if it names none. */
   readonly listedIn: number;
-  /**
-   * The ID of the caller's cluster; null if it names none.
-   * @internal
-   */
+  /** The ID of the caller's cluster; null if it names none. */
   readonly clusterId?: string | null;
   readonly isConnected: boolean;
 }
@@ -93,7 +90,7 @@ export interface PeerState extends PeerAddress {
   readonly problem: string | null;
 }
 
-/** @internal The `problem` of a peer until the first attempt to connect has succeeded or failed. */
+/** The `problem` of a peer until the first attempt to connect has succeeded or failed. */
 export const NOT_CONNECTED_YET = 'not connected yet';
 
 /**

@@ -61,7 +61,9 @@ export interface ClientOptions {
   /** Use plaintext instead of `credentials`. Allowed on loopback only. */
   readonly insecure?: true;
   readonly token?: string;
+  /** @internal */
   readonly time?: TransportTime;
+  /** @internal */
   readonly random?: Random;
   /** Called about twice a second while a large request or reply is crossing a slow link. */
   readonly onProgress?: () => void;

@@ -34,7 +34,6 @@ export class ClientAuthenticator {
   readonly #roster: (() => Roster) | undefined;
   readonly #check: CertificateCheck | undefined;
 
-  /** @internal */
   constructor(tokens: readonly ClientToken[] | null, roster?: () => Roster, check?: CertificateCheck) {
     this.#check = check;
     this.tokens = tokens;
@@ -109,7 +108,6 @@ export function certifiedClient(
 /**
  * Like {@link certifiedClient}, but also asks the node's check, and says why a certificate is refused. Both results are
  * null if the connection has no certificate.
- * @internal
  */
 export function judgeCertificate(
   socket: TLSSocket,

@@ -33,7 +33,7 @@ export interface ClientServiceOptions {
   readonly tokens: readonly ClientToken[] | null;
   /** Returns the current members, so that a certificate that names one by a DNS name has the admin role. */
   readonly roster?: () => Roster;
-  /** @internal Decides which certificates are accepted after their handshake, also on open connections. */
+  /** Decides which certificates are accepted after their handshake, also on open connections. */
   readonly check?: CertificateCheck;
   /** Decides what each client may do. By default, its role does. */
   readonly policy?: DecisionPoint;

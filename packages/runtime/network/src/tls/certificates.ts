@@ -47,11 +47,11 @@ export function issueCertificates(options: {
   readonly nodes: readonly {
     readonly id: NodeId;
     readonly hosts: readonly string[];
-    /** @internal Its public Ed25519 key. The certificate is refused once the member has another one. */
+    /** Its public Ed25519 key. The certificate is refused once the member has another one. */
     readonly signingKey?: string;
   }[];
   readonly clients?: readonly ClientIdentity[];
-  /** @internal The private keys, as PEM by name, of the clients that keep their key. */
+  /** The private keys, as PEM by name, of the clients that keep their key. */
   readonly clientKeys?: ReadonlyMap<string, string>;
   readonly authority?: KeyPair;
   /** The files that `authority` was read from, for error messages. */

@@ -10,10 +10,10 @@ import { tlsOptions } from './credentials.ts';
 /** A directory with `ca.crt`, `client.crt` and `client.key`, or the path of each file. */
 export type CredentialFiles = string | { readonly ca: string; readonly certificate?: string; readonly key?: string };
 
-/** @internal Returns the TLS options for the next connection. */
+/** Returns the TLS options for the next connection. */
 export type CredentialSource = () => SecureContextOptions;
 
-/** @internal Whether a path can be read again, which a pipe cannot. */
+/** Whether a path can be read again, which a pipe cannot. */
 export function isRereadable(path: string): boolean {
   try {
     return statSync(path).isFile();
@@ -27,7 +27,6 @@ export function isRereadable(path: string): boolean {
  * Reads the files now and at each call of the result. While they are missing or do not match, as in the middle of a
  * renewal, the last valid ones stay in use.
  * @throws HS-1004 or HS-2202 if they are unreadable or invalid now.
- * @internal
  */
 export function followCredentialFiles(files: CredentialFiles): CredentialSource {
   const paths = pathsOf(files);

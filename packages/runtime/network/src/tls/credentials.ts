@@ -15,16 +15,10 @@ export interface Credentials {
 /** A client's credentials: the cluster's CA, and optionally a client certificate. */
 export type ClientCredentials = Credentials | Pick<Credentials, 'ca'>;
 
-/**
- * The TLS option that disables session resumption, which would skip the verification of the certificate's chain.
- * @internal
- */
+/** The TLS option that disables session resumption, which would skip the verification of the certificate's chain. */
 export const NO_RESUMPTION: number = constants.SSL_OP_NO_TICKET;
 
-/**
- * Creates HS-2203 for options that have neither credentials nor `insecure`.
- * @internal
- */
+/** Creates HS-2203 for options that have neither credentials nor `insecure`. */
 export function plaintextNotEnabled(): HyperSyncError {
   return new HyperSyncError(
     codes.plaintextRejected,

@@ -15,6 +15,7 @@ const onDistrustFailed = backgroundErrorHandler('Destroying the data keys, or ma
 export interface PersonalDataDeps {
   /** The directory of this node's key file. */
   readonly directory: string;
+  /** @internal */
   readonly audit?: Pick<AuditLog, 'note'> | undefined;
   readonly log?: Pick<Log, 'warn'> | undefined;
 }

@@ -34,7 +34,6 @@ export interface EpochRules extends StoreSettings, LeaseVoters {
 export interface StoreResources {
   readonly blobs: BlobStore;
   readonly geometry: Geometry;
-  /** @internal */
   readonly plan: MemoryPlan;
   /** Monotonic time in ms, for the local view of leases. */
   readonly now: () => number;

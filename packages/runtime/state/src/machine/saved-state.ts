@@ -29,7 +29,7 @@ export interface SavedState {
 export interface SnapshotHead extends Omit<SavedState, 'entries'> {
   /** When the snapshot was taken, in ISO 8601, UTC. */
   readonly at: string;
-  /** @internal The ID of the cluster. It is absent if the cluster had none, or the node ran a release before 0.6.0. */
+  /** The ID of the cluster. It is absent if the cluster had none, or the node ran a release before 0.6.0. */
   readonly cluster?: string | undefined;
   /** The revision of the built-in store. Absent, like the fields below, if the cluster had no revisions. */
   readonly revision?: number;
@@ -39,7 +39,7 @@ export interface SnapshotHead extends Omit<SavedState, 'entries'> {
   readonly leases?: Readonly<Record<string, number>>;
   /** The security settings that were in force, unless they were the defaults. It is up to the reader to check them. */
   readonly security?: unknown;
-  /** @internal The cluster's key records, if it has any. It is up to the reader to check them. */
+  /** The cluster's key records, if it has any. It is up to the reader to check them. */
   readonly credentials?: unknown;
   /** The IDs of the leases that have an owner, by owner. */
   readonly leaseOwners?: Readonly<Record<string, readonly number[]>>;
@@ -134,7 +134,7 @@ export class SnapshotReader {
     return this.#entries;
   }
 
-  /** @internal Whether the trailer has been read. */
+  /** Whether the trailer has been read. */
   get isComplete(): boolean {
     return this.#complete;
   }

@@ -22,7 +22,6 @@ export class StoreReader {
   readonly #log: HeldLog;
   readonly #pacer: Pacer;
 
-  /** @private */
   constructor(store: Store, pacer: Pacer) {
     const { keyspace } = store.state;
     this.revision = keyspace.state.revision;
@@ -78,7 +77,7 @@ export class StoreReader {
     this.#log.freeze();
   }
 
-  /** @private Returns the entry that another record refers to, or null if that has been reclaimed. */
+  /** Returns the entry that another record refers to, or null if that has been reclaimed. */
   readonly follow = (reference: number): StoredEntry | null => this.#log.follow(reference);
 
   entryAt(locator: number): StoredEntry {

@@ -10,10 +10,7 @@ import { Memtable } from './memtable.ts';
 import { readSectors, readTrailer } from './recover.ts';
 import { readGroup } from './write-group.ts';
 
-/**
- * The data that can be salvaged from a damaged log.
- * @internal
- */
+/** The data that can be salvaged from a damaged log. */
 export interface IntactRecords {
   /**
    * The contents before the first damaged or missing record. They are empty if the checkpoint is damaged, or if the
@@ -36,7 +33,6 @@ type FileName = Pick<FileHead, 'kind' | 'number'>;
  *
  * @throws HS-2025 if a file has a newer format.
  * @throws HS-2027 on an I/O error.
- * @internal
  */
 export async function readIntactRecords(directory: string, files: LogFiles = nodeLogFiles): Promise<IntactRecords> {
   const read = async (name: FileName): Promise<LogRecord[]> => {
@@ -57,10 +53,7 @@ export async function readIntactRecords(directory: string, files: LogFiles = nod
   }
 }
 
-/**
- * Adds writes to {@link IntactRecords.later}.
- * @internal
- */
+/** Adds writes to {@link IntactRecords.later}. */
 export function applyWrites(later: Map<string, Uint8Array | null>, writes: readonly StoreOp[]): void {
   for (const write of writes) {
     if (write.op !== 'delete-range') later.set(write.key, write.op === 'put' ? write.value : null);

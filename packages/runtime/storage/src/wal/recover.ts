@@ -216,10 +216,7 @@ function readCheckpoint({ path, number, bytes, salt }: OpenFile, memtable: Memta
   }
 }
 
-/**
- * Decodes the last record of a checkpoint. Returns null for a group of puts, which has more than two numbers.
- * @internal
- */
+/** Decodes the last record of a checkpoint. Returns null for a group of puts, which has more than two numbers. */
 export function readTrailer(content: Uint8Array): { after: number; covers: number } | null {
   const reader = new AbiReader(content, false);
   const trailer = { after: reader.uint(), covers: reader.uint() };
@@ -230,7 +227,6 @@ export function readTrailer(content: Uint8Array): { after: number; covers: numbe
  * Reads a file as whole sectors. Its `head` is null if that is damaged.
  *
  * @throws HS-2024 if it is missing, or HS-2025 if it has a newer format.
- * @internal
  */
 export async function readSectors(
   files: LogFiles,

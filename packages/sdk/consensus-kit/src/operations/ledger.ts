@@ -50,7 +50,6 @@ export interface LedgerOptions {
   readonly mayStop?: (origins: ReadonlySet<NodeId>) => boolean;
 }
 
-/** @internal */
 export const LEDGER_OPTIONS: OptionRules<LedgerOptions> = { epoch: 'number', mayStop: 'function?' };
 
 /**

@@ -21,9 +21,7 @@ export type TreeRefusal = 'unknown-parent' | 'bad-sequence' | 'too-many-branches
 /** Maximum children of one vertex by the same author. Two already prove equivocation. */
 const PER_AUTHOR = 2;
 const MAX_WEIGHT = 2 ** 32 - 1;
-/** @internal */
 export const MAX_HASH_LENGTH = 128;
-/** @internal */
 export const MAX_AUTHOR_LENGTH = 64;
 
 /** Most vertices have one child, so the first child is stored without allocating a list. */

@@ -202,7 +202,7 @@ export function encodeInit(writer: AbiWriter, init: MechanismInit, image: Durabl
   if (init.lineage !== undefined) writeLineage(writer, init.lineage);
 }
 
-/** @internal An image can hold a whole state, so the writer grows once for it and for the few fields that follow. */
+/** An image can hold a whole state, so the writer grows once for it and for the few fields that follow. */
 export function writeImage(writer: AbiWriter, image: DurableImage): void {
   let bytes = 1024;
   for (const [key, value] of image) bytes += key.length + value.length + 8;

@@ -131,7 +131,6 @@ const SMALL_WORLD: OptionRules<SmallWorld> = {
   operations: 'array?',
 };
 
-/** @internal */
 export const COMPLIANCE_OPTIONS: OptionRules<ComplianceOptions> = {
   badConfigs: 'array?',
   lineageConfig: 'object?',
@@ -201,7 +200,6 @@ export function seedsOf(count: number): readonly number[] {
  * Returns the format of a seed's run. Three seeds in five use the newest format, and the other two take turns on the
  * older formats. Each older format gets an even and an odd seed, because the suite derives other choices from a seed's
  * remainders by 2 and 3.
- * @internal
  */
 export function formatOfSeed({ plugin }: Pick<ComplianceOptions, 'plugin'>, seed: number): number {
   const { min, max } = formatsOf(plugin.descriptor);

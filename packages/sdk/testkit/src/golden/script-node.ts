@@ -6,7 +6,7 @@ export class ScriptNode<G extends Guarantee> {
   readonly id: NodeId;
   readonly disk = new Disk();
   mechanism: ConsensusMechanism<G> | null = null;
-  /** @internal The number of times that the node has started. */
+  /** The number of times that the node has started. */
   runNumber = 0;
   /** Pending inputs that result from the last step: completed flushes and signature operations. */
   todo: Input<G>[] = [];
@@ -14,7 +14,7 @@ export class ScriptNode<G extends Guarantee> {
   /** If true, writes stay unflushed until the `sync` command. */
   holdsDisk = false;
   applied = 0;
-  /** @internal The role, term and leader that were last printed. */
+  /** The role, term and leader that were last printed. */
   roleLine = '';
 
   constructor(id: NodeId) {

@@ -1,2 +1,2 @@
 /** @file The published names of `@hypersync/testkit/signed-cluster`. */
-export { SignedCluster, signAs, verifyAs } from '../clusters/signed-cluster.ts';
+export { signAs, SignedCluster, verifyAs } from '../clusters/signed-cluster.ts';

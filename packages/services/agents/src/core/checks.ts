@@ -80,9 +80,8 @@ export interface Envelope {
   readonly payload: Uint8Array;
 }
 
-/** @internal `envelopeOf` and the gateways check the values. */
+/** `envelopeOf` and the gateways check the values. */
 export const SEND_OPTIONS: OptionRules<SendOptions> = { from: 'any' };
-/** @internal */
 export const REQUEST_OPTIONS: OptionRules<RequestOptions> = { timeoutMs: 'any', ...SEND_OPTIONS };
 
 /** Validates a message. `what` says which kind of name `to` is. */

@@ -117,10 +117,7 @@ export class DeployAuthenticator {
   }
 }
 
-/**
- * Returns the error for a replayed request.
- * @internal
- */
+/** Returns the error for a replayed request. */
 export function nonceUsed(): HyperSyncError {
   return refusal('The nonce was already used.', 'Sign every request, including a retry, with a new random nonce.');
 }

@@ -91,10 +91,7 @@ export interface Handover {
   close(): Promise<void>;
 }
 
-/**
- * The handover as a federation agent's deploy route uses it.
- * @internal
- */
+/** The handover as a federation agent's deploy route uses it. */
 export interface AgentHandover extends Handover {
   /** Records the nonce of a signed request on the engine. Returns false if the agent used it before a restart. */
   recordNonce(nonce: Nonce): Promise<boolean>;
@@ -135,10 +132,7 @@ export async function openHandover(options: HandoverOptions): Promise<Handover> 
   return openAgentHandover(options);
 }
 
-/**
- * Does what {@link openHandover} does, and returns the wider interface.
- * @internal
- */
+/** Does what {@link openHandover} does, and returns the wider interface. */
 export async function openAgentHandover(options: HandoverOptions): Promise<AgentHandover> {
   if (options.engine === null) return turnedOff(options);
   const handover = new EngineHandover(options, options.engine);

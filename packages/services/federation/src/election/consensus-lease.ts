@@ -28,7 +28,6 @@ const ENGINE_DELAY_MS = 5000;
 /** How long an agent whose application has resigned ranks below the others, and unseats no leader. */
 const RESIGNED_MS = 300_000;
 
-/** @internal */
 export const CONSENSUS_LEASE_OPTIONS: OptionRules<ConsensusLeaseOptions> = {
   client: 'object',
   leaseTtlSeconds: 'nonnegative?',

@@ -16,7 +16,6 @@ const RETRY_MARGIN_MS = 100;
 /** The part of the stale threshold for which a heartbeat lets a leader act. The rest allows for clock drift. */
 const LEASE_FRACTION = 0.9;
 
-/** @internal */
 export const HIGHEST_EPOCH_OPTIONS: OptionRules<HighestEpochOptions> = {
   leaderPollIntervalMs: 'positive?',
   selfElection: 'boolean?',

@@ -274,7 +274,6 @@ export interface HistoryQuery {
   readonly before?: number | undefined;
 }
 
-/** @internal */
 export const HISTORY_QUERY: OptionRules<HistoryQuery> = { environment: 'string?', limit: 'number?', before: 'number?' };
 
 /** The answer of `GET /federation/history`. */

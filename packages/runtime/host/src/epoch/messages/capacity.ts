@@ -1,10 +1,10 @@
 import type { MemoryPlan } from '@hypersync/base/memory-plan';
 import type { AbiReader, AbiWriter } from '@hypersync/interface';
 
-/** @internal The figures of a member's memory plan that bound what any member may propose, and its memory limit. */
+/** The figures of a member's memory plan that bound what any member may propose, and its memory limit. */
 export type Capacity = Pick<MemoryPlan, 'limit' | 'transactionOperations' | 'deletionBytes' | 'stateBytes'>;
 
-/** @internal The message in which a member announces its capacity. */
+/** The message in which a member announces its capacity. */
 export interface CapacityMessage {
   readonly t: 'capacity';
   readonly capacity: Capacity;
@@ -12,14 +12,12 @@ export interface CapacityMessage {
   readonly isReply: boolean;
 }
 
-/** @internal */
 export function writeCapacity(writer: AbiWriter, { capacity, isReply }: CapacityMessage): void {
   const { limit, transactionOperations, deletionBytes, stateBytes } = capacity;
   for (const count of [limit, transactionOperations, deletionBytes, stateBytes]) writer.uint(count);
   writer.flag(isReply);
 }
 
-/** @internal */
 export function readCapacity(reader: AbiReader): CapacityMessage {
   const capacity = {
     limit: reader.uint(),

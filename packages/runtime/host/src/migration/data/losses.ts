@@ -30,7 +30,7 @@ export interface DataLoss {
   readonly reason?: string;
 }
 
-/** @internal The mechanisms of the current and the next epoch. */
+/** The mechanisms of the current and the next epoch. */
 export interface MechanismChange {
   readonly from: Descriptor;
   readonly to: Descriptor;
@@ -46,7 +46,7 @@ const EXAMPLE_CHARACTERS = 40;
 export const hasEvents = ({ operations }: Descriptor): boolean => operations.includes('publish');
 
 /**
- * @internal Whether {@link countLosses} can find anything. Members of all releases must agree on these two functions,
+ * Whether {@link countLosses} can find anything. Members of all releases must agree on these two functions,
  * because they decide with them whether a sealed epoch moves to the next mechanism.
  */
 export function mayLoseData({ from, to, resets = false }: MechanismChange): boolean {
@@ -54,12 +54,12 @@ export function mayLoseData({ from, to, resets = false }: MechanismChange): bool
   return to.guarantee === 'approximate' || commitsLocally(from);
 }
 
-/** @internal Whether the migration drops or changes a key. */
+/** Whether the migration drops or changes a key. */
 export function isAffected(entry: StateEntry, change: MechanismChange): boolean {
   return Object.values(countsIn(entry, change)).some((count) => count > 0);
 }
 
-/** @internal Counts what the migration does to these entries. Only the keys that `mayShow` admits become examples. */
+/** Counts what the migration does to these entries. Only the keys that `mayShow` admits become examples. */
 export function countLosses(
   entries: readonly StateEntry[],
   change: MechanismChange,
@@ -78,10 +78,10 @@ export function countLosses(
   return losses.filter(({ count }) => count > 0);
 }
 
-/** @internal Whether the next mechanism takes the default key for its events, and so cannot hold it as a key. */
+/** Whether the next mechanism takes the default key for its events, and so cannot hold it as a key. */
 export const takesKeyForEvents = ({ from, to }: MechanismChange): boolean => hasEvents(to) && !hasEvents(from);
 
-/** @internal Returns the loss of the default key to a mechanism with events. */
+/** Returns the loss of the default key to a mechanism with events. */
 export function lossOfDefaultKey(values: readonly TypedValue[], isShown: boolean): DataLoss {
   return {
     kind: 'keys',
@@ -91,7 +91,7 @@ export function lossOfDefaultKey(values: readonly TypedValue[], isShown: boolean
   };
 }
 
-/** @internal Returns the loss of events that are still retained, but that a read no longer returns. */
+/** Returns the loss of events that are still retained, but that a read no longer returns. */
 export function lossOfOldEvents(count: number): DataLoss {
   const reason = 'below feature version 4, the next epoch gets only those that a read returns';
   return { kind: 'events', count, examples: [], reason };

@@ -80,7 +80,7 @@ export class IndexFile {
     this.#damaged = damaged;
   }
 
-  /** @internal Replaces the file with one that covers no segment. */
+  /** Replaces the file with one that covers no segment. */
   static create(path: string, obsolete: Obsolete, damaged: ReportDamage, plan: MemoryPlan): IndexFile {
     const progress = { through: obsolete.firstSegment - 1, upTo: 0, hash: '' };
     const root = { progress, obsolete, trees: [], nextBlock: 1 };
@@ -92,7 +92,7 @@ export class IndexFile {
     );
   }
 
-  /** @internal Returns null if the file is missing, has never been written to, or has another format. */
+  /** Returns null if the file is missing, has never been written to, or has another format. */
   static async open(path: string, damaged: ReportDamage, plan: MemoryPlan): Promise<IndexFile | null> {
     const database = IndexDatabase.open(path, damaged, plan.pageCacheBytes);
     let root: IndexRoot | null = null;

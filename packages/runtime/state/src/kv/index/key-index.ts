@@ -64,10 +64,7 @@ export class KeyIndex {
   #isClosed = false;
   #isCatchingUp = false;
 
-  /**
-   * @param currentObsolete Returns what the state no longer needs.
-   * @internal
-   */
+  /** @param currentObsolete Returns what the state no longer needs. */
   constructor(blobs: BlobStore, { records }: Geometry, plan: MemoryPlan, currentObsolete: () => Obsolete) {
     this.#plan = plan;
     this.#blobs = blobs;

@@ -96,7 +96,6 @@ export class Keyspace {
   hasSealed = false;
   #shadowed = new ShadowedRanges(0);
 
-  /** @internal */
   constructor(blobs: BlobStore, geometry: Geometry, plan: MemoryPlan, state: KeyspaceState) {
     this.index = new KeyIndex(blobs, geometry, plan, () => this.obsolete);
     this.log = new SegmentLog(blobs, geometry, (segment) => this.index.checksumsOf(segment));

@@ -75,14 +75,14 @@ export class LeaseTable {
     return this.#leases.get(id);
   }
 
-  /** @internal Returns the ID by which etcd's clients know the lease with this store ID, if there is one. */
+  /** Returns the ID by which etcd's clients know the lease with this store ID, if there is one. */
   etcdIdOf(id: number): bigint | undefined {
     const lease = this.#leases.get(id);
     return lease === undefined ? undefined : BigInt(lease.wideId ?? id);
   }
 
   /**
-   * @internal Returns the IDs for a new lease. Only a grant that names a wide ID can get an alternative store ID.
+   * Returns the IDs for a new lease. Only a grant that names a wide ID can get an alternative store ID.
    * @throws Refusal if a lease has the same etcd ID.
    */
   idsForGrant(id: number, wideId: WideLeaseId | undefined): Pick<Lease, 'id' | 'wideId'> {

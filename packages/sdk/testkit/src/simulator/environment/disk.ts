@@ -91,7 +91,7 @@ export class Disk {
   }
 }
 
-/** @internal Applies the writes of a persist batch to a node's durable state. */
+/** Applies the writes of a persist batch to a node's durable state. */
 export function applyWrites(image: Map<string, Uint8Array>, writes: readonly StoreOp[]): void {
   for (const write of writes) {
     if (write.op === 'put') image.set(write.key, write.value);

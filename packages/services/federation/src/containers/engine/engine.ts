@@ -222,7 +222,7 @@ export class Engine {
     await this.#call({ method: 'DELETE', path: `/containers/${id}` }, [404]);
   }
 
-  /** @internal Removes a stopped container and its anonymous volumes, unless it is gone. */
+  /** Removes a stopped container and its anonymous volumes, unless it is gone. */
   async removeWithVolumes(idOrName: string): Promise<void> {
     await this.#call({ method: 'DELETE', path: `/containers/${idOrName}`, query: { v: 'true' } }, [404]);
   }

@@ -20,10 +20,7 @@ export interface Nonce {
   readonly expiresAt: number;
 }
 
-/**
- * Records nonces on the engine, so that a request cannot be replayed after the agent has restarted.
- * @internal
- */
+/** Records nonces on the engine, so that a request cannot be replayed after the agent has restarted. */
 export class UsedNonces {
   readonly #labels: Labels;
   readonly #prefix: string;

@@ -71,7 +71,7 @@ export async function recordStop(claim: Claim, container: ContainerDetails, reas
   return parseRecord(volume);
 }
 
-/** @internal Copies a drain's record into a container of the same name. It never runs, so any `image` will do. */
+/** Copies a drain's record into a container of the same name. It never runs, so any `image` will do. */
 export async function preserveRecord({ engine, owner }: Claim, record: StopRecord, image: string): Promise<void> {
   const volume = await engine.inspectVolume(record.volume);
   if (volume === null) return;
@@ -120,10 +120,7 @@ export async function withdrawStop({ engine }: Pick<Claim, 'engine'>, record: St
   await removeRecord({ engine }, record);
 }
 
-/**
- * Removes a record's volume and, for a drain, the container that duplicates it.
- * @internal
- */
+/** Removes a record's volume and, for a drain, the container that duplicates it. */
 export async function removeRecord({ engine }: Pick<Claim, 'engine'>, record: StopRecord): Promise<void> {
   if (record.reason === 'drain') await engine.removeWithVolumes(record.volume);
   await engine.removeVolume(record.volume);

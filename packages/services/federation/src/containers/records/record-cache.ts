@@ -23,10 +23,7 @@ export type StoreState = 'available' | 'unreachable' | 'absent';
 
 const STORE_TIMEOUT_MS = 5000;
 
-/**
- * @throws HS-2500 if records would be stored without encryption.
- * @internal
- */
+/** @throws HS-2500 if records would be stored without encryption. */
 export function checkEncrypted({ deployments, seals }: Pick<RecordCacheOptions, 'deployments' | 'seals'>): void {
   if (deployments === undefined || seals !== undefined) return;
   const message =
