@@ -18,7 +18,6 @@ import {
 import { Scratch } from './harness/fixture.ts';
 import { output, runtimeOf } from './harness/programs.ts';
 import { isSampled, isSince020, RELEASES } from './releases.ts';
-import { breakingLibraryChanges } from './surface/libraries.ts';
 
 describe.for(RELEASES)('the vendor and the host that $version stored', (release) => {
   let released: Deployment;
@@ -71,10 +70,6 @@ describe.for(RELEASES)('the vendor and the host that $version stored', (release)
     const result = await output(runtimeOf(upgraded.root), 'self-test', '--root', copy.root, ...flags);
     expect(result.mechanisms).toMatchObject(sample.map((mechanism) => ({ mechanism, ok: true })));
   });
-});
-
-it('the installed libraries keep their exports and types', async () => {
-  expect(await breakingLibraryChanges(await currentInstallation())).toEqual([]);
 });
 
 describe.for(RELEASES.filter(isSince020))('the evidence, bucket and ceremony that $version stored', (release) => {

@@ -1,103 +1,73 @@
 // @module-tag slow
-import { execFileSync } from 'node:child_process';
-import { globSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
-import { readSourcePackage } from '../../packages/delivery/publisher/src/build/bundle.ts';
-import { buildLibraries, typesOfLibraries } from '../../packages/delivery/publisher/src/build/libraries.ts';
-import { buildSdk } from '../../packages/delivery/publisher/src/build/sdk-package.ts';
-import { findSdkSources } from '../../packages/delivery/publisher/src/build/sdk-sources.ts';
-import { fixture, Scratch } from '../compat/harness/fixture.ts';
-import { RELEASES } from '../compat/releases.ts';
-import { publishedNames, type PublishedPackage } from './published-names.ts';
-import { read, ROOT } from './source-files.ts';
+import { parseSync, type ESTree } from 'rolldown/utils';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { Scratch } from '../compat/harness/fixture.ts';
+import { installLibraries } from '../compat/harness/published.ts';
+import { compilerErrorsIn } from '../compat/surface/compiler.ts';
 
-const LIST = 'test/tidy/new-public-names.txt';
-const ADVICE = `Mark a new name @internal, or move it to an entry point that is not published. If users need it, add it to ${LIST}`;
+const MAX_NAMES = 350;
+const ADVICE = 'Review the change, and record it with: npm test -- test/tidy/published-names.test.ts --update';
+const HEADING = '# The published names and their types. See packages/docs/contributing/releasing.md#published-names.';
 
-/** The error tables. Every error code is public, and has a page in the manual. */
-const ERROR_TABLE = /^(codes|ERRORS)\.|^\w+_(CODES|ERRORS)(\.|$)/;
+const project = new Scratch();
+const modules = join(project.path, 'node_modules');
+beforeAll(() => installLibraries(project.path));
+afterAll(() => project[Symbol.dispose]());
 
-function unpack(tarball: Uint8Array): PublishedPackage {
-  using scratch = new Scratch();
-  execFileSync('tar', ['-xzf', '-', '--strip-components=1'], { cwd: scratch.path, input: tarball });
-  const paths = globSync(['package.json', '*.mjs', '**/*.d.ts'], { cwd: scratch.path });
-  const files = new Map(paths.map((path) => [path, readFileSync(join(scratch.path, path), 'utf8')]));
-  return { exports: {}, ...JSON.parse(files.get('package.json')!), files };
+const typeFiles = (): string[] => globSync('@hypersync/*/*.d.ts', { cwd: modules }).sort();
+
+/** Parses a file of declarations without its comments, and without the suffixes that keep equal names apart. */
+function statementsIn(path: string): readonly { readonly node: ESTree.Node; readonly text: string }[] {
+  const source = readFileSync(join(modules, path), 'utf8').replaceAll(/^ *\/\*\*[^]*?\*\/\n/gm, '');
+  return parseSync(path, source).program.body.map((node) => ({
+    node,
+    text: source.slice(node.start, node.end).replaceAll(/(?<=\w)\$\d+/g, ''),
+  }));
 }
 
-async function releasedPackages(): Promise<readonly PublishedPackage[]> {
-  const builds = join(await fixture(RELEASES.at(-1)!, 'delivery'), 'vendor/builds');
-  return globSync('*.tgz', { cwd: builds }).map((file) => unpack(readFileSync(join(builds, file))));
+function namesExportedBy(node: ESTree.Node): readonly string[] {
+  if (node.type !== 'ExportNamedDeclaration') return [];
+  const { declaration, specifiers } = node;
+  const declared = declaration?.type === 'VariableDeclaration' ? declaration.declarations : [declaration];
+  const names = [...declared.map((one) => one?.id), ...specifiers.map(({ exported }) => exported)];
+  return names.flatMap((name) => (name?.type === 'Identifier' ? name.name : []));
 }
 
-/** Builds only the libraries of the runtime and the plugins, which is much faster than building those packages. */
-async function currentPackages(): Promise<readonly PublishedPackage[]> {
-  const checkout = join(ROOT, '.');
-  const directories = globSync('packages/{cli,mechanisms/*/}', { cwd: checkout }).map((path) => join(checkout, path));
-  const sources = findSdkSources(checkout);
-  const types = await typesOfLibraries(
-    checkout,
-    directories,
-    sources.flatMap(({ exports }) => [...exports.values()]),
-  );
-  const sdk = await buildSdk(sources, { checkout, sources, types, onBuild() {} });
-  const packages = sdk.map(({ tarball }) => unpack(tarball));
-  for (const directory of directories) {
-    const name = readSourcePackage(directory).name.replace('/cli', '/runtime');
-    const kind = name.endsWith('/runtime') ? 'program' : 'plugin';
-    const { files, exports } = await buildLibraries({
-      checkout,
-      directory,
-      types,
-      kind,
-      packageName: name,
-      replace: new Map(),
-    });
-    packages.push({ name, files, exports: (exports ?? {}) as PublishedPackage['exports'] });
-  }
-  return packages;
-}
-
-it('every published name that the newest release lacks is listed as public', async () => {
-  const released = new Set((await releasedPackages()).flatMap(publishedNames));
-  const current = new Set((await currentPackages()).flatMap(publishedNames));
-  const added = [...current].filter((name) => !released.has(name) && !ERROR_TABLE.test(name));
-  const listed = read(LIST)
-    .split('\n')
-    .filter((line) => line !== '' && !line.startsWith('#'));
-  expect(
-    added
-      .filter((name) => !listed.includes(name))
-      .sort()
-      .join('\n'),
-    ADVICE,
-  ).toBe('');
-  expect(
-    listed.filter((name) => !added.includes(name)),
-    `${LIST} has names that are not new`,
-  ).toEqual([]);
-});
-
-it('the names include members, re-exported types, and exports that only the code has', () => {
-  const files = new Map([
-    ['a.mjs', 'const open = 1, hidden = 2; export { open, hidden };'],
-    ['a.d.ts', "export * from './types/b.js';"],
-    ['types/b.d.ts', "export * from 'c'; export declare function open(options: { wait: number }): void;"],
-    ['types.d.ts', "declare module 'c' { interface Queue { size: number } export class Lock { release(): void; } }"],
-  ]);
-  const exports = { './a': { types: './a.d.ts', default: './a.mjs' } };
-  expect(new Set(publishedNames({ name: 'p', files, exports }))).toEqual(
-    new Set([
-      'p/a: open',
-      'p/a: hidden',
-      'p/a: Lock',
-      'open',
-      'open.wait',
-      'Queue',
-      'Queue.size',
-      'Lock',
-      'Lock.release',
+/** Returns the names of each entry point, by its specifier. Unlike a shared file of types, an entry point has code. */
+function publishedNames(): ReadonlyMap<string, readonly string[]> {
+  const entries = typeFiles().filter((path) => existsSync(join(modules, path.replace('.d.ts', '.mjs'))));
+  return new Map(
+    entries.map((path) => [
+      path.replace(/(\/index)?\.d\.ts$/, ''),
+      [...new Set(statementsIn(path).flatMap(({ node }) => namesExportedBy(node)))].sort(),
     ]),
   );
+}
+
+/** Lists each declaration once, by name. The error codes are left out, because the manual's list records them. */
+function declarations(): readonly string[] {
+  const texts = typeFiles().flatMap((path) =>
+    statementsIn(path).map(({ text }) => text.replace(/^(export )?(declare )?/, '')),
+  );
+  const nameOf = (text: string): string => /^(?:abstract )?\w+ (\w+)/.exec(text)?.[1] ?? '';
+  const own = new Set(texts.filter((text) => !text.startsWith('import ') && !['', 'codes'].includes(nameOf(text))));
+  return [...own].sort((a, b) => (`${nameOf(a)} ${a}` < `${nameOf(b)} ${b}` ? -1 : 1));
+}
+
+it('the published names and their types are those that have been reviewed', async () => {
+  const lists = [...publishedNames()].map(([specifier, names]) => [specifier, ...names].join('\n  '));
+  const report = `${[HEADING, lists.join('\n'), declarations().join('\n')].join('\n\n')}\n`;
+  await expect(report).toMatchFileSnapshot('published-names.txt', ADVICE);
+});
+
+it(`at most ${MAX_NAMES} different names are published`, () => {
+  const names = new Set([...publishedNames().values()].flat());
+  expect(names).toContain('connect');
+  expect(names.size).toBeLessThanOrEqual(MAX_NAMES);
+});
+
+it('the published types compile, so each name that they take from another package is published', () => {
+  expect(compilerErrorsIn(typeFiles().map((path) => join(modules, path)))).toEqual([]);
 });

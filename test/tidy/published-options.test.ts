@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { withProject } from '../compat/surface/type-graph.ts';
+import { withProject } from '../compat/surface/compiler.ts';
 import { optionsParameters, publishedEntryPoints, type OptionsParameter } from './published-options.ts';
 import { filesBelow, read } from './source-files.ts';
 

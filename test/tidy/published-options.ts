@@ -100,6 +100,6 @@ function isOwnObject(type: Type): boolean {
 function isHidden(declaration: Node): boolean {
   const { text } = declaration.getSourceFile();
   const start = declaration.getStart();
-  const isTagged = /@internal|@private/.test(text.slice(declaration.pos, start));
+  const isTagged = text.slice(declaration.pos, start).includes('@internal');
   return isTagged || text.startsWith('private ', start) || text.startsWith('protected ', start);
 }

@@ -7,12 +7,8 @@ import { CURRENT, readJson } from '../harness/checkout.ts';
 import { archivePath } from '../harness/fixture.ts';
 import type { Release } from '../releases.ts';
 
-/** The code that describes an interface, and the files that select its compiler and options. */
-const TOOLS = [
-  'test/compat/surface/{json,libraries,registry,released,type-graph}.ts',
-  'package-lock.json',
-  'tsconfig.json',
-];
+/** The code that describes an interface, and the file that selects its dependencies. */
+const TOOLS = ['test/compat/surface/{json,registry,released}.ts', 'package-lock.json'];
 
 const folders = new Map<string, string>();
 

@@ -25,20 +25,19 @@ const MODULES = fileURLToPath(new URL('../../../../node_modules', import.meta.ur
 const run = promisify(execFile);
 
 const PROGRAM = `
-import { NotLeaderError, startAgent, type Agent } from '@hypersync/runtime/federation';
+import { HighestEpochElection, NotLeaderError, Role, type Election } from '@hypersync/runtime/federation';
 
-const agent: Agent = await startAgent({
-  nodeId: 'a',
-  environment: 'dev',
-  listen: { host: '127.0.0.1', port: 0 },
-  prepare: (role) => role.onPromote(() => console.log('promoted')),
-});
-const { stdout } = await agent.role.shGuarded(['echo', 'guarded']);
-await agent.stop();
-const refusal: unknown = await agent.role.shGuarded(['true']).catch((error: unknown) => error);
+const role = new Role({ nodeId: 'a' });
+role.onPromote(() => console.log('promoted'));
+const election: Election = new HighestEpochElection({ role, environment: 'dev' });
+await election.start();
+await role.settled();
+const { stdout } = await role.shGuarded(['echo', 'guarded']);
+await election.stop();
+const refusal: unknown = await role.shGuarded(['true']).catch((error: unknown) => error);
 console.log(stdout.trim(), refusal instanceof NotLeaderError);
 // @ts-expect-error The types are not any.
-agent.role.missing?.();
+role.missing?.();
 `;
 
 describe('the federation in the runtime that the publisher builds', { tags: ['slow'] }, () => {
