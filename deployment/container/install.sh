@@ -187,6 +187,6 @@ fi
 record "$wanted"
 replace "$deployed" "$wanted"
 # This restores the launchers and lock files, which verify does not check.
-hyper_install gc --keep 9999 >/dev/null || true
+hyper_install prune --keep 9999 >/dev/null || true
 save_license || echo "HYPERSYNC_LICENSE was not saved, so the node keeps its present license." >&2
 [ -z "${HYPERSYNC_RELEASE_FILE:-}" ] || contents "$(current)" | cut -d : -f 1 >"$HYPERSYNC_RELEASE_FILE"

@@ -28,7 +28,7 @@ describe('install.sh', () => {
     // Revision 1 becomes generation 10, and so on.
     const node = `#!/bin/sh
       shift
-      [ "$1" != gc ] || exit 0
+      [ "$1" != prune ] || exit 0
       echo "$*" >> '${box}/calls'
       [ -z "$FAKE_EXIT" ] || exit "$FAKE_EXIT"
       mkdir -p "${box}/generations/$((HYPERSYNC_REVISION * 10))"

@@ -36,13 +36,14 @@ const CARRIED: Readonly<Record<string, readonly string[]>> = {
   'self-update': REGISTRY,
   rollback: [...LOCATION, '--self-test-timeout'],
   validate: [...LOCATION, '--self-test-timeout'],
-  reports: [...LOCATION, '--ca'],
+  reports: LOCATION,
+  'reports enable': [...LOCATION, '--ca'],
+  'reports send': [...LOCATION, '--ca'],
   services: LOCATION,
   status: LOCATION,
   verify: LOCATION,
   generations: LOCATION,
   prune: LOCATION,
-  gc: LOCATION,
 };
 
 /** Matches the start of a command in a sentence, and looks ahead at the text before the next one. */
@@ -64,7 +65,7 @@ export function completeCommands(invocation: Invocation, advice: string): string
 }
 
 function carriedFlags({ settings }: Invocation, words: readonly string[]): readonly string[] {
-  return (CARRIED[words[0] ?? ''] ?? []).flatMap((flag) => {
+  return (CARRIED[words.slice(0, 2).join(' ')] ?? CARRIED[words[0] ?? ''] ?? []).flatMap((flag) => {
     const value = settings.given?.get(flag);
     const printable = value === undefined || words.includes(flag) ? null : printableValue(flag, value);
     return printable === null ? [] : [flag, printable];

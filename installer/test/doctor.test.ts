@@ -64,7 +64,7 @@ it('reports an interrupted command, like all read-only commands, without recover
     );
   }
   expect(host.disk.stat(`${ROOT}/journal/pending.json`)).not.toBeNull();
-  expect((await host.run('gc')).stderr).toContain('recovered: the upgrade started at 2030');
+  expect((await host.run('prune')).stderr).toContain('recovered: the upgrade started at 2030');
   expect(host.disk.stat(`${ROOT}/journal/pending.json`)).toBeNull();
 });
 

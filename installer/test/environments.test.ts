@@ -64,7 +64,7 @@ describe('a layered file system', () => {
     const output = await sh(
       `${ON_TMPFS}; cp -a ../image lower; ${OVERLAY}
         echo >> root/current/runtime/LICENSE
-        $HI upgrade --root root; $HI gc --keep 0 --root root; $HI verify --root root
+        $HI upgrade --root root; $HI prune --keep 0 --root root; $HI verify --root root
         echo left: $(ls -A root/generations) $(ls -A root/store | wc -l)
         $HI uninstall --yes --root root; echo "last: $(ls -A root)."`,
       PRIVATE_MOUNTS,
@@ -93,11 +93,11 @@ describe('a layered file system', () => {
       host.disk = start.clone();
       const fs = faultyDisk(host.disk, { at, kind: 'kill' });
       host.overrides = { fs: layered(fs) };
-      await host.run('gc', '--keep', '0');
+      await host.run('prune', '--keep', '0');
       fired = fs.fired;
       host.overrides = { fs: layered(faultyDisk(host.disk, null)) };
       expect([0, 78], `killed at ${at}`).toContain((await host.run('verify', '--generation', '1')).code);
-      expect((await host.run('gc', '--keep', '0')).code).toBe(0);
+      expect((await host.run('prune', '--keep', '0')).code).toBe(0);
       expect(host.disk.readDirectory(`${ROOT}/generations`)).toEqual(['2', '2.health.json']);
       expect(host.disk.readDirectory(`${ROOT}/store`)).toHaveLength(2);
     }
@@ -119,7 +119,7 @@ describe('in a user namespace', () => {
   it('needs no HOME, PATH, passwd entry or temporary directory', async () => {
     const { sh } = await lab();
     const bare = 'unshare --map-user=54321 --map-group=54321 env -i PATH= TMPDIR=/nowhere';
-    const output = await sh(`${bare} $HI --tier core --root root; ${bare} $HI gc --root root
+    const output = await sh(`${bare} $HI --tier core --root root; ${bare} $HI prune --root root
       ${bare} root/bin/hypersync self-test; ${bare} $HI status || echo "exit $?"`);
     expect(output).toContain('Self-test passed');
     expect(output).toContain('exit 78');

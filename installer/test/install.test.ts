@@ -163,7 +163,7 @@ describe('the license is checked first', () => {
     expect((await other.json('--tier', 'pro', '--license', grace)).json.error.code).toBe('HS-1305');
     host.clock.set(vendor.now + 60 * 86_400_000);
     expect((await host.json('upgrade')).json.error.code).toBe('HS-1303');
-    for (const command of ['verify', 'validate', 'rollback', 'generations', 'gc']) {
+    for (const command of ['verify', 'validate', 'rollback', 'generations', 'prune']) {
       expect((await host.run(command)).code, command).toBe(0);
     }
   });

@@ -53,13 +53,13 @@ describe('the copy of the installer', () => {
     await host.run('--tier', 'core');
     const other = await createFakeVendor({ mechanisms: ['gossip'], tiers: ['core'] });
     use({ programDirectory: host.installer('foreign'), anchor: { ...other.anchor, floor: 9 } });
-    await host.run('gc');
+    await host.run('prune');
     expect(runKept()).toMatch(/^first /);
   });
 });
 
 describe('a Node.js that has moved', () => {
-  it.each([['--tier core'], ['upgrade'], ['rollback --to 1'], ['rollback'], ['gc'], ['validate']])(
+  it.each([['--tier core'], ['upgrade'], ['rollback --to 1'], ['rollback'], ['prune'], ['validate']])(
     'is replaced in both launchers by "%s"',
     async (command) => {
       const old = nodeAt("old's node");
@@ -78,7 +78,7 @@ describe('a Node.js that has moved', () => {
     use({ nodePath: nodeAt("old's node") });
     await host.run('--tier', 'core');
     use({ nodePath: nodeAt('new') });
-    expect((await host.run('gc')).stderr).toBe('');
+    expect((await host.run('prune')).stderr).toBe('');
     expect(script('hypersync')).toContain('old');
     expect((await host.json('upgrade')).json.changed).toBe(false);
     expect(script('hypersync')).toContain(`node='${host.box}/new'`);
@@ -120,6 +120,6 @@ it('restores its bundled Node.js, and keeps it while running on it', async () =>
   await host.run('upgrade');
   rmSync(brought);
   use({ nodePath: own });
-  for (const command of ['upgrade', 'gc']) expect((await host.run(command)).code).toBe(0);
+  for (const command of ['upgrade', 'prune']) expect((await host.run(command)).code).toBe(0);
   expect(runKept()).toMatch(/^first /);
 });

@@ -85,7 +85,7 @@ describe('every command', () => {
       ['rollback', await host.json('rollback', '--to', '1')],
       ['services', await host.json('services')],
       ['fingerprint', await host.json('fingerprint')],
-      ['gc', await host.json('gc')],
+      ['prune', await host.json('prune')],
       ['an error', await host.json('rollback', '--to', '9')],
       ['another error', await host.json('--tier', 'gold')],
       ['status', await host.json('status')],
@@ -151,7 +151,7 @@ describe('wrong usage', () => {
 
   it.each([
     [['rollback', '--to', 'x'], 'HS-1002'],
-    [['gc', '--keep', '-1'], 'HS-1002'],
+    [['prune', '--keep', '-1'], 'HS-1002'],
     [['--tier', 'core', '--output', 'xml'], 'HS-1002'],
     [['--tier', 'core', '--wait', 'soon'], 'HS-1002'],
     [[], 'HS-1002'],
@@ -159,7 +159,7 @@ describe('wrong usage', () => {
     [['--tier', 'gold'], 'HS-1101'],
     [['upgrade'], 'HS-1501'],
     [['rollback'], 'HS-1501'],
-    [['gc'], 'HS-1501'],
+    [['prune'], 'HS-1501'],
     [['verify'], 'HS-1501'],
     [['validate'], 'HS-1501'],
   ])('%j: %s, and nothing on disk', async (argv, code) => {

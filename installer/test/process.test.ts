@@ -145,7 +145,7 @@ it('of two concurrent installers, the second exits with 75, or waits and then ha
   const first = start(root, 'upgrade');
   await reached;
   expect(await run(root, 'upgrade')).toMatchObject({ code: 75, stderr: expect.stringMatching(/process \d+: upgrade/) });
-  expect((await run(root, 'gc')).code).toBe(75);
+  expect((await run(root, 'prune')).code).toBe(75);
   expect((await run(root, 'generations')).code).toBe(0);
   const waiting = start(root, 'upgrade', '--wait', '30');
   release();

@@ -61,7 +61,7 @@ it('switches to the published installer, and keeps it when the earlier one runs 
   expect((await host.run('self-update', '--check')).code).toBe(2);
   expect(kept()).toBe('first');
   expect([await update(), await update()]).toEqual(['updated', 'up-to-date']);
-  for (const command of ['upgrade', 'gc']) expect((await host.run(command)).code).toBe(0);
+  for (const command of ['upgrade', 'prune']) expect((await host.run(command)).code).toBe(0);
   expect(kept()).toBe('second');
   expect(await update('--rollback')).toBe('rolled-back');
   expect(kept()).toBe('first');
@@ -112,7 +112,7 @@ it('gives way to a newer installer that is run by hand, and does not replace tha
     programDirectory: host.installer('newer'),
     anchor: { ...vendor.anchor, floor: 1 },
   };
-  await host.run('gc');
+  await host.run('prune');
   expect([await update(), kept()]).toEqual(['up-to-date', 'newer']);
 });
 

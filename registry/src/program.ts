@@ -37,8 +37,8 @@ type Form = 'text' | 'json';
 /** What `hyper-registry` accepts beyond the names in its help. */
 export const SPELLINGS: Spellings = {
   overridable: ['serve', '--tree', '--output'],
-  aliases: { fsck: 'verify', save: 'backup' },
-  unitFlags: [['serve', '--signed-url-seconds', '--signed-url-lifetime', 's']],
+  aliases: { save: 'backup' },
+  suggestions: { fsck: ['verify'] },
 };
 
 const EXIT_USAGE = 64;

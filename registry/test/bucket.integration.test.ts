@@ -101,18 +101,18 @@ describe.each([
     const backup = join(scratch, 'tree.tar');
     expect(await run('backup', '--to', backup)).toMatchObject({ code: 0, json: { check: { ok: true } } });
     await store.put(keyOf((await readVersion(store)).files.get(`packages${RAFT}`)!), toUtf8('damaged'));
-    expect(await run('fsck')).toMatchObject({
+    expect(await run('verify')).toMatchObject({
       code: 65,
       json: { faults: [{ kind: 'changed', path: `packages${RAFT}` }] },
     });
     expect((await run('backup', '--to', join(scratch, 'second'))).json.error.code).toBe('HS-1823');
     expect((await run('restore', '--from', backup)).code).toBe(0);
-    expect((await run('fsck')).code).toBe(0);
+    expect((await run('verify')).code).toBe(0);
 
     await publish();
     expect((await run('restore', '--from', backup)).json.error.code).toBe('HS-1826');
     expect((await run('restore', '--from', scratch, '--replace')).json.error.code).toBe('HS-1809');
-    expect((await run('fsck')).code).toBe(0);
+    expect((await run('verify')).code).toBe(0);
   });
 
   it('loses only old metadata versions when it is pruned', async () => {
@@ -126,7 +126,7 @@ describe.each([
     expect(json).toMatchObject({ files: planned.files, dryRun: false });
     expect(json.files.filter((path: string) => !path.startsWith('tuf/') || path.includes('.root.'))).toEqual([]);
     expect((await paths()).filter((path) => path.endsWith('.snapshot.json'))).toHaveLength(2);
-    expect((await run('fsck')).code).toBe(0);
+    expect((await run('verify')).code).toBe(0);
     expect((await run('prune', '--keep', '2')).json).toMatchObject({ files: [], objects: 0 });
   });
 

@@ -79,9 +79,9 @@ test('the metrics count requests and give the expiry of every role, without nami
 test('fsck lists expiry dates, and warns without failing', async () => {
   const { vendor, tree } = await makeTree(await realisticVendor());
   onTestFinished(() => rmSync(tree, { recursive: true }));
-  const fresh = await run(vendor.now, 'fsck', '--tree', tree);
+  const fresh = await run(vendor.now, 'verify', '--tree', tree);
   expect(fresh).toMatchObject({ exitCode: 0, stderr: '', stdout: expect.stringContaining('2030-01-31') });
-  const late = await run(vendor.now + 28 * DAY, 'fsck', '--tree', tree, '--output', 'json');
+  const late = await run(vendor.now + 28 * DAY, 'verify', '--tree', tree, '--output', 'json');
   expect(late).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(/^warning: .*timestamp/) });
   const report = JSON.parse(late.stdout) as { expiries: unknown[] };
   checkOutput(report);

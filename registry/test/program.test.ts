@@ -116,7 +116,7 @@ test.each([
   [['serve', '--tree', 'TREE', '--origin', 'registry'], 64, 'HS-1002'],
   [['serve', '--tree', '/nowhere'], 78, 'HS-1004'],
   [['serve', '--tree', 'TREE/access.json'], 78, 'HS-1004'],
-  [['fsck', '--tree', '/nowhere'], 78, 'HS-1004'],
+  [['verify', '--tree', '/nowhere'], 78, 'HS-1004'],
   [['backup', '--tree', '/nowhere', '--to', '/nowhere'], 78, 'HS-1004'],
 ])('%j is refused with exit code %i', async (argv, exitCode, code) => {
   const words = argv.map((word) => word.replace('TREE', tree));
@@ -134,19 +134,19 @@ test('serve refuses a tree without access.json, and says so on stderr', async ()
 });
 
 test('fsck exits with 0 and a summary, or with 65 and the faults', async () => {
-  expect(await run(['fsck', '--tree', tree])).toMatchObject({
+  expect(await run(['verify', '--tree', tree])).toMatchObject({
     exitCode: 0,
     stdout: expect.stringMatching(/5 packages, 5 versions, 3 tiers, \d+ files: no problems found\n$/),
   });
   writeFileSync(join(tree, 'packages/left-behind'), '');
-  const broken = await run(['fsck', '--tree', tree, '--output', 'json']);
+  const broken = await run(['verify', '--tree', tree, '--output', 'json']);
   expect(broken.exitCode).toBe(65);
   expect(json(broken.stdout, 'fsck')).toMatchObject({
     ok: false,
     faults: [{ kind: 'orphan', path: 'packages/left-behind' }],
   });
   expect(broken.stderr).toContain('HS-1809');
-  expect((await run(['fsck', '--tree', tree])).stdout).toContain(
+  expect((await run(['verify', '--tree', tree])).stdout).toContain(
     'orphan: packages/left-behind: nothing references this file',
   );
 });
@@ -166,7 +166,7 @@ test.each([
   [[], 64],
   [['serv'], 64],
   [['serve'], 64],
-  [['fsck', '--tree', 'x', '--output', 'xml'], 64],
+  [['verify', '--tree', 'x', '--output', 'xml'], 64],
   [['serve', '--tree', 'x', '--bogus'], 64],
 ])('%j exits with %i', async (argv, exitCode) => {
   const result = await run(argv);

@@ -189,7 +189,7 @@ export const CRASH_ROWS: readonly AttackRow[] = [
     cases: [
       second('two installers', (bench) => bench.install()),
       second('an installer and a rollback', ({ host }) => host.json('rollback')),
-      second('an installer and garbage collection', ({ host }) => host.json('gc', '--keep', '0')),
+      second('an installer and garbage collection', ({ host }) => host.json('prune', '--keep', '0')),
       {
         label: 'the owner of the lock was killed',
         arrange: deadOwner,
@@ -265,11 +265,11 @@ export const CRASH_ROWS: readonly AttackRow[] = [
           const { root, fs, clock } = bench;
           holders.set(bench, async () => {
             release();
-            return bench.host.json('gc', '--keep', '0');
+            return bench.host.json('prune', '--keep', '0');
           });
           const release = openStore({ root, fs, clock, locks }).use(1);
         },
-        command: ({ host }) => host.json('gc', '--keep', '0'),
+        command: ({ host }) => host.json('prune', '--keep', '0'),
         expected: 'accepted',
         check: async (bench) => {
           const used = await bench.host.json('verify', '--generation', '1');

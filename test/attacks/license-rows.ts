@@ -283,7 +283,7 @@ export const LICENSE_ROWS: readonly AttackRow[] = [
         expected: 'HS-1305',
       },
       { label: 'after grace: an upgrade', arrange: (bench) => installedThen(bench, 60), expected: 'HS-1303' },
-      ...['verify', 'validate', 'generations', 'gc'].map((word) => ({
+      ...['verify', 'validate', 'generations', 'prune'].map((word) => ({
         label: `after grace: ${word}`,
         arrange: (bench: Bench) => installedThen(bench, 60),
         command: ({ host }: Bench) => host.json(word),

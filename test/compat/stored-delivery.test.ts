@@ -41,7 +41,7 @@ describe.for(RELEASES)('the vendor and the host that $version stored', (release)
   });
 
   it('the current programs publish from the workspace and upgrade the installation', async () => {
-    await upgraded.shell.outputInProcess('hyper-registry', 'fsck', '--tree', upgraded.tree);
+    await upgraded.shell.outputInProcess('hyper-registry', 'verify', '--tree', upgraded.tree);
     expect(versionsByName(installedPackages(upgraded.root))).toEqual(currentVersions());
   });
 
@@ -89,7 +89,7 @@ describe.for(RELEASES.filter(isSince020))('the evidence, bucket and ceremony tha
     copyTree(join(copy.directory, 'vendor-with-bucket'), copy.workspace);
     const [yanked] = copy.hostBuilds();
     await copy.publish(CURRENT, 'yank', `${yanked!.name}@${yanked!.version}`, '--level', 'warn', '--reason', 'a test');
-    await copy.shell.outputInProcess('hyper-registry', 'fsck', '--tree', BUCKET_TREE);
+    await copy.shell.outputInProcess('hyper-registry', 'verify', '--tree', BUCKET_TREE);
     await copy.shell.withRegistry(CURRENT, BUCKET_TREE, async (url) => {
       const headers = { authorization: `Bearer ${readFileSync(copy.license, 'utf8').trim()}` };
       expect(await (await fetch(`${url}/${yanked!.name}`, { headers })).text()).toContain('a test');
@@ -112,6 +112,6 @@ describe.for(RELEASES.filter(isSince020))('the evidence, bucket and ceremony tha
     await copy.publish(CURRENT, 'keys', 'ceremony', 'sign', file, '--key', key, '--yes');
     await copy.publish(CURRENT, 'keys', 'ceremony', 'finish', file);
     expect(packument()).toContain('decided in a ceremony');
-    await copy.shell.outputInProcess('hyper-registry', 'fsck', '--tree', copy.tree);
+    await copy.shell.outputInProcess('hyper-registry', 'verify', '--tree', copy.tree);
   });
 });

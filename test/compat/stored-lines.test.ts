@@ -26,7 +26,7 @@ describe.for(RELEASES.filter(isSince040))('the release lines and license records
     using copy = stored.copy();
     // A publication by the current publisher must carry the release lines over.
     await copy.publish(CURRENT, 'channel', 'set', 'beta', LINES.newest.name);
-    await copy.shell.outputInProcess('hyper-registry', 'fsck', '--tree', copy.tree);
+    await copy.shell.outputInProcess('hyper-registry', 'verify', '--tree', copy.tree);
     await copy.shell.withRegistry(CURRENT, copy.tree, async (url) => {
       const plan = (...flags: string[]) => copy.install(current.installer, 'plan', '--registry', url, ...flags);
       expect(await plan()).toMatchObject({ name: LINES.hotfix.name, channel: 'lts', downloadBytes: 0 });

@@ -51,7 +51,7 @@ describe.for(RELEASES.filter(isSince030))('the rollout that $version stored', (r
     const advanced = await copy.publish(CURRENT, 'fleet', 'advance', '--halt-after', '1');
     expect(advanced.rollouts).toMatchObject([{ action: 'wait' }]);
     await copy.publish(CURRENT, 'channel', 'set', 'stable', ROLLOUT.name);
-    await copy.shell.outputInProcess('hyper-registry', 'fsck', '--tree', copy.tree);
+    await copy.shell.outputInProcess('hyper-registry', 'verify', '--tree', copy.tree);
     const newHost = ['--tier', 'core', '--root', join(copy.directory, 'new host')];
     const plan = await copy.shell.withRegistry(CURRENT, copy.tree, (url) =>
       copy.shell.output(copy.installer, 'plan', ...newHost, '--registry', url),

@@ -64,7 +64,7 @@ export async function makeScenarios(
       name: 'gc',
       before: [install, upgrade],
       release: second,
-      argv: ['gc', '--keep', '0'],
+      argv: ['prune', '--keep', '0'],
       old: 2,
       new: [2],
       selfTest: 'passes',

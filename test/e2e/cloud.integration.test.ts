@@ -297,7 +297,7 @@ describe('the government cloud modules', { timeout: 600_000 }, () => {
     });
 
     it("let each host's updater offer the new release", async () => {
-      const { plan } = JSON.parse(await hypersync(AWS, `upgrade ${API} --dry-run --output json`));
+      const { plan } = JSON.parse(await hypersync(AWS, `upgrade plan ${API} --output json`));
       expect(plan).toMatchObject({ release: deployed + 1, problems: [] });
     });
 

@@ -217,7 +217,7 @@ describe('the npm package', () => {
       await npm('install', '--prefix', at(name), ...args());
       const built = await run(at(name, bin, 'hyper-publish'), ['build', 'raft', ...VENDOR]);
       expect(built).toContain('@hypersync/mechanism-raft');
-      expect(await run(at(name, bin, 'hyper-registry'), ['fsck', '--tree', 'vendor/tree'])).toContain('no problems');
+      expect(await run(at(name, bin, 'hyper-registry'), ['verify', '--tree', 'vendor/tree'])).toContain('no problems');
     },
     NPM_TIMEOUT_MS,
   );

@@ -51,7 +51,7 @@ it('a node waits for the mount of its last start, although /etc/fstab does not n
 });
 
 it('a node adopts a renewed license, which other users cannot read', async () => {
-  await host.write('renewed.jwt', await vendor.license('basic', '--days', '700'), { mode: 0o600 });
+  await host.write('renewed.jwt', await vendor.license('basic', '--valid-for', '700d'), { mode: 0o600 });
   await host.run('/var/lib/hypersync/bin/hyper-install license renewed.jwt');
   expect(await host.run('stat -c "%a %G" /var/lib/hypersync/license/license.jwt')).toBe('640 hypersync');
   await host.until(`journalctl -u ${UNIT} | grep 'uses a new license'`, 30);

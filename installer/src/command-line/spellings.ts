@@ -15,7 +15,7 @@ export const SPELLINGS: Spellings = {
     '--retries',
     '--output',
   ],
-  aliases: { gc: 'prune', install: 'apply', 'generations list': 'generations' },
+  aliases: { install: 'apply', 'generations list': 'generations' },
   suggestions: {
     update: ['upgrade', 'self-update'],
     list: ['generations', 'releases'],
@@ -25,5 +25,4 @@ export const SPELLINGS: Spellings = {
     join: ['--join FILE'],
   },
   defaults: { reports: ['status'], services: ['status'] },
-  sharedFlags: ['reports', 'services'],
 };

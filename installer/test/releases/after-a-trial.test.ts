@@ -30,7 +30,7 @@ it('names a rollback to an unlicensed tier, with commands that lead back', async
 
   for (const command of ['status', 'upgrade']) {
     await host.run('rollback', '--to', '1');
-    await host.run('gc', '--keep', '0');
+    await host.run('prune', '--keep', '0');
     const { code, stdout, stderr } = await host.run(command);
     expect(code).toBe(77);
     await follow(stdout + stderr);

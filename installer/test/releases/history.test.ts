@@ -22,7 +22,7 @@ async function hostAfter(...versions: (string | null)[]): Promise<Host> {
 
 it('each rollback reaches other contents, and gc keeps those generations', async () => {
   const host = await hostAfter('1.1.0', null, '1.2.0', null, null);
-  expect((await host.json('gc')).json.generations).toEqual([2, 4, 5]);
+  expect((await host.json('prune')).json.generations).toEqual([2, 4, 5]);
   expect((await host.json('rollback')).json.generation).toBe(3);
   expect((await host.json('rollback')).json.generation).toBe(1);
   expect((await host.json('rollback')).json.error.code).toBe('HS-1611');
@@ -40,7 +40,7 @@ it('remembers a failed release after gc and many others, and keeps the choice sm
   host.selfTest = () => failed;
   await upgradeThrough(host, '1.1.0');
   host.selfTest = () => passed;
-  await host.run('gc', '--keep', '0');
+  await host.run('prune', '--keep', '0');
   const context = await contextOf(host);
   for (let release = 100; release < 170; release++)
     await declineRelease(context, { release, contents: String(release).padEnd(64, 'f'), reason: 'rolled-back' });

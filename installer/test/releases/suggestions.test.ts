@@ -41,7 +41,7 @@ it('gives each command only the flags that it accepts, once, and never a secret'
   const invocation = { settings: await resolveSettings(host.environment(), { ...secrets, ...others }) };
   const silent = { write: () => {} };
   const commands =
-    'apply upgrade plan releases doctor license self-update rollback validate reports services status gc';
+    'apply upgrade plan releases doctor license self-update rollback validate reports services status prune';
   for (const name of commands.split(' ')) {
     const command = suggest(invocation, name);
     expect(command).not.toContain('secret');

@@ -38,7 +38,7 @@ export function integerFlag(text: string, flag: string, { least = 1, most = 100_
 
 const WEEK_SECONDS = 7 * 86_400;
 
-/** Parses a time limit, and returns it in ms. A bare number means seconds, as it did before flags took units. */
+/** Parses a time limit, and returns it in ms. A bare number means seconds. */
 export function timeoutFlag(text: string, flag: string, { least = 1, most = 1000 * WEEK_SECONDS } = {}): number {
   return durationFlag(text, flag, { unit: 'ms', bare: 's', least, most });
 }

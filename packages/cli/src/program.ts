@@ -1,11 +1,4 @@
-import {
-  addGroupHelp,
-  asksForJson,
-  examples,
-  pathOf,
-  resolveCommand,
-  withDescendants,
-} from '@hypersync/base/command-line';
+import { addGroupHelp, examples, pathOf, resolveCommand, withDescendants } from '@hypersync/base/command-line';
 import { Command, CommanderError, Option } from 'commander';
 import about from '../package.json' with { type: 'json' };
 import { addAccess } from './command-line/access.ts';
@@ -51,8 +44,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
   for (const command of withDescendants(program)) {
     command.configureOutput({ writeOut: (text) => out.write(text), writeErr: (text) => void (complaint += text) });
     command.exitOverride((error) => {
-      found = codedUsageError(command, error, argv);
-      if (found === null && complaint !== '') err.write(adviseOnUsageError(command, complaint));
+      if (complaint !== '') err.write(adviseOnUsageError(command, complaint));
       throw error;
     });
   }
@@ -65,33 +57,10 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
       return EXIT_USAGE;
     }
   } catch (thrown) {
-    if (thrown instanceof CommanderError) return found ?? (thrown.exitCode === 0 ? 0 : EXIT_USAGE);
+    if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? 0 : EXIT_USAGE;
     throw thrown;
   }
   return found ?? 0;
-}
-
-/**
- * Returns a command that fails with HS-1002, or null to leave the error to the parser. The groups that were released as
- * one command report a wrong action or argument with that code, also in JSON.
- */
-function codedUsageError(
-  command: Command,
-  { code, message }: CommanderError,
-  argv: readonly string[],
-): CommandLine | null {
-  const name = pathOf(command).join(' ');
-  const wasOneCommand = SPELLINGS.sharedFlags?.some((group) => `${name} `.startsWith(`${group} `)) === true;
-  if (!wasOneCommand || !/\.(error|unknownCommand|missingArgument|excessArguments)$/.test(code)) return null;
-  const output = asksForJson(argv) ? 'json' : /(--output|-o)[ =]?text\b/.test(argv.join(' ')) ? 'text' : undefined;
-  const text = message
-    .replace(/^error: (.)/, (_, first: string) => first.toUpperCase())
-    .replace(/'$/m, "'.")
-    .replaceAll(/\n */g, ' ');
-  const perform = async (): Promise<never> => {
-    throw (await import('./context.ts')).usageError(text, `Run hypersync ${name} --help for usage and examples.`);
-  };
-  return { name, flags: output === undefined ? {} : { output }, perform };
 }
 
 /**

@@ -178,7 +178,7 @@ describe('commands against a running cluster', () => {
     expect(await json(admin('migrate', 'verify', '--output', 'json'))).toMatchObject({
       certificate: { epoch: 2, mechanism: 'paxos', signatures: [{ member: 'n1' }, { member: 'n2' }, { member: 'n3' }] },
     });
-    expect(await json(admin('migrate', 'cancel', '--output', 'json'))).toMatchObject({ cancelled: false });
+    expect(await json(admin('migrate', 'abort', '--output', 'json'))).toMatchObject({ cancelled: false });
     expect((await client('read', 'once')).out).toBe('a');
   });
 });

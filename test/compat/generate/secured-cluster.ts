@@ -46,7 +46,7 @@ export async function fillSecured(cluster: Cluster, root: string): Promise<void>
   });
   await hypersync('personal-data', 'erase', content.ERASED_SUBJECT[0], '--tenant', 'acme', '--yes');
   writeFileSync(path('passphrase'), 'a passphrase for throwaway test keys\n', { mode: 0o600 });
-  await hypersync('personal-data', 'keys', 'backup', path('keys.backup'), '--passphrase-file', path('passphrase'));
+  await hypersync('personal-data', 'keys', 'save', path('keys.backup'), '--passphrase-file', path('passphrase'));
 
   const recorded = {
     access: await hypersync('access', 'show'),

@@ -50,7 +50,7 @@ describe.for(RELEASES)('the programs of $version', (release) => {
   it('its installer installs and upgrades from offline bundles whose packages were re-signed', async () => {
     using copy = released.copy();
     await copy.publish(CURRENT, 'keys', 'rotate', '--role', 'plugins', '--revoke', 'plugins-1');
-    await copy.publish(CURRENT, 'bundle', '--tier', 'core', '--days', '365', '--out', copy.bundle);
+    await copy.publish(CURRENT, 'bundle', '--tier', 'core', '--valid-for', '365d', '--out', copy.bundle);
     const root = ['--root', join(copy.directory, 'offline host')];
     const installed = await copy.shell.output(copy.installer, '--tier', 'core', '--offline', copy.bundle, ...root);
     expect(installed).toMatchObject({ selfTest: { ok: true } });

@@ -6,6 +6,7 @@ import { checkOut, CURRENT, type Checkout } from '../harness/checkout.ts';
 import { commandLinePath } from '../harness/fixture.ts';
 import { NEWEST } from '../releases.ts';
 import { commandLineSurface } from '../surface/command-line.ts';
+import { lostSpellings } from '../surface/removed-spellings.ts';
 import { restSurface, schemaSurface } from '../surface/json.ts';
 import { missing } from '../surface/missing.ts';
 import { protobufSurface } from '../surface/protobuf.ts';
@@ -21,7 +22,7 @@ async function errorSurface(checkout: Checkout) {
 
 it('every command and flag still exists', async () => {
   const released = readFileSync(commandLinePath(NEWEST), 'utf8').trimEnd().split('\n');
-  expect(missing(released, await commandLineSurface(CURRENT))).toEqual([]);
+  expect(lostSpellings(released, await commandLineSurface(CURRENT))).toEqual([]);
 });
 
 it.for([

@@ -39,7 +39,7 @@ async function loadedPrograms(checkout: Checkout): Promise<ReadonlyMap<string, P
   return ((await import(href)) as { readonly loadPrograms: typeof loadPrograms }).loadPrograms();
 }
 
-/** Asks the parser, because the help leaves out former names. A group that was one command stands for its first. */
+/** Asks the parser, because the help leaves out aliases. */
 function acceptedBy({ root, spellings }: Program): readonly string[] {
   const paths = [
     ...withDescendants(root).map(pathOf),
@@ -48,8 +48,7 @@ function acceptedBy({ root, spellings }: Program): readonly string[] {
   return paths.flatMap((path) => {
     const key = path.join(' ');
     const { command } = resolveCommand(root, spellings, [...path, '--help']);
-    const first = spellings.sharedFlags?.includes(key) === true ? [command.commands[0]!.name()] : [];
-    const implied = (spellings.defaults?.[key] ?? first).map(
+    const implied = (spellings.defaults?.[key] ?? []).map(
       (name) => resolveCommand(root, spellings, [...path, name]).command,
     );
     const options = [

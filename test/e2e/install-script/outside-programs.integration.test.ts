@@ -25,7 +25,7 @@ it('a bucket serves install.sh, and pruning removes only the installers that no 
 
   const { files } = await registry('prune', '--keep', '2');
   expect(files.filter((path) => path.endsWith(PLATFORM))).toHaveLength(1);
-  expect(await registry('fsck')).toMatchObject({ ok: true });
+  expect(await registry('verify')).toMatchObject({ ok: true });
   const url = await serve(vendor, { store: { location, env } });
   expect((await fetch(`${url}/hyper-install-${PLATFORM}`, { redirect: 'manual' })).status).toBe(307);
   const input = await (await fetch(`${url}/install.sh`)).text();

@@ -33,7 +33,6 @@ export class Cluster {
   /** The stakes that the operator has set, by member. */
   readonly stakes = new Map<string, number>();
   mechanism = FIRST_MECHANISM;
-  featureVersion: number;
   /** Whether the security settings are in the log, so that the members' files need not have them. */
   ownsSettings = false;
   /** The token of the client `clinic`. */
@@ -48,11 +47,10 @@ export class Cluster {
   #hostCount = 0;
 
   /** The members are named after the folder: those in `a` are a1, a2 and so on. */
-  constructor(releases: Releases, folder: string, featureVersion: number, configure: Configure) {
+  constructor(releases: Releases, folder: string, configure: Configure) {
     this.folder = folder;
     this.files = join(folder, 'cluster');
     this.#releases = releases;
-    this.featureVersion = featureVersion;
     this.#configure = configure;
   }
 
@@ -185,7 +183,6 @@ export class Cluster {
     member.writeFile('api.tokens', tokensFile(this.token));
     // The generated file ends in the section `security`.
     appendFileSync(host.config, this.#configure(member));
-    if (this.members.length === 0) appendFileSync(host.config, `  feature_version: ${this.featureVersion}\n`);
     return member;
   }
 }

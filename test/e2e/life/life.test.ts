@@ -14,7 +14,7 @@ it('orders all events by the seed, within their constraints', () => {
   for (const order of orders) {
     expect(order.toSorted()).toEqual(EVENTS.map(({ name }) => name).toSorted());
     expect(order.indexOf('upgrade')).toBeLessThan(order.indexOf('rollback'));
-    expect(order.indexOf('raise-feature-version')).toBeLessThanOrEqual(order.length / 3);
+    expect(order.indexOf('adopt-settings')).toBeLessThanOrEqual(order.length / 3);
   }
 });
 

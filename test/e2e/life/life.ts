@@ -13,7 +13,6 @@ import { removeFolder } from './remove-folder.ts';
 import { forAll } from './wait.ts';
 import { Workload } from './workload.ts';
 
-export const NEWEST_FEATURE_VERSION = 5;
 const POLICY_SETTING = '    access_policy_file: policy.yaml\n';
 
 /** A feature of the product, with an application that uses it and a model of what the cluster has promised. */
@@ -41,8 +40,8 @@ export interface LifeEvent {
   readonly name: string;
   /** The event that must have happened earlier. */
   readonly after?: LifeEvent;
-  /** The older feature version at which the cluster must begin. Such an event comes in the first third of a run. */
-  readonly beginsAtVersion?: number;
+  /** Whether the security settings must begin in the members' files. Such an event comes in a run's first third. */
+  readonly beginsWithFiles?: boolean;
   /** Whether a request may fail as unavailable during it. Otherwise every request must succeed. */
   readonly interrupts?: boolean;
   happen(life: Life): Promise<void>;
@@ -66,11 +65,11 @@ export class Life {
   readonly #clusters: Cluster[] = [];
   readonly #began = performance.now();
 
-  constructor(releases: Releases, seed: number, version: number, features: readonly ((life: Life) => Feature)[]) {
+  constructor(releases: Releases, seed: number, features: readonly ((life: Life) => Feature)[]) {
     this.releases = releases;
     this.random = new Prng(seed, 1);
     this.workloadRandom = new Prng(seed, 2);
-    this.cluster = this.newCluster(version);
+    this.cluster = this.newCluster();
     this.#features = features.map((create) => create(this));
     this.workload = new Workload(this.#features, this.workloadRandom);
   }
@@ -111,16 +110,16 @@ export class Life {
   }
 
   /** Creates a cluster that has no hosts yet. */
-  newCluster(version: number): Cluster {
+  newCluster(): Cluster {
     const folder = join(this.folder, String.fromCodePoint('a'.codePointAt(0)! + this.#clusters.length));
-    const cluster = new Cluster(this.releases, folder, version, (member) => this.#configure(member));
+    const cluster = new Cluster(this.releases, folder, (member) => this.#configure(member));
     this.#clusters.push(cluster);
     return cluster;
   }
 
-  async begin(): Promise<void> {
+  async begin({ withFiles }: { readonly withFiles: boolean }): Promise<void> {
     await this.cluster.form(this.releases.vendor.path('root'));
-    if (this.cluster.featureVersion === NEWEST_FEATURE_VERSION) await this.adoptSettings();
+    if (!withFiles) await this.adoptSettings();
     await this.startApplications();
   }
 

@@ -2,7 +2,7 @@
 import { inspect } from 'node:util';
 import { Prng } from '@hypersync/consensus-kit';
 import { FEATURES } from './features/index.ts';
-import { Life, NEWEST_FEATURE_VERSION, type LifeEvent } from './life.ts';
+import { Life, type LifeEvent } from './life.ts';
 import type { Releases } from './releases.ts';
 
 const LOG_LINES = 12;
@@ -15,7 +15,7 @@ export function orderEvents(wanted: readonly LifeEvent[], seed: number): LifeEve
   for (const { after } of events) if (after !== undefined) events.add(after);
   const isAllowed = (event: LifeEvent, index: number, order: readonly LifeEvent[]): boolean =>
     (event.after === undefined || order.indexOf(event.after) < index) &&
-    (event.beginsAtVersion === undefined || index <= order.length / 3);
+    (event.beginsWithFiles !== true || index <= order.length / 3);
   for (;;) {
     const order = random.shuffle([...events]);
     if (order.every(isAllowed)) return order;
@@ -38,8 +38,7 @@ export interface RunOptions {
 export async function runLife(releases: Releases, options: RunOptions): Promise<readonly string[]> {
   const { seed, keepsFiles = false, signal } = options;
   const events = orderEvents(options.events, seed);
-  const version = Math.min(...events.map(({ beginsAtVersion }) => beginsAtVersion ?? NEWEST_FEATURE_VERSION));
-  const life = new Life(releases, seed, version, FEATURES);
+  const life = new Life(releases, seed, FEATURES);
   const aborted = new Promise<never>((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason)));
   try {
     await Promise.race([live(life, events), aborted]);
@@ -56,10 +55,10 @@ export async function runLife(releases: Releases, options: RunOptions): Promise<
 
 async function live(life: Life, events: readonly LifeEvent[]): Promise<void> {
   life.note('the cluster forms');
-  await life.begin();
+  await life.begin({ withFiles: events.some(({ beginsWithFiles }) => beginsWithFiles === true) });
   await life.check();
   for (const event of events) {
-    life.note(`${event.name} (${life.cluster.mechanism}, feature version ${life.cluster.featureVersion})`);
+    life.note(`${event.name} (${life.cluster.mechanism})`);
     life.workload.mayBeInterrupted = event.interrupts ?? false;
     life.workload.resume();
     await event.happen(life);

@@ -97,7 +97,7 @@ describe('a volume whose channel has moved on', () => {
     const next = { HYPERSYNC_REVISION: '2', HYPERSYNC_CLUSTER_RELEASE: '2', HYPERSYNC_LICENSE: '' };
     expect(await start('old', next)).toMatchObject({ release: 3 });
     expect(await pinOf('old')).toBe(null);
-    await vendor.install('old', 'gc', '--keep', '0');
+    await vendor.install('old', 'prune', '--keep', '0');
     expect(await start('old', {})).toMatchObject({ release: 2 });
   });
 });

@@ -46,7 +46,7 @@ test('an unrelated hotfix does not bring back the package that a host has rolled
     await one.ok('rollback');
   }
   await world.release('gossip', '1.0.1', 'gossip@1.0.1');
-  await host.ok('gc', '--keep', '0');
+  await host.ok('prune', '--keep', '0');
   expect([await host.upgrade(), await host.versionOf(RAFT)]).toEqual([1, '1.0.0']);
 
   const joined = await updaterOf(await world.installed(license, '--release', '1', '--channel', 'stable'), 1);

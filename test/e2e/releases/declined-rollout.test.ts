@@ -17,7 +17,7 @@ test('a declined rollout stays declined through fixes to both sides, until its o
 
   await hotfix('gossip', '1.0.1');
   await host.ok(...printedCommand((await host.run('plan')).stdout, 'run:'));
-  await host.ok('gc', '--keep', '0');
+  await host.ok('prune', '--keep', '0');
   expect((await host.run('upgrade')).stderr).toContain('release 2 with the same change, was rolled back');
   expect(await versionsOn(host)).toBe('raft 1.0.0, gossip 1.0.1');
 

@@ -174,7 +174,7 @@ test('a bundle holds any release, and takes a host back only if the operator nam
   expect(await isolated.upgrade(...offline, '--release', 'one')).toBe(2);
 
   const signed = world.file('signed.tgz', '');
-  await world.run('bundle', '--tier', 'core', '--release', 'one', '--days', '365', '--out', signed);
+  await world.run('bundle', '--tier', 'core', '--release', 'one', '--valid-for', '365d', '--out', signed);
   const ahead = await world.installed();
   ahead.disk.writeFile('/tmp/b.tgz', readFileSync(signed), 0o644);
   expect((await ahead.json('upgrade', ...offline)).json.error).toMatchObject({

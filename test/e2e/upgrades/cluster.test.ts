@@ -52,7 +52,7 @@ const failures = (load: Load) => load.lines.filter(({ info }) => info === true).
 
 /** Returns the hosts in the order of their restarts. */
 async function orderOf(hosts: readonly Host[]): Promise<Host[]> {
-  const { json } = await hosts[0]!.hypersync('upgrade', '--dry-run', '--release', String(after));
+  const { json } = await hosts[0]!.hypersync('upgrade', 'plan', '--release', String(after));
   return (json.plan ?? json).members.map(({ id }: { id: string }) => hosts.find((host) => host.id === id)!);
 }
 

@@ -30,13 +30,13 @@ describe('a cluster with updaters', () => {
   it('restarts nothing if an installation is full, and lets that host be cleaned up', async () => {
     ({ release: next } = await cluster.publish());
     const [a, b] = hosts as [Host, Host];
-    expect(await a.hypersync('upgrade', '--dry-run')).toMatchObject({ code: 0 });
+    expect(await a.hypersync('upgrade', 'plan')).toMatchObject({ code: 0 });
     const upgrading = a.hypersync(...UPGRADE);
     await vi.waitUntil(() => b.updaterLog.includes(': preparing'), SOON);
     await b.setDiskFull('updater', true);
     const { code, stderr } = await upgrading;
     await untilUpdatersRest(hosts);
-    const cleaned = await b.install('gc');
+    const cleaned = await b.install('prune');
     await b.setDiskFull('updater', false);
     expect(cleaned).toMatchObject({ code: 0 });
     expect([code, stderr]).toEqual([82, expect.stringMatching(/HS-2802.*Node "b"/s)]);

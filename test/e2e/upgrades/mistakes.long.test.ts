@@ -37,7 +37,7 @@ describe('a cluster with updaters', () => {
     writeFileSync(service, script);
     expect([code, stderr]).toEqual([82, expect.stringContaining('The restart command ended with 127')]);
     const offered = async (...flags: string[]) =>
-      (await cluster.host('a').hypersync('upgrade', '--dry-run', ...flags)).json.plan.release;
+      (await cluster.host('a').hypersync('upgrade', 'plan', ...flags)).json.plan.release;
     expect([await offered(), await offered('--channel', 'stable')]).toEqual([cluster.first, next.release]);
   });
 

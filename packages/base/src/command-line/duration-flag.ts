@@ -14,7 +14,7 @@ export interface DurationRule {
   /** Defaults to 1. */
   readonly least?: number;
   readonly most?: number;
-  /** The unit of a bare number, for a flag that was released without units. Otherwise a bare number is refused. */
+  /** The unit of a bare number, for a flag that takes one. Otherwise a bare number is refused. */
   readonly bare?: Unit;
 }
 

@@ -30,9 +30,8 @@ export interface Resolved<C> {
 }
 
 /**
- * Finds the command that the arguments name, and adds the command's former flags as hidden flags. Flags may precede
- * the name of a subcommand. A wrong guess for which there is a suggestion is reported as an error of the parser, and so
- * is input that the parser would drop or change.
+ * Finds the command that the arguments name. Flags may precede the name of a subcommand. A wrong guess for which there
+ * is a suggestion is reported as an error of the parser, and so is input that the parser would drop or change.
  */
 export function resolveCommand<C extends CommandNode>(
   program: C,
@@ -127,14 +126,10 @@ function findCommand<C extends CommandNode>(program: C, spellings: Spellings, gi
     rest.splice(0, at + 1, ...passed);
     head.push(...kept, ...words);
     command = next;
-    addFormerFlags(command, spellings);
   }
 
   const implied = chooseDefault(command, spellings, rest);
-  if (implied !== undefined) {
-    head.push(implied.name());
-    addFormerFlags(implied, spellings);
-  }
+  if (implied !== undefined) head.push(implied.name());
   const chosen = implied ?? command;
   // Commander would complain about a flag of a subcommand instead of the missing or unknown subcommand.
   const lacksCommand = chosen !== program && chosen.options.length === 0 && chosen.commands.length > 0;
@@ -223,25 +218,4 @@ function chooseDefault(group: CommandNode, { defaults }: Spellings, words: reado
   return (
     candidates.find(({ options }) => flags.every((flag) => findFlag(options, flag) !== undefined)) ?? candidates[0]
   );
-}
-
-/** Adds the flags that earlier releases accepted for this command, hidden from the help. */
-function addFormerFlags(command: CommandNode, { sharedFlags = [], unitFlags = [] }: Spellings): void {
-  const has = (flag: string | undefined): boolean => command.options.some(({ long }) => long === flag);
-  const { parent } = command;
-  const isShared = parent !== null && sharedFlags.includes(pathOf(parent).join(' '));
-  for (const { long, flags, argChoices } of isShared ? flagsBelow(parent) : []) {
-    if (has(long)) continue;
-    const hidden = command.createOption(flags).hideHelp();
-    command.addOption(argChoices === undefined ? hidden : hidden.choices(argChoices));
-  }
-
-  for (const [path, former, current, unit] of unitFlags) {
-    if (path !== pathOf(command).join(' ') || has(former)) continue;
-    const name = command.createOption(current).attributeName();
-    command.addOption(command.createOption(`${former} <number>`).hideHelp());
-    command.on(`option:${former.slice(2)}`, (value) => {
-      command.setOptionValue(name, /^[\d.]+$/.test(value) ? value + unit : value);
-    });
-  }
 }

@@ -9,9 +9,6 @@ export interface Flag {
   /** Set if the flag has choices, or collects its values. */
   readonly parseArg?: unknown;
   readonly argChoices?: readonly string[] | undefined;
-  choices(values: readonly string[]): Flag;
-  attributeName(): string;
-  hideHelp(): Flag;
 }
 
 /** The parts of a commander `Command` that this package needs. */
@@ -19,19 +16,15 @@ export interface CommandNode {
   readonly parent: CommandNode | null;
   readonly commands: readonly CommandNode[];
   readonly options: readonly Flag[];
-  readonly registeredArguments: readonly unknown[];
+  readonly registeredArguments: readonly { readonly variadic: boolean; name(): string }[];
   name(): string;
-  createOption(flags: string): Flag;
-  addOption(option: Flag): unknown;
-  setOptionValue(name: string, value: string): unknown;
-  on(event: string, listener: (value: string) => void): unknown;
   addHelpText(position: 'afterAll', text: (context: { readonly command: CommandNode }) => string): unknown;
   error(message: string): never;
 }
 
 /** What a program accepts beyond the names in its help. A command is named by its path, such as `members add`. */
 export interface Spellings {
-  /** Former names and likely guesses, each with the command that it runs. */
+  /** Other names and likely guesses, each with the command that it runs. */
   readonly aliases: Readonly<Record<string, string>>;
   /** Other names of flags, each with the flags that it may stand for. The first that the command has is used. */
   readonly flagAliases?: Readonly<Record<string, readonly string[]>>;
@@ -39,15 +32,11 @@ export interface Spellings {
   readonly suggestions?: Readonly<Record<string, readonly string[]>>;
   /** What a group runs without a subcommand: the first of these that takes the given flags and arguments. */
   readonly defaults?: Readonly<Record<string, readonly string[]>>;
-  /** The groups that were released as one command. Each subcommand still accepts the flags of the others. */
-  readonly sharedFlags?: readonly string[];
   /**
    * The flags, and the commands with only such flags, that say how the program runs and not what it acts on. Their last
    * value counts, so that a caller can override a wrapper script. Any other flag takes only one value.
    */
   readonly overridable?: readonly string[];
-  /** Released flags that had their unit in their name. */
-  readonly unitFlags?: readonly (readonly [command: string, former: string, current: string, unit: 's' | 'd'])[];
 }
 
 /** Returns the names that lead to a command, without the program's name. */
@@ -57,9 +46,7 @@ export function pathOf(command: CommandNode): readonly string[] {
 
 /** Returns the position among a command's arguments at which a program for it to run begins, or -1. */
 export function childCommandPlaceIn({ registeredArguments }: CommandNode): number {
-  // The released type of `registeredArguments` does not describe commander's arguments, and cannot be narrowed.
-  const declared = registeredArguments as readonly { readonly variadic: boolean; name(): string }[];
-  return declared.findIndex((argument) => argument.variadic && argument.name() === 'command');
+  return registeredArguments.findIndex((argument) => argument.variadic && argument.name() === 'command');
 }
 
 /** Lists a command and all its subcommands, at any depth. */

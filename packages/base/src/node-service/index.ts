@@ -12,7 +12,7 @@ export interface NodeService {
   readonly configurationFile: string;
   /** Null if the unit leaves it to the configuration file. */
   readonly dataDir: string | null;
-  /** Null if the unit leaves it to the configuration file, as that of release 0.3.0 does. */
+  /** Null if the unit leaves it to the configuration file. */
   readonly clusterFile: string | null;
 }
 

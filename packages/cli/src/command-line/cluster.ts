@@ -151,11 +151,7 @@ function addQuota(add: Add): void {
   const show = add<QuotaFlags>('show', 'show the size of the state and its limits', async (context, flags) =>
     (await online()).showQuota(context, flags),
   );
-  // The released `quota` ignored this flag when it changed nothing.
-  viaApi(show.addOption(show.createOption('--partial').hideHelp())).addHelpText(
-    'after',
-    examples('hypersync quota show'),
-  );
+  viaApi(show).addHelpText('after', examples('hypersync quota show'));
   asChange(
     add<QuotaFlags>(
       'set [size]',

@@ -73,14 +73,8 @@ function addInvitations(add: Add): void {
     .option('--uses <count>', 'number of hosts that it admits (default: 1)')
     .option('--expires <duration>', 'how long it is valid, such as 30m or 7d (default: 24h)')
     .addOption(
-      new Option('--replace <name>', "the host takes this member's place, name and settings").conflicts([
-        'uses',
-        'list',
-        'revoke',
-      ]),
+      new Option('--replace <name>', "the host takes this member's place, name and settings").conflicts('uses'),
     )
-    .addOption(new Option('--list').conflicts(['uses', 'expires', 'revoke']).hideHelp())
-    .addOption(new Option('--revoke <id>').conflicts(['uses', 'expires']).hideHelp())
     .addHelpText('after', INVITE);
   add('list', 'list the invitations', async (context) => (await hosts()).invite(context, { list: true })).addHelpText(
     'after',

@@ -3,7 +3,7 @@ import { examples } from '@hypersync/base/command-line';
 import type { CertsFlags } from '../commands/certs.ts';
 import type { DemoFlags } from '../commands/demo.ts';
 import type { ConfigurationFlags } from '../configuration.ts';
-import { NUMERIC_DURATIONS, SERVE_FLAGS } from '../generated/serve-flags.ts';
+import { SERVE_FLAGS } from '../generated/serve-flags.ts';
 import type { Add } from './add.ts';
 
 /** Registers the commands that set up and run nodes. */
@@ -61,7 +61,6 @@ export function addNodes(add: Add): void {
   serve.addOption(serve.createOption('--check-generation <number>', 'check a generation and exit').hideHelp());
   for (const [heading, flags, description] of SERVE_FLAGS)
     serve.addOption(serve.createOption(flags, description).helpGroup(heading));
-  for (const { setting } of NUMERIC_DURATIONS) serve.addOption(serve.createOption(`--${setting} <number>`).hideHelp());
   serve.addHelpText('after', SERVE).configureHelp({
     // The flags are too long to leave room for a second column.
     formatItem: (term, _width, description, help) =>

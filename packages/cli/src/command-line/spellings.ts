@@ -1,14 +1,5 @@
 import type { Spellings } from '@hypersync/base/command-line';
 
-/** Command names of earlier releases, and the commands that they stand for. */
-const RELEASED = {
-  propose: 'put',
-  read: 'get',
-  'migrate cancel': 'migrate abort',
-  'agents lookup': 'agents show',
-  'personal-data keys backup': 'personal-data keys save',
-};
-
 /** Command names that users know from other programs, and the commands that they stand for. */
 const GUESSED = {
   set: 'put',
@@ -44,7 +35,7 @@ export const SPELLINGS: Spellings = {
     '--timeout',
     '--output',
   ],
-  aliases: { ...RELEASED, ...GUESSED },
+  aliases: { propose: 'put', read: 'get', ...GUESSED },
   flagAliases: { '--endpoints': ['--clients', '--api'] },
   suggestions: {
     ls: ["get --prefix '' --keys-only", 'members list', 'list'],
@@ -93,6 +84,7 @@ export const SPELLINGS: Spellings = {
     'lease renew': ['lease keep-alive ID --once'],
     'backups create': ['backups run'],
     'backups save': ['backups run'],
+    'agents lookup': ['agents show NAME'],
     'audit list': ['audit query', 'audit holds'],
   },
   defaults: {
@@ -104,19 +96,4 @@ export const SPELLINGS: Spellings = {
     upgrade: ['start'],
     'upgrade auto': ['show'],
   },
-  sharedFlags: [
-    'lease',
-    'members',
-    'migrate',
-    'leader',
-    'feature-version',
-    'snapshot',
-    'audit',
-    'upgrade auto',
-    'personal-data keys',
-  ],
-  unitFlags: [
-    ['access set', '--audit-retention-days', '--audit-retention', 'd'],
-    ['governance enable', '--epoch-seconds', '--epoch-length', 's'],
-  ],
 };

@@ -33,7 +33,6 @@ export function addUpgrade(addGroup: AddGroup): void {
     (await online()).upgrade(context, flags),
   );
   withTarget(start)
-    .addOption(new Option('--dry-run', 'the released spelling of upgrade plan').hideHelp())
     .option('--yes', 'start without asking for confirmation')
     .option(...DOWNTIME)
     .option(...SOAK)

@@ -1,11 +1,10 @@
 import type { CurrentMechanism, MigrationPlan } from '@hypersync/api/rest';
-import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { FEATURE_VERSION } from '@hypersync/host';
 import type { AuthorizerFlags } from '../remote/authorizers.ts';
 import type { Context } from '../context.ts';
 import { remoteOf } from '../remote/endpoints.ts';
 import { changeEpoch } from '../remote/epoch-change.ts';
-import type { Remote } from '../remote/remote.ts';
 import { plain } from '../report.ts';
 
 export interface FeatureVersionFlags extends AuthorizerFlags {
@@ -30,19 +29,6 @@ type Readiness = Pick<MigrationPlan, 'problems' | 'reason'> & Partial<Pick<Migra
 const READY: Readiness = { problems: {}, reason: null };
 const NO_EPOCH_END_REMEDY =
   'A raise starts a new epoch. Ask your vendor for a build of the mechanism that can end one.';
-/** What each feature version adds, worded to follow its number. */
-const ADDITIONS: ReadonlyMap<number, string> = new Map([
-  [2, 'keeps the state on disk, and adds revisions, transactions, leases and key watches'],
-  [
-    3,
-    'recognizes a retry whose result is gone, keeps the remaining time of leases, frees disk space when idle, and serves Byzantine reads without a log entry',
-  ],
-  [4, 'adds cluster IDs, lets members rejoin after losing their data, and revokes certificates'],
-  [
-    5,
-    "follows the vendor's changed defaults, lets a mechanism raise its own format, ends the wait of proof-of-stake for its slots, and applies its cap to changes of the cluster, snapshots and certificates",
-  ],
-]);
 
 /**
  * Shows the cluster feature version and the mechanism's format, and whether they can be raised. The action `raise`
@@ -55,7 +41,7 @@ export async function featureVersion(
 ): Promise<number> {
   const remote = remoteOf(context, flags);
   const inUse = await remote.call('getMechanismInUse');
-  const { epoch, featureVersion: current = 1, format = 1, newestFormat = format } = inUse;
+  const { epoch, featureVersion: current = FEATURE_VERSION, format = 1, newestFormat = format } = inUse;
   const print = ({ changed, problems, reason }: Readiness & { changed: boolean }, text: string): number => {
     const versions = changed
       ? { featureVersion: FEATURE_VERSION, format: newestFormat }
@@ -70,7 +56,7 @@ export async function featureVersion(
       { ...READY, changed: false },
       [`The cluster is at feature version ${current}, the newest.`, ...formatLines(inUse)].join('\n'),
     );
-  const readiness = await readinessOf(remote, inUse, raise);
+  const readiness: Readiness = await remote.call('planMigration', { body: raise.target });
   if (action === 'show') return print({ ...readiness, changed: false }, readinessText(inUse, raise, readiness));
   const what = current < FEATURE_VERSION ? 'feature version' : 'format';
   if (readiness.reason !== null)
@@ -94,12 +80,13 @@ export async function featureVersion(
 /** Returns null if the cluster has the newest of both. */
 function raiseOf({
   mechanism,
-  featureVersion: current = 1,
+  featureVersion: current = FEATURE_VERSION,
   format = 1,
   newestFormat = format,
 }: CurrentMechanism): Raise | null {
   const steps: (readonly [subject: string, tooOld: string])[] = [];
-  if (current < FEATURE_VERSION) steps.push([`feature version ${FEATURE_VERSION}`, 'a release before 0.5.0']);
+  if (current < FEATURE_VERSION)
+    steps.push([`feature version ${FEATURE_VERSION}`, 'a release that lacks that version']);
   if (newestFormat > format)
     steps.push([`format ${newestFormat} of ${plain(mechanism)}`, `a plugin that lacks format ${newestFormat}`]);
   if (steps.length === 0) return null;
@@ -118,29 +105,6 @@ function formatLines({ mechanism, format = 1, newestFormat = format }: CurrentMe
   return [`It uses format ${format} of ${plain(mechanism)}${newest}.`];
 }
 
-/** Has every member run its preflight checks for the raise. */
-async function readinessOf(
-  remote: Remote,
-  { featureVersion: current }: CurrentMechanism,
-  { target }: Raise,
-): Promise<Readiness> {
-  if (current === undefined) return outdatedNode(remote);
-  try {
-    return await remote.call('planMigration', { body: target });
-  } catch (error) {
-    // The version is the only setting in the request that a node can find invalid.
-    if (isHyperSyncError(error) && error.code === codes.invalidConfiguration) return outdatedNode(remote);
-    throw error;
-  }
-}
-
-/** Returns the readiness of a cluster whose answering node does not know the newest feature version. */
-async function outdatedNode(remote: Remote): Promise<Readiness> {
-  const { node } = await remote.call('getCluster');
-  const problem = `runs a release that does not support feature version ${FEATURE_VERSION}, and cannot check the other members`;
-  return { problems: { [node]: problem }, reason: `Node "${node}" ${problem}` };
-}
-
 function remedyFor({ kind, problems }: Readiness): string {
   if (kind === 'refused') return NO_EPOCH_END_REMEDY;
   if (Object.keys(problems).length === 0) return 'Resolve the problem given in the message.';
@@ -148,11 +112,8 @@ function remedyFor({ kind, problems }: Readiness): string {
 }
 
 function readinessText(inUse: CurrentMechanism, { consequence }: Raise, { kind, problems, reason }: Readiness): string {
-  const { featureVersion: current = 1 } = inUse;
-  const additions = [...ADDITIONS].flatMap(([version, what]) =>
-    version > current ? `Version ${version} ${what}.` : [],
-  );
-  const head = [`The cluster is at feature version ${current}.`, ...additions, ...formatLines(inUse)].join('\n');
+  const { featureVersion: current = FEATURE_VERSION } = inUse;
+  const head = [`The cluster is at feature version ${current}.`, ...formatLines(inUse)].join('\n');
   if (reason === null)
     return `${head}\nEvery member is ready. ${consequence}\nTo raise it, run: hypersync feature-version raise --yes`;
   if (kind === 'refused') return [head, plain(`It cannot be raised: ${reason}.`), NO_EPOCH_END_REMEDY].join('\n');

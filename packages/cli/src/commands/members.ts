@@ -109,8 +109,6 @@ async function updateAddresses(
   named: readonly string[],
   present: Members,
 ): Promise<number> {
-  if (flags.publicKey !== undefined || flags.weight !== undefined)
-    throw usageError('members update changes only addresses, so it takes neither --public-key nor --weight.');
   const moved = named.map(parseMember);
   requireDistinct(moved);
   const { mechanism } = await remoteOf(context, flags).call('getMechanismInUse');

@@ -1,7 +1,6 @@
 import type { Cluster } from '@hypersync/api/rest';
 import { codes, formatSize, HyperSyncError, parseSize } from '@hypersync/base';
 import { STORE_SETTING_RANGES, type StoreSettings } from '@hypersync/host';
-import { hasFeature } from '@hypersync/kv-model';
 import type { AuthorizerFlags } from '../remote/authorizers.ts';
 import { integerFlag, usageError, type Context } from '../context.ts';
 import { remoteOf } from '../remote/endpoints.ts';
@@ -26,7 +25,6 @@ export async function setQuota(context: Context, flags: QuotaFlags, size?: strin
     );
   const cluster = await remoteOf(context, flags).call('getCluster');
   requireStore(cluster);
-  if ((store.requestBytes ?? store.txnOperations) !== undefined) requireRequestLimits(cluster);
   const given = { history: flags.history, 'request-size': flags.requestSize, 'txn-operations': flags.txnOperations };
   const change = { words: ['quota', 'set', ...(size === undefined ? [] : [size])], flags: given };
   await changeEpoch(context, flags, change, 'startMigration', {
@@ -91,28 +89,13 @@ function sizeIn(size: string, setting: keyof StoreSettings, subject: string, exa
   );
 }
 
-function requireRequestLimits({ featureVersion = 1 }: Cluster): void {
-  if (hasFeature(featureVersion, 'etcdLimits')) return;
-  throw new HyperSyncError(
-    codes.unsupportedOperation,
-    `Changing the limits on a request needs feature version 3, and this cluster is at ${featureVersion}.`,
-    { hint: 'Upgrade every member, and then run hypersync feature-version raise.' },
-  );
-}
-
 function settingsHint(id: string): string {
   return `hypersync info ${id} lists its settings. Change them with hypersync migrate start --to ${id} --protocol-config JSON.`;
 }
 
-function requireStore({ mechanism: { id, guarantee }, featureVersion = 1 }: Cluster): void {
+function requireStore({ mechanism: { id, guarantee } }: Cluster): void {
   if (guarantee !== 'total-order')
     throw new HyperSyncError(codes.unsupportedOperation, `Mechanism "${id}" has its own limits on the state.`, {
       hint: settingsHint(id),
     });
-  if (!hasFeature(featureVersion, 'revisionedStore'))
-    throw new HyperSyncError(
-      codes.unsupportedOperation,
-      'Changing the quota or the history needs feature version 2, and this cluster is at 1.',
-      { hint: 'Upgrade every member, and then run hypersync feature-version raise.' },
-    );
 }

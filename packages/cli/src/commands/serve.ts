@@ -40,7 +40,7 @@ async function runNode(context: Context, flags: ConfigurationFlags, host: Host, 
   const { configuration } = located;
   const log = await openEventLog(context, configuration.nodeId, configuration.logLevel);
   service.log = serviceLog(log);
-  // The unit of release 0.3.0 has no place for the record.
+  // A unit without a cluster file has no place for the record.
   if (service.isManaged && located.service?.clusterFile !== null) rememberMounts(context, located, log);
 
   service.starting('opening the audit log');

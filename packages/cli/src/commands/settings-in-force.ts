@@ -23,7 +23,6 @@ export async function askInForce(context: Context, flags: NodeFlags, id: string)
   try {
     if (!isNamed && ownNode(context, flags) === null) return null;
     const remote = isNamed ? remoteOf(context, flags) : remoteOf(context, flags).withTimeout(LOCAL_TIMEOUT_MS);
-    // Nodes of earlier releases do not report the owners of their settings.
     const { mechanism, epoch, settings } = await remote.call('getMechanismInUse');
     return mechanism === id && settings !== undefined ? { epoch, settings } : null;
   } catch (thrown) {

@@ -73,16 +73,9 @@ function localWarning({ localMember, position }: SnapshotHead): string {
 
 const ONLY_ETCD = '--skip-unfit applies only to snapshot restore of a snapshot of etcd.';
 
-function refuseRestoreFlags({ exact, security, skipUnfit }: SnapshotFlags): void {
-  if (exact === true) throw usageError('--exact applies only to snapshot restore.');
-  if (security !== undefined) throw usageError('--security applies only to snapshot restore.');
-  if (skipUnfit === true) throw usageError(ONLY_ETCD);
-}
-
 async function save(context: Context, flags: SnapshotFlags, path: string): Promise<SnapshotResult> {
   const kind = await detectStream(context, path);
   if (kind === 'stdout') context.report.reserveStdout();
-  refuseRestoreFlags(flags);
   if (kind === null)
     return { ...(await saveSnapshot(context, remoteOf(context, flags), path, flags)), outcome: 'was saved' };
   const summary = await streamSnapshot(context, () => remoteOf(context, flags), { kind, path }, flags);
@@ -98,7 +91,6 @@ function read(
 ): Promise<SnapshotResult> {
   if (action === 'restore')
     return withInput(context, { path, isReadOnce: false }, (input) => restore(context, flags, input, backup));
-  refuseRestoreFlags(flags);
   return withInput(context, { path, isReadOnce: true }, (input) => verify(context, input));
 }
 

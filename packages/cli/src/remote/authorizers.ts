@@ -5,7 +5,6 @@
 import type { CurrentMechanism } from '@hypersync/api/rest';
 import { codes, errorFrom, type HyperSyncError } from '@hypersync/base';
 import { quorumOf } from '@hypersync/host';
-import { hasFeature } from '@hypersync/kv-model';
 import { activeCatalog } from '../catalog.ts';
 import { usageError, type Context } from '../context.ts';
 import { namedApis, remotesOf, type NodeFlags } from './endpoints.ts';
@@ -26,8 +25,6 @@ export interface EpochChange {
   /** The members that it removes, which are asked only as a last resort. */
   readonly removes?: readonly string[];
   readonly addsMembers?: boolean;
-  /** Whether the runtime counts the requests, instead of the mechanism that is asked to end its epoch. */
-  readonly isCountedByHosts?: boolean;
 }
 
 /**
@@ -45,7 +42,7 @@ export async function authorizersOf(
   const named = await Promise.all(remotes.map(contactOf));
   const { remote, members, unreachable, addresses } = named[0]!;
   const inUse = await mechanismInUse(remote);
-  const suffice = authorizationRule(context, inUse, members, change);
+  const suffice = authorizationRule(context, inUse, members);
   const asked = new Map(named.map((contact) => [contact.id, contact.remote]));
   const isEnough = (): boolean => suffice(members.filter(({ id }) => asked.has(id)));
   const drawback = ({ id }: Member): number =>
@@ -85,7 +82,7 @@ export async function askAuthorizers<T>(remotes: readonly Remote[], ask: (remote
 /** Returns the mechanism with the settings that it runs with. Under governance, the weights are already capped. */
 async function mechanismInUse(remote: Remote): Promise<CurrentMechanism> {
   const inUse = await remote.call('getMechanismInUse');
-  if (inUse.config['weighting'] !== 'capped' || !hasFeature(inUse.featureVersion, 'cappedVotes')) return inUse;
+  if (inUse.config['weighting'] !== 'capped') return inUse;
   const { state } = await remote.call('getGovernance');
   return state === 'off' ? inUse : { ...inUse, config: { ...inUse.config, weighting: 'stake' } };
 }
@@ -93,9 +90,8 @@ async function mechanismInUse(remote: Remote): Promise<CurrentMechanism> {
 /** Returns the test of whether some members include an honest one, which is when the others believe them. */
 function authorizationRule(
   context: Context,
-  { mechanism, config, featureVersion }: CurrentMechanism,
+  { mechanism, config }: CurrentMechanism,
   members: readonly Member[],
-  { isCountedByHosts = false }: EpochChange,
 ): (asked: readonly Member[]) => boolean {
   // The cluster may still run a mechanism that this host's release has dropped.
   const { mechanisms, installed } = activeCatalog(context);
@@ -103,10 +99,7 @@ function authorizationRule(
   if (capabilities?.faults === 'byzantine') {
     const traits = { capabilities, faults: { liveness: { numerator: 1, denominator: 3 } } };
     const { voters } = quorumOf(traits, { members, config });
-    if (hasFeature(featureVersion, 'cappedVotes')) return (asked) => hasOneThird(voters, asked);
-    // The mechanism then counts uncapped stakes. Hosts count the votes, or up to release 0.4.0 the recorded weights.
-    const counts = isCountedByHosts ? [voters, members] : [capabilities.weights ? members : voters];
-    return (asked) => counts.every((all) => hasOneThird(all, asked));
+    return (asked) => hasOneThird(voters, asked);
   }
   const faultyStores = Number(config['faultyStores'] ?? 0);
   return (asked) => faultyStores === 0 || asked.length > faultyStores;

@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { KEY_RECORD, type KeyRecord } from '@hypersync/base/key-records';
 import { count, list, record, text } from '@hypersync/base/shape';
 import type { RevokedKey } from '@hypersync/host';
@@ -18,14 +18,7 @@ const RECORD = record<CredentialRecord>({
 
 /** Asks a node for the record. The response is validated, because the issuer stores what a member reports. */
 export async function readCredentialRecord(api: Remote): Promise<CredentialRecord> {
-  try {
-    const answer: unknown = await api.call('getCredentials');
-    if (RECORD(answer)) return answer;
-    throw new HyperSyncError(codes.connectionLost, `${api.address} has sent an invalid record of credentials.`);
-  } catch (thrown) {
-    if (!isHyperSyncError(thrown) || thrown.code !== codes.routeNotFound) throw thrown;
-    // A node of release 0.4.0 has only the revocations.
-    const { settings } = await api.call('getSecuritySettings');
-    return { keys: [], revoked: settings.revoked ?? [] };
-  }
+  const answer: unknown = await api.call('getCredentials');
+  if (RECORD(answer)) return answer;
+  throw new HyperSyncError(codes.connectionLost, `${api.address} has sent an invalid record of credentials.`);
 }

@@ -35,7 +35,6 @@ const PROBE_TIMEOUT_MS = 2000;
  */
 export async function discoverMembers(context: Context, flags: NodeFlags, known: Remote): Promise<readonly Remote[]> {
   const cluster = await unlessUnavailable(() => known.call('getCluster'));
-  // A node of release 0.1.0 does not report the addresses of its peers.
   if (cluster?.health === undefined) return [];
   const members = cluster.members.map(({ id, weight }) => ({ id, weight }));
   const isLocal = namedApis(context, flags) === null;

@@ -32,7 +32,7 @@ export function logLicenseChanges(
     }
     license = current;
 
-    // The installers up to release 0.3.0 save a license that only their own user can read.
+    // A license that was copied by hand may be readable only by its owner.
     const isDenied = isPrivate(path);
     if (isDenied && !wasDenied)
       log.warn(

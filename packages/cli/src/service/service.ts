@@ -26,7 +26,7 @@ export interface Pace {
   readonly reminderMs: number;
   /** The longest wait for a path in one process, whose sandbox may hide a change of the host's mounts. */
   readonly sandboxMs: number;
-  /** The pause after a start that has failed. The unit of release 0.3.0 gives up after 10 starts in 300 s. */
+  /** The pause after a start that has failed. It keeps the starts below the limit of a unit that has one. */
   readonly pauseMs: number;
 }
 

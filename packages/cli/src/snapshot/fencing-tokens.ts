@@ -2,7 +2,7 @@
 import { codes, errorFrom, type ErrorCode } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
 import type { NodeReport, SnapshotHead } from '@hypersync/host';
-import { hasFeature, rebuiltRevision } from '@hypersync/kv-model';
+import { rebuiltRevision } from '@hypersync/kv-model';
 import type { Context } from '../context.ts';
 import { requireConsent, type ConsentFlags } from './losses.ts';
 
@@ -54,9 +54,6 @@ export async function skipRevisions(
 /** Returns the cluster's revision afterwards, or null if the cluster or this client cannot skip. */
 async function trySkip(client: Client, revision: number): Promise<number | null> {
   try {
-    // A released node does not know the request.
-    const { featureVersion } = (await client.status()) as Pick<NodeReport, 'featureVersion'>;
-    if (!hasFeature(featureVersion, 'skippedRevisions')) return null;
     return (await client.execute({ type: 'skip-revisions', revision })).revision;
   } catch (thrown) {
     if (!CANNOT_SKIP.has(errorFrom(thrown).code)) throw thrown;

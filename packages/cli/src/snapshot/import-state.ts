@@ -9,7 +9,7 @@ import type { SnapshotInput } from './input.ts';
 
 const PART_BYTES = 512 * 1024;
 
-/** `refused` means that the client lacks the right to import, or that the cluster's feature version is too low. */
+/** `refused` means that the client lacks the right to import, or that the mechanism cannot import the file. */
 type NotImported = { readonly kind: 'not-offered' } | { readonly kind: 'refused'; readonly error: HyperSyncError };
 
 export type ImportResult = NotImported | { readonly kind: 'imported'; readonly summary: RestoreSummary };

@@ -8,7 +8,6 @@ import { encodeWrite } from '@hypersync/network';
 import {
   encodeSavedEntry,
   encodeSavedLease,
-  hasFeature,
   isReserved,
   PERSONAL_VALUES,
   rangeContains,
@@ -19,7 +18,6 @@ import {
 import type { Context } from '../context.ts';
 import { quoted } from '../escape.ts';
 import { plain } from '../report.ts';
-import { commitRestore } from './commit.ts';
 import { concurrently } from './concurrently.ts';
 import { entriesIn, keysText, leaseOwnersIn, verifyFile, type SnapshotSummary } from './file.ts';
 import type { SnapshotInput } from './input.ts';
@@ -28,7 +26,6 @@ import { checkImport, importState } from './import-state.ts';
 import { LeasedKeys, OmittedKeys } from './live-keys.ts';
 import { lossesOf, requireConsent, type ConsentFlags } from './losses.ts';
 import { Upload } from './upload.ts';
-import { VersionFit } from './version-fit.ts';
 
 const TAB = 0x09;
 const MERGE_POLL_MS = 500;
@@ -54,11 +51,9 @@ class Survey {
   /** One key of each lease that has any. */
   readonly usedLeases = new Map<number, Uint8Array>();
   readonly leasedKeys = new LeasedKeys();
-  readonly versionFit = new VersionFit();
 
   add(entry: SnapshotEntry): void {
     const { key, keyBytes, values, lease } = entry;
-    this.versionFit.add(entry);
     const value = values.at(-1);
     if (value === undefined) return;
     this.keys++;
@@ -154,7 +149,6 @@ export async function rehearseRestore(
   try {
     if (await checkImport(context, client, source, { exact, allowWeaker: allowWeaker || isChecked })) return;
     checkKeyLength(source, LIMITS.storeKeyBytes);
-    await source.survey.versionFit.check(client, source.input.name, source.head, exact);
     await checkStoreFit(context, client, source, exact);
   } catch (thrown) {
     // The saved policy may grant the right that is missing, so the restore itself decides.
@@ -228,10 +222,9 @@ async function restorePlainValues(
   choices: RestoreChoices,
 ): Promise<{ readonly atomic: boolean }> {
   const { exact } = choices;
-  const { head, sha256, survey } = source;
+  const { sha256, survey } = source;
   checkKeyLength(source, LIMITS.storeKeyBytes);
-  await survey.versionFit.check(client, source.input.name, head, exact);
-  const leases = await leasesToDeclare(context, client, source, exact);
+  const leases = leasesToDeclare(source, exact);
   const omitted = exact ? new OmittedKeys() : await survey.leasedKeys.findInUse(context, client);
   // An upload that declares leases has other offsets, so it must not continue one that does not.
   const id = (leases.length === 0 ? 1 : 2) + Number.parseInt(omitted.uploadDigest(sha256).slice(0, 12), 16);
@@ -244,8 +237,7 @@ async function restorePlainValues(
     const length = await new Upload(client, id, offset).send(
       encoded(leases, entriesIn(context, source.input, source), omitted),
     );
-    await commitRestore(context, client, { id, exact, offset, length });
-    if (exact && leases.length === 0) await grantEmptyLeases(client, source);
+    await client.execute({ type: 'restore-commit', id, length });
   }
   return { atomic: start.kind === 'atomic' };
 }
@@ -296,27 +288,13 @@ export async function beginRestore(
 
 /**
  * Returns the entries that declare the leases of a file with their owners: all of them for an exact restore, and
- * otherwise those with keys. Returns none if the cluster is below feature version 3, whose leases have no owner.
+ * otherwise those with keys.
  */
-async function leasesToDeclare(
-  { report }: Context,
-  client: Client,
-  { head, survey }: Restorable,
-  exact: boolean,
-): Promise<readonly Uint8Array[]> {
-  const leases = Object.entries(head.leases ?? {}).filter(([id]) => exact || survey.usedLeases.has(Number(id)));
-  if (leases.length === 0) return [];
+function leasesToDeclare({ head, survey }: Restorable, exact: boolean): readonly Uint8Array[] {
   const owners = leaseOwnersIn(head);
-  const { featureVersion = 1 } = (await client.status().catch((thrown: unknown) => {
-    if (owners.size > 0 || errorFrom(thrown).code !== codes.clientForbidden) throw thrown;
-    return {};
-  })) as Pick<NodeReport, 'featureVersion'>;
-  if (hasFeature(featureVersion, 'savedLeases'))
-    return leases.map(([id, ttl]) => encodeSavedLease(Number(id), ttl, owners.get(Number(id)), head.wideLeases?.[id]));
-  if (head.wideLeases !== undefined)
-    report.note("The leases are restored without etcd's 64-bit IDs, which need feature version 3.");
-  if (owners.size > 0) report.note('The leases are restored without their owners, which need feature version 3.');
-  return [];
+  return Object.entries(head.leases ?? {})
+    .filter(([id]) => exact || survey.usedLeases.has(Number(id)))
+    .map(([id, ttl]) => encodeSavedLease(Number(id), ttl, owners.get(Number(id)), head.wideLeases?.[id]));
 }
 
 async function* encoded(
@@ -330,16 +308,6 @@ async function* encoded(
     if (value !== undefined && !omitted.has(key))
       yield encodeSavedEntry({ key, value, createRevision, modRevision, version, lease, ttlSeconds });
   }
-}
-
-/** A restore that declares no leases creates only those that have keys. */
-export function grantEmptyLeases(client: Client, { head, survey }: SavedLeases): Promise<void> {
-  const empty = Object.entries(head.leases ?? {}).filter(([id]) => !survey.usedLeases.has(Number(id)));
-  return concurrently(empty, ([id, ttlSeconds]) =>
-    client.execute({ type: 'grant', lease: Number(id), ttlSeconds }).catch((thrown: unknown) => {
-      if (errorFrom(thrown).code !== codes.leaseExists) throw thrown;
-    }),
-  );
 }
 
 async function writeEachKey(
@@ -416,6 +384,6 @@ function checkKeyLength({ input, survey }: Restorable, maxBytes: number): void {
 
 function unfit({ name }: SnapshotInput, what: string): HyperSyncError {
   return new HyperSyncError(codes.limitExceeded, `${name} has ${what}. Nothing was restored.`, {
-    hint: `Restore with the admin role, into a total-order cluster. From feature version 2 on, that takes any key of up to ${LIMITS.storeKeyBytes} bytes, and from version 3 on values above 1 MiB.`,
+    hint: `Restore with the admin role, into a total-order cluster, which takes any key of up to ${LIMITS.storeKeyBytes} bytes, and values above 1 MiB.`,
   });
 }

@@ -33,17 +33,8 @@ export interface SaveFlags {
 }
 
 /** Requests a new snapshot. */
-export async function* requestSnapshot(remote: Remote, { local = false }: SaveFlags): AsyncGenerator<string> {
-  try {
-    // A node of an earlier release refuses the parameter even if it is false.
-    yield* remote.lines('getSnapshot', { query: local ? { local } : {} });
-  } catch (cause) {
-    if (!local || errorFrom(cause).code !== codes.invalidRequest) throw cause;
-    throw new HyperSyncError(codes.unsupportedOperation, `The node at ${remote.address} does not know --local.`, {
-      hint: 'It runs a release before 0.5.0. Copy its data directory, install this release there, and restart it.',
-      cause,
-    });
-  }
+export function requestSnapshot(remote: Remote, { local = false }: SaveFlags): AsyncIterable<string> {
+  return remote.lines('getSnapshot', { query: local ? { local } : {} });
 }
 
 /** Saves a snapshot. It continues the partial file of an interrupted run if the cluster still has its revision. */

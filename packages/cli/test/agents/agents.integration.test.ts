@@ -33,7 +33,7 @@ describe('with a NATS server', () => {
     const listening = programWith({ env, stdout, interrupted: stop.signal }, null, ...argv);
     await expect.poll(() => lines, { timeout: 20_000 }).toMatchObject([{ agents: ['a', 'b'] }]);
     expect(await agents(env, 'listen', 'c', 'a')).toMatchObject(failure(codes.agentIdTaken));
-    expect(await agents(env, 'lookup', 'c')).toMatchObject(failure(codes.agentUnknown));
+    expect(await agents(env, 'show', 'c')).toMatchObject(failure(codes.agentUnknown));
     expect(await agents(env, 'list', '--limit', '1')).toMatchObject({ agents: [{}], next: expect.any(String) });
     expect(await agents(env, 'send', 'a', 'one', '--from', 'me')).toMatchObject({ delivered: 1 });
     expect(await agents(env, 'publish', 'g', 'two')).toMatchObject({ delivered: 2 });
@@ -41,7 +41,7 @@ describe('with a NATS server', () => {
     expect(lines.slice(1)).toMatchObject([{ from: 'me' }, { group: 'g' }, { group: 'g' }, { type: 'request' }]);
     stop.abort();
     expect(await listening).toMatchObject({ code: 0 });
-    expect(await agents(env, 'lookup', 'a')).toMatchObject({ presence: 'offline' });
+    expect(await agents(env, 'show', 'a')).toMatchObject({ presence: 'offline' });
     expect(await agents(env, 'remove', 'a')).toMatchObject({ kind: 'agent-removal' });
     const wrong = { ...env, NATS_TOKEN: `${SECRET}x` };
     expect(await agents(wrong, 'list')).toMatchObject(failure(codes.natsUnavailable));

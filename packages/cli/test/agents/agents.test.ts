@@ -28,7 +28,7 @@ it('has no default server, and checks its input before it connects', async () =>
   expect(await agents({}, 'list')).toMatchObject(failure(codes.invalidUsage));
   expect(await agents(env, 'list')).toMatchObject(failure(codes.natsUnavailable));
   for (const argv of [
-    ['lookup', '>'],
+    ['show', '>'],
     ['send', 'a.*', 'x'],
     ['listen', 'a', '--group', 'a b'],
   ])

@@ -186,22 +186,6 @@ describe('at the newest feature version', () => {
   });
 });
 
-it('at feature version 2, refuses wide lease IDs and large values, and advises to raise the version', async () => {
-  await using served = await startServed({ featureVersion: 2 });
-  const file = await fileOf({
-    key: [put(2, 'large', Buffer.alloc(MIB)), put(3, 'narrow', '', { lease: 7n }), put(4, 'wide', '', { lease: WIDE })],
-    lease: [lease(7n, 700), lease(8n, 800), lease(WIDE, 900)],
-  });
-  expect((await served.restore(file)).err).toMatch(/"wide".*"large".*694d7a1b2c3d4e5f.*feature-version raise/s);
-  expect((await served.restore(file, '--skip-unfit')).code).toBe(0);
-  expect([await served.keys(), [...(await served.leases()).keys()]]).toEqual([['narrow 3 3 1 7'], [7n, 8n]]);
-});
-
-it('is refused by a cluster without revisions', async () => {
-  await using served = await startServed({ featureVersion: 1 });
-  expect((await served.restore(await fileOf(GROWN))).err).toMatch(/HS-2019.*feature-version raise/s);
-});
-
 it('verifies a database without a checksum, and warns of what that cannot show', async () => {
   const { json, err } = await run('verify', await fileOf(GROWN, (bytes) => bytes.subarray(0, -32)));
   expect([json.entries, json.etcd.checksum, err]).toEqual([3, false, expect.stringContaining('has no checksum')]);

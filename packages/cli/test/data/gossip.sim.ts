@@ -29,15 +29,12 @@ it('a backup gives back the events and the inherited keys once, in the same clus
   });
 });
 
-it('a subscription outlasts a continued epoch, and reports a seal as a gap', () =>
-  inKeyed({ mechanisms: ['gossip'], featureVersion: 3 }, async (cluster) => {
+it('a subscription outlasts a continued epoch', () =>
+  inKeyed({ mechanisms: ['gossip'] }, async (cluster) => {
     const { gossip } = cluster.client();
     const { migration } = cluster.node;
     const pages = gossip.subscribe();
     await pages.next();
-    const [sealed] = await Promise.all([pages.next(), migration.start({ mechanism: 'gossip', featureVersion: 4 })]);
-    expect(sealed.value).toMatchObject({ events: [], gaps: [{ origin: null, count: null }] });
-
     const waiting = pages.next();
     await migration.start({ mechanism: 'gossip', config: { history: 8 } });
     await cluster.node.propose(new Uint8Array(2 ** 20));

@@ -230,12 +230,6 @@ it('a backup keeps siblings, and a restore that drops them needs consent', async
   });
 });
 
-it('a mechanism with siblings says which requests need a later feature version', () =>
-  inKeyed({ mechanisms: ['vector-clock'], featureVersion: 3 }, async (older) => {
-    for (const line of ['delete cart', 'call siblings.delete key=cart context=x'])
-      expect((await older.run(line)).err).toMatch(/HS-2019.*feature-version raise/s);
-  }));
-
 const addVisits = (cluster: KeyedCluster) => cluster.json('call counter.add key=visits amount=5');
 
 describe('a mechanism with data types', () => {

@@ -49,17 +49,6 @@ it.for(MECHANISMS)('under %s, the last member saves the acknowledged writes, als
   });
 });
 
-it.for(['pbft', 'quorum'])('under %s, a cluster at the first feature version saves without a quorum too', (id) =>
-  inServedCluster({ mechanisms: [id], nodes: FOUR_NODES, featureVersion: 1 }, async ({ members }) => {
-    const [survivor] = members;
-    for (const [key, value] of Object.entries(WRITES)) await survivor.node.propose({ key, value });
-    for (const member of members.slice(1)) await member.kill();
-    await survivor.stop();
-    await survivor.start();
-    expect(await survivor.cli('snapshot save backup --local')).toMatchObject({ entries: 3, localMember: 'n1' });
-  }),
-);
-
 it('a member that has not applied its log saves no backup', () =>
   inServedCluster(PBFT, async ({ folder, members: [member] }) => {
     member.node.member.state.awaitCheckpoint();
@@ -100,11 +89,3 @@ it('raft refuses --local, and names the recovery that keeps its whole log', () =
     expect((await member.run('snapshot save backup --local')).stderr).toMatch(/HS-2019[^]*--force-new-cluster/);
     expect(existsSync(join(folder, 'backup'))).toBe(false);
   }));
-
-it('a node that rejects the parameter is reported as an older release', async () => {
-  const lines = (): never => {
-    throw new HyperSyncError(codes.invalidRequest, 'The request URL: $.local is unknown.');
-  };
-  const remote = { address: 'http://127.0.0.1:8001', lines } as unknown as Remote;
-  await expect(requestSnapshot(remote, { local: true }).next()).rejects.toThrow('does not know --local');
-});

@@ -9,3 +9,9 @@ export function writeUnversioned(file: string, values: Readonly<Record<string, s
   writeFileSync(file, [...snapshotLines({ mechanism: 'raft', position, entries }, '2030-01-01T00:00:00Z')].join(''));
   return file;
 }
+
+/** Returns the flags with which an action of `hypersync snapshot` reaches a node. */
+export function targetOf(action: string, api: string, clients: string): readonly string[] {
+  if (action === 'verify') return [];
+  return action === 'save' ? ['--api', api] : ['--api', api, '--clients', clients];
+}

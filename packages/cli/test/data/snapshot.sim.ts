@@ -14,7 +14,7 @@ import { localState } from '../../../runtime/host/src/service/local-store.ts';
 import { serveNode } from '../../src/library/host.ts';
 import { Upload } from '../../src/snapshot/upload.ts';
 import { program } from '../program.ts';
-import { writeUnversioned } from './snapshot-files.ts';
+import { targetOf, writeUnversioned } from './snapshot-files.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync snapshots '));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -29,7 +29,7 @@ function servedBy({ world, members: [{ node, api, clientAddress, configuration }
     node,
     host: world.installed.host,
     auditDir: join(dirname(configuration), 'data', 'audit'),
-    snapshot: (...argv: string[]) => program(null, 'snapshot', ...argv, '--api', api, '--clients', clientAddress),
+    snapshot: (...argv: string[]) => program(null, 'snapshot', ...argv, ...targetOf(argv[0]!, api, clientAddress)),
     entries: async () => (await node.store.execute({ type: 'range', ...ALL })).entries,
   };
 }
@@ -219,17 +219,6 @@ it('a backup fails if the store does in the middle of it, and leaves no file tha
     vi.restoreAllMocks();
     expect((await served.snapshot('save', file)).code).toBe(0);
     expect((await served.snapshot('verify', file)).out).toContain('600 keys');
-  }));
-
-it('without the store, checks the file first, says that it is not atomic, and refuses --exact', () =>
-  inServedCluster({ ...ONE_NODE, featureVersion: 1 }, async (cluster) => {
-    const { snapshot, entries } = servedBy(cluster);
-    const file = unversionedFile({ a: '1' });
-    expect((await snapshot('restore', file, '--exact')).err).toMatch(/HS-2019[^]*--exact/);
-    expect((await snapshot('restore', unversionedFile({ a: '1', ['k'.repeat(241)]: '2' }))).err).toContain('241 bytes');
-    expect(await entries()).toEqual([]);
-    expect(await snapshot('restore', file)).toMatchObject({ code: 0, err: expect.stringContaining('not atomic') });
-    expect((await snapshot('save', newPath())).out).toContain('1 key as of');
   }));
 
 it('a restore stays below the value limit of the mechanism', () =>

@@ -3,12 +3,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { codes, LIMITS, systemClock, toUtf8 } from '@hypersync/base';
-import type { CreateNodeOptions, Node } from '@hypersync/host';
+import type { Node } from '@hypersync/host';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startRunning, tokenFor } from '../../../runtime/api/test/running.ts';
 import { serveNode } from '../../src/library/host.ts';
 import { program, programWith } from '../program.ts';
-import { writeUnversioned } from './snapshot-files.ts';
+import { targetOf, writeUnversioned } from './snapshot-files.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync snapshots '));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -17,8 +17,8 @@ const newPath = (): string => join(folder, String(files++));
 const unversionedFile = (values: Record<string, string>): string => writeUnversioned(newPath(), values);
 const ALL = { key: new Uint8Array(), end: new Uint8Array() };
 
-async function startServed(options: Partial<CreateNodeOptions> = {}) {
-  const running = await startRunning({ nodes: 1, node: () => options });
+async function startServed() {
+  const running = await startRunning({ nodes: 1 });
   const [node, auditDir] = [running.nodes[0]!, newPath()];
   const addresses = { clientAddress: '127.0.0.1:0', apiAddress: '127.0.0.1:0' };
   const services = await serveNode(node, { host: running.host, credentials: null, auditDir, ...addresses });
@@ -28,7 +28,8 @@ async function startServed(options: Partial<CreateNodeOptions> = {}) {
     node,
     host: running.host,
     target,
-    snapshot: (...argv: string[]) => program(null, 'snapshot', ...argv, ...target),
+    snapshot: (...argv: string[]) =>
+      program(null, 'snapshot', ...argv, ...targetOf(argv[0]!, services.apiUrl!, services.clientAddress!)),
     entries: async () => (await node.store.execute({ type: 'range', ...ALL })).entries,
     async [Symbol.asyncDispose]() {
       await services.close();
@@ -138,13 +139,5 @@ describe('a restore with only the write role', () => {
     const revision = await write(used.node);
     expect(await restoreAs('write', used)).toMatchObject({ code: 0, err: expect.stringContaining('fencing tokens') });
     expect((await used.node.store.execute({ type: 'range', ...ALL, revision })).entries).toHaveLength(1);
-  });
-
-  it('warns below feature version 4', async () => {
-    await using older = await startServed({ featureVersion: 3 });
-    expect(await restoreAs('write', older)).toMatchObject({ code: 0, err: expect.stringContaining('fencing tokens') });
-    await expect(older.node.store.execute({ type: 'skip-revisions', revision: 9 })).rejects.toMatchObject({
-      code: codes.unsupportedOperation,
-    });
   });
 });

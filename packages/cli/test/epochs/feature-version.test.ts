@@ -19,8 +19,6 @@ async function nodeWith(settings: Variables) {
   return { json, run: (line: string) => space.run(host, line) };
 }
 
-const VERSION_1 = { CONSENSUS_FEATURE_VERSION: '1' };
-
 it('bootstraps with the configured quota and history', async () => {
   const { json } = await nodeWith({ CONSENSUS_STATE_QUOTA: '1.5GiB', CONSENSUS_STATE_HISTORY: '7' });
   expect(await json('quota')).toMatchObject({ quotaBytes: 1.5 * 2 ** 30, historyRevisions: 7 });
@@ -36,18 +34,11 @@ it('bootstraps with the configured limits on a request, and keeps each when anot
     expect((await run(`quota ${wrong}`)).code).toBe(64);
 });
 
-it('bootstraps with the configured feature version', async () => {
-  const { json } = await nodeWith(VERSION_1);
-  expect(await json('feature-version')).toMatchObject({ featureVersion: 1 });
-});
-
 it.each([
   [{ CONSENSUS_STATE_REQUEST_SIZE: '11MiB' }, /CONSENSUS_STATE_REQUEST_SIZE.*1 MiB to 10 MiB/],
-  [{ CONSENSUS_FEATURE_VERSION: '2', CONSENSUS_STATE_TXN_OPERATIONS: '500' }, /need feature version 3/],
   [{ CONSENSUS_STATE_QUOTA: '9GiB' }, /CONSENSUS_STATE_QUOTA.*64 KiB to 8 GiB/],
   [{ CONSENSUS_STATE_QUOTA: '2 gigs' }, /CONSENSUS_STATE_QUOTA.*not a size/],
   [{ CONSENSUS_FEATURE_VERSION: '6' }, /CONSENSUS_FEATURE_VERSION/],
-  [{ ...VERSION_1, CONSENSUS_STATE_HISTORY: '7' }, /need feature version 2/],
 ])('refuses the settings %j', async (settings, message) => {
   const space = new Workspace(hostWith('raft'));
   await space.certify(['a'], 'raft');

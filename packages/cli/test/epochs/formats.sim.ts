@@ -56,18 +56,6 @@ it('a new cluster starts with the newest format, and a migration with the oldest
   });
 });
 
-it('one step raises an earlier feature version and the format', () =>
-  inServedCluster(
-    { mechanisms: ['raft'], featureVersion: 4, builds: { raft: { plugin: secondVersion(TWO) } } },
-    async ({ members: [a] }) => {
-      const alone = { mechanism: 'raft', format: 2 };
-      await expect(a.rest('POST', '/v1/cluster/migration', alone)).rejects.toThrow('needs feature version 5');
-      const { stdout } = await a.run('feature-version raise --yes');
-      expect(stdout).toContain('The cluster is now at feature version 5 and format 2 of raft.');
-      expect(a.node.epoch).toMatchObject({ number: 2, featureVersion: 5, format: 2 });
-    },
-  ));
-
 it('a build that has given up the format in use says which version to run first', async () => {
   const third = await release('raft', { plugin: secondVersion({ formats: { min: 2, max: 3 } }) });
   await inServedCluster({ mechanisms: ['raft'] }, async ({ members: [a] }) => {

@@ -114,23 +114,6 @@ describe("a vendor's changed default", () => {
       expect((await a.run('status')).stdout).toContain('fails when it checks its settings: It threw.');
     });
   });
-
-  it('follows in a cluster from before feature version 5, unless the value differed from the default', async () => {
-    const next = await release('raft', { defaults: { maxPending: 100, maxInflightAppends: 10 } });
-    await inServedCluster({ mechanisms: ['raft'], featureVersion: 4, config: { maxPending: 7 } }, async (cluster) => {
-      using hosts = new Hosts(cluster);
-      const [a] = cluster.members;
-      expect(await settingAt(a, 'maxPending')).toMatchObject({ value: 7, source: 'operator' });
-      await set(a, { maxAppendBytes: 9000 });
-      await set(a, { maxAppendBytes: null });
-      expect(a.node.epoch).not.toHaveProperty('chosen');
-
-      await a.cli('feature-version raise --yes');
-      expect(a.node.epoch.chosen).toEqual(['maxPending']);
-      await hosts.install(next);
-      await untilAllHave(cluster, { maxPending: 7, maxInflightAppends: 10, maxAppendBytes: 262144 });
-    });
-  });
 });
 
 it("the operator's choices stay through a change of members, and not through a change of mechanism", () =>

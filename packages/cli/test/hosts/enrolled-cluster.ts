@@ -69,8 +69,6 @@ export class EnrolledCluster extends Workspace {
   readonly issuerFolder = new IssuerFolder(join(this.folder, 'issuer'));
   readonly issuerLog: string[] = [];
   members: TestHost[] = [];
-  /** Further variables for every node. */
-  variables: Variables = {};
   #issuer: Issuer | null = null;
   readonly #context = {
     root: null,
@@ -180,7 +178,7 @@ export class EnrolledCluster extends Workspace {
   }
 
   async start(host: TestHost): Promise<void> {
-    host.served = this.serve({ ...host.env, ...this.variables });
+    host.served = this.serve(host.env);
     const line = await host.served.started;
     if (line.startsWith('The node ended')) throw new Error(line);
   }

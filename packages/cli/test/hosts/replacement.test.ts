@@ -12,8 +12,8 @@ import { EnrolledCluster } from './enrolled-cluster.ts';
 const all = loadCatalog().mechanisms;
 const sample = all.filter(({ id }) => IS_LONG || ['simple-bft', 'gossip'].includes(id));
 
-async function replaceFounder(mechanism: string, size: number, variables = {}) {
-  const cluster = Object.assign(new EnrolledCluster(hostWith(mechanism)), { variables });
+async function replaceFounder(mechanism: string, size: number) {
+  const cluster = new EnrolledCluster(hostWith(mechanism));
   await cluster.found(
     Array.from({ length: size }, (_, i) => `h${i + 1}`),
     mechanism,
@@ -58,9 +58,6 @@ it("a removed founder's name can join again at another address", async () => {
   const { ports } = await cluster.join('h3', cluster.invite());
   expect((await cluster.succeed(env, 'members')).out).toMatch(new RegExp(`h3 .* connected .* 127.0.0.1:${ports.peer}`));
 });
-
-it('a replacement revokes the old key at feature version 4 too', () =>
-  replaceFounder('raft', 3, { CONSENSUS_FEATURE_VERSION: '4' }));
 
 it('a replacement needs no second command if its epoch outlasts the request', async () => {
   const { start } = Migration.prototype;

@@ -7,8 +7,8 @@ import { SEQUENCER_DESCRIPTOR, sequencerSource } from '../../../runtime/host/tes
 import { Workspace, type Variables } from '../served-nodes.ts';
 
 /** Returns a mechanism that is not in the compiled-in catalog, and cannot end an epoch. */
-function ownPlugin(id: string, maxFeatureVersion = 5): PluginFixture {
-  const capabilities = { ...SEQUENCER_DESCRIPTOR.capabilities, stop: 'none', maxFeatureVersion };
+function ownPlugin(id: string): PluginFixture {
+  const capabilities = { ...SEQUENCER_DESCRIPTOR.capabilities, stop: 'none' };
   const descriptor = { ...SEQUENCER_DESCRIPTOR, id, capabilities };
   const declaration = `const descriptor = ${JSON.stringify(descriptor)};`;
   return {
@@ -18,9 +18,9 @@ function ownPlugin(id: string, maxFeatureVersion = 5): PluginFixture {
   };
 }
 
-/** Installs `sequencer` and other plugins, and configures node `a` for the former. */
-async function install(...others: readonly PluginFixture[]): Promise<Workspace> {
-  const plugins = [ownPlugin('sequencer'), ...others];
+/** Installs `sequencer`, and configures node `a` for it. */
+async function install(): Promise<Workspace> {
+  const plugins = [ownPlugin('sequencer')];
   const host = fixtureHost(plugins, { support: 'community' });
   const space = new Workspace(host);
   for (const { descriptor } of plugins) {
@@ -33,16 +33,9 @@ async function install(...others: readonly PluginFixture[]): Promise<Workspace> 
   return space;
 }
 
-/** Starts node `a`, and returns its log so far. */
-async function serve(space: Workspace, settings: Variables = {}): Promise<string> {
-  const node = space.serve({ ...space.on('a'), ...settings });
-  expect(await node.started).not.toContain('The node ended');
-  return node.log();
-}
-
 it('client commands accept a file that names any mechanism, even with a damaged manifest', async () => {
   const space = await install();
-  expect(await serve(space)).not.toContain('feature-version.limited');
+  expect(await space.serve(space.on('a')).started).not.toContain('The node ended');
   for (const line of ['status --wait 20', 'propose color blue', 'feature-version'])
     await space.succeed(space.on('a'), line);
 
@@ -56,19 +49,4 @@ it('client commands accept a file that names any mechanism, even with a damaged 
 
 it('certs adds a member to a cluster of a vendor’s own mechanism', async () => {
   await (await install()).succeed({}, 'certs --nodes b=127.0.0.1:7100 --out cluster');
-});
-
-it('the log names an unused plugin that lowers the feature version of a new cluster', async () => {
-  const log = await serve(await install(ownPlugin('oldest', 1), ownPlugin('older', 2)));
-  expect(log.match(/feature-version\.limited.*/g)).toEqual([
-    expect.stringMatching(/feature version 1, .*mechanism-oldest 1\.0\.0/),
-  ]);
-});
-
-it('feature-version gives the remedy for a mechanism that cannot end an epoch', async () => {
-  const space = await install(ownPlugin('oldest', 1));
-  expect(await serve(space, { CONSENSUS_FEATURE_VERSION: '1' })).not.toContain('feature-version.limited');
-  const remedy = /does not support ending an epoch[^]*a build of the mechanism that can end one/;
-  expect((await space.run(space.on('a'), 'feature-version')).out).toMatch(remedy);
-  expect((await space.run(space.on('a'), 'feature-version raise --yes')).err).toMatch(remedy);
 });

@@ -29,6 +29,5 @@ it('validate warns of a member that is a quorum alone, and refuses governance wh
   expect(await validate(6)).toMatchObject({ code: 0, err: '' });
   expect(await validate(7, enabled)).toMatchObject({ code: 0, err: '' });
   expect((await validate(1, enabled, 'raft')).err).toMatch(/HS-2601[^]*"raft" is not/);
-  expect((await validate(1, { ...enabled, CONSENSUS_FEATURE_VERSION: '1' })).err).toMatch(/needs feature version 2/);
   expect((await validate(1, { ...enabled, CONSENSUS_GOVERNANCE_SLASH_PERCENT: '100' })).code).toBe(78);
 });

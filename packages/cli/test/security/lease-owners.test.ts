@@ -36,8 +36,8 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const put = (key: string, lease: number) => ({ type: 'put', key: toUtf8(key), value: toUtf8('v'), lease }) as const;
 const grant = (lease: number) => ({ type: 'grant', lease, ttlSeconds: 600 }) as const;
 
-async function start(featureVersion: number) {
-  const running = await startRunning({ nodes: 1, node: () => ({ featureVersion }) });
+async function start() {
+  const running = await startRunning({ nodes: 1 });
   const served = await openListeners(running, ROLES, POLICY);
   const run = (name: string, request: StoreRequest) => outcome(served.as(name).grpc.execute(request, {}));
   const listed = async (name: string): Promise<number[]> => {
@@ -49,7 +49,7 @@ async function start(featureVersion: number) {
 }
 
 let cluster: Awaited<ReturnType<typeof start>>;
-beforeAll(async () => void (cluster = await start(3)));
+beforeAll(async () => void (cluster = await start()));
 afterAll(() => cluster.stop());
 
 describe('a lease under a policy', () => {
@@ -144,29 +144,27 @@ it('GET /v1/prefixes names prefixes that the caller may list, also beside a deny
 });
 
 it.for([
-  { featureVersion: 3, flags: ['--exact'], shop: [11, 12, 13], rival: [13] },
-  { featureVersion: 3, flags: [], shop: [11], rival: [] },
-  { featureVersion: 2, flags: ['--exact'], shop: [11, 12, 13], rival: [11, 12, 13] },
-])('a restore $flags at feature version $featureVersion shows a rival the leases $rival', async (expected) => {
+  { flags: ['--exact'], shop: [11, 12, 13], rival: [13] },
+  { flags: [], shop: [11], rival: [] },
+])('a restore $flags shows a rival the leases $rival', async (expected) => {
   await cluster.run('shop', grant(11));
   await cluster.run('shop', put('acme/kept', 11));
   await cluster.run('shop', grant(12));
   await cluster.node.store.execute(grant(13)).catch(() => {});
-  const file = join(folder, `backup ${expected.featureVersion} ${expected.flags.length}`);
+  const file = join(folder, `backup ${expected.flags.length}`);
   await cluster.as('root').command(folder, 'snapshot', 'save', file);
-  const target = await start(expected.featureVersion);
+  const target = await start();
   onTestFinished(target.stop);
   const { code, err } = await target.as('root').command(folder, 'snapshot', 'restore', file, ...expected.flags);
-  expect([code, err.includes('without their owners')], err).toEqual([0, expected.featureVersion === 2]);
+  expect(code, err).toBe(0);
   for (const name of ['shop', 'rival'] as const)
     expect((await target.listed(name)).filter((id) => id >= 11 && id <= 13)).toEqual(expected[name]);
-  const refusal = expected.featureVersion === 2 ? 'HS-2211' : NOT_FOUND;
-  expect(await target.run('rival', { type: 'revoke', lease: 11 })).toBe(refusal);
+  expect(await target.run('rival', { type: 'revoke', lease: 11 })).toBe(NOT_FOUND);
   expect(await target.run('rival', grant(14))).toBe('ok');
 });
 
 it("a merging restore gives a saved lease another ID if another tenant's lease has taken its own", async () => {
-  const { run, listed, as, stop } = await start(3);
+  const { run, listed, as, stop } = await start();
   onTestFinished(stop);
   const file = join(folder, 'collision');
   for (const request of [grant(7001), put('acme/k', 7001), grant(7002), put('acme/l', 7002)])

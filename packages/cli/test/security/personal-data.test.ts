@@ -55,7 +55,7 @@ async function cluster(options: Parameters<typeof startRunning>[0]) {
 
 it('brings personal data back in a new cluster, without the subjects whose erasure reached the backup', async () => {
   const [old, fresh] = await Promise.all([cluster({ nodes: 1 }), cluster({ nodes: 1 })]);
-  const backup = 'personal-data keys backup keys.backup --passphrase-file passphrase';
+  const backup = 'personal-data keys save keys.backup --passphrase-file passphrase';
   const restore = 'personal-data keys restore keys.backup --passphrase-file passphrase';
   await old.enable(0);
   for (const subject of ['alice', 'bob']) await old.json(`personal-data put ${subject} billing address Quay-12`);
@@ -67,7 +67,6 @@ it('brings personal data back in a new cluster, without the subjects whose erasu
   const { id } = (await old.json(backup)).backup;
   await old.json('snapshot save values.backup');
   expect((await old.run('snapshot save keys.backup')).err).toContain('is a backup of the data keys');
-  expect((await old.run(`personal-data keys forget ${id} --passphrase-stdin`)).err).toContain('applies only to');
   expect(statSync(join(folder, 'keys.backup')).mode & 0o777).toBe(0o600);
   expect(readFileSync(join(folder, 'keys.backup')).includes('billing')).toBe(false);
   expect(await old.json('personal-data erase bob --yes', 75)).toMatchObject({ backups: [{ id, pendingErasures: 1 }] });
@@ -129,7 +128,7 @@ it('brings personal data back in a new cluster, without the subjects whose erasu
 it.each([' --exact', ''])('snapshot restore%s keeps the record of the key backups', async (mode) => {
   const { enable, run, json } = await cluster({ nodes: 1 });
   const backUp = async (name: string) =>
-    (await json(`personal-data keys backup ${name}${mode.length} --passphrase-file passphrase`)).backup;
+    (await json(`personal-data keys save ${name}${mode.length} --passphrase-file passphrase`)).backup;
   await enable(0);
   for (const subject of ['alice', 'bob']) await json(`personal-data put ${subject} billing address Quay-12`);
   await backUp('renewed');
@@ -142,19 +141,10 @@ it.each([' --exact', ''])('snapshot restore%s keeps the record of the key backup
   for (const { id } of files) expect(backups).toContainEqual(expect.objectContaining({ id, pendingErasures: 1 }));
 });
 
-it('at feature version 2, a restore names the key backups whose record it sets back', async () => {
-  const { enable, run, json } = await cluster({ nodes: 1, node: () => ({ featureVersion: 2 }) });
-  await enable(0);
-  await json('snapshot save version-2.backup');
-  await json('personal-data keys backup version-2.keys --passphrase-file passphrase');
-  expect((await run('snapshot restore version-2.backup --force')).err).toBe('');
-  expect((await run('snapshot restore version-2.backup --exact --force')).err).toMatch(/set back[^]*version-2\.keys/);
-});
-
-it.each(['nodir/k', 'passphrase/k'])('keys backup %s says that the directory is missing', async (path) => {
+it.each(['nodir/k', 'passphrase/k'])('keys save %s says that the directory is missing', async (path) => {
   const { enable, run } = await cluster({ nodes: 1 });
   await enable(0);
-  const { err } = await run(`personal-data keys backup ${path} --passphrase-file passphrase`);
+  const { err } = await run(`personal-data keys save ${path} --passphrase-file passphrase`);
   expect(err).toMatch(/HS-1009.*Create the directory/s);
 });
 

@@ -149,7 +149,7 @@ it('applies the erasures of a key backup that it renews, or refuses without the 
   const bytes = await buffer(encryptBackup(head, 'a long passphrase', buckets()));
   writeFileSync(join(folder, 'keys.backup'), bytes);
   writeFileSync(join(folder, 'passphrase'), 'a long passphrase');
-  const renew = () => run('ops', 'keys', 'backup', 'keys.backup', '--passphrase-file', 'passphrase');
+  const renew = () => run('ops', 'keys', 'save', 'keys.backup', '--passphrase-file', 'passphrase');
   onTestFinished(() => services.changePolicy(POLICY));
   await services.changePolicy(`${POLICY}  - { name: no-restore, effect: deny, actions: ["data-keys:restore"] }\n`);
   expect((await renew()).err).toMatch(/HS-2668.*had missed.*keys restore/s);

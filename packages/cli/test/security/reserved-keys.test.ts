@@ -21,12 +21,12 @@ const txn = (parts: object): KeyRequest => ({ type: 'txn', compare: [], success:
 
 it('reserves the prefix of personal data', () => expect(STORE_PREFIX).toBe(RESERVED_PREFIX));
 
-describe.for([2, 3])('the reserved keys at feature version %i', (featureVersion) => {
+describe('the reserved keys', () => {
   let running: Running;
   let served: Listeners;
   const stored = async () => (await served.node.store.execute({ type: 'range', ...RESERVED_KEYS })).entries;
   beforeAll(async () => {
-    running = await startRunning({ nodes: 1, node: () => ({ featureVersion }) });
+    running = await startRunning({ nodes: 1 });
     served = await openListeners(running, { root: 'admin', app: 'write' });
     await served.node.store.execute(put);
     await served.node.store.execute({ type: 'grant', lease: 1, ttlSeconds: 600 });
@@ -124,7 +124,7 @@ describe.for([2, 3])('the reserved keys at feature version %i', (featureVersion)
 
   it('are carried by a backup and an atomic restore, and left out of the restore of a writer', async () => {
     const [root, app] = [served.as('root'), served.as('app')];
-    const file = join(folder, `backup ${featureVersion}`);
+    const file = join(folder, 'backup');
     await app.rest('PUT /v1/values/own', { value: 'v' });
     expect(await root.command(folder, 'snapshot', 'save', file)).toMatchObject({ code: 0 });
     expect(readFileSync(file, 'utf8')).toContain(KEY);

@@ -61,14 +61,6 @@ it("refuses to revoke a member's or a CA's certificate", async () => {
   expect(await errorFor('cluster/n1/node.key')).toContain('does not contain a certificate');
 });
 
-it('needs feature version 4', async () => {
-  const cluster = new CertifiedCluster();
-  await cluster.prepare(['n1']);
-  await cluster.serve({ ...cluster.on('n1'), CONSENSUS_FEATURE_VERSION: '3' }).started;
-  await cluster.succeed(cluster.on('n1'), 'status --wait 60');
-  expect((await cluster.run(cluster.on('n1'), revoke('shop'))).err).toContain('feature-version raise');
-});
-
 it("a removed member's certificate works again only if that same node is added", async () => {
   const cluster = new CertifiedCluster();
   await cluster.form(['n1']);

@@ -43,13 +43,6 @@ describe('while files decide', () => {
     await cluster.start('n2');
     expect(await cluster.as('rival', 'n2', 'propose acme/a 1')).toBe(DENIED);
   });
-
-  it('keeps the files at feature version 2', async () => {
-    const cluster = new SecuredCluster();
-    await cluster.form(['n1'], { policy: TENANTS, yaml: '  feature_version: 2\n' });
-    expect((await cluster.run(cluster.on('n1'), 'access adopt')).err).toContain('feature-version raise');
-    expect((await cluster.json('n1', 'access show')).settings.policy).toBe(TENANTS);
-  });
 });
 
 describe('when the cluster decides', () => {

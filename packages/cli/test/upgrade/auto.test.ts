@@ -46,11 +46,9 @@ it.each([
   expect(() => parseWindow(text)).toThrow(message);
 });
 
-it('enables, shows and disables a policy, from feature version 3 on', async () => {
-  const { json, run } = await clusterOf(['a'], 'raft', { CONSENSUS_FEATURE_VERSION: '2' });
+it('enables, shows and disables a policy', async () => {
+  const { json, run } = await clusterOf(['a'], 'raft');
   expect((await run('upgrade auto')).out).toBe('Unattended upgrades are off.\n');
-  expect((await run(ENABLE)).err).toMatch(/HS-2019[^]*feature version 3[^]*feature-version raise/);
-  await json('feature-version raise --yes');
   const wrong = ['enable --channel stable', 'disable --channel stable', 'pause'].map(
     (words) => `upgrade auto ${words}`,
   );

@@ -52,7 +52,7 @@ describe('upgrade', () => {
   });
 
   it('starts nothing in a dry run, or if there is nothing to do', async () => {
-    expect(await run('upgrade --dry-run --yes')).toMatchObject({ code: 0, out: expect.stringContaining('a leak') });
+    expect(await run('upgrade plan')).toMatchObject({ code: 0, out: expect.stringContaining('a leak') });
     fake.planned = { ...PLAN, isPending: false };
     expect(await run('upgrade')).toMatchObject({ code: 0, out: expect.stringContaining('nothing to do') });
     expect(starts()).toEqual([]);
@@ -61,7 +61,7 @@ describe('upgrade', () => {
   it('exits with 2 if it stops at a required step', async () => {
     fake.planned = { ...PLAN, target: 9 };
     fake.afterRequest = [DONE];
-    expect((await run('upgrade --dry-run')).code).toBe(0);
+    expect((await run('upgrade plan')).code).toBe(0);
     expect(await run('upgrade --yes')).toMatchObject({ code: 2, out: expect.stringContaining('9 is not installed') });
   });
 
@@ -106,7 +106,7 @@ describe('upgrade', () => {
 
   it('refuses a plan with problems, also in a dry run', async () => {
     fake.planned = { ...PLAN, isPending: false, problems: ['Node "n3" has no updater.'] };
-    for (const line of ['upgrade --yes', 'upgrade --dry-run'])
+    for (const line of ['upgrade --yes', 'upgrade plan'])
       expect(await json(line)).toMatchObject({ code: 65, err: expect.stringMatching(/HS-2800[^]*has no updater/) });
     expect(starts()).toEqual([]);
   });

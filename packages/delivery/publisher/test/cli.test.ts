@@ -109,7 +109,11 @@ describe('hyper-publish', () => {
     [['publish', '--passphrase-file', '/nowhere/pass'], 64, 'HS-1706'],
     [['publish', '--passphrase-file', 'a', '--passphrase-stdin'], 64, 'cannot be used together'],
     [['license', 'issue', '--customer', 'x', '--tier', 'GOLD', '--passphrase-stdin'], 64, 'HS-1101'],
-    [['license', 'issue', '--customer', 'x', '--tier', 'PRO', '--days', '-3', '--passphrase-stdin'], 64, '--valid-for'],
+    [
+      ['license', 'issue', '--customer', 'x', '--tier', 'PRO', '--valid-for', '-3d', '--passphrase-stdin'],
+      64,
+      '--valid-for',
+    ],
     [['license', 'show', 'L-1'], 65, 'HS-1715'],
     [['build', 'nonsense'], 65, 'HS-1711'],
     [['keys', 'list', '--workspace', '/nowhere'], 78, 'HS-1701'],

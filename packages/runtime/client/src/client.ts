@@ -248,7 +248,7 @@ export class Client implements AsyncDisposable {
   /**
    * Sends a request to the built-in store. A query is linearizable by default, and a command takes effect at most once.
    * @throws HS-1008 or HS-2400 if the request is invalid.
-   * @throws HS-2019 if the mechanism, the feature version or the node does not support it.
+   * @throws HS-2019 if the mechanism does not support it.
    * @throws HS-2060 or HS-2401 to HS-2405 if the store refuses it. It has then changed nothing.
    * @throws The errors of `propose`.
    */

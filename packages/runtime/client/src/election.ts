@@ -75,8 +75,8 @@ export class Election {
   async #read(options: RequestOptions): Promise<Contenders> {
     const contenders = await this.#deps.queue.read(options);
     if (contenders.revision > 0) return contenders;
-    const message = 'An election needs a total-order mechanism, at feature version 2 or later.';
-    throw new HyperSyncError(codes.unsupportedOperation, message, { hint: 'hypersync status shows both.' });
+    const message = 'An election needs a total-order mechanism.';
+    throw new HyperSyncError(codes.unsupportedOperation, message, { hint: 'hypersync status shows the mechanism.' });
   }
 }
 

@@ -18,7 +18,7 @@ export interface LeaseDetails extends LeaseInfo {
 export interface RevokeOptions extends CommandOptions {
   /**
    * States that the holder of a lock on this lease has stopped, so that its successor need not wait for it. That also
-   * works if the lease is already gone. It has no effect below feature version 3.
+   * works if the lease is already gone.
    */
   readonly holderStopped?: boolean | undefined;
 }
@@ -41,8 +41,8 @@ export class Leases {
   }
 
   /** @internal Prepares the claim on a lock for one of these leases. */
-  static createClaim(leases: Leases, lock: string, lease: Lease): LockClaim {
-    return new LockClaim(leases.#store, lock, lease);
+  static createClaim(leases: Leases, lease: Lease): LockClaim {
+    return new LockClaim(leases.#store, lease);
   }
 
   /** Grants a lease, and keeps it alive until it is stopped, revoked or lost, or the client is closed. */

@@ -135,7 +135,7 @@ export class Lock implements AsyncDisposable {
       );
       throw error;
     });
-    const claim = Leases.createClaim(deps.leases, deps.queue.name, lease);
+    const claim = Leases.createClaim(deps.leases, lease);
     const key = deps.queue.keyFor(lease.id);
     const ended = anySignal([lease.signal, ...(signal === undefined ? [] : [signal])]);
     deps.idleLeases.add(lease.id);

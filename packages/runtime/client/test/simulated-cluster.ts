@@ -5,13 +5,12 @@ import { mechanismsAt, type Installed } from '../../../../test/world/mechanisms.
 import { Simulation } from '../../../../test/world/simulation.ts';
 import { SimulatedSockets } from '../../../../test/world/sockets.ts';
 import { World } from '../../../../test/world/world.ts';
-import { FEATURE_VERSION } from '../../host/src/epoch/epoch.ts';
 import { serveNodes, type ServedCluster } from './served-cluster.ts';
 
 /** The time in which both ends of a closed connection learn of that. */
 const CLOSING_MS = 5;
 
-type SimulateCluster = (mechanism: string, size: number, featureVersion?: number) => Promise<ServedCluster>;
+type SimulateCluster = (mechanism: string, size: number) => Promise<ServedCluster>;
 
 /**
  * Runs each test of the file in a simulation of its own, together with its hooks and its `onTestFinished` callbacks.
@@ -34,9 +33,9 @@ export function simulateEachTest(...mechanisms: readonly string[]): SimulateClus
     });
   });
 
-  return async (mechanism, size, featureVersion = FEATURE_VERSION) => {
+  return async (mechanism, size) => {
     const ids = Array.from({ length: size }, (_, i) => `n${i + 1}`);
-    const world = new World(simulation, installed, { ...tuning, mechanisms: [mechanism], nodes: ids, featureVersion });
+    const world = new World(simulation, installed, { ...tuning, mechanisms: [mechanism], nodes: ids });
     await world.start();
     const nodes = ids.map((id) => world.node(id));
     const isReady = () => nodes.every((node) => node.isReady && node.peers.every(({ connected }) => connected));

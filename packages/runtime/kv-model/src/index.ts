@@ -3,7 +3,6 @@ export * from './model.ts';
 export { checkKeyWatch, checkStoreRequest } from './check-request.ts';
 export { assertValidKey, decodeWrite, encodeWrite, type KeyWrite } from './key-write.ts';
 export type { LogPosition } from './log-position.ts';
-export { claimLeaseId, isClaimLeaseId } from './claim-lease.ts';
 export { isContender } from './contender.ts';
 export { FEATURES, hasFeature, type Feature } from './features.ts';
 export { rebuiltRevision } from './rebuilt-revision.ts';

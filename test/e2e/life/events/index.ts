@@ -1,4 +1,5 @@
 import type { LifeEvent } from '../life.ts';
+import { adoptSettings } from './adopt-settings.ts';
 import { backup } from './backup.ts';
 import { clockStep } from './clock-step.ts';
 import { damagedDisk } from './damaged-disk.ts';
@@ -9,7 +10,6 @@ import { newCluster } from './new-cluster.ts';
 import { newEpoch } from './new-epoch.ts';
 import { partition } from './partition.ts';
 import { policyChange } from './policy-change.ts';
-import { raiseFeatureVersion } from './raise-feature-version.ts';
 import { RENEWALS } from './renewals.ts';
 import { MEMBER_CHANGES } from './replace-members.ts';
 import { RESTARTS } from './restarts.ts';
@@ -26,7 +26,7 @@ export const EVENTS: readonly LifeEvent[] = [
   restore,
   newCluster,
   ...UPGRADES,
-  raiseFeatureVersion,
+  adoptSettings,
   fullDisk,
   damagedDisk,
   partition,

@@ -13,15 +13,15 @@ export const newCluster: LifeEvent = {
     const keyBackup = [join(lost.folder, 'keys.backup'), '--passphrase-file', passphrase];
     await life.workload.pause();
     const snapshot = await saveBackup(life, 'new-cluster');
-    await life.pickMember().hypersync('personal-data', 'keys', 'backup', ...keyBackup);
+    await life.pickMember().hypersync('personal-data', 'keys', 'save', ...keyBackup);
     const rewind = life.remember();
     // This erases a subject that is in both backups. The erasure reaches the key backup when that is renewed.
     await life.work();
-    await life.pickMember().hypersync('personal-data', 'keys', 'backup', ...keyBackup);
+    await life.pickMember().hypersync('personal-data', 'keys', 'save', ...keyBackup);
     await life.stopApplications();
     await lost.stop();
 
-    life.cluster = life.newCluster(lost.featureVersion);
+    life.cluster = life.newCluster();
     // Then the new members' files have neither a policy nor personal data, which must come from the backup.
     life.cluster.ownsSettings = lost.ownsSettings;
     await life.cluster.form(join(lost.members[0]!.host.folder, 'root'));

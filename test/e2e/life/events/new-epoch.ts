@@ -15,10 +15,10 @@ export const newEpoch: LifeEvent = {
       await member.hypersync('quota', '--history', '50000');
       return;
     }
-    const { epoch } = await member.hypersync('governance', 'enable', '--epoch-seconds', '5');
+    const { epoch } = await member.hypersync('governance', 'enable', '--epoch-length', '5s');
     await until('the schedule has ended the epoch', async () => (await member.get('/v1/cluster')).epoch > epoch);
     await member.hypersync('governance', 'stake', staker.id, String(stake));
     life.cluster.stakes.set(staker.id, stake);
-    await member.hypersync('governance', 'enable', '--epoch-seconds', String(EPOCH_SECONDS));
+    await member.hypersync('governance', 'enable', '--epoch-length', `${EPOCH_SECONDS}s`);
   },
 };

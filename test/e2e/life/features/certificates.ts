@@ -7,8 +7,6 @@ import type { Feature, Life } from '../life.ts';
 import { OTHER_MECHANISM } from '../releases.ts';
 
 const KEY = `${ACME.prefix}payment`;
-/** The cluster keeps the record of its epochs from this feature version on. */
-const RECORD_VERSION = 3;
 
 interface Receipt {
   readonly value: string;
@@ -42,14 +40,12 @@ export function certificates(life: Life): Feature {
   return {
     name: 'certificates',
     async use() {
-      if (life.cluster.featureVersion < RECORD_VERSION) return;
       const value = String(++count);
       const { position, certificate } = await life.cluster.client(ACME.client).propose(KEY, value);
       const { epoch } = position;
       if (certificate.length > 0 && !receipts.has(epoch)) receipts.set(epoch, { value, epoch, certificate });
     },
     async check() {
-      if (life.cluster.featureVersion < RECORD_VERSION) return;
       assert.ok(receipts.size > 0 || life.cluster.mechanism === OTHER_MECHANISM, 'No write has had a certificate.');
       const member = life.anyMember();
       // A linearizable read brings the member to the epoch of the latest receipt.

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { assertDenied, assertNoSuchLease } from '../failures.ts';
+import { assertNoSuchLease } from '../failures.ts';
 import { otherTenant, TENANTS, type Tenant } from '../identities.ts';
 import type { Feature, Life } from '../life.ts';
 import { PROTOCOLS } from '../protocols.ts';
@@ -9,22 +9,17 @@ import { forAll, until } from '../wait.ts';
 const LONG_TTL_SECONDS = 3000;
 const SHORT_TTL_SECONDS = 1;
 
-/** From this feature version on, a new lease belongs to its tenant, and does not exist for others. */
-const OWNERS_VERSION = 3;
-
 /** A lease with one key, which nobody renews. */
 interface Lasting {
   readonly tenant: Tenant;
   readonly lease: number;
   readonly key: string;
-  readonly featureVersion: number;
 }
 
 /** A lease ends neither early nor never, takes its keys with it, and is out of the other tenant's reach. */
 export function leases(life: Life): Feature {
   const random = life.workloadRandom;
-  /** One from each feature version that the cluster has had. */
-  const lasting: Lasting[] = [];
+  let lasting: Lasting | undefined;
   const revokedKeys = new Set<string>();
   /** The lease from the previous check, which has had the whole event to expire. */
   let expiring: { readonly tenant: Tenant; readonly lease: number } | null = null;
@@ -41,27 +36,26 @@ export function leases(life: Life): Feature {
     );
   }
 
-  async function assertProtected({ tenant, lease, featureVersion }: Lasting): Promise<void> {
-    const assertRefused = featureVersion >= OWNERS_VERSION ? assertNoSuchLease : assertDenied;
+  async function assertProtected({ tenant, lease }: Lasting): Promise<void> {
     const { client, prefix } = otherTenant(tenant);
     await forAll(life.cluster.members, (member) =>
       forAll(PROTOCOLS, async (protocol) => {
         const store = member.store(protocol, client);
         const what = `the other tenant's lease at "${member.id}" over ${protocol}`;
-        if (random.chance(1, 2)) await assertRefused(`"${client}" to revoke ${what}`, store.revoke(lease));
-        else await assertRefused(`"${client}" to attach a key to ${what}`, store.put(`${prefix}foreign`, 'x', lease));
+        if (random.chance(1, 2)) await assertNoSuchLease(`"${client}" to revoke ${what}`, store.revoke(lease));
+        else
+          await assertNoSuchLease(`"${client}" to attach a key to ${what}`, store.put(`${prefix}foreign`, 'x', lease));
       }),
     );
   }
 
   async function grantLasting(): Promise<void> {
-    const { featureVersion } = life.cluster;
-    if (lasting.at(-1)?.featureVersion === featureVersion) return;
+    if (lasting !== undefined) return;
     const tenant = random.pick(TENANTS);
-    const key = `${tenant.prefix}leased/lasting-${featureVersion}`;
+    const key = `${tenant.prefix}leased/lasting`;
     const lease = await life.anyStore(tenant.client).grant(LONG_TTL_SECONDS);
     await life.anyStore(tenant.client).put(key, 'alive', lease);
-    lasting.push({ tenant, lease, key, featureVersion });
+    lasting = { tenant, lease, key };
   }
 
   async function checkExpiry(): Promise<void> {
@@ -89,9 +83,8 @@ export function leases(life: Life): Feature {
       revokedKeys.add(key);
     },
     async check() {
-      await grantLasting();
-      await assertProtected(lasting.at(-1)!);
-      await Promise.all([forAll(lasting, assertKept), checkExpiry()]);
+      await assertProtected(lasting!);
+      await Promise.all([assertKept(lasting!), checkExpiry()]);
     },
   };
 }

@@ -50,7 +50,7 @@ export function locks(life: Life): Feature {
     async start() {
       // The holder has exited, and its successor does not wait for the TTL.
       if (held !== null) await revokeStopped(held.lease.id);
-      // The claim has another lease at feature version 2, and after a restore of an earlier holder.
+      // The claim has another lease after a restore of an earlier holder.
       const revocations: Promise<unknown>[] = [];
       held = await acquire(HELD, HELD_TTL_SECONDS, (_, lease) => revocations.push(revokeStopped(lease)));
       await Promise.all(revocations);

@@ -62,7 +62,7 @@ export const REGISTRY_ERRORS = {
   },
   'HS-1809': {
     title: 'Registry tree failed its integrity check',
-    cause: 'The fsck command found files that are missing, modified, unsigned, unreferenced or unexpected.',
+    cause: 'hyper-registry verify found files that are missing, modified, unsigned, unreferenced or unexpected.',
     hint: 'Restore the reported files from a backup or publish them again, then rerun hyper-registry verify.',
     exit: 65,
     http: 500,

@@ -14,13 +14,13 @@ export interface ChangeFlags extends AuthorizerFlags {
   readonly override?: boolean;
   readonly replaces?: string;
   readonly yes?: boolean;
-  /** Set if the settings come from a backup. Nodes of release 0.3.0 refuse it. */
+  /** Set if the settings come from a backup. */
   readonly fromBackup?: true;
 }
 
 /** Returns the security settings in force on a node. */
 export function readSecurity(remote: Remote): Promise<SecurityState> {
-  return remote.call('getSecuritySettings').catch(explainOlderNode);
+  return remote.call('getSecuritySettings');
 }
 
 /** Asks a node what a change of the settings would do. */
@@ -30,7 +30,7 @@ export function planChange(
   settings: SecurityChange['settings'],
 ): Promise<SecurityPlan> {
   const body = { settings, override: flags.override === true, fromBackup: flags.fromBackup };
-  return remoteOf(context, flags).call('planSecuritySettings', { body }).catch(explainOlderNode);
+  return remoteOf(context, flags).call('planSecuritySettings', { body });
 }
 
 /** Sends all settings, so that Byzantine members propose the same whatever their own files say. */
@@ -82,15 +82,4 @@ export async function changeSettings(
   const since = changed.revision === null ? '' : `, after revision ${changed.revision}`;
   const outcome = `The settings are in force from epoch ${changed.epoch}${since}. A member that is down adopts them when it returns.`;
   return finish('applied', asks ? outcome : `${preview}\n${outcome}`, changed);
-}
-
-function explainOlderNode(thrown: unknown): never {
-  if (!(thrown instanceof HyperSyncError) || thrown.code !== codes.routeNotFound) throw thrown;
-  throw new HyperSyncError(
-    codes.unsupportedOperation,
-    'The node runs a release that reads these settings only from files.',
-    {
-      hint: 'Upgrade every member, and then run hypersync feature-version raise.',
-    },
-  );
 }

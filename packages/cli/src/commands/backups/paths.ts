@@ -11,7 +11,7 @@ export interface BackupPaths {
   readonly configuration: string;
   /** The instance of `hypersync-backup@.timer` that belongs to the node; null if its files are elsewhere. */
   readonly instance: string | null;
-  /** The settings. They are not in the node's file, because earlier runtimes refuse a key that they do not know. */
+  /** The settings. They are not in the node's file, so that a command can change them without a restart. */
   readonly settings: string;
   /** The default destination. It also holds the status, the lock, and a file on its way to or from a bucket. */
   readonly home: string;

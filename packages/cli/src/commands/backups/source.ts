@@ -2,7 +2,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster } from '@hypersync/api/rest';
 import { codes, errorFrom, HyperSyncError, sha256Hex, toUtf8, type ErrorCode } from '@hypersync/base';
-import { hasFeature } from '@hypersync/kv-model';
 import type { Context } from '../../context.ts';
 import type { Remote } from '../../remote/remote.ts';
 import { memberFolderOf, type Series } from './backup.ts';
@@ -12,7 +11,7 @@ const POLL_MS = 500;
 const PASSING: ReadonlySet<ErrorCode> = new Set([codes.connectionLost, codes.nodeNotRunning, codes.nodeNotReady]);
 
 export interface SeriesRequest {
-  /** The cluster's CA certificate, which stands in for the ID below feature version 4. */
+  /** The cluster's CA certificate, which stands in for the ID of a cluster that has none. */
   readonly authority: string;
   readonly waitSeconds: number;
   /** A node that is not ready may be behind, or may have lost its data. */
@@ -42,10 +41,9 @@ export async function awaitSeries({ environment }: Context, remote: Remote, requ
 }
 
 /** Returns why no backup can be taken from this member now, or null if one can. */
-function obstacleIn({ epoch, featureVersion = 1, identity, health }: Cluster, mustBeReady: boolean): string | null {
+function obstacleIn({ epoch, identity, health }: Cluster, mustBeReady: boolean): string | null {
   // Under a mechanism that needs no quorum, a founder is ready before it knows the ID.
-  if (epoch === 1 && hasFeature(featureVersion, 'clusterIdentity') && identity?.clusterId === null)
-    return 'The cluster has not been founded yet.';
+  if (epoch === 1 && identity?.clusterId === null) return 'The cluster has not been founded yet.';
   return mustBeReady ? (identity?.waiting ?? health?.reason?.message ?? null) : null;
 }
 

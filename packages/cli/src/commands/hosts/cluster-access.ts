@@ -13,8 +13,7 @@ import {
   type Member,
 } from '@hypersync/enrollment';
 import { apiAddressOf, probe } from '@hypersync/enrollment/ports';
-import { DEFAULT_SECURITY, securityDigest, withRevocations } from '@hypersync/host';
-import { hasFeature } from '@hypersync/kv-model';
+import { DEFAULT_SECURITY, securityDigest } from '@hypersync/host';
 import { isLoopback, splitAddress, type Credentials } from '@hypersync/network';
 import { activeCatalog } from '../../catalog.ts';
 import type { Context } from '../../context.ts';
@@ -82,14 +81,13 @@ export function clusterAccess(context: Context, root: string, credentials: () =>
       const others = view.up.flatMap((name) => view.members.filter(({ id }) => id === name && id !== member.id));
       return add(contactsOf(others), view, { member, keys, onProgress });
     },
-    async record(known, { mechanism, keys: recorded }, keys) {
+    async record(known, { mechanism }, keys) {
       const contacts = contactsOf(known);
-      const target = { mechanism, ...(recorded !== null && { credentials: keys }) };
+      const target = { mechanism, credentials: keys };
       const { asked, reason } = await planWith(contacts, target);
       // A request that is bound to fail would raise the alert for failed migrations at every attempt.
       if (reason !== null) throw new HyperSyncError(codes.migrationNotPossible, `${reason}.`);
-      if (recorded === null) await revoke(asked, keys, context.environment.clock.now());
-      else await askAuthorizers(asked, (api) => api.call('startMigration', { body: target }));
+      await askAuthorizers(asked, (api) => api.call('startMigration', { body: target }));
     },
     async refuses(member, own) {
       const [contact] = contactsOf([member], own);
@@ -135,7 +133,7 @@ async function askAll<T>(
 
 async function readView(context: Context, contacts: readonly Contact[]): Promise<ClusterView> {
   const answers = await askAll(contacts, async (api) => {
-    const [listed, { mechanism, featureVersion }, { keys, revoked }] = await Promise.all([
+    const [listed, { mechanism }, { keys, revoked }] = await Promise.all([
       api.call('listMembers') as Promise<unknown>,
       api.call('getMechanismInUse'),
       readCredentialRecord(api),
@@ -143,8 +141,7 @@ async function readView(context: Context, contacts: readonly Contact[]): Promise
     if (!LISTED(listed))
       throw new HyperSyncError(codes.connectionLost, `${api.address} lists its members without keys.`);
     const members = listed.members.map(({ id, address, publicKey }) => ({ id, address, publicKey }));
-    const recorded = { keys: hasFeature(featureVersion, 'keyRecords') ? keys : null, revoked };
-    return { epoch: listed.epoch, mechanism, members, hasQuorum: listed.mayStillFail >= 0, ...recorded };
+    return { epoch: listed.epoch, mechanism, members, hasQuorum: listed.mayStillFail >= 0, keys, revoked };
   });
   const trustsOne = (mechanism: string): boolean =>
     activeCatalog(context).mechanisms.find(({ id }) => id === mechanism)?.capabilities.faults === 'crash';
@@ -186,7 +183,7 @@ async function add(
   const target = {
     mechanism: view.mechanism,
     members: [...others, predecessor === undefined ? member : { ...member, address: '' }],
-    ...(view.keys !== null && { credentials: keys }),
+    credentials: keys,
     // The only loss is that of the writes which the old host has not passed on.
     ...(predecessor !== undefined && { replaces: [id], allowWeaker: true }),
     ...(predecessor !== undefined && predecessor.address !== address && { addresses: { [id]: address } }),
@@ -207,19 +204,6 @@ async function add(
       onProgress('The members are still deciding on this host.');
     }
   }
-}
-
-/** Below feature version 5, only the security settings can hold a revocation. */
-async function revoke(asked: readonly Remote[], keys: readonly KeyRecord[], now: number): Promise<void> {
-  const { settings, sha256: replaces } = await readSecurity(asked[0]!);
-  const { revoked } = withRevocations(
-    settings,
-    keys.map(({ name, sha256, expires }) => ({ name, sha256, expires })),
-    now,
-  );
-  await askAuthorizers(asked, (api) =>
-    api.call('changeSecuritySettings', { body: { settings: { revoked }, replaces } }),
-  );
 }
 
 /**

@@ -28,13 +28,9 @@ export async function adoptRelease(context: Context, wanted: ClusterRelease): Pr
   if (isSame && (own.license !== null || wanted.license === null)) return;
   context.report.note(`Installing release ${wanted.release} of the tier ${wanted.tier}, which the cluster runs.`);
   const license = own.tier === wanted.tier && own.license !== null ? null : wanted.license;
-  const args = [...installerArguments(wanted), '--yes', '--wait', '60'];
+  const args = [...installerArguments(wanted), '--replacement', '--yes', '--wait', '60'];
   try {
-    await runInstaller(context, args, {
-      // An older installer would refuse the flag.
-      HYPERSYNC_REPLACEMENT: 'true',
-      ...(license !== null && { HYPERSYNC_LICENSE: license }),
-    });
+    await runInstaller(context, args, license === null ? {} : { HYPERSYNC_LICENSE: license });
   } catch (cause) {
     const { code, message, hint } = errorFrom(cause);
     const advice =

@@ -13,7 +13,6 @@ export async function leader(
 ): Promise<number> {
   const remote = remotesOf(context, flags)[0]!;
   const status = await remote.call('getLeader');
-  // A node of an earlier release names no mode, and cannot move its leader.
   const { mode = 'fixed', successor } = status;
   const print = (current: string | null, text: string): number => {
     const facts = { mode, leader: current, previous: status.leader, changed: current !== status.leader };

@@ -192,7 +192,6 @@ const NEEDS_STORE = 'For that, it needs a quorum and a mechanism with total orde
 
 /** Prints the state of the node's data keys and of their backups. */
 export const status: Command = async (context, flags) => {
-  // A node of release 0.2.0 reports only its own keys.
   const keys = await remoteOf(context, flags).call('getDataKeys');
   const { liveKeys, destroyedKeys, complete, unsynchronized, missingValues = 0, backups } = keys;
   const comparison =

@@ -11,19 +11,8 @@ export interface KeysFlags extends BackupFlags {
   readonly yes?: boolean;
 }
 
-const ACTIONS_OF_FLAG = [
-  ['validFor', '--valid-for', ['save']],
-  ['acceptExpired', '--accept-expired', ['restore']],
-  ['passphraseFile', '--passphrase-file', ['save', 'restore']],
-  ['passphraseStdin', '--passphrase-stdin', ['save', 'restore']],
-  ['yes', '--yes', ['discard-missing']],
-] as const;
-
 /** Runs `save FILE`, `restore FILE`, `forget ID` or `discard-missing`. */
 export async function keys(context: Context, flags: KeysFlags, action: KeysAction, target = ''): Promise<number> {
-  for (const [name, flag, only] of ACTIONS_OF_FLAG)
-    if (flags[name] !== undefined && !only.some((one) => one === action))
-      throw usageError(`${flag} applies only to keys ${only.join(' and ')}.`);
   const actions = { save: backUpKeys, restore: restoreKeys, forget, 'discard-missing': discardMissing };
   return actions[action](context, flags, target);
 }

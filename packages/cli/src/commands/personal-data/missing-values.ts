@@ -22,7 +22,7 @@ export function missingValuesError(count: number | null | undefined): HyperSyncE
   return new HyperSyncError(codes.dataKeysMissing, message);
 }
 
-/** Returns the number of values whose key a node lacks; null if it cannot tell, as one of release 0.2.0 cannot. */
+/** Returns the number of values whose key a node lacks; null if it cannot tell. */
 export async function askMissingValues(remote: Remote): Promise<number | null> {
   try {
     const { missingValues } = await remote.call('getDataKeys');

@@ -1,5 +1,5 @@
 import type { Cluster, Finding, Identity, Quarantine, Unreadiness, UpgradeProgress } from '@hypersync/api/rest';
-import { codes, isHyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { Remote } from '../../remote/remote.ts';
 import { askMissingValues } from '../personal-data/missing-values.ts';
 import { memberRelease, type MemberRelease } from '../upgrade/summary.ts';
@@ -14,7 +14,7 @@ interface RunningMember extends MemberRelease {
   readonly lag: number | null;
 }
 
-/** The fields of a node's report that `status` passes on. Those that an earlier release omits get a default. */
+/** The fields of a node's report that `status` passes on. Those that the node omits get a default. */
 type ReportedFields = Required<
   Pick<
     Cluster,
@@ -60,16 +60,22 @@ export interface Running extends ReportedFields {
   readonly violators: readonly string[];
   /** The upgrade in progress, or else the last one. */
   readonly upgrade: UpgradeProgress | null;
-  /** Null for a node of an earlier release. */
   readonly identity: Identity | null;
 }
 
 /** Asks a node for everything that `status` shows about it and its cluster. */
 export async function runningOf(remote: Remote): Promise<Running> {
   const [cluster, installation] = await Promise.all([remote.call('getCluster'), remote.call('getInstallation')]);
-  const { node, epoch, leader, mayStillFail, migration, fault, mechanism } = cluster;
-  const reason =
-    cluster.health === undefined ? inferredReason(cluster) : (cluster.health.reason ?? fullReason(cluster));
+  const { node, epoch, leader, mayStillFail, migration, fault, mechanism, health } = cluster;
+  if (health === undefined)
+    throw new HyperSyncError(
+      codes.unsupportedOperation,
+      `Node "${node}" runs a release that this command cannot read.`,
+      {
+        hint: 'See "Older versions" in the manual.',
+      },
+    );
+  const reason = health.reason ?? fullReason(cluster);
   return {
     node,
     generation: installation.generation,
@@ -84,7 +90,7 @@ export async function runningOf(remote: Remote): Promise<Running> {
       id,
       connected: peer?.connected ?? true,
       problem: peer?.problem ?? null,
-      lag: cluster.health?.members.find((member) => member.id === id)?.lag ?? null,
+      lag: health.members.find((member) => member.id === id)?.lag ?? null,
       ...memberRelease(cluster, id),
     })),
     fault: fault === null ? null : `${fault.code}: ${fault.message}`,
@@ -110,7 +116,7 @@ export async function runningOf(remote: Remote): Promise<Running> {
   };
 }
 
-/** Returns none if the node is of an earlier release, or does not give this report. */
+/** Returns none if the node does not give this report. */
 async function askViolators(remote: Remote): Promise<readonly string[]> {
   try {
     const { forks } = await remote.call('getGovernance');
@@ -125,11 +131,4 @@ async function askViolators(remote: Remote): Promise<readonly string[]> {
 function fullReason({ node, state }: Cluster): Unreadiness | null {
   if (state?.isFull !== true) return null;
   return { kind: 'waiting', message: `Node "${node}" refuses writes, because its state has reached its limit.` };
-}
-
-/** Derives the reason from the fields that every release reports. */
-function inferredReason({ node, status: mechanism, fault }: Cluster): Unreadiness | null {
-  if (fault !== null)
-    return { kind: fault.code === codes.nodeNotInCluster ? 'removed' : 'not-running', message: fault.message };
-  return mechanism?.ready === true ? null : { kind: 'no-quorum', message: `Node "${node}" cannot reach a quorum.` };
 }

@@ -30,9 +30,7 @@ export async function lease(
     show,
     list,
   };
-  if (flags.once === true && name !== 'keep-alive') throw usageError('--once applies only to lease keep-alive.');
   const { holderStopped } = flags;
-  if (holderStopped === true && name !== 'revoke') throw usageError('--holder-stopped applies only to lease revoke.');
   const number = name === 'grant' ? ttlOf(argument!, 'The TTL') : leaseIdOf(argument ?? '1');
   const options = { ...timeoutOf(flags), holderStopped };
   await withClient(context, flags, (client) => actions[name](context, client, number, options));

@@ -3,13 +3,12 @@ import type { UpgradePlan, UpgradeProgress, UpgradeRequest, UpgradeStatus, Upgra
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { confirm } from '../../confirm.ts';
 import { secondsFlag, usageError, type Context } from '../../context.ts';
-import { askAuthorizers, type AuthorizerFlags } from '../../remote/authorizers.ts';
+import { authorizersOf, askAuthorizers, type AuthorizerFlags } from '../../remote/authorizers.ts';
 import { remotesOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { discoverMembers } from '../../remote/member-apis.ts';
 import type { Remote } from '../../remote/remote.ts';
 import { createReporter } from '../../report.ts';
 import { shellCommand } from '../../shell-command.ts';
-import { requireJointStart, upgradeAuthorizers } from './authorizers.ts';
 import {
   isInProgress,
   nothingToDoText,
@@ -57,8 +56,7 @@ export async function upgrade(context: Context, flags: UpgradeFlags): Promise<nu
   if (obstacle !== null) throw obstacle;
   const { allowDowntime, soak, stepTimeout } = flags;
   const command = { words: ['upgrade'], flags: { ...target, allowDowntime, soak, stepTimeout, yes: true } };
-  const authorizers = await upgradeAuthorizers(context, flags, before, command);
-  await requireJointStart(authorizers);
+  const authorizers = await authorizersOf(context, flags, command);
   await requireConsent(context, flags, plan);
   watcher.add(await discoverMembers(context, flags, remote));
   const last = await explainInterruption(context, flags, async () => {
@@ -104,9 +102,9 @@ export async function watchUpgrade(context: Context, flags: NodeFlags): Promise<
 
 /** Aborts the upgrade in progress, and follows it until the members have settled. */
 export async function abortUpgrade(context: Context, flags: AbortFlags): Promise<number> {
-  const { watcher, ...sighting } = await attach(context, flags);
+  const { watcher } = await attach(context, flags);
   const command = { words: ['upgrade', 'abort'], flags: { keep: flags.keep } };
-  const authorizers = await upgradeAuthorizers(context, flags, sighting, command);
+  const authorizers = await authorizersOf(context, flags, command);
   const last = await explainInterruption(context, flags, async () => {
     const body = { keep: flags.keep === true };
     const abort = (remote: Remote): Promise<UpgradeProgress> => remote.call('abortUpgrade', { body });

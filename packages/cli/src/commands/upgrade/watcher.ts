@@ -137,7 +137,7 @@ export class UpgradeWatcher {
     } catch (thrown) {
       this.#context.environment.interrupted.throwIfAborted();
       if (!isHyperSyncError(thrown)) throw thrown;
-      return thrown.code === codes.routeNotFound ? outdated(remote) : thrown;
+      return thrown;
     }
   }
 
@@ -184,13 +184,5 @@ function superseded(followed: UpgradeProgress, successor: UpgradeProgress): Hype
     codes.upgradeFailed,
     `The outcome of the upgrade to ${releaseText(followed)} is unknown, because "${successor.by}" has since started an upgrade to ${releaseText(successor)}.`,
     { hint: 'Run hypersync upgrade watch to follow the new upgrade.' },
-  );
-}
-
-function outdated({ address }: Remote): HyperSyncError {
-  return new HyperSyncError(
-    codes.upgradeNotPossible,
-    `The node at ${address} runs a version before 0.3.0, which has no cluster upgrades.`,
-    { hint: 'Run hyper-install upgrade on each host and restart the nodes one at a time. Then start their updaters.' },
   );
 }

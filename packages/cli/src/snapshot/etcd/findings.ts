@@ -1,7 +1,7 @@
 /** @file Says what an import of an etcd snapshot leaves out. */
 import { formatSize, LIMITS } from '@hypersync/base';
 import type { EtcdSnapshotFile } from '@hypersync/etcd-api/snapshot';
-import { hasFeature, highestLimitsAt, RESERVED_PREFIX } from '@hypersync/kv-model';
+import { RESERVED_PREFIX } from '@hypersync/kv-model';
 import { counted } from '../../commands/personal-data/shared.ts';
 import type { Context } from '../../context.ts';
 import { printableKey } from './printable-key.ts';
@@ -46,12 +46,8 @@ export function reportFindings({ report }: Context, file: EtcdSnapshotFile, surv
   report.note(['An import leaves out:', ...leftOutLines(leftOut)].join('\n  '));
   for (const warning of warningsOf(file, survey)) report.warn(warning);
   if (unfitKeys.length + unfitLeases.length > 0) report.note('It cannot take:');
-  for (const key of unfitKeys)
-    report.note(`  The key "${key.key}" of revision ${key.modRevision}: ${why(key, survey)}.`);
-  const leaseFault = hasFeature(survey.featureVersion, 'wideLeases')
-    ? 'its ID collides or its TTL is too long'
-    : 'its ID or its TTL is too large';
-  for (const id of unfitLeases) report.note(`  The lease ${id}: ${leaseFault}.`);
+  for (const key of unfitKeys) report.note(`  The key "${key.key}" of revision ${key.modRevision}: ${why(key)}.`);
+  for (const id of unfitLeases) report.note(`  The lease ${id}: its ID collides or its TTL is too long.`);
   return { checksum: hasChecksum, bytes, leases: survey.leases.size, leftOut, unfitKeys, unfitLeases };
 }
 
@@ -80,14 +76,14 @@ function warningsOf({ facts }: EtcdSnapshotFile, { largestBytes }: EtcdSurvey): 
   ].filter((line) => line !== false);
 }
 
-function why({ reason, keyBytes, valueBytes }: UnfitKey, { featureVersion }: EtcdSurvey): string {
+function why({ reason, keyBytes, valueBytes }: UnfitKey): string {
   switch (reason) {
     case 'key-too-long':
       return `it has ${keyBytes} bytes, and the limit is ${LIMITS.storeKeyBytes}`;
     case 'reserved':
       return `the prefix ${RESERVED_PREFIX} is reserved`;
     case 'value-too-large':
-      return `it has ${keyBytes + valueBytes} bytes with its value, and the limit is ${highestLimitsAt(featureVersion).requestBytes}`;
+      return `it has ${keyBytes + valueBytes} bytes with its value, and the limit is ${LIMITS.storeRequestBytes}`;
     case 'lease':
       return 'its lease cannot be taken';
   }

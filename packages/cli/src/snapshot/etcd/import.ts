@@ -1,25 +1,18 @@
 /** @file Verifies a snapshot of etcd, and restores it as one upload. It is loaded only for such a file. */
-import { codes, formatSize, HyperSyncError, LIMITS, sha256Hex, toUtf8 } from '@hypersync/base';
+import { codes, formatSize, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
 import { EtcdSnapshotFile } from '@hypersync/etcd-api/snapshot';
-import { FEATURE_VERSION, type NodeReport, type SnapshotHead, type StateUsage } from '@hypersync/host';
-import {
-  encodeSavedEntry,
-  encodeSavedLease,
-  hasFeature,
-  RAISE_FEATURE_VERSION,
-  rebuiltRevision,
-} from '@hypersync/kv-model';
+import type { NodeReport, SnapshotHead, StateUsage } from '@hypersync/host';
+import { encodeSavedEntry, encodeSavedLease, rebuiltRevision } from '@hypersync/kv-model';
 import { counted } from '../../commands/personal-data/shared.ts';
 import { usageError, type Context } from '../../context.ts';
-import { commitRestore, type Uploaded } from '../commit.ts';
 import { keysText, progressOf, type SnapshotResult } from '../file.ts';
 import type { SnapshotInput } from '../input.ts';
 import { OmittedKeys } from '../live-keys.ts';
 import { refuseEmpty, requireConsent, type ConsentFlags } from '../losses.ts';
 import { reportMovedLeases } from '../moved-leases.ts';
 import type { SecurityFlags } from '../restore-security.ts';
-import { beginRestore, grantEmptyLeases } from '../restore.ts';
+import { beginRestore } from '../restore.ts';
 import { Upload } from '../upload.ts';
 import { reportFindings, type Findings } from './findings.ts';
 import { surveyFile, type EtcdSurvey } from './survey.ts';
@@ -41,10 +34,10 @@ interface Source {
   readonly findings: Findings;
 }
 
-/** Checks a file, and reports what a cluster at the newest feature version would leave out. */
+/** Checks a file, and reports what an import would leave out. */
 export async function verifyEtcdSnapshot(context: Context, input: SnapshotInput): Promise<SnapshotResult> {
   await using file = await EtcdSnapshotFile.open(input.path, context.environment.interrupted, input.name);
-  const { head, survey, findings } = await readSource(context, input, file, FEATURE_VERSION);
+  const { head, survey, findings } = await readSource(context, input, file);
   context.report.note(`The keys take ${formatSize(survey.bytes)} of a cluster's quota.`);
   const entries = survey.entries + survey.unfitKeys.length;
   const outcome = findings.checksum ? 'is an intact snapshot of etcd' : 'is a well-formed database of etcd';
@@ -61,25 +54,26 @@ export async function importEtcdSnapshot(
   flags: ImportFlags,
 ): Promise<SnapshotResult> {
   await using file = await EtcdSnapshotFile.open(input.path, context.environment.interrupted, input.name);
-  const source = await readSource(context, input, file, (await readTarget(client)).featureVersion);
+  // A cluster that cannot take the file is refused before the whole file is read.
+  await readUsage(client);
+  const source = await readSource(context, input, file);
   const { head, survey, findings } = source;
   if (flags.skipUnfit !== true) refuseUnfit(source);
   refuseEmpty(input, survey.entries, flags);
   refuseUnprotected(source, flags);
   requireConsent(flags, lossesIn(file), 'Take a snapshot with etcdctl snapshot save.');
-  const { state } = await readTarget(client);
+  const state = await readUsage(client);
   const exact = flags.exact === true || state.bytes === 0;
   checkQuota(source, state);
   if (state.bytes > 0) context.report.warn(exact ? replacingText(state) : mergingText(source, state));
   if (survey.leases.size > 0) context.report.note(leasesText(exact));
 
   const uploaded = await upload(context, client, source, exact);
-  if (exact && flags.exact !== true && (await readTarget(client)).state.bytes > 0)
+  if (exact && flags.exact !== true && (await readUsage(client)).bytes > 0)
     throw new HyperSyncError(codes.restoreFailed, 'Keys were written during the import. Nothing was restored.', {
       hint: 'Stop the clients. Then run the command with --exact to replace their keys, or as it is to merge.',
     });
-  await commitRestore(context, client, uploaded);
-  if (exact && !hasFeature(survey.featureVersion, 'savedLeases')) await grantEmptyLeases(client, source);
+  await client.execute({ type: 'restore-commit', ...uploaded });
   const moved = exact ? {} : await reportMovedLeases(context, client, source);
   const fields = { exact, atomic: true, security: 'absent', ...moved, etcd: findings };
   const outcome = `was ${exact ? 'restored' : 'merged'} from etcd's revision ${head.revision}`;
@@ -90,13 +84,12 @@ async function readSource(
   context: Context,
   { name: path, isPiped }: SnapshotInput,
   file: EtcdSnapshotFile,
-  featureVersion: number,
 ): Promise<Source> {
   if (isPiped && !file.facts.hasChecksum)
     throw new HyperSyncError(codes.snapshotCorrupt, `The etcd snapshot ${path} ends without its checksum.`, {
       hint: 'Check the command that writes to the pipe. A copy of member/snap/db has no checksum, so pass that as a file.',
     });
-  const survey = await surveyFile(context, { path, file }, featureVersion);
+  const survey = await surveyFile(context, { path, file });
   const { revision, term, index, modifiedAt } = file.facts;
   const head: SnapshotHead = {
     mechanism: 'etcd',
@@ -109,20 +102,13 @@ async function readSource(
 }
 
 /** @throws HS-2019 if the cluster has no revisions. */
-async function readTarget(client: Client): Promise<{ readonly featureVersion: number; readonly state: StateUsage }> {
-  const report = (await client.status()) as Pick<NodeReport, 'featureVersion' | 'mechanism' | 'state'>;
-  const { featureVersion = 1, mechanism, state } = report;
+async function readUsage(client: Client): Promise<StateUsage> {
+  const { mechanism, state } = (await client.status()) as Pick<NodeReport, 'mechanism' | 'state'>;
   if (mechanism.guarantee !== 'total-order')
     throw new HyperSyncError(
       codes.unsupportedOperation,
       `Mechanism "${mechanism.id}" has neither revisions nor leases, which a snapshot of etcd needs.`,
       { hint: 'Migrate to a total-order mechanism, as with hypersync migrate start --to raft.' },
-    );
-  if (!hasFeature(featureVersion, 'revisionedStore'))
-    throw new HyperSyncError(
-      codes.unsupportedOperation,
-      'Feature version 1 has neither revisions nor leases, which a snapshot of etcd needs.',
-      { hint: RAISE_FEATURE_VERSION },
     );
   if (state == null)
     throw new HyperSyncError(
@@ -132,7 +118,7 @@ async function readTarget(client: Client): Promise<{ readonly featureVersion: nu
         hint: 'Run the command again once hypersync status reports the node as ready.',
       },
     );
-  return { featureVersion, state };
+  return state;
 }
 
 /** etcd's users and roles have no counterpart that an import could put in force. */
@@ -153,21 +139,19 @@ function lossesIn({ facts }: EtcdSnapshotFile): readonly string[] {
   ].filter((loss) => loss !== false);
 }
 
-function refuseUnfit({ path, survey, findings: { unfitKeys, unfitLeases } }: Source): void {
+function refuseUnfit({ path, findings: { unfitKeys, unfitLeases } }: Source): void {
   const parts = [
     unfitKeys.length > 0 && keysText(unfitKeys.length),
     unfitLeases.length > 0 && counted(unfitLeases.length, 'lease'),
   ].filter((part) => part !== false);
   if (parts.length === 0) return;
-  const isVersionBound = unfitLeases.length > 0 || unfitKeys.some(({ reason }) => reason === 'value-too-large');
-  const remedy =
-    !hasFeature(survey.featureVersion, 'etcdLimits') && isVersionBound
-      ? `Feature version 3 takes larger values, and etcd's leases. ${RAISE_FEATURE_VERSION}`
-      : 'Change them in etcd, and take another snapshot.';
   throw new HyperSyncError(
     codes.limitExceeded,
     `${path} has ${parts.join(' and ')} that this cluster cannot take. Nothing was restored.`,
-    { hint: `${remedy} Or pass --skip-unfit to restore the rest.`, details: { unfitKeys, unfitLeases } },
+    {
+      hint: 'Change them in etcd, and take another snapshot. Or pass --skip-unfit to restore the rest.',
+      details: { unfitKeys, unfitLeases },
+    },
   );
 }
 
@@ -204,17 +188,20 @@ function mergingText({ survey }: Source, { bytes, quotaBytes }: StateUsage): str
 }
 
 /** Sends what the store does not have yet, and returns the arguments of the commit. */
-async function upload(context: Context, client: Client, source: Source, exact: boolean): Promise<Uploaded> {
+async function upload(
+  context: Context,
+  client: Client,
+  source: Source,
+  exact: boolean,
+): Promise<Record<'id' | 'length', number>> {
   const { sha256, revision: saved, modifiedAt } = source.file.facts;
   const revision = rebuiltRevision(saved, context.environment.clock.now(), modifiedAt.getTime());
   const omitted = exact ? new OmittedKeys() : await source.survey.leasedKeys.findInUse(context, client);
-  const digest = omitted.uploadDigest(sha256);
-  // The stream depends on the feature version, so an upload must not continue one from before that was raised.
-  const id = 1 + Number.parseInt(sha256Hex(toUtf8(`${digest} ${source.survey.featureVersion}`)).slice(0, 12), 16);
+  const id = 1 + Number.parseInt(omitted.uploadDigest(sha256).slice(0, 12), 16);
   const offset = await beginRestore(context, client, { type: 'restore-begin', id, exact, revision });
   if (offset > 0) context.report.note('Continuing an interrupted restore of this file.');
   const length = await new Upload(client, id, offset).send(encoded(context, source, exact, omitted));
-  return { id, exact, offset, length };
+  return { id, length };
 }
 
 async function* encoded(
@@ -223,9 +210,8 @@ async function* encoded(
   exact: boolean,
   omitted: OmittedKeys,
 ): AsyncGenerator<Uint8Array> {
-  if (hasFeature(survey.featureVersion, 'savedLeases'))
-    for (const { id, ttlSeconds, wideId, keys } of survey.leases.values())
-      if (exact || keys > 0) yield encodeSavedLease(id, ttlSeconds, '', wideId);
+  for (const { id, ttlSeconds, wideId, keys } of survey.leases.values())
+    if (exact || keys > 0) yield encodeSavedLease(id, ttlSeconds, '', wideId);
   const progress = progressOf(context, 'Sent', survey.entries);
   let sent = 0;
   for await (const key of file.sortedKeys()) {

@@ -1,17 +1,8 @@
 /** @file Finds out what a cluster can take of an etcd snapshot. */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { EtcdKey, EtcdLease, EtcdSnapshotFile } from '@hypersync/etcd-api/snapshot';
-import { KEY_OVERHEAD, maxKeysAt } from '@hypersync/host';
-import {
-  hasFeature,
-  highestLimitsAt,
-  isReserved,
-  narrowLeaseId,
-  placeLease,
-  wideIdFor,
-  RAISE_FEATURE_VERSION,
-  type SavedEntry,
-} from '@hypersync/kv-model';
+import { KEY_OVERHEAD } from '@hypersync/host';
+import { isReserved, placeLease, wideIdFor, type SavedEntry } from '@hypersync/kv-model';
 import type { Context } from '../../context.ts';
 import { progressOf } from '../file.ts';
 import { LeasedKeys } from '../live-keys.ts';
@@ -38,7 +29,6 @@ export interface ImportedLease {
 
 /** Counts the keys of an etcd snapshot that the cluster can take, and records those that it cannot. */
 export class EtcdSurvey {
-  readonly featureVersion: number;
   /** The number of keys that fit, and what they count toward the quota. */
   entries = 0;
   bytes = 0;
@@ -54,25 +44,16 @@ export class EtcdSurvey {
   readonly usedLeases = new Map<number, Uint8Array>();
   readonly leasedKeys = new LeasedKeys();
 
-  constructor(leases: readonly EtcdLease[], featureVersion: number) {
-    this.featureVersion = featureVersion;
-    const { leaseSeconds } = highestLimitsAt(featureVersion);
+  constructor(leases: readonly EtcdLease[]) {
     const taken = new Map<number, bigint>();
-    const hasAlternatives = hasFeature(featureVersion, 'alternativeStoreIds');
     for (const { id: etcdId, ttlSeconds } of leases) {
-      const placed = hasAlternatives ? placeLease(etcdId, (lease) => taken.get(lease)) : undefined;
-      const id = placed ?? narrowLeaseId(etcdId);
-      const wideId = wideIdFor(etcdId, id);
-      if (
-        ttlSeconds > leaseSeconds ||
-        taken.has(id) ||
-        (wideId !== undefined && !hasFeature(featureVersion, 'wideLeases'))
-      ) {
+      const id = placeLease(etcdId, (lease) => taken.get(lease));
+      if (id === undefined || taken.has(id) || ttlSeconds > LIMITS.leaseSeconds) {
         this.unfitLeases.add(etcdId);
         continue;
       }
       taken.set(id, etcdId);
-      this.leases.set(etcdId, { id, wideId, ttlSeconds: Math.max(1, ttlSeconds), keys: 0 });
+      this.leases.set(etcdId, { id, wideId: wideIdFor(etcdId, id), ttlSeconds: Math.max(1, ttlSeconds), keys: 0 });
     }
   }
 
@@ -104,7 +85,7 @@ export class EtcdSurvey {
   #whyUnfit({ key, value, lease }: EtcdKey): UnfitReason | null {
     if (key.length > LIMITS.storeKeyBytes) return 'key-too-long';
     if (isReserved({ key })) return 'reserved';
-    if (key.length + value.length > highestLimitsAt(this.featureVersion).requestBytes) return 'value-too-large';
+    if (key.length + value.length > LIMITS.storeRequestBytes) return 'value-too-large';
     return this.unfitLeases.has(lease) ? 'lease' : null;
   }
 }
@@ -116,10 +97,9 @@ export class EtcdSurvey {
 export async function surveyFile(
   context: Context,
   { path, file }: { readonly path: string; readonly file: EtcdSnapshotFile },
-  featureVersion: number,
 ): Promise<EtcdSurvey> {
   const { revision, leases } = file.facts;
-  const survey = new EtcdSurvey(leases, featureVersion);
+  const survey = new EtcdSurvey(leases);
   const progress = progressOf(context, 'Verified');
   let highest = revision;
   for await (const entry of file.keys()) {
@@ -133,13 +113,10 @@ export async function surveyFile(
     throw refuse(`the revision or version ${highest}`, LIMITS.savedRevision, 'Copy the keys with etcdctl make-mirror.');
   if (survey.leases.size > LIMITS.leases)
     throw refuse(`${survey.leases.size} leases`, LIMITS.leases, 'Let some expire, and take another snapshot.');
-  const maxKeys = maxKeysAt(featureVersion);
   for (const [id, { keys }] of survey.leases) {
-    if (keys <= maxKeys) continue;
-    const hint = hasFeature(featureVersion, 'etcdLimits')
-      ? 'Move some to another lease, and take another snapshot.'
-      : RAISE_FEATURE_VERSION;
-    throw refuse(`${keys} keys on the lease ${leaseText(id)}`, maxKeys, hint);
+    if (keys <= LIMITS.requestKeys) continue;
+    const hint = 'Move some to another lease, and take another snapshot.';
+    throw refuse(`${keys} keys on the lease ${leaseText(id)}`, LIMITS.requestKeys, hint);
   }
   return survey;
 }

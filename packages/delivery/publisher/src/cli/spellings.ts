@@ -4,8 +4,6 @@ import type { Spellings } from '@hypersync/base/command-line';
 export const SPELLINGS: Spellings = {
   overridable: ['--workspace', '--passphrase-file', '--output'],
   aliases: {
-    'sigstore configure': 'sigstore set',
-    'keys ceremony new-key': 'keys ceremony keygen',
     channels: 'channel',
     releases: 'release',
     licenses: 'license',
@@ -15,14 +13,9 @@ export const SPELLINGS: Spellings = {
     'installer build': 'installer',
   },
   suggestions: {
+    'keys ceremony new-key': ['keys ceremony keygen'],
     recall: ['yank --help'],
     unpublish: ['yank --help'],
     list: ['release list', 'channel list', 'license list'],
   },
-  unitFlags: [
-    ['bundle', '--days', '--valid-for', 'd'],
-    ['license issue', '--days', '--valid-for', 'd'],
-    ['license renew', '--days', '--extend-by', 'd'],
-    ['fleet', '--days', '--seen-within', 'd'],
-  ],
 };

@@ -50,7 +50,7 @@ it.for(IS_LONG ? STORES : STORES.slice(0, 1))(
     await reportFailure('Initech');
 
     const output = { write: () => {} };
-    for (const argv of [['prune', '--keep', '2'], ['fsck'], ['backup', '--to', join(vendor.box, 'backup')]]) {
+    for (const argv of [['prune', '--keep', '2'], ['verify'], ['backup', '--to', join(vendor.box, 'backup')]]) {
       const environment = { stdout: output, stderr: output, clock, env, stop: async () => {} };
       expect(await runProgram({ ...environment, argv: [...argv, '--tree', location] }), argv[0]).toBe(0);
     }

@@ -56,7 +56,7 @@ describe('license renew', () => {
     vendor.clock.set(NOW + (today + 3) * DAY);
     expect((await renew(...out)).json()).toEqual({ ...first, changed: false });
     expect((await license('renew', 'paid', ...out)).json()).toEqual({ ...first, changed: false });
-    expect(await refusal(renew('--days', '30'))).toContain('already renewed');
+    expect(await refusal(renew('--extend-by', '30d'))).toContain('already renewed');
     vendor.clock.set(NOW + (expires - 20) * DAY);
     expect((await renew()).json()).toMatchObject({ expires: day(expires + 365), sequence: 3 });
   });
@@ -72,16 +72,16 @@ describe('license renew', () => {
   });
 
   it('adds the term of the contract after a short extension, once', async () => {
-    await license('renew', 'paid', '--days', '7');
+    await license('renew', 'paid', '--extend-by', '7d');
     const renewed = await renew('--serial', 'year');
     expect(renewed.stderr).toContain('365-day term of paid');
     expect(renewed.json()).toMatchObject({ expires: day(737) });
-    await license('renew', 'year', '--days', '7');
+    await license('renew', 'year', '--extend-by', '7d');
     expect((await renew()).json()).toMatchObject({ expires: day(744), changed: false });
   });
 
   it('renews the higher tier that a customer has moved to, and names what remains if that is revoked', async () => {
-    await issue('larger', 'pro', '--days', '334');
+    await issue('larger', 'pro', '--valid-for', '334d');
     const renewed = await renew('--serial', 'renewed');
     expect(renewed.json()).toMatchObject({ tier: 'pro', renews: 'larger' });
     expect(renewed.stderr).toMatch(/paid .* is superseded by larger/);
@@ -91,7 +91,7 @@ describe('license renew', () => {
   });
 
   it('replaces the tokens of a revoked key as advised, also in a clone, and adds no term', async () => {
-    await issue('trial', 'pro', '--days', '30');
+    await issue('trial', 'pro', '--valid-for', '30d');
     expect((await renew('--serial', 'renewed')).stderr).toMatch(/the trial trial .* is still running/);
     const rotation = await runSigning(vendor, 'keys', 'rotate', '--role', 'licenses', '--revoke', 'licenses-1');
     const [ofTrial = [], ofPaid = []] = suggested(rotation.stderr);
@@ -126,7 +126,7 @@ describe('license renew', () => {
 describe('a trial', () => {
   it('leaves the paid license valid even if it outlasts it, and survives its license renewal', async () => {
     vendor.clock.set(NOW + 350 * DAY);
-    expect((await issue('trial', 'pro', '--days', '30')).json()).toMatchObject({ trial: true, sequence: 1 });
+    expect((await issue('trial', 'pro', '--valid-for', '30d')).json()).toMatchObject({ trial: true, sequence: 1 });
     const states = async (): Promise<unknown> =>
       (await runCli(vendor, ['status', '--output', 'json'])).json()['licenses'];
     expect(await states()).toMatchObject([{ state: 'due' }, { state: 'valid', trial: true }]);
@@ -135,7 +135,7 @@ describe('a trial', () => {
     expect([isRefusedAfter('trial', 'renewed'), isRefusedAfter('paid', 'renewed')]).toEqual([false, true]);
   });
 
-  it.for([['pro'], ['core', '--days', '30'], ['pro', '--days', '30', '--no-trial']])(
+  it.for([['pro'], ['core', '--valid-for', '30d'], ['pro', '--valid-for', '30d', '--no-trial']])(
     'is not assumed for a change of the paid tier (%#)',
     async ([tier = '', ...flags]) => {
       await issue('next', tier, ...flags);
@@ -150,10 +150,10 @@ describe('a trial', () => {
 
   it('does not hide the paid license when their key is revoked', async () => {
     const toReissue = (): string[] => licensesToReissue(vendor.workspace).map(({ terms }) => terms.serial);
-    await issue('trial', 'pro', '--days', '30');
+    await issue('trial', 'pro', '--valid-for', '30d');
     await runSigning(vendor, 'keys', 'rotate', '--role', 'licenses', '--revoke', 'licenses-1');
     expect(toReissue()).toEqual(['paid', 'trial']);
-    await issue('again', 'pro', '--days', '30');
+    await issue('again', 'pro', '--valid-for', '30d');
     expect(toReissue()).toEqual(['paid']);
   });
 });

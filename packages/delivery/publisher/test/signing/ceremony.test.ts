@@ -107,7 +107,7 @@ test.each([
   ['root', ['root-1', 'root-2'], 'new'],
   ['targets', ['root-1', 'root-2', 'targets-2', 'new'], 'targets-1'],
 ])('a holder’s own key becomes a %s key once the old and the new thresholds are met', async (role, holders, last) => {
-  const made = await run('keys', 'ceremony', 'new-key', path('offline/new'), '--output', 'json');
+  const made = await run('keys', 'ceremony', 'keygen', path('offline/new'), '--output', 'json');
   await start('keys', 'rotate', '--role', role, '--public-key', path('offline/new.pub'));
   expect((await sign('root-1')).stderr).toContain(`+ root/roles/${role}/keyids: "${String(made.json()['keyId'])}"`);
   for (const id of holders) await sign(id);
@@ -189,7 +189,7 @@ test('a ceremony with the base digest of release 0.2.0 survives the renewal of t
   expect((await vendor.client()).revocations.yanked).toHaveLength(1);
 });
 
-const BUNDLE = (): string[] => ['bundle', '--tier', 'CORE', '--days', '365', '--out', path('core.tgz')];
+const BUNDLE = (): string[] => ['bundle', '--tier', 'CORE', '--valid-for', '365d', '--out', path('core.tgz')];
 
 test('a holder cannot sign a permit that has expired', async () => {
   expect(await start(...BUNDLE())).toMatchObject(OK);

@@ -104,7 +104,7 @@ describe('with SoftHSM', () => {
   });
 
   test('a holder creates a key in a token and signs a ceremony with it', async () => {
-    await succeed('keys', 'ceremony', 'new-key', path('holder'), '--token', uri);
+    await succeed('keys', 'ceremony', 'keygen', path('holder'), '--token', uri);
     const rotate = ['keys', 'rotate', '--role', 'root', '--public-key', path('holder.pub')];
     const start = ['keys', 'ceremony', 'start', path('c.json'), '--passphrase-stdin', '--', ...rotate];
     expect(await runCli(vendor, start, vendor.passphrase.reveal())).toMatchObject({ code: 0 });

@@ -29,7 +29,7 @@ async function signKeyless(...args: readonly string[]): Promise<Uint8Array> {
   return signWitnessed(statement, configuration, () => expect.unreachable());
 }
 
-describe('sigstore configure', () => {
+describe('sigstore set', () => {
   it('stores the settings without contacting a service', async () => {
     const show = async () => (await runCli(vendor, ['sigstore', 'show', '--output', 'json'])).json()['settings'];
     const before = services.requests.length;

@@ -142,7 +142,7 @@ export async function startSigstoreServices(signing: AuthoritySigning = P256): P
     timestampUrl,
     trustedRootFile,
     tokenFile,
-    configure: ['sigstore', 'configure', '--trusted-root', trustedRootFile, ...services],
+    configure: ['sigstore', 'set', '--trusted-root', trustedRootFile, ...services],
     keyless: ['--fulcio-url', url, '--issuer', ISSUER, '--identity', IDENTITY, '--token-file', tokenFile],
     requests,
     failing,

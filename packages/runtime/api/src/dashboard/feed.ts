@@ -11,7 +11,7 @@ import {
 } from '../rest.ts';
 import { authorization, isProblem, NodeApi, storeToken } from './node-api.ts';
 
-/** The node that serves this page is of the same release, so it reports every field that earlier releases omit. */
+/** The node that serves this page is of the same release, so it reports every optional field. */
 export type Cluster = Required<Results['getCluster']>;
 
 /** All data that the pages show, and its age. */

@@ -1,5 +1,5 @@
 /**
- * @file The answer to `status`. Older nodes lack the optional fields. The arrays are mutable, so that a program's cast
+ * @file The answer to `status`. The arrays are mutable, so that a program's cast
  * to its own description of some fields compiles.
  */
 import type { JsonObject } from '@hypersync/base';
