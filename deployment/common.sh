@@ -226,11 +226,7 @@ install_services() {
   for unit in $units; do
     unit_runs "$unit" "=$root/bin/hypersync " || { say "$unit does not run from $root, so the units are left as they are"; return 0; }
   done
-  if /bin/sh "$root/bin/hyper-install" --help 2>/dev/null | grep -q '^  services '; then
-    /bin/sh "$root/bin/hyper-install" services install --root "$root"
-  else
-    say "this installer cannot install the systemd units; next: ask your vendor for a current one"
-  fi
+  /bin/sh "$root/bin/hyper-install" services install --root "$root"
 }
 
 # Starts the updater of each local node that has none running.

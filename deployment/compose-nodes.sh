@@ -49,13 +49,8 @@ role_of() {
   printf '%s\n' "$roles" | grep -xF -e "$1 down" -e "$1 spare" | cut -d ' ' -f 2 | grep . || echo needed
 }
 
-# Prints the combination that the node has started with. A compose.yaml of release 0.3.0 or older has it in labels.
-combination_of() {
-  in_node "$1" cat /tmp/container-deployed </dev/null ||
-    inspect "$1" '{{index .Config.Labels "hypersync.installation"}}
-      {{- with index .Config.Labels "hypersync.release"}}, release {{.}}{{end}}
-      {{- with index .Config.Labels "hypersync.channel"}}, channel {{.}}{{end}}'
-}
+# Prints the combination that the node has started with, or an empty line if the node does not run.
+combination_of() { in_node "$1" cat /tmp/container-deployed </dev/null || echo; }
 
 # is_outdated NODE COMBINATION
 is_outdated() {

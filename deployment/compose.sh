@@ -94,7 +94,7 @@ activate() {
   HYPERSYNC_TIER=${1%%,*} HYPERSYNC_REVISION=$(part "$1" revision) HYPERSYNC_RELEASE=$(part "$1" release) HYPERSYNC_CHANNEL=$(part "$1" channel)
   export HYPERSYNC_TIER HYPERSYNC_REVISION HYPERSYNC_RELEASE HYPERSYNC_CHANNEL
   set -- --env "HYPERSYNC_ALLOW_LOSS=$allow_loss"
-  # The installer checks the nodes whose data it sees. A compose.yaml of release 0.3.0 or older shows it none.
+  # The installer checks the nodes whose data it sees. A compose.yaml need not show it every node.
   while read -r node _ volume; do
     printf '%s\n' "$model" | grep -q "target: /var/lib/hypersync-nodes/$node\$" ||
       set -- "$@" --volume "$(engine_name_of "$volume"):/var/lib/hypersync-nodes/$node:ro"
@@ -147,8 +147,7 @@ rollback_cluster() {
 restore_image() {
   [ "$1" != "$image" ] || return 0
   if [ "$dry_run" = yes ]; then say "would return to the image $1"; return 0; fi
-  case $model in *hypersync-compose*) script=hypersync-compose ;; *) script=hypersync-install ;; esac
-  if "$engine" run --rm --pull never --network none "$1" test -x "/usr/local/bin/$script"; then
+  if "$engine" run --rm --pull never --network none "$1" test -x /usr/local/bin/hypersync-compose; then
     image_before_rollback=$image
     name_image "$1"
   else
@@ -161,7 +160,7 @@ switch_to() {
   if [ "$dry_run" = yes ]; then say "would activate $wanted, and replace the outdated nodes one at a time"; return 0; fi
   before=$(running_besides "$wanted")
   before=${before:-$(read_record deployed | grep ', revision ' || true)}
-  # A failed installation leaves no marker, and older images write none.
+  # A failed installation leaves no marker.
   if [ -z "$before" ] && [ -n "$(read_record revisions)" ]; then before=$(combination_in .env); fi
   old_image=$(for node in $nodes; do inspect "$node" '{{.Config.Image}}'; done | grep -vxF "$image" | tail -n 1)
 
@@ -184,11 +183,6 @@ switch_to() {
 }
 
 check_startable() {
-  # The installers of release 0.3.0 and older do not check this.
-  for mechanism in $(printf '%s\n' "$views" | cut -d ' ' -f 3 | grep -vx -e - | sort -u); do
-    run_once --no-deps install test -e "/var/lib/hypersync/current/plugins/$mechanism" ||
-      die 78 "the cluster runs $mechanism, which $wanted lacks." "migrate first, with hypersync migrate start --to MECHANISM"
-  done
   for node in $down $outdated; do
     run_once --no-deps "$node" hypersync validate >/dev/null ||
       die 69 "node $node could not start, so no node was stopped." "fix the error shown above, and run $program again"

@@ -65,8 +65,7 @@ stop_rolling_updates() {
     die 69 "cannot change the update strategy of $release." "kubectl describe statefulset $release"
 }
 
-# Waits for the chart's rollout pod. With rollout.job=false, or after a rollback to an older chart, there is none, and
-# this replaces the outdated pods instead.
+# Waits for the chart's rollout pod. With rollout.job=false there is none, and this replaces the outdated pods instead.
 roll_out() {
   stop_rolling_updates
   find_names

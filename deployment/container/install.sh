@@ -22,8 +22,6 @@ hyper_install() {
   set -- "$@" --root "$HYPERSYNC_ROOT"
   if [ -n "${HYPERSYNC_INSTALLER_PROGRAM:-}" ]; then "$HYPERSYNC_INSTALLER_PROGRAM" "$@"; else node /opt/hyper-install/hyper-install.mjs "$@"; fi
 }
-# The installers of releases 0.1.0 and 0.2.0 have no --channel, --release or license command.
-offers() { hyper_install --help | grep -e "$1" >/dev/null; }
 current() { [ ! -d "$HYPERSYNC_ROOT/current" ] || readlink "$HYPERSYNC_ROOT/current" | sed -n 's|^generations/\([0-9]*\)$|\1|p'; }
 records() { grep -as '^[0-9][0-9]*:.*, revision ' "$known" || true; }
 # recorded COMBINATION FIELDS
@@ -71,7 +69,7 @@ install_release() {
     # A blank host of an existing cluster may replace a member, which an expired license allows.
     [ -z "$shared" ] || export HYPERSYNC_REPLACEMENT=true
   fi
-  if [ -n "$shared" ] && offers --channel; then
+  if [ -n "$shared" ]; then
     status=0
     install_exactly "$shared" || status=$?
     # A member on another release is better than none, if the vendor has retired or recalled that of the cluster.
@@ -101,7 +99,7 @@ fetch_again() {
   export HYPERSYNC_REPLACEMENT=true
   number=$(release_of "$1" "$wanted")
   echo "Generation $1 is damaged or gone. Fetching release ${number:-(unknown)} again." >&2
-  if [ -z "$number" ] || ! offers --channel; then install_release; return; fi
+  if [ -z "$number" ]; then install_release; return; fi
   install_exactly "$number" --yes && return || status=$?
   if [ "$status" != 69 ] && [ -n "${HYPERSYNC_LICENSE:-}" ]; then
     # The saved license may be usable where the given one is not.
@@ -145,7 +143,6 @@ save_license() (
       ;;
   esac
   [ "$(cat "$file" 2>/dev/null)" != "$(cat "$HYPERSYNC_ROOT/license/license.jwt" 2>/dev/null)" ] || exit 0
-  offers '^  license ' || exit
   answer=$(hyper_install license "$file" 2>&1) && { echo "$answer"; exit 0; }
   case $answer in
     # The vendor has changed its key.

@@ -68,7 +68,7 @@ identitiesSecret: hypersync-identities
 # Set issuer.name to have cert-manager issue and renew each pod's certificate.
 certManager:
   issuer: { name: "", kind: Issuer, group: cert-manager.io }
-  # Adds the HyperSync URI, which release 0.1.0 requires. Set to false if the issuer allows only DNS names.
+  # Adds the HyperSync URI to each certificate. Set to false if the issuer allows only DNS names.
   uri: true
   duration: 2160h
   clusterDomain: cluster.local

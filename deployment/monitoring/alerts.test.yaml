@@ -353,19 +353,13 @@ tests:
   - name: HyperSyncSecuritySettingsDiffer
     interval: 1m
     input_series:
-      - { series: 'hypersync_security_members_differing{job="hypersync",instance="n1"}', values: "2x10" }
-      - { series: 'hypersync_security_members_differing{job="hypersync",instance="n2"}', values: "1x10" }
       - { series: 'hypersync_security_peer_differs{job="hypersync",instance="n2",peer="n3"}', values: "1x10" }
-      - { series: 'hypersync_security_members_differing{job="hypersync",instance="near"}', values: "1x9 0" }
+      - { series: 'hypersync_security_peer_differs{job="hypersync",instance="near",peer="n3"}', values: "1x9 0" }
     alert_rule_test:
       - { eval_time: 9m45s, alertname: HyperSyncSecuritySettingsDiffer, exp_alerts: [] }
       - eval_time: 10m
         alertname: HyperSyncSecuritySettingsDiffer
         exp_alerts:
-          - exp_labels: { severity: critical, job: hypersync, instance: n1 }
-            exp_annotations:
-              summary: "The security settings of n1 differ from those of other members"
-              description: "A client gets different rights from different members. Run hypersync status for the settings, then correct the files. Except for token files, hypersync access adopt also ends the difference."
           - exp_labels: { severity: critical, job: hypersync, instance: n2, peer: n3 }
             exp_annotations:
               summary: "The security settings of n2 differ from those of n3"

@@ -238,13 +238,13 @@ groups:
 
   - name: hypersync-security
     rules:
-      # Members differ for a while whenever changed files are rolled out. Nodes of release 0.3.0 report only a count.
+      # Members differ for a while whenever changed files are rolled out.
       - alert: HyperSyncSecuritySettingsDiffer
-        expr: hypersync_security_peer_differs > 0 or ignoring (peer) hypersync_security_members_differing > 0
+        expr: hypersync_security_peer_differs > 0
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: "The security settings of {{ $labels.instance }} differ from those of {{ if $labels.peer }}{{ $labels.peer }}{{ else }}other members{{ end }}"
+          summary: "The security settings of {{ $labels.instance }} differ from those of {{ $labels.peer }}"
           description: "A client gets different rights from different members. Run hypersync status for the settings, then correct the files. Except for token files, hypersync access adopt also ends the difference."
 
       - alert: HyperSyncSecurityProblem

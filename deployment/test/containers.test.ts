@@ -101,10 +101,6 @@ describe('install.sh', () => {
     expect(run(env)).toEqual([0, '--tier QM Venture --release 2 --channel beta --root ROOT']);
   });
 
-  it('names no release to an installer that cannot choose one', () => {
-    expect(run({ HYPERSYNC_CLUSTER_RELEASE: '2' })).toEqual([0, '--help --root ROOT\n--tier QM Venture --root ROOT']);
-  });
-
   it('fails if installation fails or a package is quarantined, so that no node starts', () => {
     expect(run({ FAKE_EXIT: '69' })).toEqual([69, '--tier QM Venture --root ROOT']);
     expect(run()).toEqual([0, '--tier QM Venture --root ROOT']);

@@ -10,10 +10,10 @@ describe('the systemd unit', () => {
     expect(text).toMatch(/^RestrictAddressFamilies=.*\bAF_NETLINK\b/m);
   });
 
-  it.each(['hypersync@', 'hypersync-federation@'])('%s never gives up, and can run an older runtime', (name) => {
+  it.each(['hypersync@', 'hypersync-federation@'])('%s never gives up', (name) => {
     const unit = readFileSync(new URL(`../systemd/${name}.service`, import.meta.url), 'utf8');
     expect(unit).toMatch(/^StartLimitIntervalSec=0$/m);
-    // A failed dependency is final, and an older runtime sends no heartbeat.
+    // A failed dependency is final, and the process arms the watchdog itself.
     expect(unit).not.toMatch(/^(Requires\w*|BindsTo|WatchdogSec)=/m);
     expect(unit).not.toMatch(/^RestartPreventExitStatus=.*\b(69|70|73|75)\b/m);
   });

@@ -48,18 +48,6 @@ it.each([
   },
 );
 
-it.each([
-  [0, ['HS-2013', 'HS-2013']],
-  [83, ['HS-2013', 'HS-2022']],
-])('exits with %i if a released runtime fails its self-test with %j', async (code, errors) => {
-  const refused = errors.map((error, index) => ({ mechanism: `m${index}`, ok: false, error: { code: error } }));
-  const stdout = JSON.stringify({ ok: false, mechanisms: [{ mechanism: 'gossip', ok: true }, ...refused] });
-  host.selfTest = () => ({ ...failed, exitCode: 77, stdout });
-  const run = await host.run('--tier', 'core');
-  expect(run.code).toBe(code);
-  expect(run.stderr.includes('m0, m1 cannot run within the node limit')).toBe(code === 0);
-});
-
 it('self-tests a generation that an interrupted command left untested', async () => {
   await host.run('--tier', 'core');
   host.disk.remove(`${ROOT}/generations/1.health.json`);

@@ -38,7 +38,7 @@ type Form = 'text' | 'json';
 export const SPELLINGS: Spellings = {
   overridable: ['serve', '--tree', '--output'],
   aliases: { save: 'backup' },
-  suggestions: { fsck: ['verify'] },
+  suggestions: { fsck: ['verify --tree DIRECTORY'] },
 };
 
 const EXIT_USAGE = 64;

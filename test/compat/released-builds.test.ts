@@ -22,16 +22,11 @@ describe.for(UNDECLARED)('the packages of $version', (release) => {
       const { runtime, plugins } = readJson(installed, 'manifest.json') as TierManifest;
       const { featureVersion } = release;
       const expected = { featureVersion, releaseIndex: isSince030(release), updater: isSince030(release) };
-      // A vendor may have changed either the code or the README.
-      for (const changed of ['.mjs', '.md']) {
-        const isKept = ({ path }: { readonly path: string }): boolean => !path.endsWith(changed);
-        expect(runtimeCapabilities({ version, files: runtime.files.filter(isKept) })).toEqual(expected);
-        for (const { mechanism, files } of plugins) {
-          const newest = WITH_QUORUM_READS.includes(mechanism.id) ? Math.max(2, featureVersion) : 3;
-          const limit = LATER_LIMITS[mechanism.id] ?? newest;
-          const build = { version, files: files.filter(isKept) };
-          expect(releasedPluginFeatureVersion(mechanism.id, build), mechanism.id).toBe(limit);
-        }
+      expect(runtimeCapabilities({ version, files: runtime.files })).toEqual(expected);
+      for (const { mechanism, files } of plugins) {
+        const newest = WITH_QUORUM_READS.includes(mechanism.id) ? Math.max(2, featureVersion) : 3;
+        const limit = LATER_LIMITS[mechanism.id] ?? newest;
+        expect(releasedPluginFeatureVersion(mechanism.id, { version, files }), mechanism.id).toBe(limit);
       }
     },
   );

@@ -14,6 +14,7 @@ import { checkChartIsValid, checkKustomizeOverlay, checkRegistryChart } from './
 
 const UPGRADE = 'helm upgrade hypersync deployment/helm --reuse-values';
 const RELEASE_040 = '48e880eb5fe7';
+const RELEASE_050 = '2f966221c59e';
 const image = { repository: 'registry.example/hypersync', tag: IMAGE.split(':')[1] };
 /** Far above an election on a busy machine, and below the time that it takes to bring a lost quorum back. */
 const LONGEST_GAP_SECONDS = 25;
@@ -253,24 +254,21 @@ scenario('a release whose manifests a GitOps tool keeps applying', () => {
   const epoch = async () => JSON.parse(await release.inPod(0, 'members --output json')).epoch;
   afterAll(() => gitOps?.stop());
 
-  step(
-    'upgrades in place from 0.4.0, although Kubernetes resets the replicas that the chart stops declaring',
-    async () => {
-      release = await Release.prepare(cluster, 'gitops');
-      gitOps = new GitOps(cluster, release);
-      await unpackChart(cluster, RELEASE_040, 'gitops-chart');
-      await gitOps.commit('gitops-chart', first);
-      await release.untilRolloutSays('Every pod is current');
-      await release.inPod(0, 'propose color blue');
-      const [pods, before] = [await release.pods(), await epoch()];
+  step('upgrades in place from the chart of 0.5.0', async () => {
+    release = await Release.prepare(cluster, 'gitops');
+    gitOps = new GitOps(cluster, release);
+    await unpackChart(cluster, RELEASE_050, 'gitops-chart');
+    await gitOps.commit('gitops-chart', first);
+    await release.untilRolloutSays('Every pod is current');
+    await release.inPod(0, 'propose color blue');
+    const [pods, before] = [await release.pods(), await epoch()];
 
-      await commit(4);
-      await release.untilRolledOut();
-      expect((await release.pods()).filter((uid) => pods.includes(uid))).toEqual([]);
-      expect([await epoch(), await release.inPod(3, 'read color')]).toEqual([before, 'blue']);
-      await gitOps.checkInSync();
-    },
-  );
+    await commit(4);
+    await release.untilRolledOut();
+    expect((await release.pods()).filter((uid) => pods.includes(uid))).toEqual([]);
+    expect([await epoch(), await release.inPod(3, 'read color')]).toEqual([before, 'blue']);
+    await gitOps.checkInSync();
+  });
 
   step('keeps its pods and stays in sync while the cluster cannot shrink', async () => {
     const [pods, generation] = [await release.pods(), await release.statefulSet('.metadata.generation')];
@@ -331,34 +329,11 @@ scenario('a release of an earlier chart', () => {
     expect(await release.inPod(0, 'read color')).toBe('blue');
   }
 
-  step('upgrades in place from 0.1.0 only with consent to the downtime, and rolls back', async () => {
-    const release = await installFrom('ed3201405f03', '--server-side=true');
-    const before = await release.pods();
-    await release.run(UPGRADE);
-    await release.untilRolloutSays('rollout.allowDowntime');
-    await expect(release.run('deployment/deploy.sh --helm hypersync --tier Basic')).rejects.toThrow('ended with 78');
-    expect(await release.pods()).toEqual(before);
-    await upgrade(release);
-
-    await release.run('deployment/rollback.sh --helm hypersync --to 1');
-    expect(await release.pods('.spec.containers[0].command[0]')).toEqual(['hypersync']);
-    expect(await release.inPod(0, 'read color')).toBe('blue');
-    await release.run('helm uninstall hypersync');
-  });
-
-  step('upgrades in place from 0.4.0, keeps declaring the replicas, and rolls back', async () => {
-    const release = await installFrom(RELEASE_040, '--set rollout.allowDowntime=true');
+  // Helm 3 patches on the client.
+  step('keeps declaring the replicas that 0.4.0 stored, and runs without the rollout pod', async () => {
+    const release = await installFrom(RELEASE_040, '--server-side=false --set rollout.allowDowntime=true');
     await upgrade(release);
     expect(await release.run('helm get manifest hypersync')).toMatch(/serviceName: hypersync-peers\n +replicas: 1/);
-    await release.run('deployment/rollback.sh --helm hypersync --to 1');
-    expect(await release.inPod(0, 'read color')).toBe('blue');
-    await release.run('helm uninstall hypersync');
-  });
-
-  // Helm 3 patches on the client.
-  step('upgrades in place from 0.3.0, and runs without the rollout pod', async () => {
-    const release = await installFrom('4ba95012bafd', '--server-side=false');
-    await upgrade(release);
     cluster.write('scripts-only.yaml', 'rollout: { job: false }');
     await release.run('deployment/deploy.sh --helm hypersync --tier Basic --values scripts-only.yaml');
     expect(await release.pods('.spec.automountServiceAccountToken')).toEqual(['false']);

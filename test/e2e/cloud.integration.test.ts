@@ -324,14 +324,6 @@ describe('the government cloud modules', { timeout: 600_000 }, () => {
       expect(readdirSync(sandbox.path('alone/volume/hypersync'))).toEqual([]);
     });
 
-    it('boot a joining member whose installer has no updater and cannot choose a release', async () => {
-      const file = JSON.stringify(beside('cloud/old-installer.sh'));
-      const changes = `${WITH_N4}, installer_file = ${file}, installer_sha256 = filesha256(${file})`;
-      serveSecretOf('n4');
-      const { stdout } = await evaluateShared(changes, { blob: 'old' });
-      expect(await boot('old', stdout)).toContain('this host has no updater');
-    });
-
     it('install the pinned release on the first member of a cluster', async () => {
       await bootAzure('first', 'n3', `pin = "${deployed}"`);
       expect(releaseOn('first')).toBe(deployed);

@@ -35,12 +35,12 @@ it('the hosts and the programs on the bridge are removed when the test is killed
   await expect.poll(() => [folder, group].filter((path) => existsSync(path))).toEqual([]);
 });
 
-it('a member with the units of release 0.3.0 keeps its data through a reboot, a power cut and an upgrade', async () => {
+it('a member that was set up by hand keeps its data through a reboot, a power cut and an upgrade', async () => {
   await using site = await Site.create();
   await using vendor = await SiteVendor.create(site);
   const [host] = await site.boot(1);
   await vendor.install(host);
-  await startByHand([host], { unitsOf: '0.3.0' });
+  await startByHand([host]);
   await host.run(`${hypersyncOn(host)} propose greeting hello`);
 
   await host.reboot();

@@ -32,8 +32,8 @@ locals {
       installer_sha256 = var.cluster.installer_sha256
     })
   }
-  # The node's and the updater's units are those of release 0.3.0, which suit every runtime. An installer that can
-  # replaces them with the release's own, so a change of those does not change the user data.
+  # The installer replaces the node's and the updater's units with the release's own, so a change of those does not
+  # change the user data.
   files = {
     "/opt/hypersync/boot.sh"                         = file("${path.module}/boot/boot.sh")
     "/opt/hypersync/stores.sh"                       = file("${path.module}/boot/${var.cloud}.sh")

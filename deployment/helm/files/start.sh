@@ -16,8 +16,7 @@ if [ -e "$home/recover" ]; then
   status=0
   # shellcheck disable=SC2086
   CONSENSUS_PEERS="$POD_NAME=$POD_NAME.${POD_NAME%-*}-peers:7000" hypersync recover --force-new-cluster $flags >"$home/recovery.log" 2>&1 || status=$?
-  # An older runtime ends with advice for hosts.
-  grep -v '^Now start' "$home/recovery.log" >&2
+  cat "$home/recovery.log" >&2
   [ "$status" = 0 ] || echo "The recovery has failed, and the node starts unchanged." >&2
 fi
 echo $$ >"$home/pid"

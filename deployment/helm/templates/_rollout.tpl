@@ -1,8 +1,7 @@
 {{/*
 Not empty if the manifests declare spec.replicas. Normally the rollout sets that field, and its settings are in the
 annotation hypersync/desired. But Kubernetes resets a field that a release stops declaring, here to 1, so a Helm release
-of an earlier chart keeps the field and the annotation hypersync/rollout. The names differ because the rollout of
-release 0.4.0 would take that reset for a request, and remove members.
+of an earlier chart keeps the field and the annotation hypersync/rollout.
 */}}
 {{- define "hypersync.declaresReplicas" -}}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "hypersync.name" .) }}

@@ -50,12 +50,6 @@ export async function runSelfTest(
   if (outcome.exitCode === 0 && isOk(runtime)) {
     return { ok: true, milliseconds: Math.round(performance.now() - begin), runtime };
   }
-  const untested = outcome.exitCode === null ? [] : refusedForSize(runtime);
-  if (untested.length > 0) {
-    const message = `${untested.join(', ')} cannot run within the node limit of the tier or license, and so went untested.`;
-    report.progress({ event: 'warning', message });
-    return { ok: true, milliseconds: Math.round(performance.now() - begin), runtime };
-  }
   const ended = outcome.exitCode === null ? 'was killed' : `exited with code ${outcome.exitCode}`;
   throw new HyperSyncError(codes.installSelfTestFailed, `The self-test ${ended}.${reason(runtime, outcome)}`, {
     details: { exitCode: outcome.exitCode, runtime, stderr: outcome.stderr.slice(-2000) },
@@ -81,20 +75,8 @@ interface RuntimeOutput {
   readonly error?: { readonly message?: unknown } | null;
   readonly mechanisms?: readonly {
     readonly mechanism: string;
-    readonly ok?: unknown;
-    readonly error?: { readonly code?: unknown; readonly message?: unknown } | null;
+    readonly error?: { readonly message?: unknown } | null;
   }[];
-}
-
-/**
- * Returns the failed mechanisms if all of them failed only because they need more nodes than the tier or license
- * allows. Runtimes up to 0.2.0 apply that limit to their self-test. No node of this host can run such a mechanism.
- */
-function refusedForSize(runtime: JsonValue): readonly string[] {
-  const mechanisms = (runtime as RuntimeOutput | null)?.mechanisms;
-  const failed = Array.isArray(mechanisms) ? mechanisms.filter(({ ok }) => ok !== true) : [];
-  const isOnlySize = failed.every(({ error }) => error?.code === codes.nodeLimitExceeded);
-  return isOnlySize ? failed.map(({ mechanism }) => mechanism) : [];
 }
 
 /** Describes a failure by the first failed mechanism, the runtime's own error, or the last line of stderr. */

@@ -121,7 +121,7 @@ describe('commands against a running cluster', () => {
       expect(await client('snapshot', 'restore', bad)).toMatchObject({ code: 65 });
     }
     expect((await client('read', 'kept')).out).toBe('changed');
-    expect(await client('snapshot', 'verify', file)).toMatchObject({
+    expect(await program(null, 'snapshot', 'verify', file)).toMatchObject({
       code: 0,
       out: expect.stringContaining('is intact'),
     });
@@ -131,7 +131,7 @@ describe('commands against a running cluster', () => {
   });
 
   it('snapshot: an unterminated line is rejected at the size limit', async () => {
-    const { code, err } = await client('snapshot', 'verify', '/dev/zero');
+    const { code, err } = await program(null, 'snapshot', 'verify', '/dev/zero');
     expect([code, err]).toEqual([65, expect.stringMatching(/HS-1008[^]*\/dev\/zero/)]);
   });
 

@@ -1,13 +1,10 @@
-import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { checkOut, CURRENT, type Checkout } from '../harness/checkout.ts';
 import {
   currentInstallation,
   currentVersions,
-  deploymentWithNewGossip,
   installedPackages,
-  rebuiltDeployment,
   releasedDeployment,
   TIER,
   upgradedDeployment,
@@ -15,13 +12,13 @@ import {
   type Deployment,
 } from '../harness/deployment.ts';
 import { output, runtimeOf } from '../harness/programs.ts';
-import { isSampled, isSince030, RELEASES } from '../releases.ts';
+import { NEWEST as release } from '../releases.ts';
 import { fieldsOf } from '../surface/json.ts';
 import { missing } from '../surface/missing.ts';
 import { registrySurface } from '../surface/registry.ts';
 import { describedOnce } from '../surface/released.ts';
 
-describe.for(RELEASES)('the programs of $version', (release) => {
+describe(`the programs of ${release.version}`, () => {
   let released: Deployment;
   beforeAll(async () => void (released = await releasedDeployment(release)));
 
@@ -56,7 +53,6 @@ describe.for(RELEASES)('the programs of $version', (release) => {
     expect(installed).toMatchObject({ selfTest: { ok: true } });
     expect(JSON.stringify(await copy.shell.output(copy.installer, 'verify', ...root))).toContain('plugins-2');
 
-    if (!isSampled(release, 'later')) return;
     await copy.publish(CURRENT, 'bundle', '--tier', TIER, '--out', copy.bundle);
     const upgraded = await copy.install(copy.installer, 'upgrade', '--offline', copy.bundle);
     expect(upgraded).toMatchObject({ changed: true, selfTest: { ok: true } });
@@ -78,83 +74,25 @@ it.for([
   'compare raft pbft',
   'recommend --nodes 5',
   'explain HS-1301',
-])('hypersync %s prints every JSON field that a release printed', async (command) => {
+])('hypersync %s prints every JSON field that the newest release printed', async (command) => {
   const args = command.split(' ');
   const current = fieldsOf(await output(runtimeOf(await currentInstallation()), ...args));
-  for (const release of RELEASES) {
-    const { root } = await releasedDeployment(release);
-    const released = await describedOnce(release, `hypersync ${command}`, () => output(runtimeOf(root), ...args));
-    expect(missing(fieldsOf(released), current), release.version).toEqual([]);
-  }
+  const { root } = await releasedDeployment(release);
+  const released = await describedOnce(release, `hypersync ${command}`, () => output(runtimeOf(root), ...args));
+  expect(missing(fieldsOf(released), current)).toEqual([]);
 });
 
-describe.for(RELEASES.filter((one) => !isSince030(one)))(
-  'the programs of $version, which has no channels',
-  (release) => {
-    it('its installer sees only what has reached all of stable, and its runtime is in no other channel', async () => {
-      using copy = (await releasedDeployment(release)).copy();
-      copy.copyBuilds(await deploymentWithNewGossip(), 'mechanism-gossip-9.0.0.*');
-      await expect(copy.publish(CURRENT, 'publish', '--channel', 'beta')).rejects.toThrow('HS-1791');
-      copy.copyBuilds(await rebuiltDeployment(release), 'runtime-*');
-      // This starts the history, and gives a workspace of 0.1.0 its evidence policy.
-      await copy.publish(CURRENT, 'publish', '--stage', 'candidate');
-      await copy.shell.withRegistry(CURRENT, copy.tree, async (url) => {
-        const plan = (installer = copy.installer, ...flags: string[]) =>
-          copy.install(installer, 'plan', '--registry', url, ...flags);
-        const before = await plan();
-        await copy.publish(
-          CURRENT,
-          'publish',
-          'gossip@9.0.0',
-          `runtime@${currentVersions()['@hypersync/runtime']}`,
-          '--channel',
-          'beta',
-        );
-        await copy.publish(CURRENT, 'channel', 'set', 'stable', '2', '--customer', 'Customer');
-        const license = join(copy.directory, 'later.jwt');
-        await copy.publish(CURRENT, 'license', 'issue', '--customer', 'Customer', '--tier', TIER, '--out', license);
-        expect(await plan(copy.installer, '--license', license)).toEqual(before);
-        const { installer } = await upgradedDeployment(release);
-        expect(await plan(installer)).toMatchObject({ release: 2 });
-        await copy.publish(CURRENT, 'channel', 'set', 'stable', '2');
-        expect(await plan()).toMatchObject({ release: 2, pending: true });
-        // A host that has the released runtime can stay on it, although no other host can install it any more.
-        expect(await plan(installer, '--release', '1')).toMatchObject({ release: 1, pending: false, pinned: true });
-        await expect(plan(installer, '--release', '1', '--tier', 'core')).rejects.toThrow('HS-1621');
-      });
-    });
-
-    it('the current installer gets stable from its registry, which serves no index', async () => {
-      const upgraded = await upgradedDeployment(release);
-      using copy = upgraded.copy();
-      for (const tier of ['core', TIER]) {
-        const plan = await copy.shell.withRegistry(await checkOut(release), copy.tree, (url) => {
-          rmSync(join(copy.root, `trust/${tier}.releases.json`), { force: true });
-          return copy.install(copy.installer, 'plan', '--tier', tier, '--registry', url);
-        });
-        expect(plan).toMatchObject({
-          release: 2,
-          warnings: expect.arrayContaining([expect.stringContaining('list of releases')]),
-        });
-      }
-    });
-  },
-);
-
-it.for(RELEASES.filter(isSince030))(
-  'the installer and runtime of $version take a hotfix of their line',
-  async (release) => {
-    using vendor = (await upgradedDeployment(release)).copy();
-    using copy = (await releasedDeployment(release)).copy();
-    await vendor.publish(CURRENT, 'build', 'gossip', '--version', '1.0.99', '--source', (await checkOut(release)).root);
-    await vendor.publish(CURRENT, 'publish', 'gossip@1.0.99', '--from', '1', '--channel', 'lts');
-    const before = versionsByName(installedPackages(copy.root));
-    await copy.shell.withRegistry(CURRENT, vendor.tree, (url) =>
-      copy.install(copy.installer, 'upgrade', '--channel', 'lts', '--registry', url),
-    );
-    expect(versionsByName(installedPackages(copy.root))).toEqual({
-      ...before,
-      '@hypersync/mechanism-gossip': '1.0.99',
-    });
-  },
-);
+it(`the installer and runtime of ${release.version} take a hotfix of their line`, async () => {
+  using vendor = (await upgradedDeployment(release)).copy();
+  using copy = (await releasedDeployment(release)).copy();
+  await vendor.publish(CURRENT, 'build', 'gossip', '--version', '1.0.99', '--source', (await checkOut(release)).root);
+  await vendor.publish(CURRENT, 'publish', 'gossip@1.0.99', '--from', '1', '--channel', 'lts');
+  const before = versionsByName(installedPackages(copy.root));
+  await copy.shell.withRegistry(CURRENT, vendor.tree, (url) =>
+    copy.install(copy.installer, 'upgrade', '--channel', 'lts', '--registry', url),
+  );
+  expect(versionsByName(installedPackages(copy.root))).toEqual({
+    ...before,
+    '@hypersync/mechanism-gossip': '1.0.99',
+  });
+});

@@ -25,7 +25,6 @@ function answer({ method, url = '', headers }: IncomingMessage): string | Buffer
     return JSON.stringify({ value: readFileSync(secret, 'utf8') });
   if (hasTokenFor(origin) && headers['x-ms-version']) {
     if (path === '/installer/genuine') return readFileSync(installer);
-    if (path === '/installer/old') return readFileSync(new URL('old-installer.sh', import.meta.url));
     if (path === '/installer/altered') return '#!/bin/sh\ntouch /altered-installer-ran\n';
   }
   return null;

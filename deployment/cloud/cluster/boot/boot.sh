@@ -76,9 +76,6 @@ write_installer_settings() {
   } >/etc/hypersync/install.yaml
 }
 
-# has_feature INSTALLER NAME: the installers of releases 0.1.0 and 0.2.0 have neither "--release" nor "updater".
-has_feature() { "$1" --help 2>/dev/null | grep -q "^  $2 "; }
-
 # Reads the peers' descriptions of their installations, and prints the release that most of those with this tier run.
 # A tie means an unfinished upgrade, which would end in a rollback if it were left so; the older release wins.
 count_releases='import json, sys
@@ -114,7 +111,7 @@ find_cluster_release() {
 
 install_release() (
   cluster_release=
-  if [ ! -e "$root/current" ] && has_feature "$installer" --release; then find_cluster_release; fi
+  if [ ! -e "$root/current" ]; then find_cluster_release; fi
   export HYPERSYNC_INSTALLER_PROGRAM="$installer" HYPERSYNC_ROOT="$root"
   export HYPERSYNC_TIER="$tier" HYPERSYNC_REVISION="$revision" HYPERSYNC_ALLOW_LOSS="$allow_loss"
   export HYPERSYNC_RELEASE="$release" HYPERSYNC_CHANNEL="$channel" HYPERSYNC_CLUSTER_RELEASE="$cluster_release"
@@ -123,9 +120,7 @@ install_release() (
 
 # The units are started here and never enabled, so that they cannot start without the data disk.
 start_units() {
-  if has_feature "$root/bin/hyper-install" services; then
-    "$root/bin/hyper-install" services install || say "the release's units were not installed, so the present ones stay."
-  fi
+  "$root/bin/hyper-install" services install || say "the release's units were not installed, so the present ones stay."
   # The updater checks a release against the node's variables, so it gets them too.
   for unit in hypersync hypersync-updater; do
     mkdir -p "/etc/systemd/system/$unit@.service.d"
@@ -135,18 +130,14 @@ Environment=CONSENSUS_API_ADDRESS=$address:8443
 Environment=CONSENSUS_API_TOKENS=$config/api.tokens
 # This unit has no use for the instance's cloud credentials.
 IPAddressDeny=link-local
-# The units of releases up to 0.4.0 allow core dumps, and need user namespaces.
+# The units in the user data allow core dumps, and need user namespaces.
 LimitCORE=0
 PrivateUsers=no
 TEXT
   done
   systemctl daemon-reload
   # The updater comes first, because after a reboot during an upgrade it may have to roll back a node that cannot start.
-  if has_feature "$root/bin/hyper-install" updater; then
-    systemctl start "hypersync-updater@$node.service" || say "the updater did not start; see journalctl -u hypersync-updater@$node."
-  else
-    say 'this host has no updater for "hypersync upgrade"; deploy a current installer with a new revision to get one.'
-  fi
+  systemctl start "hypersync-updater@$node.service" || say "the updater did not start; see journalctl -u hypersync-updater@$node."
   systemctl start "hypersync@$node.service"
 }
 

@@ -12,7 +12,7 @@ const PATIENCE_MS = { starting: 300_000, running: 60_000 } as const;
  * Keeps systemd informed of a service. The heartbeats come from the event loop, so a process that is slow or waits for
  * its disk or its peers goes on sending them, and one that hangs does not.
  *
- * The process arms the watchdog itself, because `WatchdogSec` in the unit would kill an older runtime after a rollback.
+ * The process arms the watchdog itself, so the unit needs no `WatchdogSec`.
  */
 export class ServiceState {
   readonly #notifier: Notifier;

@@ -11,6 +11,7 @@ import { askAt, shareCluster } from '../../../runtime/api/test/simulated.ts';
 import { clientOf } from '../../../runtime/client/test/served-cluster.ts';
 import type { Environment } from '../../src/environment.ts';
 import { programWith, type Finished } from '../program.ts';
+import { targetOf } from './snapshot-files.ts';
 
 /** One node, with each way in which an application reaches it. */
 export interface KeyedCluster extends AsyncDisposable {
@@ -106,7 +107,8 @@ function serveClients(node: Node, policy: DecisionPoint) {
 
 function commandsAt(clients: string, api: string): Pick<KeyedCluster, 'run' | 'json'> {
   const run: KeyedCluster['run'] = (line, environment = {}) => {
-    const target = ['--clients', clients, ...(line.startsWith('snapshot') ? ['--api', api] : [])];
+    const [command, action = ''] = line.split(' ');
+    const target = command === 'snapshot' ? targetOf(action, api, clients) : ['--clients', clients];
     return programWith(environment, null, ...line.split(' '), ...target);
   };
   return {

@@ -4,8 +4,6 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { expect, it } from 'vitest';
 import { eventually } from '../../../../test/world/member.ts';
 import { FOUR_NODES, inServedCluster } from '../../../../test/world/served-cluster.ts';
-import type { Remote } from '../../src/remote/remote.ts';
-import { requestSnapshot } from '../../src/snapshot/save.ts';
 
 const MECHANISMS = ['simple-bft', 'pbft', 'tendermint', 'hotstuff', 'proof-of-stake', 'quorum'];
 const WRITES = { a: 'one', b: 'two', c: 'three' };

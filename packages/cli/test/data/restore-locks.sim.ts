@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
 import type { StoreRequest } from '@hypersync/kv-model';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { eventually } from '../../../../test/world/member.ts';
 import type { SimulatedMember } from '../../../../test/world/served-cluster.ts';
 import { shareCluster } from '../../../runtime/api/test/simulated.ts';

@@ -9,6 +9,7 @@ import { clientHandler } from '@hypersync/host';
 import { connectClient, openClientService } from '@hypersync/network';
 import { ask, catalog, type Running } from '../../../runtime/api/test/running.ts';
 import { TestClient } from '../../../runtime/etcd-api/test/client.ts';
+import { targetOf } from '../data/snapshot-files.ts';
 import { program } from '../program.ts';
 
 export const GRPC_STATUS = { notFound: 5, permissionDenied: 7 } as const;
@@ -43,7 +44,7 @@ export async function openListeners(running: Running, roles: Readonly<Record<str
     const command = (folder: string, ...argv: string[]) => {
       const file = join(folder, `${token}.token`);
       writeFileSync(file, token);
-      return program(null, ...argv, '--api', api.address, '--clients', service.address, '--token-file', file);
+      return program(null, ...argv, ...targetOf(argv[1]!, api.address, service.address), '--token-file', file);
     };
     return { grpc, rest, command, etcd: opened.use(new TestClient(etcdApi.address, { token })) };
   };

@@ -62,7 +62,7 @@ it('enables, shows and disables a policy', async () => {
   const policy = { channel: 'stable', window, onRecall: 'window', allowDowntime: false };
   expect(await json(ENABLE)).toMatchObject({ policy, scheduler: 'a' });
   await json(ENABLE);
-  expect(JSON.parse((await run('status --wait 30 --output json')).out)).toMatchObject({ running: { epoch: 4 } });
+  expect(JSON.parse((await run('status --wait 30 --output json')).out)).toMatchObject({ running: { epoch: 3 } });
   expect((await run('upgrade auto show')).out).toMatch(
     /"stable" .* sat,sun 02:00 3h Europe\/Berlin[^]*Node "a" starts/,
   );

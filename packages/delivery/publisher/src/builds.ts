@@ -1,6 +1,5 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import {
   canonicalJsonBytes,
   codes,
@@ -13,7 +12,6 @@ import {
 import { pathExists } from '@hypersync/base/platform';
 import { anyText, count, isObject, list, nullable, oneOf, optional, record } from '@hypersync/base/shape';
 import type { Catalog } from '@hypersync/manifest';
-import { runtimeCapabilities } from '@hypersync/manifest/builds';
 import { withMlDsaKey } from './additional-evidence/anchor-key.ts';
 import {
   buildPlugin,
@@ -117,22 +115,11 @@ export async function buildPackages(workspace: Workspace, options: BuildOptions)
     const placement = build.mechanism === null ? null : placementIn(catalog, build.mechanism);
     return placement === null ? build : { ...build, placement };
   });
-  const before = catalogOf(workspace);
   const stored = await storeBuilds(workspace, placed, options);
   for (const { entry } of folders) {
     if (stored.some(({ mechanism }) => mechanism === entry.id)) storeCatalogEntry(workspace, entry);
   }
-  if (hasOnlyFixedCatalogs(workspace) && !isDeepStrictEqual(catalogOf(workspace), before)) {
-    const detail = 'the catalog has changed, and your runtime has it compiled in; also run hyper-publish build runtime';
-    workspace.onProgress({ step: 'note', detail });
-  }
   return stored;
-}
-
-/** Whether the workspace has runtimes, and all are so old that they know only the catalog that they were built with. */
-function hasOnlyFixedCatalogs(workspace: Workspace): boolean {
-  const runtimes = listBuilds(workspace).filter(({ kind }) => kind === 'runtime');
-  return runtimes.length > 0 && runtimes.every((build) => !runtimeCapabilities(build).releaseIndex);
 }
 
 /** Stores the builds that change no published version. The lock keeps a publication from slipping in between. */

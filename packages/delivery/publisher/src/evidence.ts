@@ -11,12 +11,6 @@ export interface StatementSubject {
   readonly name: string;
   readonly version: string;
   readonly tarball: Uint8Array;
-  /**
-   * Whether the statement replaces an earlier statement whose key was revoked. A replacement omits its optional fields,
-   * because installers of release 0.1.0 download the bundle of an installed package again only if it has become
-   * shorter.
-   */
-  readonly isReplacement?: boolean;
 }
 
 /**
@@ -25,13 +19,9 @@ export interface StatementSubject {
 export function provenanceStatement(subject: StatementSubject, vendor: VendorFacts): unknown {
   // Installers require exactly one subject and check its SHA-512. cosign hashes a given file with SHA-256.
   const digest = { sha256: sha256Hex(subject.tarball), sha512: sha512Hex(subject.tarball) };
-  const required = {
+  const buildDefinition = {
     buildType: 'https://hypersync.io/build-types/reproducible-bundle/v1',
-    externalParameters: { source: { uri: vendor.source } },
-  };
-  const complete = {
-    ...required,
-    externalParameters: { ...required.externalParameters, package: subject.name, version: subject.version },
+    externalParameters: { source: { uri: vendor.source }, package: subject.name, version: subject.version },
     internalParameters: {},
     resolvedDependencies: [],
   };
@@ -40,7 +30,7 @@ export function provenanceStatement(subject: StatementSubject, vendor: VendorFac
     subject: [{ name: packageUrl(subject.name, subject.version), digest }],
     predicateType: PREDICATE_TYPE,
     predicate: {
-      buildDefinition: subject.isReplacement === true ? required : complete,
+      buildDefinition,
       runDetails: { builder: { id: vendor.builder } },
     },
   };

@@ -5,6 +5,7 @@ import { mechanismsAt, type Installed } from '../../../../test/world/mechanisms.
 import { Simulation } from '../../../../test/world/simulation.ts';
 import { SimulatedSockets } from '../../../../test/world/sockets.ts';
 import { World } from '../../../../test/world/world.ts';
+import { FEATURE_VERSION } from '../../host/src/epoch/epoch.ts';
 import { serveNodes, type ServedCluster } from './served-cluster.ts';
 
 /** The time in which both ends of a closed connection learn of that. */
@@ -35,7 +36,12 @@ export function simulateEachTest(...mechanisms: readonly string[]): SimulateClus
 
   return async (mechanism, size) => {
     const ids = Array.from({ length: size }, (_, i) => `n${i + 1}`);
-    const world = new World(simulation, installed, { ...tuning, mechanisms: [mechanism], nodes: ids });
+    const world = new World(simulation, installed, {
+      ...tuning,
+      mechanisms: [mechanism],
+      nodes: ids,
+      featureVersion: FEATURE_VERSION,
+    });
     await world.start();
     const nodes = ids.map((id) => world.node(id));
     const isReady = () => nodes.every((node) => node.isReady && node.peers.every(({ connected }) => connected));

@@ -262,23 +262,10 @@ describe('a switchover', () => {
     expect(await switchTo('a')).toMatchObject({ previous: 'a' });
   });
 
-  it('is refused for an unknown agent, and beside one of version 0.2.0, whose ranking then applies', async () => {
+  it('is refused for an unknown agent', async () => {
     await lead('a', withEngine('available'));
     await join('b', withEngine('unavailable'));
     await expect(switchTo('z')).rejects.toMatchObject({ code: 'HS-2523' });
-    const client = cluster.client();
-    const older = {
-      nodeId: 'z',
-      instanceId: '1',
-      address: null,
-      preferred: false,
-      priority: 0,
-      epoch: 1,
-      ttlSeconds: 9,
-    };
-    await client.kv.put(`federation/${environment}/candidates/z`, older, { lease: await client.leases.grant(300) });
-    await expect(switchTo('a')).rejects.toThrow('"z" does not support switchovers');
-    expect((await status()).nodes.map(({ nodeId }) => nodeId)).toEqual(['a', 'b', 'z']);
   });
 });
 

@@ -137,7 +137,6 @@ export function accessList(clients: ReadonlyMap<string, Entries>, ...copies: rea
   const tokens = [...clients].map(([name, { role, token }]) => `${role} ${name} ${sha256(token!.trim())}\n`);
   return {
     'api.tokens': [...tokens, ...revoked.map(revocation)].join('') || '\n',
-    // After a rollback, the chart of release 0.4.0 revokes each key in this list that no client has.
     'client-keys': [...[...clients.values()].map((client) => keyDigest(client['tls.key']!)), ...revoked].join('\n'),
   };
 }

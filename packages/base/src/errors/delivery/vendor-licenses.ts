@@ -5,7 +5,7 @@ export const VENDOR_LICENSE_ERRORS = {
   'HS-1750': {
     title: 'License records are missing',
     cause:
-      'The workspace is in Git, and its tree has no license ledger. Releases up to 0.3.0 recorded licenses only in licenses/, which a clone does not have.',
+      'The workspace is in Git, and its tree has no license ledger. Its licenses may be recorded only in licenses/, which a clone does not have.',
     hint: 'Run hyper-publish license sync in the workspace that has issued the licenses, and commit tree/. If none was ever issued, run hyper-publish license sync --none-issued here.',
     exit: 78,
     http: 409,

@@ -2,7 +2,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Installation, Members, MigrationTarget } from '@hypersync/api/rest';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import type { KeyRecord } from '@hypersync/base/key-records';
 import { count, list, number, record } from '@hypersync/base/shape';
 import {
   chooseView,

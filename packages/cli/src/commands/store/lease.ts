@@ -1,6 +1,6 @@
 import { bytesToJson } from '@hypersync/base';
 import type { Client, RevokeOptions } from '@hypersync/client';
-import { aborted, usageError, type Context } from '../../context.ts';
+import { aborted, type Context } from '../../context.ts';
 import { withClient } from '../../remote/endpoints.ts';
 import { table } from '../../report.ts';
 import { leaseIdOf, timeoutOf, ttlOf, type TimedFlags } from './flags.ts';

@@ -11,7 +11,7 @@ export type Build = Pick<ArtifactEntry, 'version' | 'files'>;
 
 /** The features of a runtime build that installers and publishers must know about. */
 export interface RuntimeCapabilities {
-  /** The newest cluster feature version that the runtime supports. The runtime supports all earlier versions too. */
+  /** The newest cluster feature version that the runtime supports. */
   readonly featureVersion: number;
   /** Whether the runtime reads the release index, and so can run a release other than the release of `stable`. */
   readonly releaseIndex: boolean;

@@ -77,8 +77,7 @@ async function* newBundles(
   if (sigstore === null || isWitnessed(read(entry, 'witnessed'), statement, sigstore, rules.policy)) return;
   workspace.onProgress({ step: 'sign', detail: `${id} with the Sigstore services` });
   const { signWitnessed } = await import('../sigstore/sign-witnessed.ts');
-  const warn = (message: string): void => workspace.onProgress({ step: 'warning:', detail: `${id}: ${message}` });
-  yield ['witnessed', await signWitnessed(statement, sigstore, () => newestSigner(keyring, 'plugins'), warn)];
+  yield ['witnessed', await signWitnessed(statement, sigstore, () => newestSigner(keyring, 'plugins'))];
 }
 
 /** Verifies that one of the vendor's ML-DSA keys, even a revoked one, has signed a statement about this tarball. */

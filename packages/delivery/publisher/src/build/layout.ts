@@ -1,4 +1,4 @@
-/** @file Locates packages in a checkout. Up to 0.2.0 they are directly in `packages/`, and later in groups. */
+/** @file Locates packages in a checkout. */
 import { globSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';

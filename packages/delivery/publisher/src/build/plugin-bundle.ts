@@ -72,7 +72,7 @@ export async function bundlePlugin(
     outside: request.entry !== undefined,
   };
   const made = await bundle(bundling);
-  const bytes = toUtf8(forOlderSandboxes(made.files.get('plugin.mjs') ?? ''));
+  const bytes = toUtf8(made.files.get('plugin.mjs') ?? '');
   const plugin = { name, version, bytes };
   const rethrowWithSource = async (thrown: unknown, hint: string): Promise<never> => {
     throw await forAuthor(thrown, bundling, request.directory, hint);
@@ -82,17 +82,6 @@ export async function bundlePlugin(
   const own = modules.filter((path) => isOwnSource(path, request.directory) && /\.[cm]?[jt]s$/.test(path));
   if (request.entry !== undefined) await refuseMissingGlobals(own, fromUtf8(bytes));
   return { ...plugin, ...examined, modules, rethrowWithSource };
-}
-
-/** The sandboxes of releases up to 0.4.0 refuse a plugin with this text, even in a comment or a string. */
-const IMPORT_TEXT = /\bimport(?=(?:\s|\/\*[\s\S]*?\*\/|\/\/[^\n\r\u2028\u2029]*)*[(.])/g;
-
-/**
- * Writes each match of `IMPORT_TEXT` with a Unicode escape, which has the same meaning in strings and names. The bundle
- * has no real import that this could break.
- */
-function forOlderSandboxes(code: string): string {
-  return code.replaceAll(IMPORT_TEXT, String.raw`i\u006dport`);
 }
 
 /** Reads the plugin's descriptor in the sandbox, and checks the plugin there unless it has passed before. */

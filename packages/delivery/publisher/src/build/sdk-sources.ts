@@ -27,7 +27,7 @@ interface SdkManifest extends SourcePackage {
   };
 }
 
-/** Lists the packages whose package.json has a `hypersync` field of kind `library`. Up to 0.2.0 there are none. */
+/** Lists the packages whose package.json has a `hypersync` field of kind `library`. */
 export function findSdkSources(checkout: string): readonly SdkSource[] {
   const sources: SdkSource[] = [];
   for (const [id, path] of findPackages(checkout)) {

@@ -13,7 +13,7 @@ export const SPELLINGS: Spellings = {
     'installer build': 'installer',
   },
   suggestions: {
-    'keys ceremony new-key': ['keys ceremony keygen'],
+    'keys ceremony new-key': ['keys ceremony keygen FOLDER'],
     recall: ['yank --help'],
     unpublish: ['yank --help'],
     list: ['release list', 'channel list', 'license list'],

@@ -31,7 +31,7 @@ export async function reSign(
     if (outdated.npm) signed = { ...signed, npmSignature: await signForNpm(subject, newestSigner(keyring, 'npm')) };
     if (outdated.bundle) {
       const signer = newestSigner(keyring, 'plugins');
-      const bytes = await signEvidence({ ...subject, isReplacement: true }, workspace, signer);
+      const bytes = await signEvidence(subject, workspace, signer);
       const bundle = { size: bytes.length, sha512: sha512Hex(bytes) };
       signed = { ...signed, entry: { ...signed.entry, bundle }, signedBy: signer.id };
       files.push({ path: packagePath(name, version, 'sigstore.json'), bytes });

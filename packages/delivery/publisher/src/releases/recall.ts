@@ -112,8 +112,7 @@ function unreplaced(state: CatalogState, { entry }: PublishedArtifact): readonly
 
 /**
  * Adds a release that differs from the pointer's release by one version. If an earlier release has the same contents,
- * the new release is marked as its copy. An installer of 0.3.0 that has rolled the earlier release back then does not
- * install those contents again.
+ * the new release is marked as its copy.
  */
 function withSuccessor(draft: Draft, pointer: Pointer, replacement: PublishedArtifact): Draft {
   const { name, version } = replacement.entry;

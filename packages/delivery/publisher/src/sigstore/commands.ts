@@ -88,14 +88,13 @@ function addVerifyCommand(program: Command, add: AddCommand): void {
 }
 
 async function configure(context: CommandContext, flags: ConfigureFlags): Promise<void> {
-  const { compatibilityWarnings, writeSigstore } = await import('./settings.ts');
+  const { writeSigstore } = await import('./settings.ts');
   const { directory } = await context.workspace();
   const settings = settingsFrom(flags);
   const limits = { maxBytes: LIMITS.trustedRootBytes, maxDepth: LIMITS.manifestDepth - 1, source: flags.trustedRoot };
   const trustedRoot = parseJson(toUtf8(readUserText(flags.trustedRoot, limits.maxBytes)), limits);
-  const configuration = writeSigstore(directory, settings, trustedRoot);
+  writeSigstore(directory, settings, trustedRoot);
   printSettings(context, settings);
-  for (const warning of compatibilityWarnings(configuration)) context.console.warning(warning);
   context.console.note('Run hyper-publish publish to add this evidence to the tiers from Advanced up.');
 }
 

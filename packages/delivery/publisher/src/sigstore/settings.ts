@@ -1,4 +1,3 @@
-import { createPublicKey } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, errorFrom, HyperSyncError, LIMITS, parseJson, readUserFile, toUtf8 } from '@hypersync/base';
@@ -72,20 +71,6 @@ export function writeSigstore(
   const stored = { schemaVersion: 1, kind: 'sigstore', settings, trustedRoot };
   writeDurably(join(directory, FILE), toUtf8(`${JSON.stringify(stored, null, 2)}\n`));
   return configuration;
-}
-
-/** Describes the settings whose evidence the installers and runtimes of release 0.2.0 cannot verify. */
-export function compatibilityWarnings({ settings, root }: SigstoreConfiguration): readonly string[] {
-  const effect = 'Installers and runtimes of release 0.2.0 refuse the tiers from Advanced up';
-  const hasRsaKey = root.timestampAuthorities.some(({ certChain: [leaf] }) => {
-    const key = leaf && createPublicKey({ key: leaf.publicKey, format: 'der', type: 'spki' });
-    return key?.asymmetricKeyType === 'rsa';
-  });
-  const warnings: string[] = [];
-  if (settings.keyless?.identity.endsWith('*') === true) warnings.push(`${effect} if the identity has a *.`);
-  if (settings.timestampUrl !== null && hasRsaKey)
-    warnings.push(`${effect} if the timestamp authority signs with RSA and SHA-384 or SHA-512.`);
-  return warnings;
 }
 
 /** Deletes a workspace's Sigstore configuration. */

@@ -13,11 +13,9 @@ import {
   type SigstoreConfiguration,
   type SigstoreSettings,
 } from './settings.ts';
-import { hasPortableTime, preferPortableTime, requestTimestamp, SERVICE_TIMEOUT_MS } from './timestamp-authority.ts';
+import { requestTimestamp, SERVICE_TIMEOUT_MS } from './timestamp-authority.ts';
 
 const REQUESTS = { retry: { retries: 2, minTimeout: 250 }, timeout: SERVICE_TIMEOUT_MS };
-const UNUSUAL_PRECISION =
-  'Installers and runtimes before release 0.4.0 refuse this timestamp. They need an authority that counts seconds or milliseconds.';
 
 /**
  * Signs a statement and has the configured services witness the signature. Returns a bundle that has been verified
@@ -28,7 +26,6 @@ export async function signWitnessed(
   statement: Uint8Array,
   { settings, root }: SigstoreConfiguration,
   packageKey: () => Signer,
-  onWarning?: (message: string) => void,
 ): Promise<Uint8Array> {
   const { keyless, timestampUrl, rekorUrl } = settings;
   const ca = readCertificates(settings);
@@ -50,8 +47,6 @@ export async function signWitnessed(
       throw failure('The evidence from the services cannot be used', thrown);
     throw failure('The evidence from the services does not match the configured trusted root or identity', thrown);
   }
-  const timestamps = bundle.verificationMaterial.timestampVerificationData?.rfc3161Timestamps ?? [];
-  if (!timestamps.every(({ signedTimestamp }) => hasPortableTime(signedTimestamp))) onWarning?.(UNUSUAL_PRECISION);
   return bytes;
 }
 
@@ -93,9 +88,7 @@ async function signKeyless(statement: Uint8Array, keyless: KeylessSettings, reko
 async function addTimestamp(bundle: Bundle, url: string, ca: string | undefined): Promise<void> {
   const envelope = bundle.content.$case === 'dsseEnvelope' ? bundle.content.dsseEnvelope : null;
   try {
-    const replies = (envelope?.signatures ?? []).map(({ sig }) =>
-      preferPortableTime(() => requestTimestamp(new URL(url), sig, ca)),
-    );
+    const replies = (envelope?.signatures ?? []).map(({ sig }) => requestTimestamp(new URL(url), sig, ca));
     const rfc3161Timestamps = (await Promise.all(replies)).map((signedTimestamp) => ({ signedTimestamp }));
     bundle.verificationMaterial.timestampVerificationData = { rfc3161Timestamps };
   } catch (thrown) {

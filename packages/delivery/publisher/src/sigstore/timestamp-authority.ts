@@ -25,25 +25,6 @@ function timestampQuery(data: Uint8Array): Buffer {
   return der(SEQUENCE, der(INTEGER, Buffer.of(1)), imprint, nonce, der(BOOLEAN, Buffer.of(0xff)));
 }
 
-/** A GeneralizedTime with other than three fractional digits. In a reply, only the token's time can have a fraction. */
-const UNUSUAL_TIME = /\d{14}\.(?!\d{3}Z)\d+Z/;
-/**
- * How often to ask for a portable time. DER drops trailing zeros, so one in ten replies of an authority that counts
- * milliseconds has fewer than three fractional digits.
- */
-const MAX_REQUESTS = 8;
-
-/** Whether the installers and runtimes before release 0.4.0 can read the time of a TimeStampResp. */
-export const hasPortableTime = (reply: Buffer): boolean => !UNUSUAL_TIME.test(reply.toString('latin1'));
-
-/** Calls `request` again while that is likely to yield a portable time. */
-export async function preferPortableTime(request: () => Promise<Buffer>): Promise<Buffer> {
-  for (let count = 1; ; count++) {
-    const reply = await request();
-    if (count === MAX_REQUESTS || !/\d{14}\.\d\d?Z/.test(reply.toString('latin1'))) return reply;
-  }
-}
-
 /**
  * Requests a timestamp for a signature, and returns the unverified TimeStampResp. The client in `@sigstore/sign` sends
  * JSON instead of an RFC 3161 query, which only Sigstore's own authority understands.

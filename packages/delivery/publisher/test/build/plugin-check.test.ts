@@ -119,11 +119,10 @@ describe('the build of a mechanism from the template', () => {
     await expect(build({ members: 'heritage: undefined,' })).rejects.toThrow(/has no heritage.*index\.ts/);
   });
 
-  it('accepts the text "import (", and spells it so that released sandboxes do too', async () => {
+  it('accepts the text "import ("', async () => {
     const step = "/** Handles an import (from a backup). */ if (!/^imp.rt .x.$/.test('import (x)')) throw new Error();";
     const code = fromUtf8(pluginModuleIn((await build({ step })).tarball));
-    expect(code).toContain('port (x)');
-    expect(code).not.toMatch(/\bimport\s*\(/);
+    expect(code).toContain('import (x)');
   });
 
   it('notes a feature version that does not exist', async () => {

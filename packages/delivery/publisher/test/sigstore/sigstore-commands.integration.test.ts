@@ -126,8 +126,8 @@ describe('the keyless signer', () => {
     expect(outcome).toContain(matches ? 'signed' : 'does not match');
   });
 
-  it('can have a pattern only in its Git ref, and the vendor is warned about older hosts', async () => {
+  it('can have a pattern only in its Git ref', async () => {
     expect(await runCli(vendor, configure('https://ci.acme.example/*'))).toMatchObject({ code: 78 });
-    expect((await runCli(vendor, configure(`${WORKFLOW}@refs/tags/*`))).stderr).toContain('release 0.2.0 refuse');
+    expect((await runCli(vendor, configure(`${WORKFLOW}@refs/tags/*`))).code).toBe(0);
   });
 });

@@ -39,7 +39,7 @@ export interface ReceivedRequest {
 export class DeployAuthenticator {
   readonly #options: DeployAuthOptions;
   readonly #now: () => number;
-  /** Requests signed before this time are refused, because an agent of version 0.4.0 left no record of its nonces. */
+  /** Requests signed before this time are refused, in case the record of their nonces is lost. */
   readonly #startedAt: number;
   readonly #startedAtMonotonic = performance.now();
   /** For each accepted nonce, the time at which its request leaves the window. */

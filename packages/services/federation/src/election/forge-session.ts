@@ -52,7 +52,6 @@ export class ForgeSession {
   #electionAt = 0;
   /** The state in the last heartbeat that the forge accepted. */
   #announced: AgentState | undefined;
-  #mustRejoin = false;
   #leaseExpiresAt = 0;
   #hasJoined = false;
   #failure: HyperSyncError | undefined;
@@ -101,11 +100,6 @@ export class ForgeSession {
     this.#wake.abort();
   }
 
-  /** Leaves and joins again at the next exchange, which ends this agent's term at a forge of any version. */
-  rejoin(): void {
-    this.#mustRejoin = true;
-  }
-
   /** Tells the forge that this agent is gone. If that fails, the agent becomes stale instead. */
   async leave(): Promise<void> {
     if (!this.#hasJoined) return;
@@ -149,7 +143,7 @@ export class ForgeSession {
     }
     const dueAt = Math.min(performance.now() + this.#contactIntervalMs(), this.#heartbeatAt, this.#electionAt);
     while (!signal.aborted && performance.now() < dueAt) {
-      if (this.#mustRejoin || this.#hasStateChanged() || this.#workload.hasChanged()) return;
+      if (this.#hasStateChanged() || this.#workload.hasChanged()) return;
       this.#wake = new AbortController();
       await pause(Math.min(CHANGE_CHECK_MS, dueAt - performance.now()), this.#wake.signal);
     }
@@ -163,11 +157,6 @@ export class ForgeSession {
   }
 
   async #send(): Promise<void> {
-    if (this.#mustRejoin) {
-      await this.#forge.leave(this.#identity);
-      this.#mustRejoin = false;
-      this.#announced = undefined;
-    }
     const now = performance.now();
     const isDue = now >= Math.min(this.#heartbeatAt, this.#electionAt);
     // After a failure, the forge must hear what this agent has been doing before the agent acts on a new answer.

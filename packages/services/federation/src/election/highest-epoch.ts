@@ -192,8 +192,6 @@ export class HighestEpochElection implements Election {
     else if (leader !== role.nodeId) driver.follow(leader, { address, fencingToken: term });
     else if (instanceId !== this.#settings.instanceId) driver.follow(null);
     else if (term !== driver.resignedTerm) driver.lead(term);
-    // A forge of version 0.2.0 ignores a resignation, so the agent ends its term by leaving and joining again.
-    else if (!driver.isStopping) this.#session?.rejoin();
   }
 
   /**

@@ -1,14 +1,7 @@
 /** @file The forge's operations. Requests are validated against the same schemas that the OpenAPI document shows. */
 import { LIMITS } from '@hypersync/base';
 import type * as m from '../protocol/messages.ts';
-import {
-  ELECTION_METHODS,
-  HISTORY_KINDS,
-  HISTORY_REASONS,
-  NAME_PATTERN,
-  NEWER_ROUTES,
-  ROUTES,
-} from '../protocol/messages.ts';
+import { ELECTION_METHODS, HISTORY_KINDS, HISTORY_REASONS, NAME_PATTERN, ROUTES } from '../protocol/messages.ts';
 import type { Problem } from '../protocol/problem.ts';
 import { DEPLOY_OUTCOMES, ENGINE_STATES, type ContainerSummary, type DeploySummary } from '../protocol/workload.ts';
 import { list, nullable, object, type Schema } from './schema.ts';
@@ -187,13 +180,13 @@ export const OPERATIONS = {
     answer: leaderAnswer,
   },
   switchover: {
-    path: NEWER_ROUTES.switchover,
+    path: ROUTES.switchover,
     summary: 'Hand the leadership of a highest-epoch environment to an agent',
     body: object<m.SwitchoverRequest>({ environment: name, nodeId: name }),
     answer: leaderAnswer,
   },
   workload: {
-    path: NEWER_ROUTES.workload,
+    path: ROUTES.workload,
     summary: "Report an agent's containers and latest deploys",
     body: object<m.WorkloadReport>({
       ...identity,
@@ -204,7 +197,7 @@ export const OPERATIONS = {
     answer: acknowledgement,
   },
   listDeployments: {
-    path: NEWER_ROUTES.listDeployments,
+    path: ROUTES.listDeployments,
     summary: 'List the records of what an environment should run',
     body: object<m.DeploymentQuery>({ environment: name, after: containerName }, ['after']),
     answer: object<m.DeploymentPage>({
@@ -213,7 +206,7 @@ export const OPERATIONS = {
     }),
   },
   writeDeployment: {
-    path: NEWER_ROUTES.writeDeployment,
+    path: ROUTES.writeDeployment,
     summary: "Store or delete a container's record as the leader",
     body: object<m.DeploymentWrite>({
       environment: name,

@@ -6,7 +6,7 @@ import type { Database } from './database.ts';
 /** A page of the largest records stays below `LIMITS.answerBytes`, even if JSON escapes every character. */
 const PAGE_RECORDS = 8;
 
-/** The tables of deployments. A forge of version 0.2.0 ignores them, so they need no new format number. */
+/** The tables of deployments. They are created when they are missing, so they need no format number of their own. */
 export const DEPLOYMENT_SCHEMA = `
   CREATE TABLE IF NOT EXISTS deployments (environment TEXT, name TEXT, json TEXT NOT NULL, PRIMARY KEY (environment, name));
   CREATE TABLE IF NOT EXISTS recent_deploys (environment TEXT PRIMARY KEY, json TEXT NOT NULL);`;

@@ -1,10 +1,9 @@
-import { codes, errorFrom, ERRORS, HyperSyncError, systemClock, type Clock, type ErrorCode } from '@hypersync/base';
+import { codes, ERRORS, HyperSyncError, systemClock, type Clock, type ErrorCode } from '@hypersync/base';
 import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import { forgeUrl } from './forge-address.ts';
 import { describeFailure, HttpClient, type HttpAnswer, type HttpOptions } from './http.ts';
 import {
   HISTORY_QUERY,
-  NEWER_ROUTES,
   ROUTES,
   type Acknowledgement,
   type AgentIdentity,
@@ -35,8 +34,6 @@ export interface ForgeClientOptions extends HttpOptions {
 }
 
 type Query = Readonly<Record<string, string | number | undefined>>;
-
-const UPGRADE_HINT = 'Upgrade the forge, and check the path in FORGE_DOMINION_ROOT.';
 
 const DEPLOYMENT_QUERY: OptionRules<DeploymentQuery> = { environment: 'string', after: 'string?' };
 
@@ -110,27 +107,21 @@ export class ForgeClient {
   /**
    * Hands the leadership of a `highest-epoch` environment to an agent. The old leader stops first, so the answer may
    * name no leader yet. The switchover is complete when `status` shows that the agent claims the leadership.
-   * @throws HS-2523 if that agent cannot lead, or the forge is too old.
+   * @throws HS-2523 if that agent cannot lead.
    */
   async switchover({ environment, nodeId }: SwitchoverRequest): Promise<LeaderAnswer> {
-    try {
-      return await this.#call<LeaderAnswer>(NEWER_ROUTES.switchover, 'term', { environment, nodeId });
-    } catch (cause) {
-      if (errorFrom(cause).code !== codes.routeNotFound) throw cause;
-      const message = `The forge at ${this.url} does not support switchovers.`;
-      throw new HyperSyncError(codes.switchoverRefused, message, { cause, hint: UPGRADE_HINT });
-    }
+    return this.#call<LeaderAnswer>(ROUTES.switchover, 'term', { environment, nodeId });
   }
 
   /** Reports an agent's containers and deploys. The forge accepts them only from a process that it has heard. */
   reportWorkload(report: WorkloadReport): Promise<Acknowledgement> {
-    return this.#call(NEWER_ROUTES.workload, 'accepted', report);
+    return this.#call(ROUTES.workload, 'accepted', report);
   }
 
   /** Returns one page of the records of what an environment should run. */
   async listDeployments(query: DeploymentQuery): Promise<DeploymentPage> {
     checkOptions('ForgeClient.listDeployments', query, DEPLOYMENT_QUERY);
-    return this.#call(NEWER_ROUTES.listDeployments, 'records', query);
+    return this.#call(ROUTES.listDeployments, 'records', query);
   }
 
   /**
@@ -138,7 +129,7 @@ export class ForgeClient {
    * @throws HS-2544 unless the node leads under this fencing token.
    */
   writeDeployment(write: DeploymentWrite): Promise<Acknowledgement> {
-    return this.#call(NEWER_ROUTES.writeDeployment, 'accepted', write);
+    return this.#call(ROUTES.writeDeployment, 'accepted', write);
   }
 
   /** Closes the connections, which fails the calls in progress. */
@@ -163,12 +154,6 @@ export class ForgeClient {
     });
     const authentic = signed === undefined || this.#isSigned(answer, signed[HEADERS.nonce]);
     const json = parseObject(answer.body);
-    // An older forge does not sign the answer for a route that it lacks.
-    if (json['code'] === codes.routeNotFound && Object.values<string>(NEWER_ROUTES).includes(target)) {
-      throw new HyperSyncError(codes.routeNotFound, `The forge at ${this.url} has no route ${target}.`, {
-        hint: UPGRADE_HINT,
-      });
-    }
     if (answer.status !== 200) throw this.#refusal(answer.status, json, authentic);
     if (!authentic) throw this.#invalid('has no valid signature');
     if (!(field in json)) throw this.#invalid('is not that of a forge');

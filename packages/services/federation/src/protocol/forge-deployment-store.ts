@@ -1,9 +1,8 @@
-import { LIMITS } from '@hypersync/base';
 import type { ForgeClient } from './forge-client.ts';
 import type { AgentIdentity } from './messages.ts';
 import type { DeploymentStore } from './workload.ts';
 
-/** Keeps an environment's deployment records at its forge. With a 0.2.0 forge, calls throw `codes.routeNotFound`. */
+/** Keeps an environment's deployment records at its forge. */
 export function forgeDeploymentStore(
   forge: ForgeClient,
   { environment, nodeId }: Pick<AgentIdentity, 'environment' | 'nodeId'>,
@@ -20,12 +19,7 @@ export function forgeDeploymentStore(
   }
 
   async function write(name: string, record: string | null, fencingToken: number): Promise<void> {
-    const request = { environment, nodeId, fencingToken, name, record };
-    // An older forge drops a large request before it looks for the route. A small request is sent first to learn
-    // whether the routes exist.
-    const isLarge = Buffer.byteLength(JSON.stringify(request)) > LIMITS.federationMessageBytes;
-    if (isLarge) await forge.listDeployments({ environment });
-    await forge.writeDeployment(request);
+    await forge.writeDeployment({ environment, nodeId, fencingToken, name, record });
   }
 
   return { list, put: write, delete: (name, fencingToken) => write(name, null, fencingToken) };

@@ -10,7 +10,7 @@ export type ElectionMethod = (typeof ELECTION_METHODS)[number];
 /** The form of node IDs, instance IDs and environment names. */
 export const NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$/;
 
-/** The routes that every version of the forge has. */
+/** The routes of the forge. */
 export const ROUTES = {
   heartbeat: '/federation/heartbeat',
   consensus: '/federation/consensus',
@@ -19,10 +19,6 @@ export const ROUTES = {
   status: '/federation/status',
   history: '/federation/history',
   keys: '/federation/keys',
-} as const;
-
-/** The routes that a forge of version 0.2.0 does not have. */
-export const NEWER_ROUTES = {
   switchover: '/federation/switchover',
   workload: '/federation/workload',
   listDeployments: '/federation/deployments/list',

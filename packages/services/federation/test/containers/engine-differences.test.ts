@@ -12,6 +12,7 @@ import { createContainer, EMPTY_SPEC } from '../../src/containers/spec/spec.ts';
 import { Seals } from '../../src/protocol/signing.ts';
 import { failure, IMAGE, SEALS, standInRig } from './handover-rig.ts';
 import { MemoryStore } from './memory-store.ts';
+import stored from './record-with-separate-mounts.json' with { type: 'json' };
 
 async function containerWith(fields: Partial<ContainerDetails>): Promise<ContainerDetails> {
   return { ...(await (await standInRig()).rig.runApp()), ...fields };
@@ -52,7 +53,8 @@ describe('recorded mounts', () => {
     { Type: 'bind', Source: '/srv', Target: '/srv', ReadOnly: true, BindOptions: { ReadOnlyForceRecursive: true } },
   ];
 
-  async function recorded(Mounts: readonly MountSetting[], seals: Seals = SEALS) {
+  async function recorded(Mounts: readonly MountSetting[]) {
+    const seals = SEALS;
     const { rig: one } = await standInRig();
     const { rig: two, standIn } = await standInRig(one.environment);
     const deployments = new MemoryStore();
@@ -62,13 +64,13 @@ describe('recorded mounts', () => {
       standIn.versions.newest = newest;
       return two.leader('b', 2, { deployments, seals, bounds: { hostPaths: ['/srv'] } });
     };
-    // With the rig's secret, the tests look at the record in clear.
+    // The tests look at the record in clear.
     const place = { environment: one.environment, name: one.appName };
-    const context = { ...place, seals: seals === SEALS ? undefined : seals };
+    const context = { ...place, seals: undefined };
     const record = decodeRecord(deployments.records.get(one.appName)!, { ...place, seals }) as DeploymentRecord;
     const envelope = JSON.parse(encodeRecord(record, context)) as Record<string, unknown>;
     const decodeWith = (mounts: unknown) => decodeRecord(JSON.stringify({ ...envelope, mounts }), context);
-    return { two, leadOn, envelope, decodeWith };
+    return { two, leadOn, decodeWith };
   }
 
   it('reach another host with their options', async () => {
@@ -78,21 +80,11 @@ describe('recorded mounts', () => {
     expect((await two.app()).host.Mounts).toMatchObject(MOUNTS);
   });
 
-  it('are reduced to those of version 0.3.0 in the part that it reads', async () => {
-    const { envelope } = await recorded(MOUNTS);
-    expect(envelope).toHaveProperty('container.requires', ['ExtendedMounts']);
-    expect(envelope).toHaveProperty('container.spec.mounts', [
-      { Type: 'volume', Source: 'orders', Target: '/data' },
-      { Type: 'bind', Source: '/srv', Target: '/srv', ReadOnly: true },
-    ]);
-    expect((await recorded(MOUNTS.slice(2))).envelope).toHaveProperty('container.requires', []);
-  });
-
-  it('are refused unless they were sealed with their record', async () => {
-    const seals = new Seals(['seal']);
-    const { decodeWith } = await recorded(MOUNTS, seals);
-    const { envelope: other } = await recorded(MOUNTS, seals);
-    expect([decodeWith(MOUNTS).isUsable, decodeWith(other['mounts']).isUsable]).toEqual([false, false]);
+  it('are read from the separate field of a stored record, unless they were not sealed with it', () => {
+    const context = { environment: 'dev', name: 'app', seals: new Seals(['seal']) };
+    const decode = (changes: object) => decodeRecord(JSON.stringify({ ...stored, ...changes }), context);
+    expect(decode({})).toMatchObject({ container: { spec: { mounts: [{ Type: 'image' }] }, requires: [] } });
+    expect([decode({ mounts: MOUNTS }).isUsable, decode({ mounts: stored.sealed }).isUsable]).toEqual([false, false]);
   });
 
   it.for([

@@ -1,6 +1,6 @@
 // @module-tag slow
 /** @file The records of what an environment should run, when the store fails or its content cannot be trusted. */
-import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { LIMITS } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
 import type { DeployPatch } from '../../src/containers/deploy-request.ts';
 import { decodeRecord, encodeRecord, type DeploymentRecord } from '../../src/containers/records/record.ts';
@@ -168,13 +168,6 @@ describe('a leader', () => {
     deployments.failure = null;
     await a.lead(2);
     expect(inClear()).toContain('local/app:2');
-  });
-
-  it('deploys and removes with a forge that has no store', async () => {
-    const { deployments, a } = await afterDeploy();
-    deployments.failure = new HyperSyncError(codes.routeNotFound, 'There is no such route.');
-    expect(await a.handover.deploy({ image: IMAGE })).toMatchObject({ status: 'deployed', recorded: false });
-    expect(await a.handover.remove('app')).toMatchObject({ status: 'removed' });
   });
 
   it('records a removal again after a restore', async () => {

@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { Database } from '../../src/forge/database.ts';
 import { DEPLOYMENT_SCHEMA, DeploymentTables } from '../../src/forge/deployment-tables.ts';
 import { forgeDeploymentStore } from '../../src/protocol/forge-deployment-store.ts';
-import { NEWER_ROUTES } from '../../src/protocol/messages.ts';
+import { ROUTES } from '../../src/protocol/messages.ts';
 import { beat, deploySummary, temporaryDirectory, testForge, vote, WEB } from './fixture.ts';
 
 const range = (length: number): number[] => Array.from({ length }, (_, i) => i);
@@ -56,7 +56,7 @@ describe('deployment records', () => {
 
 it('requires a signature for switchovers, workloads and deployment records', async () => {
   const { url } = await testForge();
-  for (const path of Object.values(NEWER_ROUTES)) {
+  for (const path of [ROUTES.switchover, ROUTES.workload, ROUTES.listDeployments, ROUTES.writeDeployment]) {
     const answer = await fetch(url + path, { method: 'POST', body: JSON.stringify(beat('a')) });
     expect(await answer.json()).toMatchObject({ code: codes.signatureRejected });
   }

@@ -9,7 +9,7 @@ import { Validator } from '@seriousme/openapi-schema-validator';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { conform, type Schema } from '../../src/forge/schema.ts';
 import { forgeUrl } from '../../src/protocol/forge-address.ts';
-import { NEWER_ROUTES, ROUTES } from '../../src/protocol/messages.ts';
+import { ROUTES } from '../../src/protocol/messages.ts';
 import { HEADERS, requestContent, Seals, signRequest } from '../../src/protocol/signing.ts';
 import { beat, clientOf, deploySummary, SEAL, testForge, vote, WEB } from './fixture.ts';
 
@@ -113,7 +113,7 @@ describe('the forge', () => {
       keys: await client.keys(),
       leave: await client.leave(beat('b')),
     };
-    for (const [name, path] of Object.entries({ ...ROUTES, ...NEWER_ROUTES })) {
+    for (const [name, path] of Object.entries(ROUTES)) {
       const { schema } = Object.values(document.paths[path]!)[0]!.responses[200].content['application/json']!;
       const answer = answers[name as keyof typeof answers];
       expect(conform(answer, schema, name)).toEqual(answer);

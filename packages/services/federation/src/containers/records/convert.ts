@@ -6,9 +6,9 @@ import { isAdopted, LABELS, requestName, versionOf } from '../engine/labels.ts';
 import type { Change } from '../lifecycle/deploy.ts';
 import { readSpec } from '../lifecycle/inspect.ts';
 import type { Leadership } from '../lifecycle/leadership.ts';
+import { apiNeededBy } from '../spec/portable-mounts.ts';
 import { applyPortableSpec, localSettings, toPortableSpec } from '../spec/portable.ts';
 import type { ContainerSpec } from '../spec/spec.ts';
-import { EXTENDED_MOUNTS, needsExtendedMounts } from './extended-mounts.ts';
 import type { DeploymentRecord, RecordedContainer } from './record.ts';
 
 /** Returns the record from which another host can start a container. */
@@ -74,7 +74,8 @@ export function applyRecord(
   waived: readonly string[] = [],
 ): ContainerSpec {
   const available = [...localSettings(local), ...waived];
-  if (needsExtendedMounts(local)) available.push(EXTENDED_MOUNTS);
+  // A stored record may have lost such mounts, and then names them as a requirement.
+  if (local.mounts.some((mount) => apiNeededBy(mount) !== null)) available.push('ExtendedMounts');
   const missing = requires.filter((setting) => !available.includes(setting));
   if (missing.length === 0) return applyPortableSpec(local, spec);
   throw new HyperSyncError(

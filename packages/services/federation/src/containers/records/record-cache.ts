@@ -15,10 +15,7 @@ export interface RecordCacheOptions {
   readonly log: Log;
 }
 
-/**
- * Whether the deployment store answers. `absent` means that none is configured, or that the forge is too old to have
- * one.
- */
+/** Whether the deployment store answers. `absent` means that none is configured. */
 export type StoreState = 'available' | 'unreachable' | 'absent';
 
 const STORE_TIMEOUT_MS = 5000;
@@ -68,9 +65,9 @@ export class RecordCache {
     } catch (thrown) {
       leadership.signal.throwIfAborted();
       const { code, message } = errorFrom(thrown);
-      const state = code === codes.routeNotFound ? 'absent' : 'unreachable';
-      if (state !== this.#state) log('warn', 'Cannot read what the environment should run.', { code, error: message });
-      this.#state = state;
+      if (this.#state !== 'unreachable')
+        log('warn', 'Cannot read what the environment should run.', { code, error: message });
+      this.#state = 'unreachable';
     }
     return this.#state;
   }

@@ -3,8 +3,8 @@
  *
  * A record is a JSON object with `format` (1), `version`, and either `container` or, if the agent has a federation
  * secret, `sealed`. The field `sealed` is the container encrypted with AES-256-GCM: the nonce, the tag and the
- * ciphertext in base64. The environment, the container's name and the version are authenticated with it. A record with
- * extended mounts also has the field `mounts`, which is encrypted if the container is.
+ * ciphertext in base64. The environment, the container's name and the version are authenticated with it. A record of
+ * releases 0.4.0 and 0.5.0 may have its full list of mounts in the field `mounts`, encrypted if the container is.
  */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
@@ -24,7 +24,6 @@ import {
 import { checkPortableMounts } from '../spec/portable-mounts.ts';
 import { checkPortableSpec } from '../spec/portable.ts';
 import type { ContainerSpec, Mount } from '../spec/spec.ts';
-import { reduceMounts, restoreMounts } from './extended-mounts.ts';
 
 /** What another host needs in order to start a container. */
 export interface RecordedContainer {
@@ -97,20 +96,10 @@ const CONTAINER_FIELDS: Readonly<Record<keyof RecordedContainer, Check>> = {
 const checkContainer = orNull(objectOf(CONTAINER_FIELDS, Object.keys(CONTAINER_FIELDS)));
 
 /** Returns the text to store. The container is encrypted with the first federation secret, if there is one. */
-export function encodeRecord({ version, container: full }: DeploymentRecord, context: RecordContext): string {
-  const reduced = full && reduceMounts(full);
-  const container = full && { ...full, ...reduced };
-  const mounts = reduced === null ? undefined : full?.spec.mounts;
+export function encodeRecord({ version, container }: DeploymentRecord, context: RecordContext): string {
   const key = context.seals?.deriveKeys(KEY_PURPOSE)[0];
-  if (key === undefined) return JSON.stringify({ format: FORMAT, version, container, mounts });
-  const encrypted = encrypt(container, key, associatedData(context, version));
-  // The encrypted container is the associated data of the mounts, so they cannot be moved to another record.
-  return JSON.stringify({
-    format: FORMAT,
-    version,
-    sealed: encrypted,
-    mounts: mounts && encrypt(mounts, key, Buffer.from(encrypted)),
-  });
+  if (key === undefined) return JSON.stringify({ format: FORMAT, version, container });
+  return JSON.stringify({ format: FORMAT, version, sealed: encrypt(container, key, associatedData(context, version)) });
 }
 
 /**
@@ -137,7 +126,9 @@ function toContainer(container: unknown, mounts: unknown): RecordedContainer | n
   const recorded = container as RecordedContainer | null;
   if (recorded === null || mounts === undefined) return recorded;
   checkPortableMounts(mounts, 'mounts');
-  return { ...recorded, ...restoreMounts(recorded, mounts as readonly Mount[]) };
+  // The requirement only says that the container's own list of mounts is incomplete.
+  const requires = recorded.requires.filter((name) => name !== 'ExtendedMounts');
+  return { ...recorded, spec: { ...recorded.spec, mounts: mounts as readonly Mount[] }, requires };
 }
 
 function decryptEnvelope(

@@ -5,7 +5,7 @@ import type { Candidate } from '../../protocol/messages.ts';
 import { ENGINE_STATES, type EngineState } from '../../protocol/workload.ts';
 import { decode, type EnvironmentKeys } from './keys.ts';
 
-/** The part of a registration that changes while the agent runs. An agent of version 0.2.0 publishes none of it. */
+/** The part of a registration that changes while the agent runs. */
 export interface CandidateState {
   readonly engine?: EngineState | undefined;
   /** Whether the agent is first in the queue, but waits until a leader whose key was removed must have stopped. */

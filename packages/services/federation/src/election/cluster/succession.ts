@@ -8,11 +8,6 @@ import type { ElectionView, Registration } from './election-view.ts';
 /** Why a running leader makes way, as the history names it. */
 export type ResignationCause = 'switchover' | 'engine-unavailable' | 'leader-resigned';
 
-/** Returns a candidate of version 0.2.0, which knows neither switchovers nor the state of engines. */
-export function olderCandidateIn({ candidates }: ElectionView): Registration | undefined {
-  return candidates.find(({ engine }) => engine === undefined);
-}
-
 /** Whether an agent's engine is down while another agent has one. */
 export function lacksEngine(agent: Registration, { candidates }: ElectionView): boolean {
   return agent.engine === 'unavailable' && candidates.some(({ engine }) => engine === 'available');
@@ -21,9 +16,6 @@ export function lacksEngine(agent: Registration, { candidates }: ElectionView): 
 /** Returns the candidates with the best first. */
 export function rankCandidates(view: ElectionView): Registration[] {
   const ranked = view.candidates.toSorted((a, b) => compareCandidates(a, b, 'consensus-lease'));
-  // An older agent ranks by `compareCandidates` alone. If two agents ranked differently, each might leave the lock to
-  // the other.
-  if (olderCandidateIn(view) !== undefined) return ranked;
   const holder = view.queue[0]?.agent;
   const needsEngine = holder !== undefined && lacksEngine(holder, view);
   const isUnfit = (agent: Registration): boolean =>

@@ -9,7 +9,7 @@ import { refuseEmptyNames } from '../../protocol/empty-names.ts';
 import type { SwitchoverRequest } from '../../protocol/messages.ts';
 import { leaderIn, readElection, type ElectionView, type Registration, type Switchover } from './election-view.ts';
 import { keysOf } from './keys.ts';
-import { lacksEngine, olderCandidateIn } from './succession.ts';
+import { lacksEngine } from './succession.ts';
 
 const onRevokeFailed = bestEffortErrorHandler('Withdrawing a switchover');
 
@@ -75,9 +75,6 @@ function findTarget(view: ElectionView, { environment, nodeId }: SwitchoverReque
     const message = `Agent ${JSON.stringify(nodeId)} is not a running candidate of environment "${environment}".`;
     throw new HyperSyncError(codes.switchoverRefused, message);
   }
-  const older = olderCandidateIn(view);
-  if (older !== undefined)
-    throw refusal(`Agent ${JSON.stringify(older.nodeId)} does not support switchovers.`, 'Upgrade or stop that agent.');
   if (lacksEngine(target, view))
     throw refusal(`The container engine of agent "${nodeId}" is unavailable.`, 'Start it, or choose another agent.');
   return target;
