@@ -1,8 +1,8 @@
 /**
  * @file The releases, generations and channels that this host has left, stored in `<root>/history.json`.
  *
- * The choice file also lists the numbers of the latest declined releases, because installers of release 0.3.0 read only
- * that file. Those installers limit the file's size, so the content digests are kept here.
+ * The choice file also lists the numbers of the latest declined releases, which apply even if this file is lost.
+ * The choice file has a small limit on its size, so the content digests are kept here.
  */
 import { errorFrom, parseJson } from '@hypersync/base';
 import * as shape from '@hypersync/base/shape';

@@ -92,9 +92,9 @@ export interface Offer {
   readonly notes: string | null;
   /** Set if the release is a required step. It is the release that the host is on its way to. */
   readonly target?: number | undefined;
-  /** Whether the release would take the node back. Updaters of 0.3.0 do not say. */
+  /** Whether the release would take the node back. */
   readonly isBehind?: boolean | undefined;
-  /** The latest releases that the host has gone back from. Updaters of 0.3.0 do not say. */
+  /** The latest releases that the host has gone back from. */
   readonly declined?: readonly number[] | undefined;
   /** The channel that the host would follow; null if it would be pinned. */
   readonly channel: string | null;

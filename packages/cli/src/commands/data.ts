@@ -30,7 +30,7 @@ export async function put(context: Context, flags: PutFlags, [key, value]: reado
       return lease === undefined ? writePlain(client, write) : writeLeased(client, write, lease);
     };
     let outcome = await attempt(expected === undefined ? {} : { expected });
-    // `get` prints the same for an empty value as for none, so `--expected ''` matches both. Released scripts claim a
+    // `get` prints the same for an empty value as for none, so `--expected ''` matches both. Scripts claim a
     // key with `put KEY '' --expected ''`, which must still succeed only once.
     if (flags.expected === '' && wanted.length > 0 && !outcome.isWritten && outcome.current?.bytes.length === 0)
       outcome = await attempt({ expected: '' });

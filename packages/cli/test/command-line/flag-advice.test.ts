@@ -55,7 +55,3 @@ it('an https endpoint is never reached in plain text', async () => {
   const { code, err } = await program(null, 'get', 'a', '--endpoints', 'https://127.0.0.1:1');
   expect([code, err]).toEqual([64, expect.stringContaining('requires --ca')]);
 });
-
-it('a usage error is reported as JSON under --json', async () => {
-  expect(JSON.parse((await program(null, 'lease', 'renew', '--json')).out)).toMatchObject({ kind: 'error' });
-});

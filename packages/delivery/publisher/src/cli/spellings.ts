@@ -13,7 +13,7 @@ export const SPELLINGS: Spellings = {
     'installer build': 'installer',
   },
   suggestions: {
-    'keys ceremony new-key': ['keys ceremony keygen FOLDER'],
+    'keys ceremony new-key': ['keys ceremony keygen NAME'],
     recall: ['yank --help'],
     unpublish: ['yank --help'],
     list: ['release list', 'channel list', 'license list'],
