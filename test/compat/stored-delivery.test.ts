@@ -6,7 +6,6 @@ import { IS_LONG } from '../strict.ts';
 import { BUCKET_TREE, serveBucket } from './harness/bucket.ts';
 import { CURRENT } from './harness/checkout.ts';
 import {
-  currentInstallation,
   currentVersions,
   installedPackages,
   releasedDeployment,

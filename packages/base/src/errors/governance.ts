@@ -4,8 +4,7 @@ import type { ErrorTable } from './entry.ts';
 export const GOVERNANCE_ERRORS = {
   'HS-2601': {
     title: 'Governance not available',
-    cause:
-      'Governance needs a Byzantine total-order mechanism and feature version 2, and stakes can change only after it has been enabled.',
+    cause: 'Governance needs a Byzantine total-order mechanism, and stakes can change only after it has been enabled.',
     hint: 'Use simple-bft, pbft, tendermint, hotstuff or proof-of-stake, and run hypersync governance enable.',
     exit: 78,
     http: 409,
@@ -21,7 +20,7 @@ export const GOVERNANCE_ERRORS = {
   'HS-2603': {
     title: 'Epoch not on record',
     cause:
-      "The epoch has not begun, ended before the cluster reached feature version 3, was skipped by a recovery, or is so old that it has been dropped from the cluster's record.",
+      "The epoch has not begun, ended before the cluster kept a record, was skipped by a recovery, or is so old that it has been dropped from the cluster's record.",
     hint: 'hypersync governance epochs lists the epochs on record. For an older one, use an earlier export, or the epoch.began entry in the audit log of a member of that time.',
     exit: 65,
     http: 404,

@@ -83,7 +83,7 @@ export const NODE_ERRORS = {
     title: 'State size limit reached',
     cause:
       'The write would grow the state beyond its quota, or beyond what the memory limit of a member allows. It did not take effect. Reads and deletes still work.',
-    hint: 'Delete keys, or raise the quota with hypersync quota set SIZE. That needs feature version 2; see hypersync feature-version. A mechanism without total order has its own limits, which hypersync info shows. If the error names a member, restart that member with a higher memory limit.',
+    hint: 'Delete keys, or raise the quota with hypersync quota set SIZE. A mechanism without total order has its own limits, which hypersync info shows. If the error names a member, restart that member with a higher memory limit.',
     exit: 73,
     http: 507,
   },
