@@ -36,7 +36,8 @@ const scratch = new Scratch();
 const current = join(scratch.path, 'current');
 beforeAll(async () => {
   await installLibraries(current);
-  symlinkSync(join(CURRENT.root, 'node_modules/vitest'), join(current, 'node_modules/vitest'));
+  for (const name of ['vitest', 'yaml'])
+    symlinkSync(join(CURRENT.root, 'node_modules', name), join(current, 'node_modules', name));
 });
 afterAll(() => scratch[Symbol.dispose]());
 
@@ -89,6 +90,5 @@ it('the code in the released manual has no error that it did not have against th
   // A fragment has errors against any packages, because it leaves out some declarations.
   const placeOf = (error: string): string => error.split(': ')[0]!;
   const known = new Set(errorsInManual(checkout, released).map(placeOf));
-  if (process.env['DBG']) writeFileSync('/tmp/a-known', errorsInManual(checkout, released).join('\n'));
   expect(errorsInManual(checkout, current).filter((error) => !known.has(placeOf(error)))).toEqual([]);
 });
