@@ -204,13 +204,6 @@ export async function upgradedDeployment(release: Release): Promise<Deployment> 
   });
 }
 
-/** A deployment that has a build of the working tree's gossip with the version 9.0.0. It fits any workspace. */
-export async function deploymentWithNewGossip(): Promise<Deployment> {
-  return derive('new-gossip', await releasedDeployment(RELEASES[0]!), async (it) => {
-    await it.publish(CURRENT, 'build', 'gossip', '--version', '9.0.0');
-  });
-}
-
 /** Returns the root of an installation of the working tree. */
 export async function currentInstallation(): Promise<string> {
   return (await upgradedDeployment(RELEASES.at(-1)!)).root;

@@ -6,9 +6,9 @@
 import type { Build, RuntimeCapabilities } from './declaration.ts';
 
 const RUNTIMES = [
-  { code: 'c40862671e3e55f4', series: '0.1.', featureVersion: 1 },
-  { code: '420dd378dfd2070f', series: '0.2.', featureVersion: 2 },
-  { code: '7a1c63b2e2879b66', series: '0.3.', featureVersion: 3 },
+  { code: 'c40862671e3e55f4', series: '0.1.', featureVersion: 1, hasChannels: false },
+  { code: '420dd378dfd2070f', series: '0.2.', featureVersion: 2, hasChannels: false },
+  { code: '7a1c63b2e2879b66', series: '0.3.', featureVersion: 3, hasChannels: true },
 ];
 
 /** The builds of hotstuff, pbft, simple-bft and tendermint, by their newest feature version. */
@@ -47,11 +47,11 @@ const hasFile = ({ files }: Build, digest: string): boolean => files.some(({ sha
 
 /** Returns the capabilities of a runtime that declares none. One that matches no release counts as release 0.3.0. */
 export function releasedRuntime(build: Build): RuntimeCapabilities {
-  const { featureVersion = 3 } =
+  const { featureVersion, hasChannels } =
     RUNTIMES.find(({ code }) => hasFile(build, code)) ??
     RUNTIMES.find(({ series }) => build.version.startsWith(series)) ??
-    {};
-  return { featureVersion, releaseIndex: featureVersion === 3, updater: featureVersion === 3 };
+    RUNTIMES.at(-1)!;
+  return { featureVersion, releaseIndex: hasChannels, updater: hasChannels };
 }
 
 /** Returns the newest feature version of a plugin that declares none, or infinity if it has no known limit. */
