@@ -14,7 +14,6 @@ import { requiredAuthorizers, type MigrationAssessment } from './compatibility.t
 import { stopSignFor } from './data/consent.ts';
 import { decideEnding, requireOwnDeparture, unfinishedError } from './ending.ts';
 import { Joiners, type JoinerDeps, type JoinProgress } from './joiners.ts';
-import { hintForOldEvents } from './losses.ts';
 import { MIGRATION_TARGET, requestEpoch, type Mechanisms, type MigrationPlan, type MigrationTarget } from './plan.ts';
 import { Planner } from './planner.ts';
 import { PreflightExchange, type PreflightDeps } from './preflight-exchange.ts';
@@ -470,8 +469,7 @@ export class Migration {
       const [from, to] = [plan.from.mechanism, plan.to.mechanism];
       const change = from === to ? 'This change' : `Migrating from "${from}" to "${to}"`;
       const what = `${change} loses: ${plan.move.losses.join('; ')}.`;
-      const options = { details: { losses: plan.move.losses }, ...hintForOldEvents(plan) };
-      throw new HyperSyncError(codes.migrationNeedsConsent, what, options);
+      throw new HyperSyncError(codes.migrationNeedsConsent, what, { details: { losses: plan.move.losses } });
     }
     this.#requireNotCancelled();
   }

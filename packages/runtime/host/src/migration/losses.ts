@@ -15,23 +15,6 @@ export function withLosses(assessment: MigrationAssessment, more: readonly strin
   return { kind: 'consent', losses: [...(assessment.kind === 'consent' ? assessment.losses : []), ...more] };
 }
 
-/**
- * Returns the hint for a change that drops events because gossip seals every epoch below feature version 4. Commands
- * such as `access` and `join` start an epoch too, but cannot give consent.
- */
-export function hintForOldEvents(plan: {
-  readonly from: Pick<Epoch, 'mechanism'>;
-  readonly to: Epoch;
-  readonly data?: readonly DataLoss[];
-}): { readonly hint?: string } {
-  const { from, to, data = [] } = plan;
-  const isSealed = to.mechanism === from.mechanism && !hasFeature(to.featureVersion, 'absentMembers');
-  if (!isSealed || !data.some(({ kind }) => kind === 'events')) return {};
-  return {
-    hint: 'Add --allow-weaker if this command has that flag. Otherwise, upgrade every member, run hypersync feature-version raise --yes --allow-weaker, and repeat this command. The raise saves these events to a file, and later changes keep all events.',
-  };
-}
-
 /** Under causal or eventual consistency, writes that only the lost members had received are lost with them. */
 export function lostWithMembers(lost: readonly NodeId[], from: Descriptor): readonly string[] {
   return lost.length === 0 || !commitsLocally(from)

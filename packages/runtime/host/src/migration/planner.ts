@@ -8,6 +8,7 @@ import { SWITCH_MS } from '../lifecycle/timeouts.ts';
 import type { MigrationAssessment } from './compatibility.ts';
 import { checksConsent } from './data/consent.ts';
 import { inspectData, resetsData } from './data/inspect.ts';
+import { canKeepEvents } from './data/kept-events.ts';
 import { describeLoss, type DataLoss, type MechanismChange } from './data/losses.ts';
 import { endsLineage } from './ending.ts';
 import { buildPlan, withAssessment, withDataLosses, type Mechanisms, type MigrationPlan } from './plan.ts';
@@ -72,7 +73,12 @@ export class Planner {
   }
 
   mechanismsOf({ from, to }: MigrationPlan): MechanismChange {
-    return { from: this.#deps.descriptorOf(from.mechanism), to: this.#deps.descriptorOf(to.mechanism) };
+    const { descriptorOf, member } = this.#deps;
+    return {
+      from: descriptorOf(from.mechanism),
+      to: descriptorOf(to.mechanism),
+      keepsLogs: canKeepEvents(member(), to),
+    };
   }
 
   /** @throws HS-2055 if the cluster has kept its mechanism, and now has data whose loss the plan did not list. */

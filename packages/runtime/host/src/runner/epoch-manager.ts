@@ -474,13 +474,15 @@ export class EpochManager {
     if (hasEnded(this.lifecycle)) return;
     const { genesis } = entry;
     const previous = this.#member;
+    // Two mechanisms must not use one log.
+    const staysForPeers = previous?.sealed === true && genesis.transferred.kind !== 'continued';
     let entered: EpochMember;
     try {
       this.#deps.checkPlugin?.(genesis.epoch);
       if (keepsFiles) await this.#keepFiles(genesis.epoch.number);
       await this.#deps.storage.begin(entry);
       this.#runner.dispatch({ kind: 'stored' });
-      if (previous?.sealed === false) await retireUnsealed(previous, genesis);
+      if (previous !== null && !staysForPeers) await retireUnsealed(previous, genesis);
       entered = await loadMember(genesis, this.#surroundings);
     } catch (thrown) {
       this.#runner.dispatch({ kind: 'switch-failed' });
@@ -491,7 +493,7 @@ export class EpochManager {
     await this.#runner.save();
     this.#offer = entry.offer;
     this.#dropPrevious();
-    this.#previous.member = previous?.sealed === true ? previous : null;
+    this.#previous.member = staysForPeers ? previous : null;
     this.#switchTo(entered);
     const running = this.run().catch((thrown: unknown) => this.failures.onMemberFailed(entered, thrown));
     // A founder waits for its peers, and needs the queue meanwhile.

@@ -11,8 +11,8 @@ import type { NodeDeps } from './deps.ts';
 const onResumeFailed = bestEffortErrorHandler('Resuming the previous epoch');
 
 /**
- * Stops a member whose epoch has ended without a seal on this node. Otherwise the member could still deliver decisions
- * that the next genesis includes, or write to the log that the next epoch continues.
+ * Stops a member whose epoch has ended without a seal on this node, or is continued. Otherwise the member could still
+ * deliver decisions that the next genesis includes, or write to the log that the next epoch continues.
  */
 export async function retireUnsealed(member: EpochMember, { epoch, transferred }: Genesis): Promise<void> {
   if (transferred.kind === 'continued' && !member.isRetired)

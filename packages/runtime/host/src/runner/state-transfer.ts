@@ -1,5 +1,6 @@
 import type { Descriptor, Sealed } from '@hypersync/interface';
 import { Store } from '@hypersync/state';
+import { endingFor, genesisAfter } from '../continuation/continued-genesis.ts';
 import type { Convicted } from '../epoch/convictions.ts';
 import { decodeEpoch, type Epoch, type EpochEntry, type Genesis } from '../epoch/epoch.ts';
 import { extendHistory } from '../epoch/epoch-history.ts';
@@ -11,7 +12,7 @@ import type { Successor } from '../epoch-kinds/epoch-kind.ts';
 import { successorOf } from '../epoch-kinds/kind-of.ts';
 import { governEpoch } from '../governance/ledger.ts';
 import { unchangedEpoch } from '../governance/requests.ts';
-import { acceptsAll, checksConsent } from '../migration/data/consent.ts';
+import { acceptsAll, checksConsent, keepsLogs } from '../migration/data/consent.ts';
 import { backupOfLosses, resetsData } from '../migration/data/inspect.ts';
 import { countLosses } from '../migration/data/losses.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
@@ -27,6 +28,7 @@ import type { Preloader } from './preload.ts';
 export async function nextEpochEntry(member: EpochMember, end: Sealed, deps: EntryDeps): Promise<EpochEntry> {
   const { node, events } = deps;
   const wanted = decodeEpoch(end.sign.metadata, "The migration's stop sign");
+  if (keepsLogs(end.sign)) return { genesis: genesisAfter(member.genesis, endingFor(member, wanted, {})), offer: null };
   const entry =
     (await requestedEntry(member, end, wanted, deps)) ??
     (await buildEntry(

@@ -20,10 +20,21 @@ export function checksConsent(change: MechanismChange, next: Epoch): boolean {
 /** Returns the stop sign that leads to `next` with at most these kinds of loss. */
 export function stopSignFor(change: MechanismChange, next: Epoch, accepted: readonly DataLoss[]): StopSign {
   const record = encodeEpoch(next);
-  if (!checksConsent(change, next)) return { nextEpoch: next.number, metadata: record };
-  const fields = JSON.parse(fromUtf8(record)) as Fields;
-  const acceptedLosses = accepted.map(({ kind }) => kind);
-  return { nextEpoch: next.number, metadata: canonicalJsonBytes({ ...fields, acceptedLosses }) };
+  const withFields = (further: Fields): StopSign => ({
+    nextEpoch: next.number,
+    metadata: canonicalJsonBytes({ ...(JSON.parse(fromUtf8(record)) as Fields), ...further }),
+  });
+  if (change.keepsLogs === true) return withFields({ keepsLogs: true });
+  if (checksConsent(change, next)) return withFields({ acceptedLosses: accepted.map(({ kind }) => kind) });
+  return { nextEpoch: next.number, metadata: record };
+}
+
+/**
+ * Whether a stop sign, whose epoch record is valid, has the members keep their logs. A stop sign that an older release
+ * has proposed does not, and some members may already have followed it.
+ */
+export function keepsLogs({ metadata }: StopSign): boolean {
+  return (JSON.parse(fromUtf8(metadata)) as Fields)['keepsLogs'] === true;
 }
 
 /** Whether a stop sign, whose epoch record is valid, accepts every kind of loss that was found. */

@@ -65,6 +65,7 @@ async function lossUnderDefaultKey(
     const values = await readDefaultKey(member);
     return values.length === 0 ? null : lossOfDefaultKey(values, isShown);
   }
+  if (change.keepsLogs === true) return null;
   const sealsEvents = change.from.id === change.to.id && hasEvents(change.from) && !isContinuable(member);
   const count = sealsEvents && exportsState(member.deps.plugin) ? await countOldEvents(member) : 0;
   return count === 0 ? null : lossOfOldEvents(count);

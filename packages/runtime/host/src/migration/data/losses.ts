@@ -36,6 +36,8 @@ export interface MechanismChange {
   readonly to: Descriptor;
   /** Whether the mechanism stays, but drops its events or, if it has none, its state. */
   readonly resets?: boolean;
+  /** Whether the members keep their logs although they seal the epoch. */
+  readonly keepsLogs?: boolean;
 }
 
 export const MAX_EXAMPLES = 3;
