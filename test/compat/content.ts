@@ -35,6 +35,11 @@ export function storedClusters(release: Release): readonly StoredCluster[] {
   ].map((one) => ({ ...one, name: `${one.mechanism}-v${one.featureVersion}` }));
 }
 
+/** Whether the store of the cluster with this name in the `clusters` archive has revisions. */
+export function hasRevisions(name: string): boolean {
+  return !name.endsWith('-v1') && !OTHERS.some(({ mechanism }) => name.startsWith(`${mechanism}-v`));
+}
+
 export function entries(prefix: string, count: number, length = 0): Entries {
   return new Map(Array.from({ length: count }, (_, i) => [`${prefix}/${i}`, `värde ${i}`.padEnd(length)]));
 }
@@ -123,3 +128,41 @@ export const CHOSEN = {
   /** Keys on two etcd leases whose IDs map to the same store ID. */
   leases: { first: 2n ** 62n, second: 2n ** 62n + (2n ** 52n - 47n) },
 } as const;
+
+/** The mechanisms under which a member acknowledges a write by itself. */
+export const COMMIT_LOCALLY = ['crdt', 'vector-clock', 'merkle-tree', 'gossip'];
+const GOVERNED = ['simple-bft', 'pbft', 'tendermint', 'hotstuff', 'proof-of-stake'];
+
+export interface UnraisedCluster extends StoredCluster {
+  readonly hasStakes: boolean;
+  /** Whether it holds `CRDT_OBJECTS` or `SIBLINGS`, if its mechanism has such values. */
+  readonly hasTypes: boolean;
+}
+
+/** What the clusters of the `unraised` archive hold, beside `SMALL_ENTRIES`. */
+export const UNRAISED = {
+  /** Written after the first member was killed. */
+  missed: entries('missed', 5),
+  /** Written after the second member was killed. Only the mechanisms in `COMMIT_LOCALLY` have acknowledged them. */
+  last: entries('last', 3),
+  events: ['inherited', 'shared', 'missed', 'last'],
+  minimumStake: 500,
+  stake: 5000,
+} as const;
+
+/**
+ * A release below feature version 5 has stored each mechanism with keys or events at its own version. Release 0.5.0,
+ * whose client has methods for all types, has stored typed values at each earlier version.
+ */
+export function unraisedClusters(release: Release): readonly UnraisedCluster[] {
+  const hasTypes = release.featureVersion === 5;
+  const newest = storedClusters(release).filter(({ featureVersion }) => featureVersion === release.featureVersion);
+  const typed = newest.filter(({ mechanism }) => ['crdt', 'vector-clock'].includes(mechanism));
+  const clusters = hasTypes
+    ? [1, 2, 3, 4].flatMap((featureVersion) => typed.map((one) => ({ ...one, featureVersion })))
+    : newest.filter(({ mechanism, value }) => value === undefined || mechanism === 'gossip');
+  return clusters.map(({ mechanism, size, featureVersion }) => {
+    const hasStakes = featureVersion >= 2 && GOVERNED.includes(mechanism);
+    return { name: `${mechanism}-v${featureVersion}`, mechanism, size, featureVersion, hasStakes, hasTypes };
+  });
+}

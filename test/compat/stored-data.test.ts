@@ -1,6 +1,6 @@
 import { appendFileSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Host } from '@hypersync/host';
+import { FEATURE_VERSION, type Host } from '@hypersync/host';
 import { afterAll, beforeAll, describe, expect, it, type TestContext } from 'vitest';
 import { bytes, TestClient, tlsChannel } from '../../packages/runtime/etcd-api/test/client.ts';
 import { freePort } from '../../packages/runtime/network/src/index.ts';
@@ -14,8 +14,10 @@ import { expectRecordedContainer } from './harness/containers.ts';
 import { currentInstallation } from './harness/deployment.ts';
 import { explainFailure } from './harness/explain-failure.ts';
 import { fixture } from './harness/fixture.ts';
-import { openInstallation, outputInProcess, serveInProcess, startInProcess } from './harness/in-process.ts';
+import { openInstallation, outputInProcess, serveInProcess } from './harness/in-process.ts';
 import { runtimeOf, Shell } from './harness/programs.ts';
+import { raise, startAndRaise } from './harness/raise.ts';
+import { entriesOf, eventsOf } from './harness/stored-values.ts';
 import { isSince020, isSince030, RELEASES, type Release } from './releases.ts';
 
 const MIGRATED_ENTRIES = new Map([...content.SMALL_ENTRIES, ...content.LARGE_ENTRIES]);
@@ -34,7 +36,7 @@ async function createEmpty(test: TestContext): Promise<Cluster> {
 }
 
 function start(cluster: Cluster, ...settings: readonly string[]): Promise<void> {
-  return startInProcess(host, cluster, cluster.ids, ...settings);
+  return startAndRaise(host, cluster, ...settings);
 }
 
 function hypersync(...args: readonly string[]): Promise<Run['json']> {
@@ -84,18 +86,26 @@ function sampledFeatureVersions({ featureVersion }: Release): readonly number[] 
 
 describe.for(RELEASES)('the data that $version stored', (release) => {
   for (const { name, mechanism, featureVersion, value } of sampledClusters(release)) {
-    const title = `${mechanism} at feature version ${featureVersion} serves all stored data from every node`;
+    const title = `${mechanism} at feature version ${featureVersion} serves all stored data from every node after the raise`;
     // One cluster at a time: its nodes share this event loop, and more of them would miss their protocols' timeouts.
     it(title, async (test) => {
       await using cluster = await open(test, release, name);
       await start(cluster);
       if (value !== undefined) {
         await cluster.expectEntries(cluster.ids, new Map([['value', value]]));
+        for (const id of mechanism === 'gossip' ? cluster.ids : [])
+          await eventually(async () =>
+            expect(await eventsOf(await cluster.client([id]))).toEqual([value, value, value]),
+          );
         return;
+      }
+      for (const id of cluster.ids) {
+        const client = await cluster.client([id]);
+        await eventually(async () => expect(await entriesOf(client)).toEqual(content.SMALL_ENTRIES));
       }
       const added = content.entries('after', 5);
       await cluster.write(added);
-      await cluster.expectEntries(cluster.ids, new Map([...content.SMALL_ENTRIES, ...added]));
+      await cluster.expectEntries(cluster.ids, added);
     });
   }
 
@@ -113,7 +123,9 @@ describe.for(RELEASES)('the data that $version stored', (release) => {
           ? new Shell().startServer(runtimeOf(installation), ...args)
           : serveInProcess(host, ...args),
       );
-      expect(await (await cluster.get('n1', '/v1/cluster/mechanism')).json()).toMatchObject({ epoch: 2 });
+      await raise(host, cluster);
+      const epoch = version < FEATURE_VERSION ? 3 : 2;
+      expect(await (await cluster.get('n1', '/v1/cluster/mechanism')).json()).toMatchObject({ epoch });
       await cluster.expectEntries(cluster.ids, MIGRATED_ENTRIES);
       if (version >= 2) {
         const { kv } = await cluster.client(cluster.ids);
@@ -223,7 +235,9 @@ describe.for(RELEASES.filter(isSince030))('the additions of feature version 3 th
     const { access, unattended, epochs, personalData } = recordedOutput(cluster);
     expect((await ask('access', 'show')).settings).toMatchObject(access.settings);
     expect((await ask('upgrade', 'auto')).policy).toMatchObject(unattended.policy);
-    expect(await ask('governance', 'epochs')).toMatchObject(epochs);
+    // The raise adds an epoch to the last period.
+    const periods = epochs.periods.map(({ lastEpoch: _, ...period }: Run['json']) => period);
+    expect((await ask('governance', 'epochs')).periods).toMatchObject(periods);
     expect((await ask('personal-data', 'status')).keys.backups).toMatchObject([personalData.keys.backups[0]]);
     expect(await ask('quota')).toMatchObject({ txnOperations: SECURED.txnOperations });
   });

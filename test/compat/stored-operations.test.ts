@@ -14,6 +14,8 @@ import { currentInstallation } from './harness/deployment.ts';
 import { explainFailure } from './harness/explain-failure.ts';
 import { fixture } from './harness/fixture.ts';
 import { openInstallation, outputInProcess, startInProcess } from './harness/in-process.ts';
+import { startAndRaise } from './harness/raise.ts';
+import { entriesOf, eventsOf, expectTypedValues } from './harness/stored-values.ts';
 import { isSince040, isSince050, RELEASES, type Release } from './releases.ts';
 
 let host: Host;
@@ -49,22 +51,9 @@ async function expectContent(client: Client, mechanism: string): Promise<void> {
     const { value } = await client.agreement.result();
     return expect(value).toEqual(content.READING.map((coordinate) => expect.closeTo(coordinate)));
   }
-  if (mechanism === 'gossip') {
-    const { events } = (await client.call('events.read', {})) as Run['json'];
-    return expect(events.map(({ value }: Run['json']) => value).sort()).toEqual(content.EVENTS);
-  }
-
-  const objects = Object.entries(mechanism === 'crdt' ? content.CRDT_OBJECTS : {});
-  for (const [key, object] of objects) expect(await client.crdt.get(key), key).toMatchObject(object);
-  const siblings = mechanism === 'vector-clock' ? [content.SIBLINGS] : [];
-  for (const { key, values } of siblings) {
-    expect((await client.siblings.get(key)).values.map((value) => value.text()).sort()).toEqual(values);
-  }
-  const checked = new Set([...objects.map(([key]) => key), ...siblings.map(({ key }) => key)]);
-  const others = (await client.kv.list({ prefix: '' })).entries.filter(({ key }) => !checked.has(key.text()));
-  expect(new Map(others.map(({ key, value }) => [key.text(), value.text()]))).toEqual(
-    new Map([...content.SMALL_ENTRIES, [content.MISSED_KEY, 'new']]),
-  );
+  if (mechanism === 'gossip') return expect((await eventsOf(client)).toSorted()).toEqual(content.EVENTS);
+  const others = await entriesOf(client, await expectTypedValues(client, mechanism));
+  expect(others).toEqual(new Map([...content.SMALL_ENTRIES, [content.MISSED_KEY, 'new']]));
 }
 
 async function expectContentEverywhere(cluster: Cluster, mechanism: string): Promise<void> {
@@ -78,7 +67,7 @@ describe.for(RELEASES.filter(isSince040))('the additions of feature version 4 th
   describe.for(Object.entries(content.WITHOUT_TOTAL_ORDER))('under %s', ([mechanism, size]) => {
     it('every member has all values with their types, also one that was away', async (test) => {
       await using cluster = await open(test, release, mechanism);
-      await startInProcess(host, cluster);
+      await startAndRaise(host, cluster);
       await expectContentEverywhere(cluster, mechanism);
     });
 
@@ -96,7 +85,7 @@ describe.for(RELEASES.filter(isSince040))('the additions of feature version 4 th
 
   it("the cluster keeps a member's changed address and a client's revocation", async (test) => {
     await using cluster = await open(test, release, 'moved');
-    await startInProcess(host, cluster);
+    await startAndRaise(host, cluster);
     const { access } = recordedOutput(cluster);
     expect(access.settings.revoked).toMatchObject([{ name: 'shop' }]);
     expect((await commandsOn(cluster)('access', 'show')).settings).toMatchObject(access.settings);
@@ -118,7 +107,7 @@ describe.for(RELEASES.filter(isSince040))('the additions of feature version 4 th
   it('a member that has rejoined keeps its place, and one with only its cluster file rejoins', async (test) => {
     await using cluster = await open(test, release, 'rejoined');
     rmSync(join(cluster.directory, 'n2/data'), { recursive: true });
-    await startInProcess(host, cluster);
+    await startAndRaise(host, cluster);
     await cluster.expectEntries(cluster.ids, content.SMALL_ENTRIES);
     const { clusterId, members } = recordedOutput(cluster);
     for (const id of cluster.ids) {
@@ -139,7 +128,7 @@ describe.for(RELEASES.filter(isSince040))('the additions of feature version 4 th
       const path = join(cluster.directory, file);
       writeFileSync(path, relocate(readFileSync(path, 'utf8')));
     }
-    await startInProcess(host, cluster);
+    await startAndRaise(host, cluster);
 
     const { kv } = await cluster.client(cluster.ids);
     for (const [id, { schedule, list }] of Object.entries<Run['json']>(recordedOutput(cluster).backups)) {
@@ -159,7 +148,7 @@ describe.for(RELEASES.filter(isSince050))('the additions of feature version 5 th
   it('the cluster keeps its chosen settings, colliding etcd leases and members files', async (test) => {
     await using cluster = await open(test, release, 'chosen');
     const etcdAddress = `127.0.0.1:${await freePort()}`;
-    await startInProcess(host, cluster, cluster.ids, '--etcd-address', etcdAddress);
+    await startAndRaise(host, cluster, '--etcd-address', etcdAddress);
     const { inForce } = recordedOutput(cluster).info;
     expect(JSON.stringify(inForce)).toContain(`${content.CHOSEN.config.electionTimeoutMs}`);
     expect((await commandsOn(cluster)('info', 'raft')).inForce).toMatchObject(inForce);

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { setup } from '../../e2e/harness/shared.ts';
 import { checkOut, CURRENT } from '../harness/checkout.ts';
 import { archivePath, commandLinePath, fixture, Scratch, writeArchive, type ArchiveName } from '../harness/fixture.ts';
+import { stateHashesPath } from '../harness/state-hash.ts';
 import { isSince020, isSince030, isSince040, RELEASES, type Release } from '../releases.ts';
 import { commandLineSurface } from '../surface/command-line.ts';
 import { writeChart } from './chart.ts';
@@ -16,6 +17,8 @@ import { writeLines } from './lines.ts';
 import { writeOperations } from './operations.ts';
 import { writeRollout } from './rollout.ts';
 import { writeServices } from './services.ts';
+import { writeStateHashes } from './state-hashes.ts';
+import { writeUnraised } from './unraised.ts';
 
 /** Writes the archives that do not exist yet. Delete one to write it again. */
 async function generate(release: Release): Promise<void> {
@@ -31,6 +34,8 @@ async function generate(release: Release): Promise<void> {
   const root = join(await fixture(release, 'delivery'), 'host');
   if (isSince020(release)) await write('services', (directory) => writeServices(release, root, directory));
   await write('clusters', (directory) => writeClusters(release, root, directory));
+  if (isSince020(release) && !existsSync(stateHashesPath(release))) await writeStateHashes(release);
+  await write('unraised', (directory) => writeUnraised(release, root, directory));
   if (isSince030(release)) await write('rollout', (directory) => writeRollout(release, directory));
   if (isSince040(release)) {
     await write('lines', (directory) => writeLines(release, directory));
@@ -38,7 +43,7 @@ async function generate(release: Release): Promise<void> {
     await write('chart', (directory) => writeChart(release, directory));
     await write('hosts', (directory) => writeHosts(release, directory));
   }
-  if (existsSync(commandLinePath(release))) return;
+  if (existsSync(commandLinePath(release)) || release !== RELEASES.at(-1)) return;
   const commandLine = await commandLineSurface(await checkOut(release));
   writeFileSync(commandLinePath(release), `${commandLine.join('\n')}\n`);
 }

@@ -131,7 +131,7 @@ async function leaveOneBehind(cluster: Cluster, root: string, mechanism: string)
   if (mechanism !== 'quorum') await commandsOn(cluster, root)('access', 'adopt', '--yes');
 }
 
-async function writeObjects({ crdt }: Client): Promise<void> {
+export async function writeObjects({ crdt }: Client): Promise<void> {
   for (const amount of [5, -2]) await crdt.addToCounter('visits', amount);
   await crdt.addToCounter('starts', 2, { type: 'g-counter' });
   for (const tag of ['red', 'blue']) await crdt.addToSet('tags', tag);

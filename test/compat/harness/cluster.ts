@@ -132,6 +132,12 @@ export class Cluster implements AsyncDisposable {
 
   /** Starts nodes with a function that runs a `hypersync` command line, and waits until each is ready. */
   async startWith(ids: readonly string[], start: (...args: readonly string[]) => Promise<Server>): Promise<void> {
+    await this.launch(ids, start);
+    for (const id of ids) await eventually(() => this.#assertServing(id));
+  }
+
+  /** Like `startWith`, but does not wait until the nodes are ready. */
+  async launch(ids: readonly string[], start: (...args: readonly string[]) => Promise<Server>): Promise<void> {
     const startOne = async (id: string): Promise<void> => {
       const member = this.#member(id);
       // A read under proof-of-stake waits for finality, which takes longer than the default timeout of one attempt.
@@ -141,7 +147,6 @@ export class Cluster implements AsyncDisposable {
     for (const result of await Promise.allSettled(ids.map(startOne))) {
       if (result.status === 'rejected') throw result.reason;
     }
-    for (const id of ids) await eventually(() => this.#assertServing(id));
   }
 
   async stop(ids: readonly string[], signal?: NodeJS.Signals): Promise<void> {

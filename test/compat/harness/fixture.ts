@@ -11,7 +11,16 @@ import { copyTree } from '../../e2e/harness/vendor.ts';
 import { IS_LONG } from '../../strict.ts';
 import type { Release } from '../releases.ts';
 
-export type ArchiveName = 'delivery' | 'clusters' | 'services' | 'rollout' | 'lines' | 'operations' | 'hosts' | 'chart';
+export type ArchiveName =
+  | 'delivery'
+  | 'clusters'
+  | 'services'
+  | 'rollout'
+  | 'lines'
+  | 'unraised'
+  | 'operations'
+  | 'hosts'
+  | 'chart';
 
 /** Lists the files that the `rollout` and `lines` archives leave out, because the `delivery` archive has them too. */
 const SHARED_LIST = 'shared-with-delivery.txt';
