@@ -26,6 +26,7 @@ revision=
 wanted_release=
 wanted_channel=
 allow_loss=false
+allow_downtime=no
 given=
 
 say() { printf '%s: %s\n' "$program" "$*" >&2; }
@@ -62,6 +63,7 @@ parse_options() {
       --help) usage; exit 0 ;;
       --dry-run) dry_run=yes; shift; continue ;;
       --yes) yes=yes; allow_loss=true; shift; continue ;;
+      --allow-downtime) allow_downtime=yes; given="$given $1"; shift; continue ;;
     esac
     need_value "$1" "${2:-}"
     given="$given $1"
@@ -111,7 +113,7 @@ dispatch_to_cluster() {
     # shellcheck source=deployment/cloud.sh
     . "$here/cloud.sh"
   else
-    only_options 'on a host' '--root --installer --config-dir --tier --license --registry --offline --release --channel --to'
+    only_options 'on a host' '--root --installer --config-dir --tier --license --registry --offline --release --channel --to --allow-downtime'
     return 0
   fi
   "$1"
@@ -211,7 +213,7 @@ restart_nodes() {
       systemctl reset-failed "$unit" || true
       systemctl restart "$unit" || die 69 "$unit failed to start." "journalctl -u $unit, then rollback.sh; the remaining nodes were skipped"
     fi
-    wait_until_ready "$unit"
+    [ "$allow_downtime" = yes ] || wait_until_ready "$unit"
   done
 }
 

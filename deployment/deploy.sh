@@ -2,13 +2,13 @@
 # Installs or upgrades a tier, with its systemd units. Idempotent.
 set -eu
 program=deploy.sh
-accepted='--tier --license --registry --offline --yes --revision --values --release --channel'
+accepted='--tier --license --registry --offline --yes --allow-downtime --revision --values --release --channel'
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 
 usage() {
   cat <<'TEXT'
 deploy.sh --tier T [--license FILE] [--registry URL | --offline BUNDLE] [--root DIR] [--installer PATH] [--config-dir DIR]
-          [--release R] [--channel C] [--yes] [--dry-run]
+          [--release R] [--channel C] [--yes] [--allow-downtime] [--dry-run]
 deploy.sh --tier T (--helm RELEASE [--namespace NAME] [--values FILE] | --compose DIR | --cloud DIR)
           [--release R] [--channel C] [--revision N] [--yes] [--dry-run]
 
@@ -24,6 +24,8 @@ hypersync-updater@NODE, unless that unit is masked.
   --channel C       follow this channel (default: unchanged, at first stable); with --release, install that release
                     now and follow the channel afterwards
   --yes             do not ask before removing or downgrading plugins, for example after a version is yanked
+  --allow-downtime  on a host: upgrade even if the cluster stops serving until every member is upgraded, and do not
+                    wait for the restarted nodes to become ready
   --root DIR        installation root            (default /var/lib/hypersync, or HYPERSYNC_ROOT)
   --installer PATH  installer directory or file  (default HYPERSYNC_INSTALLER, hyper-install, or the root's own copy)
   --config-dir DIR  configuration to back up     (default /etc/hypersync, or HYPERSYNC_CONFIG_DIR)
@@ -72,6 +74,7 @@ if [ "$dry_run" = yes ]; then
   exit 0
 fi
 [ "$yes" = no ] || set -- "$@" --yes
+[ "$allow_downtime" = no ] || set -- "$@" --allow-downtime
 backup_config
 # Exit code 2 means a required step, which the nodes must run before the upgrade goes on.
 installed=0

@@ -154,6 +154,10 @@ record_release() {
 evict() {
   [ "$(in_namespace kubectl get poddisruptionbudget "$name" --output 'jsonpath={.spec.maxUnavailable}')" != 0 ] ||
     die 78 "the quorum of $release depends on every member, so no pod was replaced." "set rollout.allowDowntime to true in --values, or grow to three members"
+  if in_namespace kubectl exec "$1" --container node -- hypersync feature-version --output json 2>/dev/null | grep -q '"featureVersion": *[1-4][^0-9]'; then
+    die 78 "$release is below feature version 5, so no pod was replaced." \
+      "upgrade to 0.5.0 and run hypersync feature-version raise, or accept the downtime: kubectl delete pods --selector $selector"
+  fi
   progress="replacing $1"
   refusal=$(printf '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"%s"},"deleteOptions":{"preconditions":{"uid":"%s"}}}' "$1" "$3" |
     kubectl create --raw "/api/v1/namespaces/$2/pods/$1/eviction" --filename - 2>&1 >/dev/null) || progress="retrying: $refusal"

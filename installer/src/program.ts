@@ -5,6 +5,7 @@ import about from '../package.json' with { type: 'json' };
 import { addMaintenanceCommands } from './command-line/maintenance.ts';
 import {
   abandonNodes,
+  allowDowntime,
   allowWeakerEvidence,
   withCommonFlags,
   withConsentFlags,
@@ -40,7 +41,8 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
     const { verbose, yes: _yes, ...rest } = options;
     const flags: Record<string, string> = {};
     for (const [name, value] of Object.entries(rest)) if (typeof value === 'string') flags[name] = value;
-    for (const name of ['allowWeakerEvidence', 'replacement']) if (options[name] === true) flags[name] = 'true';
+    for (const name of ['allowDowntime', 'allowWeakerEvidence', 'replacement'])
+      if (options[name] === true) flags[name] = 'true';
     found = { request, flags, verbose: verbose === true };
   });
   for (const command of withDescendants(program)) {
@@ -150,6 +152,7 @@ function addRemoving(program: Command, choose: Choose): void {
     ),
   )
     .addOption(abandonNodes())
+    .addOption(allowDowntime())
     .option('--to <generation>', 'generation to activate, as listed by "generations"')
     .option('--yes', 'consent to going back across a required release')
     .addHelpText('after', examples('hyper-install rollback', 'hyper-install rollback --to 3'))

@@ -24,6 +24,8 @@ export interface Settings {
   readonly network: NetworkSettings;
   /** Consent to a dropped demand for evidence. It is only a flag, so that it cannot be left on for later releases. */
   readonly allowWeakerEvidence?: boolean;
+  /** Consent to an upgrade that stops a running cluster. It is only a flag too. */
+  readonly allowDowntime?: boolean;
   /** Whether the host is for an existing cluster, so that an expired license may install that cluster's release. */
   readonly isReplacement?: boolean;
   /** The nodes that a change may leave unable to start. This is also only a flag, so that it cannot be left on. */
@@ -102,6 +104,7 @@ export async function resolveSettings(environment: InstallerEnvironment, flags: 
     given: givenSettings(environment, flags),
     tier: text('tier'),
     ...(flags['allowWeakerEvidence'] !== undefined && { allowWeakerEvidence: true }),
+    ...(flags['allowDowntime'] !== undefined && { allowDowntime: true }),
     ...((flags['replacement'] ?? env['HYPERSYNC_REPLACEMENT']) === 'true' && { isReplacement: true }),
     ...(flags['abandonNodes'] !== undefined && { abandonedNodes: flags['abandonNodes'].split(',') }),
     registry: text('registry'),

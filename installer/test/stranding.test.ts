@@ -72,6 +72,42 @@ it('judges a runtime by the feature version that it declares, and not by its num
   expect((await host.run('upgrade', '--yes')).stderr).toMatch(/HS-1652.*runtime 7\.0\.0 does not support/s);
 });
 
+describe('a runtime that does not serve the feature version of a node', () => {
+  async function hostWithNodeAt(featureVersion: number, isRunning: boolean): Promise<Host> {
+    const host = await hostThatRan('0.3.0');
+    await host.publishRuntime('0.5.0', 'feature-version-5');
+    await host.run('upgrade');
+    enterEpoch(host, `${ROOT}/nodes/n1`, { number: 1, mechanism: 'raft', featureVersion });
+    const locks = host.environment().locks!;
+    host.overrides = { locks };
+    if (isRunning) locks.acquire(`${ROOT}/nodes/n1/lock`, 'exclusive');
+    await host.publishRuntime('0.6.0', 'feature-version-5', 'serves-from-5');
+    return host;
+  }
+
+  it('needs --allow-downtime while the node runs, also as the target of a rollback', async () => {
+    const host = await hostWithNodeAt(4, true);
+    const refusal = /HS-1653.*feature version 4.*0\.5\.0.*--allow-downtime/s;
+    for (const words of [['plan'], ['upgrade', '--yes'], ['--tier', 'core']])
+      expect((await host.run(...words)).stderr).toMatch(refusal);
+    expect(host.current).toBe('generations/2');
+    expect((await host.run('upgrade', '--allow-downtime')).code).toBe(0);
+    expect((await host.run('rollback')).code).toBe(0);
+    expect((await host.run('rollback', '--to', '3')).stderr).toMatch(refusal);
+    expect((await host.run('rollback', '--to', '3', '--allow-downtime')).code).toBe(0);
+
+    await host.publishRuntime('0.6.1', 'feature-version-5', 'serves-from-5');
+    expect((await host.run('upgrade')).code).toBe(0);
+  });
+
+  it('needs no consent for a stopped node, or one at a version that it serves', async () => {
+    const stopped = await (await hostWithNodeAt(4, false)).run('upgrade');
+    expect(stopped).toMatchObject({ code: 0, stderr: expect.stringContaining('until every member') });
+    const raised = await (await hostWithNodeAt(5, true)).run('upgrade');
+    expect(raised).toMatchObject({ code: 0, stderr: expect.not.stringContaining('feature version') });
+  });
+});
+
 it("refuses a plugin that lacks the format of a node's cluster", async () => {
   const host = await hostThatRan('0.3.0');
   await host.publishRuntime('0.5.0', 'feature-version-5');

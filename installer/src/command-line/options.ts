@@ -54,11 +54,15 @@ export const allowWeakerEvidence = (): Option =>
 export const abandonNodes = (): Option =>
   new Option('--abandon-nodes <names>', 'go ahead even if these comma-separated nodes could not start afterwards');
 
+export const allowDowntime = (): Option =>
+  new Option('--allow-downtime', 'go ahead even if the cluster stops serving until every member is upgraded');
+
 /** Adds the flags with which the operator accepts a risky change in advance. */
 export function withConsentFlags(command: Command): Command {
   return command
     .option('--yes', 'remove or downgrade plugins without asking for confirmation')
     .addOption(abandonNodes())
+    .addOption(allowDowntime())
     .addOption(allowWeakerEvidence());
 }
 

@@ -6,13 +6,13 @@ import { isHyperSyncError, LIMITS, readUserText, toUtf8 } from '@hypersync/base'
 import { nodeServices, readUnitCommand } from '@hypersync/base/node-service';
 import type { Launch } from '@hypersync/base/platform';
 import type { TierManifest } from '@hypersync/manifest';
+import { UNITS_ROOT } from '@hypersync/base/local-nodes';
 import { hasSafeDefaults } from '@hypersync/manifest/builds';
 import { NODE_SETTINGS } from '@hypersync/settings/node-setting-names';
 import type { AffectedNode, SettingSources, UpgradeEffect } from '@hypersync/settings/safe-defaults';
 import type { Context } from '../context.ts';
 import { activeManifest } from '../installed.ts';
 import type { LocalNode } from './data-directory.ts';
-import { UNITS_ROOT } from './find-nodes.ts';
 
 /** The effects of an upgrade on the configured nodes. */
 export interface ConfigurationCheck {

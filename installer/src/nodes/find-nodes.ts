@@ -1,11 +1,8 @@
 import { LIMITS } from '@hypersync/base';
 import { refuseForeignLinks } from '@hypersync/base/foreign-folder';
+import { dataFoldersOf } from '@hypersync/base/local-nodes';
 import type { Context } from '../context.ts';
 import { readLocalNode, type LocalNode } from './data-directory.ts';
-
-/** The paths in the shipped systemd units. */
-export const UNITS_ROOT = '/var/lib/hypersync';
-const UNITS_DATA = '/var/lib/hypersync-nodes';
 
 /** The nodes that use an installation. */
 export interface FoundNodes {
@@ -36,8 +33,7 @@ export async function findNodes({ environment, store: { root } }: Context): Prom
     return typeof dataDir === 'string' ? [dataDir] : [];
   };
   const candidates = new Set([
-    ...pathsIn(`${root}/nodes`),
-    ...(root === UNITS_ROOT ? pathsIn(UNITS_DATA) : []),
+    ...dataFoldersOf(root).flatMap(pathsIn),
     ...pathsIn(`${root}/updaters`)
       .filter((path) => path.endsWith('.json'))
       .flatMap((path) => attempt(path, () => dataDirInJournal(path))),

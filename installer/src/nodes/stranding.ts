@@ -1,4 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import { isLocked, nodeLockFiles } from '@hypersync/base/lock-files';
 import { parseLicenseKeys, signedLicense, type License } from '@hypersync/entitlement';
 import {
   parseTier,
@@ -9,7 +10,7 @@ import {
   type RevocationList,
   type TierManifest,
 } from '@hypersync/manifest';
-import { declaredFormats, runtimeCapabilities } from '@hypersync/manifest/builds';
+import { declaredFormats, downtimeOf, oldestServedVersion, runtimeCapabilities } from '@hypersync/manifest/builds';
 import { type Context } from '../context.ts';
 import { activeManifest } from '../installed.ts';
 import { newestRevocations, storedCatalog } from '../sources/revocations.ts';
@@ -37,12 +38,12 @@ interface Obstacle {
 
 /** The result of `checkNodes`. */
 export interface NodeCheck {
-  /** HS-1652 if the change gives a node a new reason not to start; otherwise null. */
+  /** HS-1652 if the change gives a node a new reason not to start, HS-1653 if it stops a cluster, or null. */
   readonly refusal: HyperSyncError | null;
   readonly warnings: readonly string[];
 }
 
-/** Throws HS-1652 if a change would leave a node of this host unable to start, and prints the check's warnings. */
+/** Throws the refusal of `checkNodes`, if there is one, and prints its warnings. */
 export async function refuseStranding(context: Context, target: Target): Promise<void> {
   const { refusal, warnings } = await checkNodes(context, target);
   for (const message of warnings) context.report.progress({ event: 'warning', message });
@@ -78,7 +79,10 @@ export async function checkNodes(context: Context, target: Target): Promise<Node
       else refused.push({ name: node.name, text: `Node ${text}`, remedy });
     }
   }
-  if (refused.length === 0) return { refusal: null, warnings };
+  if (refused.length === 0) {
+    const downtime = checkDowntime(context, nodes, target.manifest, present?.manifest);
+    return { ...downtime, warnings: [...warnings, ...downtime.warnings] };
+  }
   const names = [...new Set(refused.map(({ name }) => name))];
   const remedies = [...new Set(refused.map(({ remedy }) => remedy))].join(' ');
   const refusal = new HyperSyncError(codes.nodeWouldBeStranded, refused.map(({ text }) => text).join(' '), {
@@ -86,6 +90,29 @@ export async function checkNodes(context: Context, target: Target): Promise<Node
     details: { nodes: names },
   });
   return { refusal, warnings };
+}
+
+/** Checks for nodes that the active runtime serves with, but that the target would first have to raise. */
+function checkDowntime(
+  { environment: { locks = nodeLockFiles }, settings }: Context,
+  nodes: readonly LocalNode[],
+  { runtime }: TierManifest,
+  active: TierManifest | undefined,
+): NodeCheck {
+  const [from, until] = [active === undefined ? 1 : oldestServedVersion(active.runtime), oldestServedVersion(runtime)];
+  const affected = nodes.filter(({ featureVersion }) => featureVersion >= from && featureVersion < until);
+  // The lock also shows a node in another container.
+  const running = affected.find(({ dataDir }) => isLocked(locks, `${dataDir}/lock`));
+  if (running !== undefined && settings.allowDowntime !== true) {
+    const message = downtimeOf(runtime, running.featureVersion);
+    const refusal = new HyperSyncError(codes.upgradeNeedsDowntime, message, { details: { nodes: [running.name] } });
+    return { refusal, warnings: [] };
+  }
+  const warnings = affected.map(
+    ({ name, featureVersion }) =>
+      `node "${name}" is at feature version ${featureVersion}. With runtime ${runtime.version}, it serves no applications until every member runs that runtime. The members then raise the version, which cannot be undone.`,
+  );
+  return { refusal: null, warnings };
 }
 
 /** Returns null unless a license is saved and the stored catalog has a key that has signed it. */

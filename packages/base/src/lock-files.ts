@@ -45,6 +45,18 @@ export const nodeLockFiles: LockFiles = {
   },
 };
 
+/** Whether a process holds an exclusive lock. A file that is missing or cannot be opened counts as not locked. */
+export function isLocked(locks: LockFiles, path: string): boolean {
+  try {
+    const release = locks.acquire(path, 'shared');
+    release?.();
+    return release === null;
+  } catch (thrown) {
+    if ((thrown as NodeJS.ErrnoException).code === 'EACCES') return false;
+    throw thrown;
+  }
+}
+
 /**
  * Creates the lock file with the right owner. SQLite running as root would create one that the directory's owner could
  * not lock.

@@ -1,5 +1,5 @@
 import { codes, ERRORS } from '@hypersync/base';
-import { selfTest, type MechanismResult, type SelfTestResult } from '@hypersync/host';
+import { refuseDowntimeOnHost, selfTest, type MechanismResult, type SelfTestResult } from '@hypersync/host';
 import { jsonObjectFlag, integerFlag, timeoutFlag, usageError, type Context } from '../context.ts';
 import { withInstallation } from '../installation.ts';
 import { decisionLine, runOnce } from './run-once.ts';
@@ -15,8 +15,11 @@ export interface SelfTestFlags {
  * 0.
  */
 export function selfTestInstalled(context: Context, flags: SelfTestFlags): Promise<number> {
-  const { report } = context;
+  const { report, root, environment } = context;
+  // An older installer asks the runtime nothing else. An updater names the generation, and then checks each node.
+  const checksNodes = flags.generation === undefined && environment.env['HYPERSYNC_NODES_CHECKED'] === undefined;
   return withInstallation(context, flags.generation, async (host) => {
+    if (checksNodes && root !== null) await refuseDowntimeOnHost(host, root);
     const result = await selfTest({
       host,
       timeoutMs: timeoutFlag(flags.timeout, '--timeout'),

@@ -144,6 +144,7 @@ export { quorumOf } from './epoch/quorum.ts';
 export type * from './upgrade/api.ts';
 export { UpdaterLink } from './upgrade/updater-link.ts';
 export { startUpgrades } from './node/start-upgrades.ts';
+export { refuseDowntimeOnHost } from './upgrade/downtime.ts';
 export { checkDataDirectory, hasAdoptedSecurity, storedMechanism } from './node/check-data.ts';
 export { LOSS_KINDS, type DataLoss } from './migration/data/losses.ts';
 export { wipeNode, type WipeOptions } from './recovery/wipe-node.ts';

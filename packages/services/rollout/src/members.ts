@@ -11,6 +11,8 @@ import { judgementOf, type ClusterAnswer, type Judgement } from './report.ts';
 export interface Report extends Judgement, Membership {
   readonly isFounded: boolean;
   readonly isMigrating: boolean;
+  /** Whether the cluster's feature version is one that current nodes raise before they serve. */
+  readonly needsRaise: boolean;
   readonly leader: string | null;
   /** The smallest cluster that the mechanism supports. */
   readonly minMembers: number;
@@ -26,6 +28,7 @@ export type Answer =
 type EpochFacts = Pick<Report, 'epoch' | 'members' | 'minMembers'>;
 
 const FIRST_VERSION_WITH_ID = 4;
+const OLDEST_SERVED_VERSION = 5;
 
 /**
  * The REST API of one pod. The rollout authenticates with that node's own certificate, as a command in the pod would.
@@ -123,6 +126,7 @@ function reportOf(cluster: ClusterAnswer, facts: EpochFacts): Report {
     leader,
     mechanism: cluster.mechanism.id,
     isFounded: clusterId !== null || featureVersion < FIRST_VERSION_WITH_ID,
+    needsRaise: featureVersion < OLDEST_SERVED_VERSION,
     isMigrating: cluster.migration === 'preparing' || cluster.migration === 'sealing',
   };
 }

@@ -8,6 +8,7 @@ import { isBeyondReplicas, ordinalOf, podNames, type Settings, type Status } fro
 export interface ClusterHealth extends Health {
   readonly leader: string | null;
   readonly isMigrating: boolean;
+  readonly needsRaise: boolean;
   readonly minMembers: number;
 }
 
@@ -173,6 +174,7 @@ function repair(facts: Facts): Step | null {
   const isFine = (pod: Pod): boolean => (isServing && health.members.includes(pod.id) ? pod.isReady : hasStarted(pod));
   const mayRisk = pods.every((pod) => !pod.isTerminating && (!pod.isCurrent || isFine(pod)));
   const isBroken = ({ id, node, isCurrent, wasReady, steadySeconds }: Pod): boolean => {
+    if (!isCurrent && lacksConsent(facts)) return false;
     // Only a new pod runs the init container that repairs a damaged installation.
     if (node === 'crashing') return wasReady || !isCurrent;
     if (isCurrent) return false;
@@ -191,6 +193,18 @@ function replace(facts: Facts): Step | null {
   if (outdated.length === 0) return null;
   const failed = pods.find(({ isCurrent, isTerminating, failure }) => isCurrent && !isTerminating && failure !== null);
   if (failed !== undefined) return blocked(`The rollout has stopped at ${failed.name}, because ${failed.failure}`);
+  if (lacksConsent(facts))
+    return blocked(
+      'The cluster is below feature version 5, so it would stop serving until every pod is replaced. First upgrade it with the chart and release of 0.5.0, and run hypersync feature-version raise. Or set rollout.allowDowntime to true.',
+    );
+  if (health.needsRaise) {
+    // No new pod becomes ready before the last one has started, so neither the quorum nor the budget can be kept.
+    const [pod] = outdated as [Pod];
+    const delay = firstDelay(facts, (one) => !one.isCurrent || hasStarted(one));
+    return (
+      delay ?? { kind: 'delete', pod, message: `Replacing ${pod.name}. The cluster serves again after the last pod.` }
+    );
+  }
   const delay = firstDelay(facts, (pod) =>
     health.members.includes(pod.id) ? isHealthy(pod, health) : hasStarted(pod),
   );
@@ -258,6 +272,11 @@ function wantedPods({ settings, replicas, pods }: Facts): readonly Pod[] {
   return pods.filter(({ name, isTerminating }) => !isTerminating && !isBeyondReplicas(settings.name, name, replicas));
 }
 
+/** Whether replacing the outdated pods would stop a cluster that is serving, and the operator has not accepted that. */
+const lacksConsent = ({ health, settings, pods }: Facts): boolean =>
+  health.needsRaise &&
+  !settings.allowDowntime &&
+  pods.some(({ isCurrent, isReady, steadySeconds }) => !isCurrent && (isReady || steadySeconds < PATIENCE_SECONDS));
 const mayAnyStop = ({ health, settings }: Facts): boolean =>
   health.hasQuorum && health.up.every((id) => mayStop(id, health, settings));
 const hasStarted = ({ answer, isReady }: Pod): boolean => isReady || answer.kind !== 'none';

@@ -122,6 +122,7 @@ export class Rollout {
       ...combineJudgements(members, { judgements, hidden, isStopping }),
       leader: judgements.find(({ isReady }) => isReady)?.leader ?? null,
       isMigrating: judgements.some(({ isMigrating }) => isMigrating),
+      needsRaise: judgements.some(({ needsRaise }) => needsRaise),
       minMembers: judgements[0]?.minMembers ?? 1,
     };
 

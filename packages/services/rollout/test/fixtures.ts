@@ -19,6 +19,7 @@ export function report(node: string, changes: Partial<Report> = {}): Report {
     isFounded: true,
     isReady: true,
     isMigrating: false,
+    needsRaise: false,
     leader: 'hs-0',
     up: ids(3),
     mayStillFail: 1,

@@ -19,7 +19,16 @@ function factsOf(
   const { up = pods.filter(({ id, isReady }) => isReady && members.includes(id)).map(({ id }) => id) } = health;
   const { spare = up.length - Math.floor(members.length / 2) - 1 } = health;
   const quorum = { isQuorum: (some: readonly string[]) => some.length >= up.length - spare, hasQuorum: spare >= 0 };
-  const judged = { members, up, ...quorum, leader: 'hs-0', isMigrating: false, minMembers: 1, ...health };
+  const judged = {
+    members,
+    up,
+    ...quorum,
+    leader: 'hs-0',
+    isMigrating: false,
+    needsRaise: false,
+    minMembers: 1,
+    ...health,
+  };
   return {
     settings,
     replicas,
@@ -83,6 +92,29 @@ describe('a rolling upgrade', () => {
     expect(next(podsOf(2, OLD))).toBe('blocked');
     expect(next(podsOf(3, OLD), {}, { spare: 0 })).toBe('blocked');
     expect(next(podsOf(2, OLD), { settings: { ...settings, allowDowntime: true } })).toBe('evict hs-1');
+  });
+});
+
+describe('a cluster whose feature version current nodes must raise first', () => {
+  const needsRaise = { needsRaise: true };
+  const consent = { settings: { ...settings, allowDowntime: true } };
+  const WAITING = { isCurrent: true, isReady: false, wasReady: false };
+
+  it('keeps every pod without allowDowntime, also one that is down', () => {
+    expect(next(podsOf(3, OLD), {}, needsRaise)).toBe('blocked');
+    expect(next(podsOf(3, OLD, { 1: { ...DOWN, node: 'crashing' } }), {}, needsRaise)).toBe('blocked');
+  });
+
+  it('needs no consent once no pod has served for longer than an election takes', () => {
+    expect(next(podsOf(3, { ...OLD, isReady: false, steadySeconds: 1 }), {}, needsRaise)).toBe('blocked');
+    expect(next(podsOf(3, { ...OLD, isReady: false }), {}, needsRaise)).toBe('delete hs-0');
+  });
+
+  it('replaces each pod once the one before has started, although none becomes ready', () => {
+    expect(next(podsOf(3, OLD), consent, needsRaise)).toBe('delete hs-0');
+    expect(next(podsOf(3, OLD, { 0: { ...WAITING, answer: SILENT } }), consent, needsRaise)).toBe('waiting');
+    expect(next(podsOf(3, OLD, { 0: BAD }), consent, needsRaise)).toBe('blocked');
+    expect(next(podsOf(3, OLD, { 0: WAITING, 1: WAITING }), consent, needsRaise)).toBe('delete hs-2');
   });
 });
 

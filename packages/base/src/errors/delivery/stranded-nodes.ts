@@ -10,9 +10,18 @@ export const STRANDED_NODE_ERRORS = {
     exit: 78,
     http: 409,
   },
+  'HS-1653': {
+    title: 'The upgrade would stop the cluster',
+    cause:
+      "A node of this host is running at a feature version that the new runtime does not serve. Upgraded members would refuse applications' requests until every member is upgraded.",
+    hint: 'The page "Older versions" of the manual describes both ways. A cluster that you have stopped needs no consent.',
+    exit: 78,
+    http: 409,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
 export const STRANDED_NODE_CODES = {
   nodeWouldBeStranded: 'HS-1652',
+  upgradeNeedsDowntime: 'HS-1653',
 } as const satisfies Record<string, keyof typeof STRANDED_NODE_ERRORS>;

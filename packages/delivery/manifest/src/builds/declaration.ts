@@ -20,6 +20,7 @@ export interface RuntimeCapabilities {
 }
 
 const FOLDER = 'capabilities/';
+const SERVES_FROM = /^capabilities\/serves-from-(\d+)$/;
 const FORMATS = /^capabilities\/formats-(\d+)-(\d+)$/;
 
 /** Returns the path of the file that declares a capability. Its content has no meaning. */
@@ -42,6 +43,19 @@ export function declaredCapabilities({ files }: Build): RuntimeCapabilities | nu
 /** Whether a runtime declares the defaults that can affect the configuration of a node that has run without them. */
 export function hasSafeDefaults({ files }: Build): boolean {
   return files.some(({ path }) => path === capabilityPath('safe-defaults'));
+}
+
+/** Returns the oldest feature version at which a runtime serves applications. It raises the earlier ones. */
+export function oldestServedVersion({ files }: Build): number {
+  return Math.max(1, ...files.flatMap(({ path }) => SERVES_FROM.exec(path)?.[1] ?? []).map(Number));
+}
+
+/**
+ * Explains the refusal of a runtime for a running node at an earlier feature version. The text includes the remedy and
+ * stays below 300 characters, because released installers show only that much of a runtime's error.
+ */
+export function downtimeOf(runtime: Build, featureVersion: number): string {
+  return `A node of this host runs at feature version ${featureVersion}, which runtime ${runtime.version} does not serve. First upgrade the cluster to 0.5.0 and run "hypersync feature-version raise". Or accept downtime: on every host, get a current installer and run "hyper-install upgrade --allow-downtime".`;
 }
 
 /** Returns the paths with which a plugin's package repeats the formats of its descriptor. Format 1 alone needs none. */

@@ -8,8 +8,10 @@ import { releasedRuntime } from './released.ts';
 export {
   capabilityPath,
   declaredFormats,
+  downtimeOf,
   formatFiles,
   hasSafeDefaults,
+  oldestServedVersion,
   type Build,
   type RuntimeCapabilities,
 } from './declaration.ts';

@@ -126,15 +126,15 @@ export async function durableStorage(
  *
  * @throws HS-2051 or HS-2025, as {@link durableStorage} does.
  */
-export async function readStoredEpoch(directory: string, self: NodeId): Promise<Epoch | null> {
+export async function readStoredEpoch(directory: string, self: NodeId | null): Promise<Epoch | null> {
   return (await readStoredGenesis(directory, self))?.epoch ?? null;
 }
 
 /** Like {@link readStoredEpoch}, but returns the whole genesis. */
-export async function readStoredGenesis(directory: string, self: NodeId): Promise<Genesis | null> {
+export async function readStoredGenesis(directory: string, self: NodeId | null): Promise<Genesis | null> {
   const epochs = join(directory, 'epochs');
   if (!pathExists(epochs)) return null;
-  await OwnerFile.open(join(directory, 'node'), self);
+  if (self !== null) await OwnerFile.open(join(directory, 'node'), self);
   for (const number of (await numbersIn(epochs)).reverse()) {
     const entry = await new EpochFolder(join(epochs, String(number)), number).readEntry();
     if (entry !== null) return entry.genesis;

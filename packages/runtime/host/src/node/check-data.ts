@@ -4,6 +4,7 @@ import { readStoredEpoch } from '../datadir/durable-storage.ts';
 import { settingsToRun } from '../epoch/settings.ts';
 import { configProblems, inTemporaryRealm } from '../plugins/config.ts';
 import type { Host } from '../plugins/host.ts';
+import { refuseDowntime } from '../upgrade/downtime.ts';
 import { admission } from './bootstrap.ts';
 
 /** Whether the cluster of a data directory decides the security settings. The node may be running. */
@@ -20,11 +21,12 @@ export async function storedMechanism(dataDir: string, self: NodeId): Promise<st
  * Checks that an installation can resume a data directory: its feature version, its mechanism with its settings, and
  * its members under the license. It writes nothing, so the node may be running.
  *
- * @throws The error with which the node would fail to start.
+ * @throws The error with which the node would fail to start, or HS-1653 if it runs and would stop serving.
  */
 export async function checkDataDirectory(host: Host, dataDir: string, self: NodeId): Promise<void> {
   const epoch = await readStoredEpoch(dataDir, self);
   if (epoch === null) return;
+  await refuseDowntime(host, dataDir);
   const { mechanism, members } = epoch;
   const plugin = host.plugin(mechanism);
   await plugin.assertLoadable?.();
