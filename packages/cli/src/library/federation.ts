@@ -1,7 +1,10 @@
 /** @file `@hypersync/runtime/federation`: leader election, roles and guarded commands for your own programs. */
 export {
+  clusterDeploymentStore,
   ConsensusLeaseElection,
+  engineAddressFrom,
   ForgeClient,
+  forgeDeploymentStore,
   HighestEpochElection,
   NotLeaderError,
   openHandover,

@@ -1,11 +1,5 @@
 /** @file `@hypersync/mechanism-merkle-tree/proofs`: inclusion, absence, range and consistency proofs. */
-export {
-  decodeProof,
-  encodeProof,
-  proveInclusion,
-  verifyInclusion,
-  type InclusionProof,
-} from './verification/proof.ts';
+export { decodeProof, proveInclusion, verifyInclusion, type InclusionProof } from './verification/proof.ts';
 export {
   proveAbsence,
   proveConsistency,
@@ -15,5 +9,5 @@ export {
   verifyRange,
   type RowChange,
 } from './verification/set-proofs.ts';
-export type { Row, RowKind } from './row.ts';
-export { put, rootHash, treeOf, type Tree } from './search-tree.ts';
+export type { Row } from './row.ts';
+export { rootHash, treeOf, type Tree } from './search-tree.ts';

@@ -40,6 +40,8 @@ export async function rollUpTypes(request: RollUpRequest): Promise<ReadonlyMap<s
     input: Object.fromEntries(inputs),
     tsconfig: false,
     logLevel: 'silent',
+    // tsc omits a declaration that is marked as internal, but keeps the statements that re-export it.
+    shimMissingExports: true,
     experimental: { attachDebugInfo: 'none' },
     // The plugin's generator never runs, because every input is a declaration file.
     plugins: [compiledModules(request), dts({ dtsOnly: true, generator: 'oxc', tsconfig: false })],
