@@ -3,7 +3,7 @@ import { commandsIn, faultsOf } from '../../packages/docs/test/command-lines.ts'
 import { filesBelow, read } from './source-files.ts';
 
 /** These pages name former spellings on purpose. */
-const HISTORY = /(CHANGELOG|changelog\/[\d.]+|reference\/older-versions)\.md$/;
+const HISTORY = /(CHANGELOG|changelog\/[\w.-]+|reference\/older-versions)\.md$/;
 const BLOCK = /^ *```(\w*).*\n([^]*?)^ *```$/gm;
 
 /** Returns the shell text of each code block. In a session, only what follows a prompt is a command. */

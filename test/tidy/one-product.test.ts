@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { filesBelow, read } from './source-files.ts';
 
 /** The upgrade path, the changelogs and the description of the stored fixtures. */
-const HISTORY = /(CHANGELOG|changelog\/[\d.]+|reference\/older-versions|test\/compat\/README)\.md$/;
+const HISTORY = /(CHANGELOG|changelog\/[\w.-]+|reference\/older-versions|test\/compat\/README)\.md$/;
 const OLD_RELEASE = /(?<![\d.])0\.[1-4]\.0(?!\.?\d)/;
 const OLD_FEATURE_VERSION = /feature[ _-]version\W{0,4}[1-4]\b|\b(below|before) feature version/i;
 

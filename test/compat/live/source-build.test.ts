@@ -1,12 +1,15 @@
 import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { sha256Hex } from '@hypersync/base';
+import { sha256Hex, toUtf8 } from '@hypersync/base';
 import { expect, it } from 'vitest';
 import { checkOut, CURRENT } from '../harness/checkout.ts';
 import { releasedDeployment, type Deployment } from '../harness/deployment.ts';
 import { Scratch } from '../harness/fixture.ts';
 import { NEWEST } from '../releases.ts';
+
+/** The released publisher escapes a letter of the word "import" in a plugin's comments and strings. */
+const withoutEscapes = (text: string): string => text.replaceAll(String.raw`i\u006dport`, 'import');
 
 /** Returns the digest of each file in the builds, without the type declarations, whose form depends on the publisher. */
 function filesOf({ workspace }: Deployment): Record<string, string> {
@@ -17,7 +20,7 @@ function filesOf({ workspace }: Deployment): Record<string, string> {
     for (const path of globSync('**', { cwd: scratch.path })) {
       const file = join(scratch.path, path);
       if (statSync(file).isFile() && !path.endsWith('.d.ts'))
-        digests[join(basename(tarball), path)] = sha256Hex(readFileSync(file));
+        digests[join(basename(tarball), path)] = sha256Hex(toUtf8(withoutEscapes(readFileSync(file, 'utf8'))));
     }
   }
   return digests;
