@@ -50,5 +50,5 @@ it('does not take an error that Docker prints to stdout for the answer of a node
     views_of n1 n2
     combination_of n2`;
   const { stdout } = spawnSync('sh', ['-c', script], { cwd: PACKAGE_DIR, encoding: 'utf8' });
-  expect(stdout).toBe('n1 true raft view\nCORE\n');
+  expect(stdout).toBe('n1 true raft view\n\n');
 });

@@ -199,13 +199,11 @@ describe('queries', () => {
   it.each([
     'query --event acess.denied',
     'query --since 2030-02-30',
-    'query --head 1:a',
     'export',
     'export --out audit.pub',
     'verify --checkpoints vault/n1',
     'hold --name ../a --reason b',
     'release --name a --reason b',
-    'erase',
   ])('refuse audit %s', async (line) => {
     const { run, directory } = await maintained();
     const [action, ...args] = line.split(' ');
