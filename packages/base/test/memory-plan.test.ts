@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { budgetOf } from '../src/memory-budget.ts';
+import { budgetOf } from '../src/memory/memory-budget.ts';
 import { planFor, proposalWindowsOf, type MemoryPlan } from '../src/memory/memory-plan.ts';
 
 const MIB = 2 ** 20;

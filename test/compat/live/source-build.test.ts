@@ -11,7 +11,7 @@ import { NEWEST } from '../releases.ts';
 /** The released publisher escapes a letter of the word "import" in a plugin's comments and strings. */
 const withoutEscapes = (text: string): string => text.replaceAll(String.raw`i\u006dport`, 'import');
 
-/** Returns the digest of each file in the builds, without the type declarations, whose form depends on the publisher. */
+/** Returns the digest of each file in the builds, without the types, whose form depends on the publisher. */
 function filesOf({ workspace }: Deployment): Record<string, string> {
   const digests: Record<string, string> = {};
   for (const tarball of globSync(join(workspace, 'builds/*.tgz'))) {

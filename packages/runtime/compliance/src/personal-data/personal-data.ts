@@ -184,7 +184,7 @@ export class PersonalData {
     return { keyIds, unconfirmed, ...reportMissing(missingValues, keyIds.length > 0) };
   }
 
-  /** @internal Synchronizes a subject's keys, destroys the keys whose retention has ended, and returns the live keys. */
+  /** @internal Synchronizes a subject's keys, destroys those whose retention has ended, and returns the live keys. */
   async syncAndExpireKeys(subjectHash: string, changes: readonly KeyEntry[] = []): Promise<readonly DataKey[]> {
     const { keys, now } = await this.#deps.replica.settle(subjectHash, changes, 'majority');
     const expired = keys.filter(({ expiresAt }) => expiresAt !== null && expiresAt <= now).map(({ id }) => id);

@@ -1,5 +1,5 @@
 /** @file A summary of the memory plan by shares, for the metrics. */
-import type { MemoryPlan } from './memory/memory-plan.ts';
+import type { MemoryPlan } from './memory-plan.ts';
 
 /** A memory limit and the size of each share, in bytes. Holders take their figures from the plan instead. */
 export interface MemoryBudget {
