@@ -53,7 +53,7 @@ describe.for(RELEASES.filter(isSince040))('the files that init and join of $vers
         members: folder.readState().members,
         up: ['h1', 'h2'],
         hasQuorum: true,
-        keys: null,
+        keys: [],
         revoked: [],
       }),
       release: async () => ({ tier: 'basic', release: 1, channel: 'stable', license: 'license' }),

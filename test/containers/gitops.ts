@@ -16,7 +16,10 @@ export async function unpackChart(cluster: Cluster, commit: string, folder = com
 
 /** After the manual's step, neither kind of apply resets the replicas that an earlier chart has declared. */
 export async function checkHandover(release: Release, earlierChart: string): Promise<void> {
-  const [handover] = blocksOf('packages/docs/reference/operations/containers.md', 'Hand `replicas` over to the rollout');
+  const [handover] = blocksOf(
+    'packages/docs/reference/operations/containers.md',
+    'Hand `replicas` over to the rollout',
+  );
   for (const apply of [APPLY, 'kubectl apply']) {
     // The service account is missing, so no pod is created.
     const applyChart = (chart: string, options = '') =>

@@ -8,7 +8,7 @@ import { parseScript } from './script.ts';
 
 const FOLDER = mkdtempSync(join(tmpdir(), 'lives-'));
 const FILE = join(FOLDER, 'test.life');
-const HEAD = 'size 3\nfeature-version 4\n';
+const HEAD = 'size 3\nseed 1\n';
 const KEPT = join(import.meta.dirname, 'lives');
 
 afterAll(() => rmSync(FOLDER, { recursive: true }));
@@ -29,7 +29,7 @@ describe('a mistake', () => {
   it.each([
     ['+5 explode a', 'There is no event "explode". Use one of crash, '],
     ['+5 stop a b', 'The usage is "stop HOST".'],
-    ['+5 migrate a', 'The usage is "migrate VIA MECHANISM [VERSION]".'],
+    ['+5 migrate a', 'The usage is "migrate VIA MECHANISM".'],
     ['+soon heal', 'The delay after "+" needs an integer from 0 to 600000, not "soon".'],
     ['heal', 'An event starts with a delay, as in "+0 heal".'],
     ['+5 crash a z', 'There is no host "z". Use one of a, b, c, leader.'],
@@ -45,7 +45,6 @@ describe('a mistake', () => {
     ['+5 heal @ before it stores its vote #1', '"heal" names no host'],
     ['+5 write a many', 'COUNT needs an integer from 1 to 10000, not "many".'],
     ['+5 slow a b fast', 'MS needs an integer from 0 to 60000, not "fast".'],
-    ['+5 migrate a raft 99', 'VERSION needs an integer from 1 to'],
     ['+5 migrate a rfat', 'There is no mechanism "rfat". Use one of '],
     ['mechanism zab', 'There is no mechanism "zab". Use one of '],
     ['latency 5000', '"latency" needs an integer from 0 to 1000, not "5000".'],
@@ -58,8 +57,8 @@ describe('a mistake', () => {
 
   it.each([
     ['\n', ': The file is empty.'],
-    ['feature-version 4', ': The line "size N" is missing, with N from 1 to 7.'],
-    ['size 3\nfeature-version 99', ':2: "feature-version" needs an integer from 1 to'],
+    ['seed 4', ': The line "size N" is missing, with N from 1 to 7.'],
+    ['size 3\nfeature-version 99', ':2: "feature-version" needs an integer from 5 to'],
   ])('in the file %j is refused', async (text, message) => {
     expect(await runFile(text)).toEqual({ code: 64, stdout: '', stderr: expect.stringContaining(FILE + message) });
   });
@@ -91,7 +90,7 @@ it('a file may name the hosts that its earlier lines create', () => {
 });
 
 it('the events of a file that are skipped or miss their step are listed with their lines', async () => {
-  const text = 'size 1\nfeature-version 4\n+0 await-ready a\n+0 lose-disk a\n+9 heal @ change #99';
+  const text = 'size 1\nseed 1\n+0 await-ready a\n+0 lose-disk a\n+9 heal @ change #99';
   writeFileSync(FILE, text);
   const { code, stdout } = await run(FILE, FILE);
   expect(code).toBe(0);
@@ -102,7 +101,7 @@ it('the events of a file that are skipped or miss their step are listed with the
 });
 
 it('a file fails if it does not break the promise that it names', async () => {
-  const { code, stdout } = await runFile('size 1\nfeature-version 4\nbreaks durability');
+  const { code, stdout } = await runFile('size 1\nseed 1\nbreaks durability');
   expect(code).toBe(1);
   expect(stdout).toContain('FAILED: the file says "breaks durability", but the life keeps every promise');
 });
@@ -121,7 +120,7 @@ it('the story of a pass has its setup, the outcome of each event, the leaders an
   const [first, second] = [...stdout.matchAll(/(\w) leads in term/g)].map(([, name]) => name);
   expect(second).not.toBe(first);
   for (const line of [
-    'The story of seed 1, mechanism raft, size 3, feature-version 4, state store, weight 1, latency 0:',
+    'The story of seed 1, mechanism raft, size 3, state store, weight 1, latency 0:',
     'a has acknowledged 8 of 8 writes',
     `s  crash ${first}\n`,
     `${first} was not ready all along: It is not running.`,

@@ -12,8 +12,6 @@ import { shrink } from './shrink.ts';
 import { checkStep, STEP_HELP } from './steps.ts';
 import { Tally } from './tally.ts';
 
-const STATES = [...STATE_KINDS, 'raised-store', 'raised-streamed'] as const;
-
 const kebab = (name: string): string => name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 const EPISODE_NAMES = EPISODES.map(kebab);
 
@@ -26,8 +24,7 @@ Simulates the lives of clusters, and checks what the manual promises.
   --between A,B    use only these mechanisms (repeatable)
   --episodes A,B   use only these kinds of episode:
                    ${EPISODE_NAMES.join(', ')}
-  --state KIND     ${STATES.join(', ')};
-                   a raised state starts at feature version 1
+  --state KIND     ${STATE_KINDS.join(', ')}
   --story          print the story of every life, and not only of a failure
   --trace          print every message and every step of a node
   --save FILE      write the life of one seed to a .life file
@@ -90,9 +87,7 @@ function searchFor(
   const seed = countOf('seed', flags.seed);
   const onTrace = flags.trace === true ? say : undefined;
   const between = (flags.between ?? []).map((list) => list.split(',').map((id) => oneOf('mechanism', MECHANISMS, id)));
-  const kind = flags.state === undefined ? undefined : oneOf('state', STATES, flags.state);
-  const state = STATE_KINDS.find((one) => kind?.endsWith(one));
-  const isRaised = kind !== state;
+  const state = flags.state === undefined ? undefined : oneOf('state', STATE_KINDS, flags.state);
   const given = (...names: readonly ('state' | 'episodes')[]): string =>
     names.map((name) => (flags[name] === undefined ? '' : ` --${name} ${flags[name]}`)).join('');
 
@@ -105,8 +100,7 @@ function searchFor(
   }
   if (isDirected(flags)) {
     if (between.some(({ length }) => length < 2)) throw new Error('This search needs two mechanisms in --between.');
-    const versions = isRaised ? { featureVersion: 1, raisesTo: 5 } : { featureVersion: 5 };
-    const variant: Variant = { seed, state: state ?? 'store', ...versions, onTrace };
+    const variant: Variant = { seed, state: state ?? 'store', onTrace };
     const [who = '', ...step] = flags.at?.split(',') ?? [];
     const at = flags.at === undefined ? null : { victim: oneOf('role', ROLES, who), step: step.join() };
     if (at !== null) checkStep(at.step);
@@ -124,7 +118,6 @@ function searchFor(
     ...(between.length > 0 && { mechanisms: between.flat() }),
     ...(episodes !== undefined && { episodes }),
     ...(state !== undefined && { state }),
-    ...(isRaised && { featureVersion: 1 }),
   };
   const narrowed = `${name === 'seeds' ? '' : ` --${name} 1`}${between.length > 0 ? ` --between ${between.flat().join()}` : ''}`;
   return {
@@ -134,8 +127,8 @@ function searchFor(
 }
 
 function tellStory({ script: { setup }, story, violation }: Life, say: Say): void {
-  const { seed, mechanism, size, featureVersion, state, weight, latencyMs } = setup;
-  const cluster = `mechanism ${mechanism}, size ${size}, feature-version ${featureVersion}, state ${state}`;
+  const { seed, mechanism, size, state, weight, latencyMs } = setup;
+  const cluster = `mechanism ${mechanism}, size ${size}, state ${state}`;
   say(`The story of seed ${seed}, ${cluster}, weight ${weight}, latency ${latencyMs}:\n${story.join('\n')}\n`);
   if (violation !== null) say(`It breaks the promise "${violation.promise}": ${violation.message}\n`);
 }

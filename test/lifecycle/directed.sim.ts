@@ -7,9 +7,8 @@ import { crashAt, migrateOnce, migrateRepeatedly } from './directed.ts';
 import { expectPromisesKept } from './expect-life.ts';
 import { checkStep } from './steps.ts';
 
-const OLDEST = { seed: SEED, state: 'inline', featureVersion: 1 } as const;
-const NEWEST = { seed: SEED, state: 'store', featureVersion: 5 } as const;
-const RAISED = { ...NEWEST, featureVersion: 1, raisesTo: 2 } as const;
+const INLINE = { seed: SEED, state: 'inline' } as const;
+const STORE = { seed: SEED, state: 'store' } as const;
 const PAIRS = ORDERED.map((from, i) => [from, ORDERED[(i + 1) % ORDERED.length]!] as const);
 
 describe('a member that crashes during a migration', () => {
@@ -24,27 +23,27 @@ describe('a member that crashes during a migration', () => {
     ['crdt', 'raft', 'follower', 'before it keeps epoch 2 #1'],
     ['quorum', 'raft', 'asked', 'after a flush (epoch 2) #1'],
   ] as const)('from %s to %s loses no write if it is the %s, %s', async (from, to, victim, step) => {
-    expectPromisesKept(await crashAt({ from, to, victim }, step, OLDEST));
+    expectPromisesKept(await crashAt({ from, to, victim }, step, INLINE));
   });
 
   it.each(IS_LONG ? PAIRS : PAIRS.slice(0, IS_STRICT ? 2 : 1))(
-    'from %s to %s loses no write at a step of the conversion to checkpoints',
+    'from %s to %s loses no write while it writes the checkpoint that ends the epoch',
     async (from, to) => {
       const leader = { from, to, victim: 'leader' } as const;
-      const { steps: all } = await crashAt(leader, null, RAISED);
+      const { steps: all } = await crashAt(leader, null, STORE);
       // A file or --at can name each of them.
       for (const step of all) checkStep(step);
       const steps = all.filter((step) => /(blob|root).* #1$/.test(step));
       expect(steps.length).toBeGreaterThanOrEqual(4);
       // In the short form, the pairs divide the steps among themselves.
       const chosen = IS_LONG || !IS_STRICT ? steps : steps.filter((_, i) => i % 2 === ORDERED.indexOf(from));
-      for (const step of chosen) expectPromisesKept(await crashAt(leader, step, RAISED));
+      for (const step of chosen) expectPromisesKept(await crashAt(leader, step, STORE));
     },
   );
 });
 
 it('a cluster migrates back and forth under crashes and replayed messages, and keeps every promise', async () => {
-  const life = await migrateRepeatedly(['raft', 'paxos'], 12, OLDEST);
+  const life = await migrateRepeatedly(['raft', 'paxos'], 12, INLINE);
   expectPromisesKept(life);
   expect(life.mechanisms.length).toBeGreaterThan(12);
   for (const event of ['event crash', 'event replay']) expect(life.tally.get(event, 'done')).toBeGreaterThan(0);
@@ -53,13 +52,13 @@ it('a cluster migrates back and forth under crashes and replayed messages, and k
 it.each(IS_LONG ? PAIRS : PAIRS.slice(1, IS_STRICT ? 3 : 2))(
   'repeated migrations between %s and %s keep every promise with checkpoints',
   async (...between) => {
-    const variant = ORDERED.indexOf(between[0]) % 2 === 1 ? ({ ...RAISED, state: 'streamed' } as const) : NEWEST;
+    const variant = ORDERED.indexOf(between[0]) % 2 === 1 ? ({ ...STORE, state: 'streamed' } as const) : STORE;
     expectPromisesKept(await migrateRepeatedly(between, 3, variant));
   },
 );
 
 it('a migration from quorum to crdt is refused, because only a log can reconcile the members', async () => {
-  const life = await migrateOnce('quorum', 'crdt', NEWEST);
+  const life = await migrateOnce('quorum', 'crdt', STORE);
   expectPromisesKept(life);
   expect(life.mechanisms).toEqual(['quorum']);
 });

@@ -11,9 +11,7 @@ const MEMBERS = HOST_NAMES.slice(0, 4);
 /** How often an operator repeats a migration that a crash has interrupted. */
 const ATTEMPTS = 4;
 
-export interface Variant extends Pick<Setup, 'seed' | 'state' | 'featureVersion'> {
-  /** The feature version to which the first migration raises the cluster. */
-  readonly raisesTo?: number;
+export interface Variant extends Pick<Setup, 'seed' | 'state'> {
   readonly onTrace?: ((line: string) => void) | undefined;
 }
 
@@ -29,26 +27,17 @@ export interface CrashCase {
 const now = (verb: Verb, ...args: string[]): LifeEvent => ({ afterMs: 0, verb, args });
 
 function run(mechanism: string, variant: Variant, events: (parts: LifeParts) => Iterable<LifeEvent>): Promise<Life> {
-  const { seed, state, featureVersion, onTrace } = variant;
+  const { seed, state, onTrace } = variant;
   const source = function* (parts: LifeParts): Iterable<LifeEvent> {
     yield now('await-ready', ...MEMBERS);
     yield now('write', 'a', '4');
     yield* events(parts);
   };
-  return live(
-    { seed, state, featureVersion, mechanism, size: MEMBERS.length, weight: 1, latencyMs: 0 },
-    source,
-    onTrace,
-  );
-}
-
-function migration({ judge }: LifeParts, via: string, to: string, { raisesTo }: Variant): LifeEvent {
-  const raises = raisesTo !== undefined && judge.membership.latest.number === 1;
-  return now('migrate', via, to, ...(raises ? [String(raisesTo)] : []));
+  return live({ seed, state, mechanism, size: MEMBERS.length, weight: 1, latencyMs: 0 }, source, onTrace);
 }
 
 /** Waits for the migration that ends an epoch. If that needs a member that is down, it is started, and asked again. */
-function* complete(parts: LifeParts, epoch: number, to: string, variant: Variant): Iterable<LifeEvent> {
+function* complete(parts: LifeParts, epoch: number, to: string): Iterable<LifeEvent> {
   const { site, judge } = parts;
   for (let attempt = 1; ; attempt++) {
     yield now('await-commands');
@@ -56,7 +45,7 @@ function* complete(parts: LifeParts, epoch: number, to: string, variant: Variant
     yield now('await-ready', ...MEMBERS);
     if (judge.membership.latest.number > epoch) return;
     if (attempt > ATTEMPTS) throw new Violation('recovery', `the migration to ${to} does not finish`);
-    yield migration(parts, site.running[0]!, to, variant);
+    yield now('migrate', site.running[0]!, to);
   }
 }
 
@@ -65,7 +54,7 @@ export async function migrateOnce(from: string, to: string, variant: Variant): P
   const { host } = await install();
   const isPossible = assessMigration(host.plugin(from).descriptor, host.plugin(to).descriptor).kind !== 'refused';
   return run(from, variant, function* (parts) {
-    yield { ...migration(parts, 'a', to, variant), afterMs: 300 };
+    yield { ...now('migrate', 'a', to), afterMs: 300 };
     yield now('await-commands');
     if (parts.site.tally.get('result of migrate', isPossible ? 'ok' : 'HS-2053') !== 1)
       throw new Violation('true-result', `the migration is not ${isPossible ? 'done' : 'refused'}`);
@@ -79,10 +68,10 @@ export function migrateRepeatedly(mechanisms: readonly string[], times: number, 
     for (let done = 1; done <= times; done++) {
       const [to, { number }] = [mechanisms[done % mechanisms.length]!, parts.judge.membership.latest];
       const [via, victim] = random.sample(MEMBERS, 2) as [string, string];
-      yield migration(parts, via, to, variant);
+      yield now('migrate', via, to);
       if (random.chance(1, 2))
         yield { ...now('crash', victim), afterMs: 500, step: `change #${random.between(1, 60)}` };
-      yield* complete(parts, number, to, variant);
+      yield* complete(parts, number, to);
       yield now('replay');
     }
   });
@@ -103,7 +92,7 @@ export async function crashAt(
     const leader = site.nodeOf('a')!.leader ?? 'a';
     const [asked, , follower] = MEMBERS.filter((name) => name !== leader) as [string, string, string];
     const name = { leader, asked, follower }[victim];
-    yield migration(parts, asked, to, variant);
+    yield now('migrate', asked, to);
     if (step === null)
       watchSteps(site.world, name, (reached) => {
         if (!isStepOfAnyHost(reached)) steps.push(reached);
@@ -113,7 +102,7 @@ export async function crashAt(
       yield { ...now('crash', name), afterMs: 10_000, step };
       if (site.tally.get('awaited step', 'reached') === 0) throw new Error(`${name} has no step "${step}"`);
     }
-    yield* complete(parts, 1, to, variant);
+    yield* complete(parts, 1, to);
   });
   return { ...life, steps };
 }

@@ -1,8 +1,7 @@
 import { errorFrom, toUtf8 } from '@hypersync/base';
-import { encodeSavedEntry, hasFeature } from '@hypersync/kv-model';
+import { encodeSavedEntry } from '@hypersync/kv-model';
 import type { SavedState } from '@hypersync/state';
 import type { Epoch } from '../../packages/runtime/host/src/epoch/epoch.ts';
-import { hasIdentity } from '../../packages/runtime/host/src/epoch/identity.ts';
 import { quorumOf } from '../../packages/runtime/host/src/epoch/quorum.ts';
 import type { Node } from '../../packages/runtime/host/src/node/node.ts';
 import { isKeyed } from '../../packages/runtime/host/src/plugins/requests.ts';
@@ -108,9 +107,7 @@ export class DisasterRecovery {
     const first = world.firstEpoch({ id: peers[0]!, peers, mechanism, joins: false }).epoch;
     const on = peers.filter((name) => site.isOn(name));
     const hasMajority = 2 * on.length > peers.length && quorumOf(site.descriptorOf(mechanism), first).isMetBy(on);
-    // Clusters without IDs cannot tell a former member, so the operator must make sure that none comes back.
-    const wiped =
-      hasMajority && hasIdentity(first) && membership.members.every((name) => membership.isIntact(name)) ? on : peers;
+    const wiped = hasMajority && membership.members.every((name) => membership.isIntact(name)) ? on : peers;
     for (const name of site.names) if (!peers.includes(name)) site.retire(name);
     for (const id of wiped) {
       site.kill(id);
@@ -134,9 +131,7 @@ export class DisasterRecovery {
     const epoch = await site.world.recover(name);
     const chosen = epoch.members.map(({ id }) => id).join(' ');
     if (chosen === members.join(' ')) return epoch;
-    // The history of a cluster's members begins at feature version 3, so it cannot show that an older file is unedited.
-    const mayBeOutdated = host.file.joins || !hasFeature(epochs[0]!.featureVersion, 'epochHistory');
-    if (!mayBeOutdated) site.fail('true-result', `${name} has recovered with ${chosen}, not with its last members`);
+    if (!host.file.joins) site.fail('true-result', `${name} has recovered with ${chosen}, not with its last members`);
     site.tell(`  ${name} has recovered with its outdated peers ${chosen}, so the operator edits them and repeats that`);
     host.file = { ...host.file, peers: members };
     return site.world.recover(name, 'peers');

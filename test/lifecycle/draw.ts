@@ -1,6 +1,5 @@
 /** @file Draws a life from a seed. Each life has only some kinds of episode, so that those occur often and combine. */
 import { Prng } from '@hypersync/consensus-kit';
-import { FEATURE_VERSION } from '../../packages/runtime/host/src/epoch/epoch.ts';
 import type { LifeParts } from './judge/verdict.ts';
 import { install, live, type Life } from './life.ts';
 import { HOST_NAMES, type LifeEvent, type Setup, type Verb } from './script.ts';
@@ -23,7 +22,7 @@ const FAMILIES = [
 const LIFE_MS = 20_000;
 
 /** Restricts what a seed can draw. */
-export interface Restrictions extends Partial<Pick<Setup, 'size' | 'featureVersion' | 'state'>> {
+export interface Restrictions extends Partial<Pick<Setup, 'size' | 'state'>> {
   readonly mechanisms?: readonly string[];
   readonly episodes?: readonly Episode[];
 }
@@ -45,7 +44,6 @@ export async function liveAtRandom(
     seed,
     mechanism,
     size: only.size ?? Math.max(entry.profile.minNodes, random.pick([1, 1, 2, 3, 3, 3, 4, 5])),
-    featureVersion: only.featureVersion ?? (random.chance(3, 4) ? FEATURE_VERSION : random.between(1, FEATURE_VERSION)),
     state: only.state ?? random.pick(['store', 'store', 'store', 'store', 'inline', 'streamed'] as const),
     weight: descriptor.capabilities.weights ? random.pick([1, 2, 100, 100]) : 1,
     latencyMs: random.pick([0, 0, 80]),
@@ -231,8 +229,7 @@ class Author implements Record<Episode, () => Events> {
   }
 
   *configure(): Events {
-    const isOld = this.#parts.judge.membership.latest.featureVersion !== FEATURE_VERSION;
-    yield* this.#command(this.#soon(isOld && this.#random.chance(1, 2) ? 'raise' : 'configure', this.#via()));
+    yield* this.#command(this.#soon('configure', this.#via()));
   }
 
   /** Two operators ask different members for different changes. */

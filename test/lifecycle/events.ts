@@ -66,10 +66,8 @@ const ACTIONS: Readonly<Record<Verb, Action>> = {
   remove: ({ operator }, via, name) => operator.remove([name], via),
   replace: ({ operator }, via, old, name) => operator.replace(old, name, via),
   retire: ({ operator }, name) => operator.retire(name),
-  migrate: ({ operator }, via, mechanism, version?: string) =>
-    operator.migrate(via, { mechanism, ...(version !== undefined && { featureVersion: Number(version) }) }),
+  migrate: ({ operator }, via, mechanism) => operator.migrate(via, { mechanism }),
   configure: ({ operator }, via) => operator.configure(via),
-  raise: ({ operator }, via) => operator.raise(via),
   backup: ({ recovery }, via) => recovery.backUp(via),
   restore: ({ recovery }, via) => recovery.restore(via),
   recover: ({ recovery }, ...survivors) => recovery.recover(survivors),

@@ -1,4 +1,3 @@
-import { hasIdentity } from '../../packages/runtime/host/src/epoch/identity.ts';
 import { commitsLocally } from '../../packages/runtime/host/src/epoch-kinds/kind-of.ts';
 import { copyFiles, type HostFiles } from '../world/host.ts';
 import type { Judge } from './judge/judge.ts';
@@ -53,8 +52,6 @@ export class DataFaults {
     // The manual says that such a node founds a second cluster if it hears from no other member in time.
     else if (clusterFile !== null || file.peers.length === 1 || commitsLocally(this.#site.descriptorOf(file.mechanism)))
       membership.strays(name);
-    // Below feature version 4 it votes at once, and only peers that know its former disk ignore that.
-    else if (!this.#foundsWithId(name)) membership.strays(name);
     else if (this.#isQuorumOfFounders(name)) for (const one of this.#blankFounders()) membership.strays(one);
     // The manual says that it counts as a late founder if no witness turns up.
     else if (isUnseenVoter) membership.strays(name);
@@ -80,7 +77,7 @@ export class DataFaults {
     const { membership, ledger } = this.#judge;
     const { members, latest } = membership;
     const isCurrent = this.#site.world.host(survivor).directory.latest?.genesis.epoch.number === latest.number;
-    const isSettled = members.every((name) => membership.isIntact(name)) && hasIdentity(latest);
+    const isSettled = members.every((name) => membership.isIntact(name));
     if (!members.includes(survivor) || members.length === 1 || !isCurrent || !isSettled)
       return 'skipped: no sound survivor';
     membership.isDisaster = true;
@@ -139,7 +136,7 @@ export class DataFaults {
     // Only members that have seen the newer log can notice an old copy, and only clusters with IDs a former one.
     const isNoticed = site.isConnected && membership.members.every((one) => site.isReady(one));
     const isOfFormer = snapshot.rebuilds < membership.rebuilds;
-    const canTell = !isOfFormer || (hasIdentity(membership.latest) && files.clusterFile?.clusterId != null);
+    const canTell = !isOfFormer || files.clusterFile?.clusterId != null;
     if (!membership.mayLose(name) || !isNoticed || !canTell || site.now - snapshot.at < LEAST_AGE_MS)
       return BEYOND_MODEL;
     return copyFiles(files);
@@ -150,11 +147,6 @@ export class DataFaults {
     this.#site.start(name);
     await this.#site.pass(MEETING_MS);
     return 'done';
-  }
-
-  #foundsWithId(name: string): boolean {
-    const { world } = this.#site;
-    return hasIdentity(world.firstEpoch(world.host(name).file).epoch);
   }
 
   #blankFounders(): readonly string[] {

@@ -14,8 +14,6 @@ interface Signature {
   readonly after?: readonly Verb[];
   /** One of these mechanisms must have run. */
   readonly under?: readonly string[];
-  /** The cluster must have been founded at a lower feature version. */
-  readonly belowFeatureVersion?: number;
 }
 
 export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {};
@@ -23,10 +21,9 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {};
 /** Returns the name of the known fault in which a life has ended; null if it has passed or found another. */
 export function knownFaultOf({ violation, script, outcomes, mechanisms }: Life): string | null {
   const happened = script.events.filter((_, i) => outcomes[i]?.startsWith('skipped') !== true).map(({ verb }) => verb);
-  const matches = ({ promise, message, after, under, belowFeatureVersion = Infinity }: Signature): boolean =>
+  const matches = ({ promise, message, after, under }: Signature): boolean =>
     promise === violation?.promise &&
     message.test(violation.message) &&
-    script.setup.featureVersion < belowFeatureVersion &&
     after?.some((verb) => happened.includes(verb)) !== false &&
     under?.some((mechanism) => mechanisms.includes(mechanism)) !== false;
   return Object.keys(KNOWN_FAULTS).find((name) => KNOWN_FAULTS[name]!.some(matches)) ?? null;

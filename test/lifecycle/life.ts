@@ -54,11 +54,10 @@ export function install(): Promise<Installed> {
   return (installing ??= mechanismsAt(MECHANISMS, { realDurations: true, shortLogs: true, smallParts: true }));
 }
 
-function optionsOf({ mechanism, size, featureVersion, state, weight }: Setup): WorldOptions {
+function optionsOf({ mechanism, size, state, weight }: Setup): WorldOptions {
   return {
     mechanisms: [mechanism],
     nodes: HOST_NAMES.slice(0, size),
-    featureVersion,
     machine: () => new MACHINES[state](),
     member: (id) => ({ publicKey: id, weight: id === HOST_NAMES[size - 1] ? weight : 1 }),
     geometry: { bytes: 16_384, records: 16 },

@@ -1,5 +1,5 @@
 import { errorFrom } from '@hypersync/base';
-import { FEATURE_VERSION, type Epoch } from '../../packages/runtime/host/src/epoch/epoch.ts';
+import { type Epoch } from '../../packages/runtime/host/src/epoch/epoch.ts';
 import { requiredAuthorizers } from '../../packages/runtime/host/src/migration/compatibility.ts';
 import type { MigrationTarget } from '../../packages/runtime/host/src/migration/coordinator.ts';
 import type { Node } from '../../packages/runtime/host/src/node/node.ts';
@@ -96,13 +96,6 @@ export class Operator {
     });
   }
 
-  raise(via: string): Outcome {
-    if (this.#judge.membership.isStray(via)) return 'skipped: the node has strayed';
-    return this.#change('raise', via, ({ mechanism, featureVersion }) =>
-      featureVersion === FEATURE_VERSION ? null : { mechanism, featureVersion: FEATURE_VERSION },
-    );
-  }
-
   /** Checks that no change has taken effect although its command said that nothing had changed. */
   checkRefusals(): void {
     for (const { command, isDone } of this.#refused) {
@@ -184,12 +177,11 @@ export class Operator {
 }
 
 function meets(epoch: Epoch, from: Epoch, target: MigrationTarget): boolean {
-  const { mechanism, members, config = {}, featureVersion, replaces = [] } = target;
+  const { mechanism, members, config = {}, replaces = [] } = target;
   const ids = (some: Epoch['members']): string => some.map(({ id }) => id).join();
   return (
     epoch.mechanism === mechanism &&
     (members === undefined || ids(members) === ids(epoch.members)) &&
-    (featureVersion === undefined || featureVersion === epoch.featureVersion) &&
     replaces.every((id) => epoch.incarnations?.[id] !== from.incarnations?.[id]) &&
     Object.entries(config).every(([key, value]) => epoch.config[key] === value)
   );

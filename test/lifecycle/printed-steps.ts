@@ -1,4 +1,3 @@
-import { hasIdentity } from '../../packages/runtime/host/src/epoch/identity.ts';
 import type { DisasterRecovery } from './disaster-recovery.ts';
 import type { DataFaults } from './faults.ts';
 import type { Judge } from './judge/judge.ts';
@@ -83,14 +82,6 @@ const STEPS: readonly Step[] = [
     },
   },
   {
-    name: 'raise the feature version',
-    text: /hypersync feature-version raise/,
-    take: (parts) => {
-      const via = serving(parts);
-      return via !== undefined && parts.operator.raise(via) === 'done';
-    },
-  },
-  {
     name: 'replace the member',
     text: /(create|add) a node with a new name/i,
     take: async (parts, host) => {
@@ -169,20 +160,6 @@ export async function followPrintedSteps(parts: StepParts, tried: string[]): Pro
       const isFutile = tried.filter((step) => step === `${name} ${host}`).length >= 3;
       if (match !== null && !isFutile && (await take(parts, host, match))) return taken(name, host);
     }
-
-  // The manual's advice for a cluster without an ID, whose members cannot tell that a refusal comes from a second one.
-  const isAhead = (name: string): boolean =>
-    (site.world.host(name).directory.latest?.genesis.epoch.number ?? 0) > judge.membership.latest.number;
-  const rival = members.find((name) => judge.membership.isStray(name) && isAhead(name));
-  const refused = members.filter((name) => site.world.host(name).directory.exclusion?.kind === 'refused');
-  if (rival !== undefined && refused.length > 0 && !hasIdentity(judge.membership.latest)) {
-    forgetAndJoin(parts, rival);
-    for (const name of refused) {
-      site.world.host(name).directory.exclusion = null;
-      site.restart(name);
-    }
-    return taken('wipe the second cluster', rival);
-  }
 
   // The manual's advice for a member that returns after those that it knows were replaced.
   const outdated = members.find((name) => {

@@ -14,7 +14,6 @@ export interface Setup {
   readonly mechanism: string;
   /** The number of founders. Their names are the first letters of the alphabet. */
   readonly size: number;
-  readonly featureVersion: number;
   readonly state: (typeof STATE_KINDS)[number];
   /** The weight of the last founder. All other members have weight 1. */
   readonly weight: number;
@@ -51,9 +50,8 @@ const USAGES = {
   remove: 'VIA MEMBER',
   replace: 'VIA MEMBER NAME',
   retire: 'HOST',
-  migrate: 'VIA MECHANISM [VERSION]',
+  migrate: 'VIA MECHANISM',
   configure: 'VIA',
-  raise: 'VIA',
   backup: 'VIA',
   restore: 'VIA',
   recover: 'HOST [HOST]',
@@ -111,7 +109,6 @@ export function formatScript({ setup, events, breaks }: Script): string {
     `seed ${setup.seed}`,
     `mechanism ${setup.mechanism}`,
     `size ${setup.size}`,
-    `feature-version ${setup.featureVersion}`,
     ...(setup.state === 'store' ? [] : [`state ${setup.state}`]),
     ...(setup.weight === 1 ? [] : [`weight ${setup.weight}`]),
     ...(setup.latencyMs === 0 ? [] : [`latency ${setup.latencyMs}`]),
@@ -175,11 +172,12 @@ export function parseScript(text: string, source: string): Script {
     seed: integer('seed', 1) ?? 1,
     mechanism: setting('mechanism', (value) => oneOf('mechanism', MECHANISMS, value)) ?? 'raft',
     size: required('size', MAX_MEMBERS),
-    featureVersion: required('feature-version', FEATURE_VERSION),
     state: setting('state', (value) => oneOf('state', STATE_KINDS, value)) ?? 'store',
     weight: integer('weight', 1) ?? 1,
     latencyMs: integer('latency', 0, 1000) ?? 0,
   };
+  // Every life runs at the newest feature version, which a file may state.
+  integer('feature-version', FEATURE_VERSION, FEATURE_VERSION);
   const breaks = setting('breaks', (value) => oneOf('promise', PROMISES, value));
   const names = { hosts: new Set([...HOST_NAMES.slice(0, setup.size), LEADER]), labels: new Set<string>() };
   const events = lines
@@ -225,8 +223,6 @@ function checkArgument(kind: string, text: string, { hosts, labels }: Names): un
       return integerOf(kind, text, 0, 60_000);
     case 'COUNT':
       return integerOf(kind, text, 1, 10_000);
-    case 'VERSION':
-      return integerOf(kind, text, 1, FEATURE_VERSION);
     case 'MECHANISM':
       return oneOf('mechanism', MECHANISMS, text);
     case 'LABEL':

@@ -27,7 +27,6 @@ export const WIPES: Restrictions = {
   mechanisms: ORDERED,
   episodes: ['migrate', 'lostData', 'lostData', 'replaceDisks'],
   size: 4,
-  featureVersion: 5,
 };
 
 /** An epoch of crdt ends with all members and one state, and one of quorum with a quorum and differing states. */

@@ -12,7 +12,7 @@ import { shrink } from './shrink.ts';
 const PLAN: Planner['plan'] = Reflect.get(Planner.prototype, 'plan');
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
 const scriptOf = (mechanism: string, size: number, ...events: string[]) =>
-  parseScript([`mechanism ${mechanism}`, `size ${size}`, 'feature-version 4', ...events].join('\n'), 'test');
+  parseScript([`mechanism ${mechanism}`, `size ${size}`, ...events].join('\n'), 'test');
 
 it('a seed gives the same trace in another process and from its list of events; another seed does not', async () => {
   const only = { mechanisms: ['raft', 'paxos'], episodes: ['crash', 'migrate'] } as const;
@@ -138,18 +138,18 @@ describe('the oracles', () => {
   });
 });
 
-it.for([
-  ['the key "value"', 'paxos', 4, ['+0 write a 4', '+2000 migrate a gossip']],
-  ['inherited events', 'gossip', 3, ['+0 write a 4', '+2000 configure a', '+2000 write a 4', '+3000 configure a']],
-] as const)('the loss of %s is excused only if the plan has listed it', async ([, mechanism, version, events]) => {
-  const lines = [`mechanism ${mechanism}`, 'size 3', `feature-version ${version}`, '+0 await-ready a b c', ...events];
-  const script = parseScript(lines.join('\n'), 'test');
-  expect((await replay(script)).violation).toBeNull();
+it.for([['the key "value"', 'paxos', ['+0 write a 4', '+2000 migrate a gossip']]] as const)(
+  'the loss of %s is excused only if the plan has listed it',
+  async ([, mechanism, events]) => {
+    const lines = [`mechanism ${mechanism}`, 'size 3', '+0 await-ready a b c', ...events];
+    const script = parseScript(lines.join('\n'), 'test');
+    expect((await replay(script)).violation).toBeNull();
 
-  const plan = vi.spyOn(Planner.prototype, 'plan');
-  onTestFinished(() => plan.mockRestore());
-  plan.mockImplementation(async function (this: Planner, ...request) {
-    return { ...(await PLAN.apply(this, request)), data: [] };
-  });
-  expect((await replay(script)).violation).toMatchObject({ promise: 'durability' });
-});
+    const plan = vi.spyOn(Planner.prototype, 'plan');
+    onTestFinished(() => plan.mockRestore());
+    plan.mockImplementation(async function (this: Planner, ...request) {
+      return { ...(await PLAN.apply(this, request)), data: [] };
+    });
+    expect((await replay(script)).violation).toMatchObject({ promise: 'durability' });
+  },
+);

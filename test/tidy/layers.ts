@@ -181,6 +181,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'recovery',
     'metrics',
     'service',
+    'old-epochs',
     'embedded',
     '.',
   ],

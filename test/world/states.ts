@@ -8,8 +8,8 @@ const CHECKPOINTS = { geometry: { bytes: 2048, records: 6 }, shortLogs: true } a
 
 /** The kinds of state for a scenario. */
 export const STATES = {
-  store: { ...CHECKPOINTS, featureVersion: 2 },
-  streamed: { ...CHECKPOINTS, featureVersion: 2, machine: () => new StreamingCommandLog() },
+  store: { ...CHECKPOINTS },
+  streamed: { ...CHECKPOINTS, machine: () => new StreamingCommandLog() },
 } as const satisfies Record<string, Partial<WorldOptions>>;
 
 /**

@@ -6,10 +6,16 @@ import { KeyValue, type BlobStore, type Geometry, type StateMachine } from '@hyp
 import { NO_CLUSTER_FILE, type RememberedCluster } from '../../packages/runtime/host/src/datadir/cluster-file.ts';
 import { isLogLost } from '../../packages/runtime/host/src/datadir/recovery-steps.ts';
 import { canReadmit } from '../../packages/runtime/host/src/datadir/set-aside.ts';
-import type { ClusterMember, Epoch, Genesis } from '../../packages/runtime/host/src/epoch/epoch.ts';
+import {
+  FEATURE_VERSION,
+  type ClusterMember,
+  type Epoch,
+  type Genesis,
+} from '../../packages/runtime/host/src/epoch/epoch.ts';
 import { firstRecord } from '../../packages/runtime/host/src/epoch/first-epoch.ts';
 import type { GovernanceSettings } from '../../packages/runtime/host/src/epoch/governance-record.ts';
 import type { NodeEvent } from '../../packages/runtime/host/src/epoch/node-event.ts';
+import { atOldVersion, isOldEpoch } from '../../packages/runtime/host/src/epoch/old-rules.ts';
 import { decodePeerMessage, PEER_CHANNEL } from '../../packages/runtime/host/src/epoch/peer-messages.ts';
 import { governEpoch } from '../../packages/runtime/host/src/governance/ledger.ts';
 import { withGovernance } from '../../packages/runtime/host/src/governance/requests.ts';
@@ -18,6 +24,7 @@ import { requiredAuthorizers } from '../../packages/runtime/host/src/migration/c
 import type { Migration, MigrationTarget } from '../../packages/runtime/host/src/migration/coordinator.ts';
 import { Node } from '../../packages/runtime/host/src/node/node.ts';
 import { requireFeatureSupport } from '../../packages/runtime/host/src/node/plugin-support.ts';
+import { Raise } from '../../packages/runtime/host/src/old-epochs/raise.ts';
 import { EventStream } from '../../packages/runtime/host/src/primitives/event-stream.ts';
 import { ChangeNotifier } from '../../packages/runtime/host/src/primitives/notifier.ts';
 import { systemTime, type Time } from '../../packages/runtime/host/src/primitives/time.ts';
@@ -31,6 +38,7 @@ import type { HostFiles, NodeFile, SimulatedHost } from './host.ts';
 import { openRealm, simulatedKeys } from './machine.ts';
 import { mechanismsAt, type Installed, type Tuning } from './mechanisms.ts';
 import { SimulatedNetwork } from './network.ts';
+import { actAsEarlierRelease } from './old-epochs.ts';
 import { Oracle } from './oracle.ts';
 import { Simulation, type Conditions, type Simulated } from './simulation.ts';
 import type { SimulatedVolume } from './volume.ts';
@@ -65,7 +73,7 @@ export interface WorldOptions extends Partial<Conditions>, Tuning {
   readonly addressOf?: (id: NodeId) => string;
   /** Overrides settings of the first mechanism. */
   readonly config?: Epoch['config'];
-  /** The default is 1. */
+  /** The default is the newest. At an old version, each node acts as an earlier release until `World.upgrade`. */
   readonly featureVersion?: number;
   readonly store?: Epoch['store'];
   readonly governance?: Partial<GovernanceSettings>;
@@ -143,6 +151,8 @@ export class World {
   loses: (sent: SentMessage) => boolean = () => false;
   /** A sample of recent mechanism messages, to be replayed in later epochs. */
   readonly sentMessages: SentMessage[] = [];
+  /** The hosts that have been upgraded in an old epoch, each with the last backup that it has saved. */
+  readonly upgraded = new Map<string, SimulatedDataDirectory | null>();
   readonly network: SimulatedNetwork;
   readonly #options: WorldOptions;
   readonly #hosts = new Map<string, SimulatedHost>();
@@ -291,6 +301,12 @@ export class World {
     }
   }
 
+  /** Restarts a node of an old epoch with this release. */
+  upgrade(id: NodeId): Promise<void> {
+    this.upgraded.set(id, null);
+    return this.restart(id);
+  }
+
   /** Does what `hypersync recover --force-new-cluster` does on a stopped node. */
   async recover(id: NodeId, choice: MemberChoice = 'last-epoch', departure?: Departure): Promise<Epoch> {
     const { directory, file } = this.host(id);
@@ -393,6 +409,7 @@ export class World {
     const { name, file, directory } = host;
     const installed = this.installedAt(name);
     const { epoch, ledger } = directory.latest?.genesis ?? this.firstEpoch(file);
+    const raising = new DisposableStack();
     const node = new Node(
       {
         self: file.id,
@@ -422,6 +439,7 @@ export class World {
         time: timeAt(this.#options.clockRates?.[name] ?? 1),
         random: this.#random,
         autoRestart: true,
+        release: async () => raising.dispose(),
         ...(reporting && { reporting: { runtimeVersion: installed.host.runtimeVersion, address: '' } }),
         // An epoch that a node enters as it crashes is durable, so its event counts.
         onEvent: (event) => void ((nodeRun.isOver && event.type !== 'epoch') || this.#saw(event, name)),
@@ -429,6 +447,8 @@ export class World {
       new EventStream(1),
       new NodeNotifier(this.notifier),
     );
+    if (isOldEpoch(epoch) && !this.upgraded.has(name)) actAsEarlierRelease(node);
+    else if (isOldEpoch(epoch)) raising.use(new Raise(node, () => this.#saveBackup(host, nodeRun)));
     await node.load().catch(async (thrown: unknown) => {
       await node.stop({ drainMs: 0 });
       throw thrown;
@@ -437,13 +457,21 @@ export class World {
     return node;
   }
 
+  async #saveBackup({ name, directory }: SimulatedHost, nodeRun: NodeRun): Promise<string> {
+    nodeRun.step('before it saves a backup');
+    if (directory.isFull) throw new HyperSyncError('HS-2027', 'No space is left.');
+    if (!nodeRun.isOver) this.upgraded.set(name, await directory.copy());
+    return 'before-raise';
+  }
+
   /** Returns the epoch that a node founds from its configuration. */
   firstEpoch({ id, peers, mechanism }: NodeFile): Pick<Genesis, 'epoch' | 'ledger'> {
-    const { featureVersion = 1, store, governance, mechanisms } = this.#options;
+    const { featureVersion = FEATURE_VERSION, store, governance, mechanisms } = this.#options;
     const plugin = this.installedAt(id).host.plugin(mechanism);
     const config = mechanism === mechanisms[0] ? this.#options.config : {};
     const members = peers.map((peer) => this.member(peer));
-    const epoch = firstRecord(plugin, members, { config, featureVersion, store });
+    const newest = firstRecord(plugin, members, { config, store });
+    const epoch = isOldEpoch({ featureVersion }) ? atOldVersion(newest, featureVersion) : newest;
     return governEpoch(withGovernance(epoch, plugin.descriptor, null, governance), plugin.descriptor, null);
   }
 

@@ -85,7 +85,7 @@ export const LIMITS = {
   discoveryBytes: 4 * MIB,
   proposalBytes: 1 * MIB,
   /**
-   * A key in a mechanism that holds its own state, or at feature version 1. It leaves space for a prefix within the 256
+   * A key in a mechanism that holds its own state, or in a custom state machine. It leaves space for a prefix within the 256
    * bytes that a storage record's key may have.
    */
   keyBytes: 240,
@@ -104,7 +104,7 @@ export const LIMITS = {
   rangeKeys: 10_000,
   rangeBytes: 2 * MIB,
   /**
-   * The largest `limit` of a delete. Below feature version 3, it also limits the keys that one request deletes or
+   * The largest `limit` of a delete. In the oldest logs, it also limits the keys that one request deletes or
    * compares, and the keys of one lease.
    */
   deleteKeys: 50_000,
@@ -232,7 +232,7 @@ export const LIMITS = {
 export type Limits = typeof LIMITS;
 
 /**
- * Limit on a plugin's reply to one call, and so on what it writes to disk at once. At feature version 1, a reply may
+ * Limit on a plugin's reply to one call, and so on what it writes to disk at once. With inline snapshots, a reply may
  * contain a whole snapshot, for which mechanisms allow up to 1 GiB.
  */
 export const MAX_REPLY_BYTES = 1280 * MIB;

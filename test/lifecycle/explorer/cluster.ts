@@ -102,7 +102,7 @@ export class Cluster {
   constructor(scenario: Scenario, descriptorOf: Configuration['descriptorOf']) {
     const { size, disturbances, victims, hasFastLinks, fastHosts = '' } = scenario;
     const members = NAMES.slice(0, size).split('').map(memberNamed);
-    const configured = { number: 1, mechanism: scenario.mechanism, config: {}, members, featureVersion: 4 };
+    const configured = { number: 1, mechanism: scenario.mechanism, config: {}, members, featureVersion: 5 };
     this.#scenario = scenario;
     this.#configuration = { configured, descriptorOf, joins: false };
     const all = Array.from({ length: size + disturbances.filter((one) => one === 'add').length }, (_, i) => i);

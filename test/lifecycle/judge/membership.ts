@@ -1,4 +1,3 @@
-import { hasFeature } from '@hypersync/kv-model';
 import { decodeEpoch, encodeEpoch, type Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
 import { storageIdIn } from '../../../packages/runtime/host/src/epoch/identity.ts';
 import { commitsLocally } from '../../../packages/runtime/host/src/epoch-kinds/kind-of.ts';
@@ -83,10 +82,7 @@ export class Membership {
     const isKept = (id: string): boolean => id !== victim && (this.isIntact(id) || !this.members.includes(id));
     const kept = epoch.members.map(({ id }) => id).filter(isKept);
     if (commitsLocally(descriptor)) return kept.some((id) => this.members.includes(id));
-    if (hasFeature(epoch.featureVersion, 'cappedVotes')) return quorumOf(descriptor, epoch).isMetBy(kept);
-    // Proof-of-stake then counts the requests to end an epoch by uncapped stake, so the quorum must hold with that too.
-    const uncapped = { ...epoch, config: { ...epoch.config, weighting: 'stake' } };
-    return [epoch, uncapped].every((one) => quorumOf(descriptor, one).isMetBy(kept));
+    return quorumOf(descriptor, epoch).isMetBy(kept);
   }
 
   /** Whether the fault model allows a member to lose its data now. */

@@ -1,4 +1,3 @@
-import { hasFeature } from '@hypersync/kv-model';
 import { DEFAULT_KEY } from '@hypersync/state';
 import type { Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
 import {
@@ -68,12 +67,6 @@ export class Plans {
     if (takesKeyForEvents({ from, to })) {
       const named = writes.filter(({ key }) => key === DEFAULT_KEY);
       excuse(named, 'keys', named);
-    } else if (hasEvents(from) && !hasFeature(previous.featureVersion, 'absentMembers')) {
-      // Each event of this epoch displaces an inherited one from the sealed state.
-      const events = writes.filter(({ isEvent }) => isEvent);
-      const inherited = events.filter(({ position }) => (position?.epoch ?? 0) < previous.number);
-      const newer = events.filter(({ position }) => position?.epoch === previous.number);
-      excuse(inherited, 'events', newer);
     }
   }
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { sha256Hex, toUtf8 } from '@hypersync/base';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { connectClient, encodeWrite, prefixRange, type KeyRequest, type StoreRequest } from '@hypersync/network';
-import { ACTIONS } from '@hypersync/network/access';
+import { ACTIONS } from '@hypersync/access';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { Operation } from '../../../runtime/api/src/contract/operation.ts';
 import { OPERATIONS } from '../../../runtime/api/src/contract/operations/index.ts';

@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { refusingWhenFull } from '@hypersync/compliance/audit';
 import { openAuditLog } from '@hypersync/host';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
-import { DEFAULT_POLICY, permissionsFor, type Action } from '@hypersync/network/access';
+import { DEFAULT_POLICY, permissionsFor, type Action } from '@hypersync/access';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { nodeLogFiles } from '@hypersync/storage';
 import { systemTime } from '../../../runtime/host/src/primitives/time.ts';

@@ -4,7 +4,7 @@ import type { ApiContext } from './call.ts';
 
 /**
  * Returns the service that `openPersonalData` has started on the node. The source that was attached to the API only
- * says that it is offered, because a program of release 0.2.0 may pass just a part of the service.
+ * says that it is offered.
  *
  * @throws HS-2660 unless the service is offered, and HS-2020 if a node that is stopping has closed it.
  */

@@ -213,20 +213,3 @@ describe('key watches over REST', () => {
     expect(await resume('1-2-3')).toMatchObject({ status: 400 });
   });
 });
-
-it('lists, writes and deletes at feature version 1, and raises it by migration', () =>
-  inServedCluster({ ...RAFT, featureVersion: 1 }, async ({ members: [old] }) => {
-    const call = async (path: string, more?: Asking) => (await askAt(old.api, path, more)).body;
-    for (const key of ['a', 'b', 'c'])
-      await call(`/v1/values/${key}?timeoutMs=20000`, { method: 'PUT', body: { value: key } });
-    await call('/v1/values/b', { method: 'DELETE' });
-    const first = await call('/v1/values?limit=1');
-    expect(keysOf(await call(`/v1/values?cursor=${String(first['next'])}`))).toEqual(['c']);
-    const grant = () => call('/v1/leases', { body: { ttlSeconds: 60 } });
-    expect(await grant()).toMatchObject({ code: 'HS-2019', detail: expect.stringContaining('feature version 2') });
-    const body = { mechanism: 'raft', featureVersion: 2, store: { quotaBytes: 100_000 } };
-    expect(await call('/v1/cluster/migration', { body })).toMatchObject({ effect: 'migrated' });
-    expect(await call('/v1/cluster/migration', { body })).toMatchObject({ effect: 'unchanged' });
-    expect(await call('/v1/cluster/mechanism')).toMatchObject({ featureVersion: 2, store: body.store });
-    expect(await grant()).toMatchObject({ ttlSeconds: 60 });
-  }));

@@ -3,14 +3,14 @@ import {
   ACTIONS,
   DEFAULT_POLICY,
   permissionsFor,
-  prefixRange,
   ROLES,
   type Action,
   type Permission,
   type Requester,
-} from '@hypersync/network/access';
+} from '@hypersync/access';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { AccessController, Policy } from '../src/access/index.ts';
+import { prefixRange } from '@hypersync/kv-model';
 
 const shop: Requester = { name: 'shop', role: 'write', address: '10.1.2.3' };
 const principals = { shop: { tenant: 'acme', roles: [] }, ops: {} };

@@ -2,7 +2,6 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { ClusterDescription } from '@hypersync/base/enrollment';
 import { caChangeOf } from './ca-change.ts';
-import type { FullView, RequiredKeys } from './cluster-access.ts';
 import type { Caller, IssuerDeps } from './deps.ts';
 import { checkUnique, memberToReplace, predecessorOf, requireOpenPorts } from './eligibility.ts';
 import type { Use } from './folder.ts';
@@ -66,7 +65,7 @@ export class Admissions {
     // The size is checked early only if all members are up. Otherwise the host may replace a member, which only its
     // enrollment shows.
     if (view?.members.length === peers.length) await cluster.checkSize(contacts, peers.length + 1);
-    if (view !== null) await this.#checkRequiredKeys(view);
+    if (view !== null) await this.#deps.cluster.requiredKeys(this.#deps.registry.contactsIn(view));
     return {
       ...(await cluster.release(contacts)),
       peers: peers.map(({ id, address }) => ({ id, address, isListening: view !== null })),
@@ -138,7 +137,7 @@ export class Admissions {
     this.#requirePending(publicKey);
     if (mustWait()) return wait;
     const view = await registry.refreshFromQuorum();
-    const required = await this.#checkRequiredKeys(view);
+    const required = await this.#deps.cluster.requiredKeys(this.#deps.registry.contactsIn(view));
     if (this.#isFounderOrMember(publicKey)) return { ...wait, message: '' };
     const use = this.#requirePending(publicKey);
     if (mustWait()) return wait;
@@ -261,23 +260,6 @@ export class Admissions {
       `These members do not trust the new CA yet: ${untrusting.join(', ')}. ${error.message}`,
       {
         hint: "Take the steps that sudo hypersync issuer status prints on the issuer's host, and repeat this command.",
-      },
-    );
-  }
-
-  /**
-   * Returns the keys that a new member needs.
-   * @throws HS-2627 if it needs one for multi-signatures, and the cluster cannot record that.
-   */
-  async #checkRequiredKeys(view: FullView): Promise<RequiredKeys> {
-    const { registry, cluster } = this.#deps;
-    const required = await cluster.requiredKeys(registry.contactsIn(view));
-    if (!required.multiSignatures || view.keys !== null) return required;
-    throw new HyperSyncError(
-      codes.securitySettingUnmet,
-      'The cluster requires multi-signatures, and needs feature version 5 to record the key of a joining host.',
-      {
-        hint: 'Run sudo hypersync feature-version raise on a member. If a member is lost, run sudo hypersync access set --multi-signatures off instead, and repeat this command. Then set this host up with hypersync multisig keygen, add its line to every members file, and turn them on again.',
       },
     );
   }

@@ -12,8 +12,8 @@ export interface ClusterView {
   readonly up: readonly string[];
   /** Whether a member with this view reaches a quorum. Otherwise the cluster may have changed without it. */
   readonly hasQuorum?: boolean;
-  /** The cluster's key records, or null below feature version 5, where the cluster records only revocations. */
-  readonly keys?: readonly KeyRecord[] | null;
+  /** The cluster's key records. */
+  readonly keys?: readonly KeyRecord[];
   /** The revocations in the security settings. */
   readonly revoked?: readonly Pick<KeyRecord, 'sha256' | 'expires'>[];
 }
@@ -48,7 +48,7 @@ export interface ClusterAccess {
     onProgress: (message: string) => void,
     keys?: readonly KeyRecord[],
   ): Promise<void>;
-  /** Merges key records into the cluster's. Below feature version 5, the cluster can only revoke their keys. */
+  /** Merges key records into the cluster's. */
   record?(known: readonly Member[], view: FullView, keys: readonly KeyRecord[]): Promise<void>;
   /** Whether a member's node is running but keeps refusing a connection with these credentials. */
   refuses?(member: Member, credentials: Credentials): Promise<boolean>;

@@ -34,8 +34,8 @@ export function listOtherRecords(folder: RecordFolder): readonly KeyRecord[] {
 }
 
 /**
- * Merges a record into the copy. Records of other roles go into `other-*`, because release 0.4.0 refuses them in
- * `issued-*`.
+ * Merges a record into the copy. Records of other roles go into `other-*`, where the issuer
+ * looks for them.
  */
 export function recordKey(folder: RecordFolder, key: KeyRecord): void {
   const path = folder.file(`${isClientKey(key) || key.role === 'member' ? 'issued' : 'other'}-${key.sha256}.json`);

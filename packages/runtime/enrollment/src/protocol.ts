@@ -114,7 +114,7 @@ export interface Place {
   readonly joins: boolean;
   /** Whether the cluster adds the host only with a key for audit checkpoints. */
   readonly needsAuditKey: boolean;
-  /** Whether the host is already a founder or a member. Release 0.4.0 sends neither this field nor the next three. */
+  /** Whether the host is already a founder or a member. */
   readonly isMember?: boolean | undefined;
   /** Whether the host replaces a member. */
   readonly isReplacement?: boolean | undefined;
@@ -227,8 +227,8 @@ export interface RenewAnswer {
   readonly waitsFor: readonly string[];
   /** The member's peer address as the cluster knows it now. It is empty if the cluster knows none. */
   readonly address: string;
-  /** The phase of the change of the CA. An issuer of release 0.4.0 omits it, and also takes no deposits. */
-  readonly phase?: string | undefined;
+  /** The phase of the change of the CA. */
+  readonly phase: string;
 }
 
 export const RENEW_ANSWER = record<RenewAnswer>({
@@ -236,12 +236,12 @@ export const RENEW_ANSWER = record<RenewAnswer>({
   certificate: nullable(isPem),
   waitsFor: list(text),
   address: text,
-  phase: optional(text),
+  phase: text,
 });
 
 /** The answer to `POST /v1/sync`. */
 export interface SyncAnswer {
-  /** The digests of the keys that the cluster has recorded; null if it has no such record. */
+  /** The digests of the keys that the cluster has recorded; null if no member answers. */
   readonly recorded: readonly string[] | null;
   /** The members that have answered. */
   readonly up: readonly string[];

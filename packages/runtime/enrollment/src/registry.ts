@@ -220,7 +220,7 @@ export class Registry {
     const trusted = this.#state.members.filter(({ publicKey }) => !isHostRevoked(keys, publicKey));
     const view = {
       hasQuorum: true,
-      keys: null,
+      keys: [],
       revoked: [],
       ...(await this.#deps.cluster.view(this.contactsOf(trusted))),
     };
@@ -242,7 +242,7 @@ export class Registry {
 
   #applyView({ epoch, mechanism, members, keys, revoked }: FullView): void {
     const { folder } = this.#deps;
-    for (const key of keys ?? []) recordKey(folder, key);
+    for (const key of keys) recordKey(folder, key);
     const digests = new Set([...revoked, ...listOtherRecords(folder)].map(({ sha256 }) => sha256));
     revokeKeys(folder, ({ sha256 }) => digests.has(sha256));
     revokeListed(folder, digests);

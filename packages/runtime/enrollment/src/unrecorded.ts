@@ -26,10 +26,6 @@ export function unrecordedKeys(
   const decided = own.filter((key) => key.role !== 'member' || key.isRevoked || !isUndecided(key));
   const relevant = decided.filter((key) => isMember(key) || key.expires + EXPIRY_GRACE_MS > now);
 
-  if (view.keys === null)
-    return relevant
-      .filter((key) => key.isRevoked || (key.role === 'member' && !isMember(key)))
-      .filter((key) => !view.revoked.some(({ sha256, expires }) => sha256 === key.sha256 && expires >= key.expires));
   const recorded = new Map(view.keys.map((key) => [key.sha256, key]));
   const changed = relevant.filter((key) => needsRecording(key, recorded.get(key.sha256)));
   // A member's certificate renewal starts no epoch by itself. It is recorded along with other changes, because the
@@ -58,5 +54,5 @@ function needsRecording(key: KeyRecord, recorded: KeyRecord | undefined): boolea
 export function canWait(unrecorded: readonly KeyRecord[], { keys, members }: FullView): boolean {
   const holders = new Set(unrecorded.map(({ signingKey }) => signingKey));
   const present = members.filter(({ publicKey }) => holders.has(publicKey)).length;
-  return keys?.length === 0 && present === unrecorded.length && (present === 1 || present < members.length);
+  return keys.length === 0 && present === unrecorded.length && (present === 1 || present < members.length);
 }

@@ -92,22 +92,6 @@ describe('joining', () => {
     expect((await b.place()).place).toMatchObject({ needsAuditKey: true });
   });
 
-  it('is refused under multi-signatures at feature version 4, before a new host installs anything or gets a certificate', async () => {
-    const [fixture, a] = await Fixture.founded();
-    const [b, invitation] = [await fixture.host('b'), fixture.invite()];
-    await b.enroll(invitation);
-    fixture.keys = null;
-    fixture.requiredKeys.multiSignatures = true;
-    const refusal = { code: 'HS-2627', hint: expect.stringMatching(/--multi-signatures off.*on again\.$/) };
-    await expect(fixture.describe(invitation)).rejects.toMatchObject(refusal);
-    await expect(b.place()).rejects.toMatchObject(refusal);
-    expect((await a.place()).place).not.toBeNull();
-
-    fixture.requiredKeys.multiSignatures = false;
-    await b.place();
-    await b.admit();
-  });
-
   it('gives a certificate for one day until the host is a member', async () => {
     const [fixture, a] = await Fixture.founded();
     const b = await fixture.host('b');
@@ -240,16 +224,6 @@ describe('a replacement', () => {
     next.address = old.address;
     await next.enroll(fixture.invite());
     expect((await next.place()).place?.settings).toMatchObject({ settings: 'of b', secrets: null });
-  });
-
-  it('has the key of its predecessor revoked at feature version 4 too', async () => {
-    const { fixture, old, next } = await withLostMember();
-    fixture.keys = null;
-    await next.enroll(fixture.invite(1, old.member));
-    await next.place();
-    await next.admit();
-    await next.renew(true);
-    expect(fixture.revoked).toMatchObject([{ signingKey: old.member.publicKey }]);
   });
 });
 

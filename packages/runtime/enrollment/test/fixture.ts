@@ -34,8 +34,7 @@ export class Fixture {
   /** The members that do not answer. */
   lost: string[] = [];
   maxMembers = 100;
-  /** Null stands for feature version 4, at which `revoked` gets the revocations. */
-  keys: readonly KeyRecord[] | null = [];
+  keys: readonly KeyRecord[] = [];
   revoked: readonly KeyRecord[] = [];
   readonly requiredKeys = { auditCheckpoints: false, multiSignatures: false };
   /** Runs before the cluster adds a member, and may throw or wait. */
@@ -161,12 +160,11 @@ export class Fixture {
         await this.beforeAdding();
         this.members = [...this.members.filter(({ id }) => id !== member.id), member];
         this.lost = this.lost.filter((id) => id !== member.id);
-        this.keys &&= mergeKeyRecords(this.keys, keys);
+        this.keys = mergeKeyRecords(this.keys, keys);
         this.epoch++;
       },
       record: async (_known, _view, keys) => {
-        if (this.keys === null) this.revoked = mergeKeyRecords(this.revoked, keys);
-        else this.keys = mergeKeyRecords(this.keys, keys);
+        this.keys = mergeKeyRecords(this.keys, keys);
         this.epoch++;
       },
       refuses: async () => false,

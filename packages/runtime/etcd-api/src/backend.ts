@@ -68,20 +68,21 @@ export class Backend {
     return this.#identity.current.raftTerm;
   }
 
-  /** Why the cluster's mechanism or feature version rules out the API, or null if the API is available. */
+  /** Why the cluster's mechanism or state machine rules out the API, or null if the API is available. */
   get unsupported(): HyperSyncError | null {
     const { node } = this;
-    if (!node.isMember || node.store.isAvailable) return null;
+    if (!node.isMember || node.isInOldEpoch || node.store.isAvailable) return null;
     const { guarantee, id } = node.descriptor;
     const needs =
       guarantee === 'total-order'
-        ? 'the built-in store at feature version 2. Upgrade every member, and then run hypersync feature-version raise'
+        ? 'the built-in store, and this cluster has its own state machine'
         : `a total order, which mechanism "${id}" does not provide. Migrate to a mechanism such as raft`;
     return new HyperSyncError(codes.unsupportedOperation, `The etcd API needs ${needs}.`);
   }
 
   /** Throws unless this node is a member of a cluster whose store has the revisions on which etcd's clients rely. */
   requireStore(): void {
+    if (this.node.isInOldEpoch) throw this.node.ended ?? this.node.oldEpochError();
     if (!this.node.store.isAvailable) throw this.unsupported ?? this.node.ended ?? etcdError('noLeader');
   }
 

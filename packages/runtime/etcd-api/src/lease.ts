@@ -1,7 +1,7 @@
 /** @file The Lease service. */
 import { randomBytes } from 'node:crypto';
 import { codes } from '@hypersync/base';
-import { etcdLeaseId, FIRST_NARROWED_ID, isWideLeaseId, narrowLeaseId } from '@hypersync/kv-model';
+import { etcdLeaseId, FIRST_NARROWED_ID, narrowLeaseId } from '@hypersync/kv-model';
 import { etcdError, hasCode } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import * as etcd from './generated/rpc_pb.ts';
@@ -21,7 +21,7 @@ export async function grant(
   if (ttl > exchange.backend.node.store.limits.leaseSeconds) throw etcdError('ttlTooLarge');
   const granted = id === 0n ? (randomBytes(8).readBigUInt64BE() >> 12n) + 1n : id;
   const lease = narrowLeaseId(granted);
-  const isWide = exchange.backend.node.store.hasAlternativeIds ? lease >= FIRST_NARROWED_ID : isWideLeaseId(granted);
+  const isWide = lease >= FIRST_NARROWED_ID;
   const ids = { lease, ...(isWide && { wideLease: String(granted) }) };
   const ttlSeconds = Math.max(Number(ttl), MIN_TTL_SECONDS);
   const { revision } = await exchange.execute({ type: 'grant', ...ids, ttlSeconds });

@@ -1,6 +1,6 @@
 /** @file Checks etcd's key-value requests as etcd does, and translates them for the store. */
 import { codes } from '@hypersync/base';
-import { checkStoreRequest, hasFeature } from '@hypersync/kv-model';
+import { checkStoreRequest } from '@hypersync/kv-model';
 import type * as store from '@hypersync/network';
 import type { Backend } from './backend.ts';
 import { clamp, NO_BYTES, rangeOf, UNREACHED } from './convert.ts';
@@ -80,8 +80,7 @@ function comparisonOf(compare: Compare, backend: Backend): store.Comparison {
   if (target === 'value')
     return { ...range, operator, target, operand: given.case === target ? given.value : NO_BYTES };
   const operand = given.case === target ? given.value : 0n;
-  if (target === 'lease' && hasFeature(backend.node.store.limits.featureVersion, 'wideLeases'))
-    return { ...range, operator, target, operand: 0, wideOperand: String(operand) };
+  if (target === 'lease') return { ...range, operator, target, operand: 0, wideOperand: String(operand) };
   if (operand >= 0n) return { ...range, operator, target, operand: clamp(operand) };
   // The store has no negative numbers. Every key's value is greater than a negative operand, so the comparison is
   // replaced by one that is always true or always false.

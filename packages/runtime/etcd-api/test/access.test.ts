@@ -4,7 +4,7 @@ import { credentials, status } from '@grpc/grpc-js';
 import { codes, LIMITS, sha256Hex } from '@hypersync/base';
 import type { AuditedAct, AuditLog } from '@hypersync/host';
 import { issueCertificates, parseAddress, type ClientToken } from '@hypersync/network';
-import type { DecisionPoint, Permission } from '@hypersync/network/access';
+import type { DecisionPoint, Permission } from '@hypersync/access';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startRunning, type Running } from '../../api/test/running.ts';
 import { systemTime } from '../../network/src/primitives/time.ts';

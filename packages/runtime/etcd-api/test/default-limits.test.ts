@@ -133,19 +133,4 @@ describe('the limits on a request', () => {
     expect((await client.txn({ success: many })).responses).toHaveLength(many.length);
     await expect(client.txn({ success: [...many.slice(1), many[9]!] })).rejects.toThrow('duplicate key');
   });
-
-  it('stay those of release 0.2.0 at feature version 2, and rise with the version', async () => {
-    await using cluster = await start(['raft'], 1, { ...PATIENT, featureVersion: 2 });
-    const { client, node } = cluster;
-    const large = { key: bytes('large'), value: pattern(MIB) };
-    await expect(client.put(large)).rejects.toThrow('request is too large');
-    await expect(client.grant({ id: WIDE, ttl: 60n })).rejects.toThrow('feature-version raise');
-    await expect(client.txn({ success: puts(65), failure: puts(65) })).rejects.toThrow('too many operations');
-    await expect(node.migration.start({ mechanism: 'raft', store: { txnOperations: 256 } })).rejects.toMatchObject({
-      code: codes.invalidConfiguration,
-    });
-    await node.migration.start({ mechanism: 'raft', featureVersion: 3 });
-    await client.put(large);
-    expect((await client.grant({ id: WIDE, ttl: 60n })).id).toBe(WIDE);
-  });
 });

@@ -11,7 +11,7 @@ const nodes = ['a', 'b', 'c', 'd'];
 
 it('all members report one ID, and a term that grows with each leader and epoch but not with a rotation', async () => {
   const mechanisms = ['raft', 'paxos', 'pbft', 'hotstuff'];
-  await inWorld({ mechanisms, nodes, featureVersion: 4, identity: {} }, async (world) => {
+  await inWorld({ mechanisms, nodes, identity: {} }, async (world) => {
     await world.node('a').readBarrier();
     const clusterId = BigInt(`0x${world.node('a').clusterId!.slice(0, 16)}`);
     const identities = nodes.map((id) => new ClusterIdentity(world.node(id), 1n));
@@ -31,13 +31,6 @@ it('all members report one ID, and a term that grows with each leader and epoch 
       expect(await sharedTerm()).toBeGreaterThan(second);
     }
     expect([await sharedTerm(), await sharedTerm()]).toEqual([4_000_000_000n, 4_000_000_000n]);
-  });
-});
-
-it('a cluster without an ID reports what its released members do', async () => {
-  await inWorld({ mechanisms: ['raft'], nodes, featureVersion: 3 }, async (world) => {
-    await world.node('a').readBarrier();
-    expect(new ClusterIdentity(world.node('a'), 7n).current).toEqual({ clusterId: 7n, raftTerm: 1n });
   });
 });
 

@@ -45,21 +45,21 @@ function holdBack({ store }: Node, type: string) {
 }
 
 describe('a cluster that cannot serve the API', () => {
-  it.each([
-    ['feature version 1', { node: () => ({ featureVersion: 1 }) }, 'hypersync feature-version raise'],
-    ['no total order', { mechanisms: ['gossip'] }, 'mechanism "gossip" does not provide. Migrate'],
-  ])('says what to do if it has %s', async (_, options, advice) => {
-    await using cluster = await startRunning({ nodes: 1, ...options });
-    const { api, client } = await open(cluster.nodes[0]);
-    const refusal = { code: status.FAILED_PRECONDITION, details: expect.stringContaining(advice) };
-    expect(api.unsupported()?.code).toBe(codes.unsupportedOperation);
-    await expect(client.put(KEY)).rejects.toMatchObject(refusal);
-    await expect(client.compact({})).rejects.toMatchObject(refusal);
-    const { call, failure } = await client.watch();
-    call.write({ requestUnion: { case: 'createRequest', value: KEY } });
-    expect(await failure).toMatchObject(refusal);
-    expect((await client.status({})).errors).toEqual([refusal.details]);
-  });
+  it.each([['no total order', { mechanisms: ['gossip'] }, 'mechanism "gossip" does not provide. Migrate']])(
+    'says what to do if it has %s',
+    async (_, options, advice) => {
+      await using cluster = await startRunning({ nodes: 1, ...options });
+      const { api, client } = await open(cluster.nodes[0]);
+      const refusal = { code: status.FAILED_PRECONDITION, details: expect.stringContaining(advice) };
+      expect(api.unsupported()?.code).toBe(codes.unsupportedOperation);
+      await expect(client.put(KEY)).rejects.toMatchObject(refusal);
+      await expect(client.compact({})).rejects.toMatchObject(refusal);
+      const { call, failure } = await client.watch();
+      call.write({ requestUnion: { case: 'createRequest', value: KEY } });
+      expect(await failure).toMatchObject(refusal);
+      expect((await client.status({})).errors).toEqual([refusal.details]);
+    },
+  );
 
   it('never answers with a missing or falling revision once a migration has ended total order', async () => {
     await using cluster = await startRunning({ mechanisms: ['raft', 'quorum'] });

@@ -24,7 +24,7 @@ import type { NodeDeps } from './runner/deps.ts';
 import { admission, membersOf, signingKeyOf, type BootstrapOptions, type PeerOptions } from './node/bootstrap.ts';
 import { clusterKeysOf, followClusterKeys } from './node/cluster-keys.ts';
 import { Node } from './node/node.ts';
-import { defaultFeatureVersion, requireFeatureSupport } from './node/plugin-support.ts';
+import { requireFeatureSupport } from './node/plugin-support.ts';
 import type { Host } from './plugins/host.ts';
 import { realmSource } from './plugins/realms.ts';
 import { EventStream } from './primitives/event-stream.ts';
@@ -35,6 +35,7 @@ import { recorderIn } from './replay/replay-node.ts';
 import type { RetryPolicy } from './requests/retry.ts';
 import type { Traces } from './telemetry/traces.ts';
 import type { AdmittedPlugin } from './plugins/admission.ts';
+import { isOldEpoch } from './epoch/old-rules.ts';
 
 /** Options for {@link createNode}. */
 export interface CreateNodeOptions extends BootstrapOptions {
@@ -68,10 +69,7 @@ export interface CreateNodeOptions extends BootstrapOptions {
    * be in snake_case.
    */
   readonly config?: Readonly<Record<string, unknown>>;
-  /**
-   * The feature version with which to bootstrap the cluster. The default is the newest that the installation
-   * supports. A running cluster raises it by migration.
-   */
+  /** The feature version with which to bootstrap the cluster. The default is the newest. */
   readonly featureVersion?: number;
   /** The settings of the built-in store with which to bootstrap the cluster. They must match on all members. */
   readonly store?: Epoch['store'];
@@ -284,17 +282,18 @@ async function start(
   });
   // Prefer the stored epoch: the mechanism that the cluster was bootstrapped with may no longer be installed.
   const latest = await storage.latest();
-  const first = latest?.genesis ?? firstEpoch(options);
-  const { epoch } = first;
   const identity = await identitySettingsOf(options, latest === null);
   // `admit` skips the minimum size of a cluster if it gets null, which stands for an epoch that has already started.
   const isFounding = latest === null && identity.clusterFile.found === null;
+  const first = latest?.genesis ?? firstEpoch(options, isFounding && options.joins !== true);
+  const { epoch } = first;
   // The configured peers of a joining node may include the member that it replaces, so only the node itself is checked
   // here. The migration that adds the node checks the size of the cluster.
   if (latest === null && options.joins === true)
     admit({ ...epoch, members: epoch.members.filter(({ id }) => id === self) }, null);
   else admit(epoch, isFounding ? epoch.members.length : null);
   await claimForMachine(options.dataDir, machine, { isNew: latest === null });
+  const raising = new DisposableStack();
   const node: Node = new Node(
     {
       self,
@@ -310,7 +309,10 @@ async function start(
       storage: withSetAside(storage, { dataDir: options.dataDir, self }, (problem, directory) =>
         node.emit({ type: 'identity', node: self, identity: { kind: 'set-aside', problem, directory } }),
       ),
-      release: (reason) => realms.end(reason).finally(release),
+      release: (reason) => {
+        raising.dispose();
+        return realms.end(reason).finally(release);
+      },
       addressOf: (id) => addresses.get(id) ?? null,
       configuredPeers: [...addresses.keys()],
       network: networkOf({ ...options, check }, (event) => node.emit(event), onTransport),
@@ -332,6 +334,7 @@ async function start(
   check.setCluster(clusterKeysOf(first));
   followClusterKeys(node, check);
   try {
+    await raiseOldEpochs(node, epoch, options.dataDir, raising);
     await node.start();
     return node;
   } catch (thrown) {
@@ -340,6 +343,26 @@ async function start(
     await node.stop({ drainMs: 0 });
     throw thrown;
   }
+}
+
+/**
+ * Loads the code that ends old epochs when the node needs it: at the start, or when it enters such an epoch after it
+ * has lost its data. The code stays in `opened`.
+ */
+async function raiseOldEpochs(node: Node, first: Epoch, dataDir: string, opened: DisposableStack): Promise<void> {
+  const load = async (): Promise<void> => {
+    const [{ Raise }, { saveBackup }] = await Promise.all([
+      import('./old-epochs/raise.ts'),
+      import('./old-epochs/backup.ts'),
+    ]);
+    if (!opened.disposed) opened.use(new Raise(node, () => saveBackup(dataDir)));
+  };
+  if (isOldEpoch(first)) return load();
+  const stopListening = node.onLifecycle(({ type }) => {
+    if (type !== 'epoch') return;
+    stopListening();
+    if (node.isInOldEpoch) void load();
+  });
 }
 
 /**
@@ -376,10 +399,14 @@ function networkOf(
   };
 }
 
-function firstEpoch(options: CreateNodeOptions): Pick<Genesis, 'epoch' | 'ledger'> {
-  const { host, mechanism, featureVersion = defaultFeatureVersion(host) } = options;
-  const { descriptor } = host.plugin(mechanism);
-  const epoch = firstRecord(host.plugin(mechanism), membersOf(options), { ...options, featureVersion });
+/**
+ * @param mayFound Whether the node may found a cluster. Any other node takes its cluster's feature version, so a
+ * configuration from before the raise still fits.
+ */
+function firstEpoch(options: CreateNodeOptions, mayFound: boolean): Pick<Genesis, 'epoch' | 'ledger'> {
+  const plugin = options.host.plugin(options.mechanism);
+  const { descriptor } = plugin;
+  const epoch = firstRecord(plugin, membersOf(options), mayFound ? options : { ...options, featureVersion: undefined });
   return governEpoch(withGovernance(epoch, descriptor, null, options.governance), descriptor, null);
 }
 

@@ -3,15 +3,13 @@ import { inWorld } from '../../../../test/world/world.ts';
 
 const nodes = ['a', 'b', 'c', 'd'];
 
-it('reads stop using the log once the feature version is raised, also after a restart', async () => {
-  await inWorld({ mechanisms: ['pbft'], nodes, featureVersion: 2 }, async (world) => {
+it('reads do not use the log, also after a restart', async () => {
+  await inWorld({ mechanisms: ['pbft'], nodes }, async (world) => {
     const readAt = async (id: string) => {
       expect((await world.node(id).read('k')).values).toEqual([new TextEncoder().encode('v')]);
       return (await world.node(id).status()).detail;
     };
     await world.node('a').propose({ key: 'k', value: 'v' });
-    expect(await readAt('b')).toMatchObject({ quorumReads: 0, orderedReads: 1 });
-    await world.migrate({ mechanism: 'pbft', featureVersion: 3 }, {});
     await world.simulation.pass(1000);
     expect(await readAt('b')).toMatchObject({ quorumReads: 1, orderedReads: 0 });
     await world.restart('c');
@@ -22,7 +20,7 @@ it('reads stop using the log once the feature version is raised, also after a re
 
 it('a new epoch does not wait for a primary that died in the one before', async () => {
   const config = { viewChangeTimeoutMs: 600_000 };
-  await inWorld({ mechanisms: ['pbft'], nodes, featureVersion: 3, config }, async (world) => {
+  await inWorld({ mechanisms: ['pbft'], nodes, config }, async (world) => {
     await world.node('b').propose({ key: 'k', value: '1' });
     world.kill('a');
     await world.node('b').propose({ key: 'k', value: '2' });

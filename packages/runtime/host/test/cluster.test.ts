@@ -78,23 +78,17 @@ describe('a cluster in one process', () => {
     expect(await timers()).toBe(3);
   });
 
-  it.each([
-    [1, Math.ceil((4 * 1024 * 1024) / (1024 + 64))],
+  it('takes snapshots periodically, so that the mechanism can compact its log', async () => {
+    const cluster = await start({ nodes: 1 });
+    const values = Array.from({ length: 5000 }, (_, i) => String(i).padStart(1024));
+    await Promise.all(values.map((value) => cluster.propose(value)));
+    // A checkpoint reaches the mechanism in a later step, once it is durable.
+    await cluster.read('any');
+    const [node] = (await cluster.status()).nodes;
     // An entry holds 125 of these values, and 4 MiB are reached in the 33rd.
-    [2, 33],
-  ])(
-    'takes snapshots periodically at feature version %i, so that the mechanism can compact its log',
-    async (featureVersion, index) => {
-      const cluster = await start({ nodes: 1, featureVersion });
-      const values = Array.from({ length: 5000 }, (_, i) => String(i).padStart(1024));
-      await Promise.all(values.map((value) => cluster.propose(value)));
-      // A checkpoint reaches the mechanism in a later step, once it is durable.
-      await cluster.read('any');
-      const [node] = (await cluster.status()).nodes;
-      expect(node?.status?.detail['compacted']).toBe(index);
-      expect(node?.applied).toBe(5000);
-    },
-  );
+    expect(node?.status?.detail['compacted']).toBe(33);
+    expect(node?.applied).toBe(5000);
+  });
 
   it('restarts a node from its durable state without applying a decision twice', async () => {
     const cluster = await start();

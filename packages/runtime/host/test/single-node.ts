@@ -3,8 +3,10 @@ import { freePort } from '@hypersync/network';
 import { createNode, type CreateNodeOptions, type NewNode } from '../src/create-node.ts';
 import type { Node } from '../src/node/node.ts';
 import type { Host } from '../src/plugins/host.ts';
-
-export const RAISE = { mechanism: 'raft', featureVersion: 2 };
+import { durableStorage } from '../src/datadir/durable-storage.ts';
+import { firstRecord } from '../src/epoch/first-epoch.ts';
+import { actAsEarlierRelease } from '../../../../test/world/old-epochs.ts';
+import { atOldVersion } from '../src/epoch/old-rules.ts';
 
 /** Creates the only member of a Raft cluster, with a real data directory. */
 export async function singleNode(host: Host, dataDir: string, more: Partial<CreateNodeOptions> = {}): Promise<NewNode> {
@@ -19,6 +21,16 @@ export async function singleNode(host: Host, dataDir: string, more: Partial<Crea
     credentials: null,
     ...more,
   });
+}
+
+/** Starts such a member at an old feature version, as an earlier release would. */
+export async function startOldNode(host: Host, dataDir: string, featureVersion: number): Promise<Node> {
+  const members = [{ id: 'a', address: '', weight: 1, publicKey: '' }];
+  const epoch = atOldVersion(firstRecord(host.plugin('raft'), members, {}), featureVersion);
+  await (
+    await durableStorage(dataDir, 'a')
+  ).begin({ genesis: { epoch, transferred: { kind: 'nothing' } }, offer: null });
+  return actAsEarlierRelease(await (await singleNode(host, dataDir)).start());
 }
 
 /** Writes keys whose values of 512 KiB each hold their number. Eight of them fill a segment of the store. */

@@ -14,7 +14,7 @@ import type {
   StoreRequest,
   TxnRequest,
 } from './model.ts';
-import { checkSize, HIGHEST_LIMITS, RAISE_FEATURE_VERSION, type RequestLimits } from './request-limits.ts';
+import { checkSize, HIGHEST_LIMITS, type RequestLimits } from './request-limits.ts';
 import { isInt64Text, narrowLeaseId } from './wide-lease.ts';
 import { HIGHEST_JUMP } from './rebuilt-revision.ts';
 
@@ -22,7 +22,6 @@ import { HIGHEST_JUMP } from './rebuilt-revision.ts';
  * Checks that a store request is well formed and within the limits.
  *
  * @param limits The cluster's limits. The default refuses only what no cluster accepts.
- * @throws HS-2019 if the request needs a higher feature version.
  * @throws HS-1008 if the request exceeds a limit.
  * @throws HS-2400 if it is invalid in another way.
  */
@@ -73,17 +72,11 @@ export function checkKeyWatch(request: KeyWatchRequest): void {
 }
 
 function checkGrant({ lease, wideLease, ttlSeconds }: GrantRequest, limits: RequestLimits): void {
-  checkInteger('The TTL in seconds', ttlSeconds, 1, LIMITS.leaseSeconds);
+  checkInteger('The TTL in seconds', ttlSeconds, 1, limits.leaseSeconds);
   checkInteger('The lease ID', lease, 1);
-  if (ttlSeconds > limits.leaseSeconds)
-    throw new HyperSyncError(
-      codes.invalidStoreRequest,
-      `The TTL in seconds must be an integer from 1 to ${limits.leaseSeconds} below feature version 3.`,
-      { hint: RAISE_FEATURE_VERSION },
-    );
   if (wideLease === undefined) return;
   requireWideLeases(limits);
-  // From feature version 5 on, the two may be equal, which lets the store give the lease an alternative ID.
+  // The two may be equal, which lets the store give the lease an alternative ID.
   if (!isInt64Text(wideLease) || narrowLeaseId(BigInt(wideLease)) !== lease)
     throw invalid('The wide lease ID does not map to the lease ID.');
 }
@@ -99,12 +92,7 @@ function checkComparison(comparison: Comparison, limits: RequestLimits): void {
 }
 
 function requireWideLeases({ featureVersion }: RequestLimits): void {
-  if (hasFeature(featureVersion, 'wideLeases')) return;
-  throw new HyperSyncError(
-    codes.unsupportedOperation,
-    'A lease ID outside 1 to 2^53 - 2 needs feature version 3, which hypersync feature-version raise selects.',
-    { hint: RAISE_FEATURE_VERSION },
-  );
+  if (!hasFeature(featureVersion, 'wideLeases')) throw invalid('The feature version has no wide lease IDs.');
 }
 
 /** The keys that a request may write. */

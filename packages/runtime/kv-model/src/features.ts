@@ -5,7 +5,7 @@
  */
 import { MECHANISM_FEATURES } from '@hypersync/interface';
 
-/** The feature version that introduces each feature. A released row never changes. */
+/** The feature version that introduces each feature on which stored data depends. A released row never changes. */
 export const FEATURES = {
   /** The epoch record and the data directory name their feature version, so that an older runtime refuses them. */
   versionedRecords: 2,
@@ -20,8 +20,6 @@ export const FEATURES = {
 
   /** The deduplication table keeps an operation when it drops its result. */
   retryWindow: 3,
-  /** A session belongs to the authenticated client. */
-  boundSessions: 3,
   /** Leases keep their remaining time across restarts. */
   durableLeaseTime: 3,
   /** A lease can have an owner, and a command names its actor. */
@@ -49,35 +47,21 @@ export const FEATURES = {
 
   /** A stop sign names the accepted losses of data, and typed values migrate as text or JSON. */
   checkedLosses: 4,
-  /** Every member attests decisions, so a write that promises a certificate waits for one. */
-  attestedDecisions: 4,
   /** The epoch record names the cluster's ID and the data directory with which each member votes. */
   clusterIdentity: 4,
-  /** The epoch record can give a member an address that precedes the configured ones. */
-  movedMembers: 4,
   /** A node fetches the state before it joins, and a command makes the members take a checkpoint. */
   prefetch: 4,
   /** A command makes a store without keys continue from a later revision. */
   skippedRevisions: 4,
-  /** Over a slow link, a member leaves out the chunks of a message that its peer already holds. */
-  chunkOffers: 4,
-  /** The security settings can revoke the keys of clients. */
-  revokedKeys: 4,
   /** One command renews many leases. */
   batchedRenewals: 4,
 
-  /** A readmitted member's log lists the changes after the damage in its former log. */
-  salvagedWrites: 5,
   /** The epoch record names the settings that the operator has chosen. */
   chosenSettings: 5,
   /** The epoch record lists the keys that the cluster's issuer has certified. */
   keyRecords: 5,
   /** An etcd lease gets an alternative store ID if another lease has its first. */
   alternativeStoreIds: 5,
-  /** A member stores when it entered a governed epoch. */
-  storedEpochStart: 5,
-  /** A member of a large cluster expects its peers to repeat an unchanged status less often. */
-  pacedStatus: 5,
 
   // Plugins cannot import this package, so the interface defines their rows.
   ...MECHANISM_FEATURES,
@@ -90,3 +74,6 @@ export type Feature = keyof typeof FEATURES;
 export function hasFeature(featureVersion: number | undefined, feature: Feature): boolean {
   return (featureVersion ?? 1) >= FEATURES[feature];
 }
+
+/** The oldest feature version at which a node takes requests. It opens an older epoch only to end it. */
+export const OLDEST_SERVED_VERSION = 5;

@@ -4,9 +4,9 @@ export { checkKeyWatch, checkStoreRequest } from './check-request.ts';
 export { assertValidKey, decodeWrite, encodeWrite, type KeyWrite } from './key-write.ts';
 export type { LogPosition } from './log-position.ts';
 export { isContender } from './contender.ts';
-export { FEATURES, hasFeature, type Feature } from './features.ts';
+export { FEATURES, hasFeature, OLDEST_SERVED_VERSION, type Feature } from './features.ts';
 export { rebuiltRevision } from './rebuilt-revision.ts';
-export { highestLimitsAt, RAISE_FEATURE_VERSION, VERSION_2_LIMITS, type RequestLimits } from './request-limits.ts';
+export { HIGHEST_LIMITS, highestLimitsAt, type RequestLimits } from './request-limits.ts';
 export { placeLease, storeLeaseId, storeLeaseIndex, wideIdFor } from './wide-lease.ts';
 export { etcdLeaseId, FIRST_NARROWED_ID, isWideIdOf, isWideLeaseId, narrowLeaseId } from './wide-lease.ts';
 export {

@@ -12,7 +12,7 @@ export interface KeyRange {
 
 /**
  * An etcd lease ID that is not a positive safe integer, in decimal, so that JSON can hold it. `narrowLeaseId` maps it
- * to the ID of the lease in the store. It needs feature version 3, and only the etcd API and backups transmit it.
+ * to the ID of the lease in the store. Only the etcd API and backups transmit it.
  */
 export type WideLeaseId = string;
 
@@ -90,7 +90,7 @@ export type Comparison = KeyRange & { readonly operator: (typeof COMPARISON_OPER
     | {
         readonly target: Exclude<(typeof COMPARISON_TARGETS)[number], 'value'>;
         readonly operand: number;
-        /** For a lease, compares etcd's IDs with this signed 64-bit decimal instead. It needs feature version 3. */
+        /** For a lease, compares etcd's IDs with this signed 64-bit decimal instead. */
         readonly wideOperand?: string | undefined;
       }
   );
@@ -149,7 +149,7 @@ export type ClaimResult =
 export interface KeepAliveRequest {
   readonly type: 'keep-alive';
   readonly lease: number;
-  /** Below feature version 3 it is ignored, and the result has no `claim`. */
+  /** Also renews the lease's claim on a lock, or tries to take it. */
   readonly claim?: ClaimRequest | undefined;
 }
 
@@ -157,13 +157,13 @@ export interface KeepAliveRequest {
 export interface RevokeRequest {
   readonly type: 'revoke';
   readonly lease: number;
-  /** Also ends the lease's claim on a lock, even if the lease is gone. It is ignored below feature version 3. */
+  /** Also ends the lease's claim on a lock, even if the lease is gone. */
   readonly holderStopped?: boolean | undefined;
 }
 
 /**
  * The client on whose behalf a node makes a request about leases, under an access policy. A grant gives the lease this
- * owner. To any other request, a lease with another owner does not exist. It has no effect below feature version 3.
+ * owner. To any other request, a lease with another owner does not exist.
  */
 export interface LeaseActor {
   /** Such as `tenant:acme` or `client:backup`. */
@@ -209,7 +209,7 @@ export type StoreCommand =
   | { readonly type: 'restore-commit'; readonly id: number; readonly length: number }
   /**
    * Makes a store without keys continue from `revision`, without history. It changes no other store. A restore that
-   * writes the keys one by one begins with it, so that fencing tokens keep growing. It needs feature version 4.
+   * writes the keys one by one begins with it, so that fencing tokens keep growing.
    */
   | { readonly type: 'skip-revisions'; readonly revision: number };
 

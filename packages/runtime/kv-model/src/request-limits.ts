@@ -20,7 +20,7 @@ export interface RequestLimits {
 }
 
 /** The limits below feature version 3. They are part of the log's format. */
-export const VERSION_2_LIMITS: RequestLimits = {
+const VERSION_2_LIMITS: RequestLimits = {
   featureVersion: 2,
   requestBytes: LIMITS.proposalBytes,
   txnOperations: LIMITS.txnOperations,
@@ -39,9 +39,6 @@ export const HIGHEST_LIMITS: RequestLimits = {
 export function highestLimitsAt(featureVersion: number): RequestLimits {
   return hasFeature(featureVersion, 'etcdLimits') ? HIGHEST_LIMITS : VERSION_2_LIMITS;
 }
-
-/** The hint for an error that a higher feature version would avoid. */
-export const RAISE_FEATURE_VERSION = 'Upgrade every member, and then run hypersync feature-version raise.';
 
 /** A request, with what the transactions around it have used. */
 interface Nested {
@@ -97,7 +94,7 @@ function checkOperations(txn: TxnRequest, outer: Nested, total: number, limits: 
   const { featureVersion, txnOperations } = limits;
   if (!hasFeature(featureVersion, 'etcdLimits')) {
     if (total <= txnOperations) return;
-    throw tooManyOperations(`${txnOperations} operations and as many comparisons`, RAISE_FEATURE_VERSION);
+    throw tooManyOperations(`${txnOperations} operations and as many comparisons`, 'Split the transaction.');
   }
   const operations = outer.operations + Math.max(txn.success.length, txn.failure.length);
   if (Math.max(operations, outer.comparisons + txn.compare.length) > txnOperations)

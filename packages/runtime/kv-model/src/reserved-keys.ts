@@ -16,7 +16,7 @@ export const RESERVED_KEYS = { key: START, end: END } as const satisfies KeyRang
 /** The reserved keys that hold personal values. They continue with a key ID in hex. */
 export const PERSONAL_VALUES: KeyRange = { key: START, end: new TextEncoder().encode(`${RESERVED_PREFIX}g`) };
 
-/** Each backup of the data keys is on record below this prefix. From feature version 3 on, a restore keeps them. */
+/** Each backup of the data keys is on record below this prefix. A restore keeps them. */
 export const KEY_BACKUP_PREFIX = `${RESERVED_PREFIX}key-backups/`;
 
 export const KEY_BACKUP_RECORDS: KeyRange = prefixRange(new TextEncoder().encode(KEY_BACKUP_PREFIX));

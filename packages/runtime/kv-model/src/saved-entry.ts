@@ -8,7 +8,7 @@ export interface SavedEntry extends KeyEntry {
   readonly ttlSeconds: number;
   /**
    * If present, the entry declares a lease instead of a key, and comes before the keys of that lease. The text is the
-   * lease's owner, or empty if it has none. Only such an entry transmits `wideLease`. It needs feature version 3.
+   * lease's owner, or empty if it has none. Only such an entry transmits `wideLease`.
    */
   readonly owner?: string | undefined;
 }

@@ -2,7 +2,7 @@
  * @file The lease IDs of etcd, which are signed 64-bit integers. The store and its clients know every lease by a safe
  * integer, so a lease whose etcd ID is not one has both. The mapping can change only with the cluster feature version.
  *
- * Several etcd IDs map to one store ID. From feature version 5 on, a lease whose store ID is taken gets an alternative.
+ * Several etcd IDs map to one store ID. A lease whose store ID is taken gets an alternative.
  */
 import type { KeyEntry, WideLeaseId } from './model.ts';
 

@@ -25,10 +25,7 @@ export const credentialsOf = certificates.of;
 export const testAuthority = certificates.authority;
 
 /** Opens a transport on a free loopback port and records its callbacks. */
-export async function openMember(
-  self: string,
-  { mayOfferChunks = true, ...options }: Partial<TransportOptions> & { readonly mayOfferChunks?: boolean } = {},
-): Promise<Member> {
+export async function openMember(self: string, options: Partial<TransportOptions> = {}): Promise<Member> {
   const received: Received[] = [];
   const suspicions: Member['suspicions'] = [];
   const transport = await openTransport({
@@ -41,7 +38,6 @@ export async function openMember(
       message: (from, channel, bytes, lane) => void received.push({ from, channel, bytes, lane }),
       suspicion: (peer, phi) => void suspicions.push({ peer, phi }),
       changed: () => {},
-      mayOfferChunks: () => mayOfferChunks,
     },
     ...options,
   });

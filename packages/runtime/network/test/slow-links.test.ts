@@ -37,9 +37,9 @@ it('sends a retransmitted message once over a slow link, and lets control messag
 });
 
 /** Connects three members, of which "n3" is behind a link of 2 Mbit/s. */
-async function trioWithSlowMember({ expect, onTestFinished }: TestContext, mayOfferChunks: boolean) {
+async function trioWithSlowMember({ expect, onTestFinished }: TestContext) {
   const link = new SlowLink();
-  const options = { heartbeatInterval: 1000, insecure: true, mayOfferChunks } as const;
+  const options = { heartbeatInterval: 1000, insecure: true } as const;
   const [n1, n2, n3] = [
     await openMember('n1', options),
     await openMember('n2', options),
@@ -64,7 +64,7 @@ function messagesAround(valueBytes: number, count: number): Uint8Array[] {
 }
 
 it.concurrent('sends a value once over a slow link, whichever peers, lanes and messages carry it', async (test) => {
-  const { link, n1, n2, n3 } = await trioWithSlowMember(test, true);
+  const { link, n1, n2, n3 } = await trioWithSlowMember(test);
   const messages = messagesAround(1_500_000, 4);
   n1.transport.send('n3', 0, messages[0]!, 'control');
   await eventually(() => test.expect(link.carried).toBeGreaterThan(200_000));
@@ -77,13 +77,6 @@ it.concurrent('sends a value once over a slow link, whichever peers, lanes and m
   for (const { channel, bytes } of [...n3.received, ...n1.received])
     test.expect(Buffer.compare(bytes, messages[channel]!)).toBe(0);
   test.expect(link.carried).toBeLessThan(1.5 * 1_500_000);
-});
-
-it.concurrent('makes no offers of chunks until all members understand them', async (test) => {
-  const { link, n1, n3 } = await trioWithSlowMember(test, false);
-  for (const message of messagesAround(300_000, 2)) n1.transport.send('n3', 1, message, 'bulk');
-  await eventually(() => test.expect(n3.received.length).toBe(2));
-  test.expect(link.carried).toBeGreaterThan(2 * 300_000);
 });
 
 it.concurrent.for([
@@ -120,7 +113,7 @@ it.concurrent.for([
 it.concurrent.for(['toServer', 'toClient'] as const)(
   'disconnects a member that loses large packets also from peers that have sent none (%s)',
   async (direction, test) => {
-    const { link, n1, n2, n3 } = await trioWithSlowMember(test, true);
+    const { link, n1, n2, n3 } = await trioWithSlowMember(test);
     link.bytesPerSecond = Infinity;
     link.largestBurst[direction] = 1450;
     const [sender, receiver] = direction === 'toServer' ? [n1, n3] : [n3, n1];

@@ -19,8 +19,8 @@ export interface PluginLimits {
   /** Heap limit of one worker, in MiB. @default 256 */
   readonly memoryMb: number;
   /**
-   * Limit on ArrayBuffer memory held after a call, in MiB. It grows to eight times the largest request, because at
-   * feature version 1 the whole state passes through the plugin.
+   * Limit on ArrayBuffer memory held after a call, in MiB. It grows to eight times the largest request, because an
+   * inline snapshot passes through the plugin.
    *
    * @default 2048
    */

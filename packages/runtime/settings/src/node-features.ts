@@ -1,5 +1,4 @@
 import { formatSize, LIMITS, parseSize } from '@hypersync/base';
-import { hasFeature, type Feature } from '@hypersync/kv-model';
 import type { NodeSettings } from './node-settings.ts';
 
 /** The feature version, store settings and governance with which a new cluster starts. */
@@ -26,7 +25,7 @@ const SIZES = {
 
 /**
  * Reads `feature_version`, `state` and `governance`.
- * @throws HS-1007 if a size is out of range, or the feature version has no such settings.
+ * @throws HS-1007 if a size is out of range.
  */
 export function featuresOf(settings: NodeSettings): FeatureConfiguration {
   const { feature_version: featureVersion, state = {} } = settings.document.consensus;
@@ -37,27 +36,12 @@ export function featuresOf(settings: NodeSettings): FeatureConfiguration {
     ...(requestSize !== undefined && { requestBytes: sizeIn(settings, 'request_size', requestSize) }),
     ...(txnOperations !== undefined && { txnOperations }),
   };
-  if (lacks(settings, 'revisionedStore') && Object.keys(store).length > 0)
-    throw settings.errorAt(['consensus', 'feature_version'], {
-      message: 'is 1, but the settings under "state" need feature version 2.',
-      fix: 'Remove feature_version, or the settings under "state".',
-    });
-  if (lacks(settings, 'etcdLimits') && (requestSize ?? txnOperations) !== undefined)
-    throw settings.errorAt(['consensus', 'feature_version'], {
-      message: 'is 2, but request_size and txn_operations under "state" need feature version 3.',
-      fix: 'Remove feature_version, or those settings.',
-    });
   return { ...(featureVersion !== undefined && { featureVersion }), store, ...governanceOf(settings) };
 }
 
 function governanceOf(settings: NodeSettings): Pick<FeatureConfiguration, 'governance'> {
   const { governance } = settings.document.consensus;
   if (governance?.enabled !== true) return {};
-  if (lacks(settings, 'governance'))
-    throw settings.errorAt(['consensus', 'feature_version'], {
-      message: 'is 1, but governance needs feature version 2.',
-      fix: 'Remove feature_version, or the settings under "governance".',
-    });
   const { minimum_stake: minimumStake, slash_percent: slashPercent, epoch_seconds: epochSeconds } = governance;
   return {
     governance: {
@@ -76,10 +60,4 @@ function sizeIn(settings: NodeSettings, name: keyof typeof SIZES, size: string |
     message: `is not a size from ${formatSize(min)} to ${formatSize(max)}.`,
     fix: `Write it like ${example}.`,
   });
-}
-
-/** Whether the file asks for a feature version without this feature. The default version has all features. */
-function lacks(settings: NodeSettings, feature: Feature): boolean {
-  const { feature_version: featureVersion } = settings.document.consensus;
-  return featureVersion !== undefined && !hasFeature(featureVersion, feature);
 }

@@ -6,15 +6,7 @@ export { damagedBlob, isUnrepairable, unrepairableError, type Damage } from './c
 export { DirectoryBlobs } from './checkpoint/directory-blobs.ts';
 export { streamedPersistence, type Persistence } from './checkpoint/persistence.ts';
 export { digestOfCommand, PART_BYTES } from './kv/commands/command-parts.ts';
-export {
-  commandAt,
-  decodeCommand,
-  encodeCommand,
-  isCommand,
-  isSlice,
-  MAX_RENEWALS,
-  type Command,
-} from './kv/commands/command.ts';
+export { decodeCommand, encodeCommand, isCommand, isSlice, MAX_RENEWALS, type Command } from './kv/commands/command.ts';
 export { decodePlainPut } from './kv/commands/put-result.ts';
 export { decodePartResult, decodeRenewResult, pageOf, readResponse, resultLost } from './kv/commands/responses.ts';
 export { ResponseBudget } from './kv/commands/transaction.ts';
@@ -88,5 +80,4 @@ export { QueryScheduler } from './reads/query-scheduler.ts';
 export { readRange } from './reads/read-range.ts';
 export { countResultEntries, maxResponseBytes, measurePage, RESPONSE_ENTRY_BYTES } from './reads/response-size.ts';
 export { viewSmallValue } from './reads/small-value.ts';
-export { joinResults, skipsReserved, splitRanges, type CountKeys } from './reads/split-ranges.ts';
 export { StoreReader } from './reads/store-reader.ts';

@@ -29,7 +29,7 @@ export interface RenewFlags {
 export interface Renewal {
   readonly renewed: boolean;
   readonly waitsFor: readonly string[];
-  readonly phase: string | undefined;
+  readonly phase: string;
 }
 
 /** Renews the member's certificate if the issuer finds that due, and follows a change of the CA. */
@@ -65,7 +65,7 @@ export async function renewCertificate(
     const { authorities: ca, certificate, waitsFor, address, phase } = answer;
     if (address !== '' && address !== node.enrollment.address) node.updateEnrollment({ address });
     if ((certificate === null && ca === request.authorities) || round === MAX_ROUNDS) {
-      if (phase !== undefined) await depositSettings(context, node);
+      await depositSettings(context, node);
       return { renewed, waitsFor, phase };
     }
 
@@ -101,11 +101,7 @@ export function issuerHostSettings(node: HostNode, issuer: IssuerFolder): HostSe
 }
 
 /** Prints the outcome of a certificate renewal, and returns the exit code. */
-export function reportRenewal(
-  { report }: Context,
-  node: HostNode,
-  { renewed, waitsFor, phase = 'complete' }: Renewal,
-): number {
+export function reportRenewal({ report }: Context, node: HostNode, { renewed, waitsFor, phase }: Renewal): number {
   const expires = new X509Certificate(node.read('node.crt')).validToDate.toISOString();
   const lines = [
     `Node "${node.name}" ${renewed ? 'has a new certificate, which is' : 'keeps its certificate, which is'} valid until ${expires}.`,

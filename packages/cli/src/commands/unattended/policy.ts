@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { UnattendedUpgrades, UpgradePolicy } from '@hypersync/api/rest';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { requireUpgradePolicySupport, UPGRADE_POLICY_RULES as RULES } from '@hypersync/host';
+import { UPGRADE_POLICY_RULES as RULES } from '@hypersync/host';
 import { secondsFlag, usageError, type Context } from '../../context.ts';
 import type { AuthorizerFlags } from '../../remote/authorizers.ts';
 import { remoteOf, remotesOf } from '../../remote/endpoints.ts';
@@ -36,10 +36,7 @@ export async function auto(context: Context, flags: AutoFlags, action: 'show' | 
   if (action === 'show') return show(context, await firstReport(remotesOf(context, flags)));
   const remote = remoteOf(context, flags);
   const cluster = await remote.call('getCluster');
-  if (policy !== null) {
-    requireUpgradePolicySupport(cluster);
-    await checkChannel(context, remote, policy.channel);
-  }
+  if (policy !== null) await checkChannel(context, remote, policy.channel);
   const change = { words: ['upgrade', 'auto', action], flags: settings };
   await changeEpoch(context, flags, change, 'changeUnattendedUpgrades', { body: { fromEpoch: cluster.epoch, policy } });
   return show(context, await settledReport(context, remote));

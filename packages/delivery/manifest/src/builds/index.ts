@@ -15,12 +15,7 @@ export {
   type Build,
   type RuntimeCapabilities,
 } from './declaration.ts';
-export {
-  isIdentifyingCall,
-  isReleasedFeatureRefusal,
-  releasedPeerFeatureVersion,
-  releasedPluginFeatureVersion,
-} from './released.ts';
+export { releasedPluginFeatureVersion } from './released.ts';
 
 /** Returns what a runtime declares, or else what the release that it was built from can do. */
 export function runtimeCapabilities(build: Build): RuntimeCapabilities {

@@ -62,28 +62,3 @@ export function releasedPluginFeatureVersion(mechanism: string, build: Build): n
     BYZANTINE_PLUGINS.find(({ versions }) => versions.includes(build.version));
   return found?.featureVersion ?? Infinity;
 }
-
-const TOPICS_OF_0_3 = ['upgrades', 'state-digest', 'security settings'];
-
-/** Whether a call on this topic tells the released runtimes apart. */
-export function isIdentifyingCall(topic: string): boolean {
-  return TOPICS_OF_0_3.includes(topic);
-}
-
-/**
- * Returns the newest feature version of a peer that reports its version number but declares no capabilities. Such a
- * peer runs release 0.2.0 or 0.3.0, because 0.1.0 sends no reports. Until the peer makes an identifying call, only its
- * version number tells the two apart.
- */
-export function releasedPeerFeatureVersion(version: string, hasMadeIdentifyingCall: boolean): number {
-  const isLast = hasMadeIdentifyingCall || version.startsWith('0.3.');
-  return isLast ? 3 : 2;
-}
-
-/**
- * Whether an answer is a released node's refusal of an epoch whose feature version the node does not know. Released
- * nodes send no error code, so this function has to match the text.
- */
-export function isReleasedFeatureRefusal(answer: string): boolean {
-  return /describes no epoch|but this runtime supports only up to/.test(answer);
-}

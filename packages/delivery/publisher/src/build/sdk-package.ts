@@ -105,7 +105,9 @@ function fieldsOf({ manifest, exports, shared }: SdkSource, dependencies: JsonOb
 
 /** Lists the scoped packages that generated code and declarations import. */
 function importedBy(texts: Iterable<string>): ReadonlySet<string> {
-  const matches = [...texts].flatMap((text) => [...text.matchAll(/\b(?:from |import |import\()["'](@[\w-]+\/[\w-]+)/g)]);
+  const matches = [...texts].flatMap((text) => [
+    ...text.matchAll(/\b(?:from |import |import\()["'](@[\w-]+\/[\w-]+)/g),
+  ]);
   return new Set(matches.map(([, specifier = '']) => specifier));
 }
 

@@ -18,19 +18,6 @@ interface Keywords {
   readonly description?: string;
 }
 
-/**
- * The fields that the contract requires, but that a node of an earlier release omits. The CLI also talks to such nodes,
- * so these fields are optional in the types. A dot leads to a nested object.
- */
-const ADDED_LATER: Readonly<Record<string, readonly string[]>> = {
-  'CurrentMechanism.store': ['requestBytes', 'txnOperations'],
-  DataKeys: ['missingValues', 'backups'],
-  Installation: ['quarantined'],
-  Leader: ['mode', 'successor'],
-  MechanismInfo: ['operations', 'limits', 'nodeMemoryBytes'],
-  Plugin: ['additionalEvidence'],
-};
-
 const HEADER = '// Generated from src/contract by deployment/generate.ts; do not edit.\n';
 const ALL_OPERATIONS: readonly (readonly [id: string, Operation])[] = Object.entries(OPERATIONS);
 /** The schemas that a caller builds: those of the request bodies, and the key records that a migration carries. */
@@ -142,7 +129,7 @@ function objectType({ properties, required = [], additionalProperties }: Keyword
   const orUndefined = REQUEST_SCHEMAS.has(path.split('.')[0]) ? ' | undefined' : '';
   const fields = Object.entries(properties).map(([name, property]) => {
     const type = typeOf(property, `${path}.${name}`);
-    const isRequired = required.includes(name) && ADDED_LATER[path]?.includes(name) !== true;
+    const isRequired = required.includes(name);
     return `${docComment(property)}readonly ${isRequired ? `${name}: ${type}` : `${name}?: ${type}${orUndefined}`};`;
   });
   return block(fields);

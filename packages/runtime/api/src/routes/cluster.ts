@@ -13,7 +13,6 @@ import {
   type Node,
   type NumberedEvent,
 } from '@hypersync/host';
-import { hasFeature } from '@hypersync/kv-model';
 import type { Handler } from '../call.ts';
 import type { StreamedEvent } from '../streams.ts';
 
@@ -60,8 +59,7 @@ export const getMechanismInUse: Handler = async (_call, { node }) => {
 /** Returns an epoch's feature version, and the settings of the store that are in force in it. */
 function featuresAsJson(epoch: Epoch): object {
   const featureVersion = featureVersionOf(epoch);
-  if (!hasFeature(featureVersion, 'revisionedStore')) return { featureVersion };
-  const { requestBytes, txnOperations } = requestLimitsOf(featureVersion, epoch.store);
+  const { requestBytes, txnOperations } = requestLimitsOf(epoch.store);
   return { featureVersion, store: { ...storeSettingsOf(epoch), requestBytes, txnOperations } };
 }
 

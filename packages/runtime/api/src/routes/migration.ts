@@ -16,7 +16,7 @@ import {
   type SettingChanges,
 } from '@hypersync/host';
 import { currentSettings } from '@hypersync/interface';
-import { hasFeature, isReserved } from '@hypersync/kv-model';
+import { isReserved } from '@hypersync/kv-model';
 import { canonicalSettings } from '@hypersync/settings';
 import type { Handler, Selection } from '../call.ts';
 
@@ -170,11 +170,10 @@ function matchesTarget(node: Node, target: MigrationTarget): boolean {
 
 /**
  * Whether the epoch already records who chose each setting of the target: the operator for a value, and the vendor for
- * a null. It is true below the feature version that records this.
+ * a null.
  */
 function hasOwners(node: Node, target: MigrationTarget): boolean {
   const config = currentSettings(node.descriptor, changesIn(target));
-  if (!hasFeature(node.epoch.featureVersion, 'chosenSettings')) return true;
   const named = setupOf(node).settings.filter(({ name }) => Object.hasOwn(config, name));
   return named.every(({ name, source }) => (config[name] === null) === (source === 'vendor'));
 }

@@ -310,8 +310,8 @@ function reportMissing(missingValues: number, hasFound: boolean): PossiblyIncomp
 }
 
 /**
- * Validates a selector. The fields of a write are allowed too, because programs written for release 0.2.0 may pass a
- * write as a selector.
+ * Validates a selector. The fields of a write are allowed too, because a write names its subject and
+ * purpose too, and so can serve as a selector.
  */
 function checkSelector(selector: SubjectSelector): void {
   const fields = ['subject', 'purpose', 'tenant', 'withoutShared', 'name', 'value', 'retainSeconds', 'after'];

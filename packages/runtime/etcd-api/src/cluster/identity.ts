@@ -22,8 +22,7 @@ export class ClusterIdentity {
   #identity: Identity;
 
   /**
-   * @param idOfName The cluster ID to report if the cluster has no random ID. The reported term is then the epoch, as
-   * in released versions.
+   * @param idOfName The cluster ID to report if the cluster has no random ID. The reported term is then the epoch.
    */
   constructor(node: Node, idOfName: bigint, termFile?: string) {
     this.#node = node;

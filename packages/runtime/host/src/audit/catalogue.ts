@@ -131,6 +131,7 @@ export const AUDIT_EVENTS = {
   'upgrade.stopping': ['cluster', 'An upgrade was stopped.', 'id, release, reason'],
   'upgrade.ended': ['cluster', 'An upgrade ended.', 'id, release, outcome'],
   'migration.saved': ['cluster', 'The data that a migration drops or changes was saved.', 'epoch, file'],
+  'feature-version.saved': ['cluster', 'The node saved its files before an automatic raise.', 'directory'],
   'log.cut': ['cluster', 'A torn write was removed from the write-ahead log.', 'file, offset'],
   'node.failed': ['cluster', 'The mechanism failed, or the node was removed from the cluster (HS-2052).', 'code'],
   'node.restarted': ['cluster', 'The mechanism was restarted.', ''],

@@ -7,7 +7,7 @@ import { faultyStores, includesHonestMember } from '../epoch/fault-model.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import { REPEAT_MS, SEAL_VOTE_MS } from '../lifecycle/timeouts.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
-import { UnknownTopicError, type PeerCalls } from '../requests/peer-calls.ts';
+import type { PeerCalls } from '../requests/peer-calls.ts';
 import { Download } from '../transfer/download.ts';
 import { readerOfCalls, STATE_LIMITS, type PartCall } from '../transfer/part-calls.ts';
 import type { SealRecords } from './seal-records.ts';
@@ -50,8 +50,6 @@ export interface VoterDeps {
   readonly isConnected: (peer: NodeId) => boolean;
   /** Whether a reachable peer does not take part. Such a peer may have forgotten its vote and its writes. */
   readonly isInactive: (peer: NodeId) => boolean;
-  /** Whether a peer runs a release that ignores calls. */
-  readonly ignoresCalls: (peer: NodeId) => boolean;
   /** Returns the node's member in the current epoch, if it has one. */
   readonly current: () => EpochMember | null;
   /** Whether the node is stopped or out of its cluster. */
@@ -76,8 +74,6 @@ export class SealVoter {
   readonly #votes = new Map<NodeId, SealVote>();
   /** The vote in the last unanswered call to each peer. */
   readonly #asking = new Map<NodeId, SealVote>();
-  /** The peers that have answered that they do not know {@link SEAL_VOTE_TOPIC}. */
-  readonly #unaware = new Set<NodeId>();
   /** The final states that are on this member's disk, by digest. */
   readonly #states = new Map<string, Uint8Array>();
   #lastSent: { readonly vote: SealVote; readonly at: number } | null = null;
@@ -136,8 +132,7 @@ export class SealVoter {
     this.#askPeers(this.vote);
 
     const { decided } = this.vote;
-    if (decided === null) return this.#needsEarlierReleases() ? this.#end : null;
-    if (!this.#mayActOn(decided) || !(await this.#ensureState(decided))) return null;
+    if (decided === null || !this.#mayActOn(decided) || !(await this.#ensureState(decided))) return null;
     const sign = { nextEpoch: this.epoch + 1, metadata: metadataOf(decided) };
     return { ...this.#end, sign, state: this.#states.get(digestOf(decided)) ?? this.#end.state };
   }
@@ -224,43 +219,28 @@ export class SealVoter {
     this.#asking.set(peer, vote);
     try {
       const reply = await this.#deps.calls.call(peer, SEAL_VOTE_TOPIC, encode({ epoch: this.epoch, vote }), 'control');
-      this.#unaware.delete(peer);
       this.hear(peer, decode(reply, isVoteMessage)?.vote ?? null);
-    } catch (thrown) {
-      if (thrown instanceof UnknownTopicError) this.#unaware.add(peer);
+    } catch {
+      // The peer is asked again, whatever has kept it from answering.
       this.hear(peer, null);
     } finally {
       if (this.#asking.get(peer) === vote) this.#asking.delete(peer);
     }
   }
 
-  #runsEarlierRelease(peer: NodeId): boolean {
-    return !this.#votes.has(peer) && (this.#unaware.has(peer) || this.#deps.ignoresCalls(peer));
-  }
-
   #canVote(peer: NodeId): boolean {
-    return this.#deps.isConnected(peer) && !this.#deps.isInactive(peer) && !this.#runsEarlierRelease(peer);
-  }
-
-  /**
-   * Whether there is no quorum without members of earlier releases. Those members act on their own seal without a vote,
-   * so this member must then do the same.
-   */
-  #needsEarlierReleases(): boolean {
-    const voters = [this.#member.self, ...this.#others.filter((id) => this.#canVote(id))];
-    return this.#others.some((id) => this.#runsEarlierRelease(id)) && !this.#electorate.isQuorum(voters);
+    return this.#deps.isConnected(peer) && !this.#deps.isInactive(peer);
   }
 
   /**
    * Whether this member may leave the epoch. A removed member may be switched off at once, so it waits until all
-   * remaining members report the decision, or enough of them to include an honest one. Members of earlier releases need
-   * no decision, and count as informed.
+   * remaining members report the decision, or enough of them to include an honest one.
    */
   #mayActOn(decided: Outcome): boolean {
     const next = decodeEpoch(metadataOf(decided), "The migration's stop sign").members.map(({ id }) => id);
     if (next.includes(this.#member.self)) return true;
     const staying = this.#others.filter((id) => next.includes(id));
-    const informed = staying.filter((id) => this.#runsEarlierRelease(id) || this.#votes.get(id)?.decided === decided);
+    const informed = staying.filter((id) => this.#votes.get(id)?.decided === decided);
     return informed.length === staying.length || this.#electorate.isCredible(informed);
   }
 }

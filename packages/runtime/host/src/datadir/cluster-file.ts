@@ -14,7 +14,7 @@ import { isRandomId } from '../epoch/identity.ts';
 
 /** The last epoch that the node has entered. */
 export interface RememberedCluster {
-  /** Null below feature version 4. */
+  /** Null in an epoch without identities. */
   readonly clusterId: string | null;
   /** The node's storage ID in that epoch; empty if a deployment has written the file for the whole cluster. */
   readonly storageId: string;

@@ -61,6 +61,7 @@ interface StorageOptions {
  * epochs/<k>/state/   the checkpoints at the time of that recovery (see keep-state.ts)
  * state/              the checkpoints of the application state (see checkpoint/directory-blobs.ts)
  * before-recovery/    epochs that a recovery has replaced; they are never read or deleted
+ * before-raise/       the files as they were before the node left an old epoch (see old-epochs/backup.ts)
  * set-aside/<n>/      the files that the node had when it found its log damaged (see set-aside.ts)
  * excluded            the node was removed, and serves nothing (see exclusion-file.ts)
  * dropped/            backups of the data that migrations have dropped or changed; never read or deleted

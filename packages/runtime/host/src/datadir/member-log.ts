@@ -1,7 +1,6 @@
 /** @file Opens a member's write-ahead log, and prepares it if the member is a new writer in a lineage. */
 import { writerId, type Descriptor, type DurableImage, type NodeId, type Writer } from '@hypersync/interface';
 import { SALVAGE_KEYS } from '@hypersync/interface/lost-writes';
-import { hasFeature } from '@hypersync/kv-model';
 import type { Disk, IntactRecords } from '@hypersync/storage';
 import type { Epoch, Genesis } from '../epoch/epoch.ts';
 import { periodsSince } from '../epoch/epoch-history.ts';
@@ -53,13 +52,9 @@ function followsOthers(genesis: Genesis, { joins, plugin }: LogOwner): boolean {
   return joins && epoch.number === 1 && isContinuable({ genesis, descriptor: plugin(epoch.mechanism).descriptor });
 }
 
-/**
- * Whether the mechanism gets the list of changes after the damage. Below the feature version for that, the member can
- * be rolled back to a release whose plugins do not know the list.
- */
-function salvages({ mechanism, featureVersion }: Epoch, { plugin }: LogOwner): boolean {
-  const { continues } = plugin(mechanism).descriptor.capabilities;
-  return continues?.salvages === true && hasFeature(featureVersion, 'salvagedWrites');
+/** Whether the mechanism gets the list of changes after the damage. */
+function salvages({ mechanism }: Epoch, { plugin }: LogOwner): boolean {
+  return plugin(mechanism).descriptor.capabilities.continues?.salvages === true;
 }
 
 /**

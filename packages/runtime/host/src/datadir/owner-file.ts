@@ -1,20 +1,20 @@
 /**
- * @file The `node` file of a data directory, which names its owner and, from version 2 on, its feature version.
+ * @file The `node` file of a data directory, which names its owner and its feature version.
  *
  * Release 0.1.0 knows of no feature versions, but it reads this file before any other state, and stops if it does not
  * hold the node's ID: "FILE says that this is the data of CONTENT, not of ID." The content is worded for that sentence.
  */
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import { FEATURE_VERSION } from '../epoch/epoch.ts';
 import { GuardedFile, readExpendable, type FileReading } from './guarded-file.ts';
+import { namesVersion } from '../epoch/old-rules.ts';
 
 const MAX_BYTES = 256;
 const VERSIONED = /\(node (\S+) at feature version (\d+);/;
 
 function contentOf(self: NodeId, featureVersion: number): string {
-  if (!hasFeature(featureVersion, 'versionedRecords')) return self;
+  if (!namesVersion({ featureVersion })) return self;
   return `a newer HyperSync release (node ${self} at feature version ${featureVersion}; run hyper-install upgrade)`;
 }
 

@@ -3,14 +3,7 @@ import { site, steps } from '@hypersync/base/steps';
 
 const replaceMember = (): string =>
   'Do not repair the data directory, because this member may have voted on what it lost. Check its disk. ' +
-  `From feature version 4 on, ${steps().enable('rejoin')}, and it comes back by itself. ` +
-  // Every cluster that `hypersync init` has created is at feature version 4 or later.
-  (site().kind === 'enrolled'
-    ? ''
-    : 'At an earlier version: ' +
-      '(1) Create a node with a new name (hypersync certs), and start it. ' +
-      '(2) On another member, run hypersync members add for it. ' +
-      '(3) Run hypersync members remove with the name of this one. Swap steps 2 and 3 if the license has no spare place. ') +
+  `Then ${steps().enable('rejoin')}, and it comes back by itself. ` +
   `If the other members have no quorum without this one, choose an intact member, and ${steps().recover('NAME')}, or see the manual on disaster recovery.`;
 
 /** Whether an error says that the node's epoch, votes or consensus log are damaged. */

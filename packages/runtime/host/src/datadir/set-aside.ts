@@ -8,7 +8,7 @@ import { pathExists } from '@hypersync/base/platform';
 import type { NodeId } from '@hypersync/interface';
 import { nodeLogFiles, readIntactRecords, storageError } from '@hypersync/storage';
 import type { Epoch } from '../epoch/epoch.ts';
-import { hasIdentity } from '../epoch/identity.ts';
+import { hasIdentity } from '../epoch/old-rules.ts';
 import type { RememberedCluster } from './cluster-file.ts';
 import { durableStorage, numbersIn, readStoredEpoch } from './durable-storage.ts';
 import { readExclusion } from './exclusion-file.ts';

@@ -20,6 +20,7 @@ import { EventStream } from '../primitives/event-stream.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
 import { systemTime, type Time } from '../primitives/time.ts';
 import { Cluster } from './cluster.ts';
+import { requireFeatureSupport } from '../node/plugin-support.ts';
 
 /** Options for {@link startCluster}. */
 export interface ClusterOptions {
@@ -97,6 +98,7 @@ export async function startClusterIn(
     random: options.random ?? systemRandom,
   };
   const epoch = firstRecord(plugin, members, options);
+  requireFeatureSupport(host, epoch);
   const plan = planForProcess();
   const network = new MemoryNetwork();
   const keys = createKeyRing(members.map((member) => member.id));
@@ -108,8 +110,10 @@ export async function startClusterIn(
       bootstrap: { epoch, transferred: { kind: 'nothing' } },
       joins: false,
       plugin: (mechanism) => host.plugin(mechanism),
-      admit: ({ mechanism, members: wanted }) =>
-        checkNodes(wanted.length, host.plugin(mechanism).entry, host.limits, options.purpose),
+      admit: (next) => {
+        requireFeatureSupport(host, next);
+        checkNodes(next.members.length, host.plugin(next.mechanism).entry, host.limits, options.purpose);
+      },
       openRealm: realms.open,
       storage: memoryStorage(),
       addressOf: () => '',

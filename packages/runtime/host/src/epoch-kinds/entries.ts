@@ -8,12 +8,12 @@ import {
   type StateEntry,
   type StateResult,
 } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import { outcomeOf } from '../driver/outcome-listener.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import { changesAny } from '../epoch/settings.ts';
 import { exportsState, isKeyed } from '../plugins/requests.ts';
 import type { Replica, Successor } from './epoch-kind.ts';
+import { checksLosses } from '../epoch/old-rules.ts';
 
 const PAGE = { limit: 4096, maxBytes: 4 * 1024 * 1024 } as const;
 
@@ -84,7 +84,7 @@ export async function sealedEntries(member: Replica, sealed: Uint8Array): Promis
 
 /** Whether the next mechanism gets the values as an application reads them, not as the sealed state exports them. */
 export function transfersReadableValues(member: Replica, next: Epoch): boolean {
-  return isKeyed(member.deps.plugin) && hasFeature(next.featureVersion, 'checkedLosses');
+  return isKeyed(member.deps.plugin) && checksLosses(next);
 }
 
 /** Returns the final state of a mechanism whose members all seal with the same state. */

@@ -4,7 +4,7 @@ import type { KeyedValues } from '@hypersync/interface';
 import { encodeOffer, KeyValue, requestLimitsOf, Store } from '@hypersync/state';
 import { outcomeOf } from '../driver/outcome-listener.ts';
 import { convictedIn } from '../epoch/convictions.ts';
-import { featureVersionOf, hasCheckpoints, inlineQuotaOf, storeSettingsOf } from '../epoch/features.ts';
+import { inlineQuotaOf, storeSettingsOf } from '../epoch/features.ts';
 import { asPlainEntries } from './entries.ts';
 import type { EpochKind, OfferOptions, Replica, StateUsage, Successor } from './epoch-kind.ts';
 
@@ -45,8 +45,7 @@ export const LOG: EpochKind = {
 
   fitProblem: quotaProblem,
   importProblem: () => null,
-  maxValueBytes: (epoch) =>
-    Math.max(requestLimitsOf(featureVersionOf(epoch), epoch.store).requestBytes, LIMITS.proposalBytes),
+  maxValueBytes: (epoch) => Math.max(requestLimitsOf(epoch.store).requestBytes, LIMITS.proposalBytes),
   takeFrom: (machine) => machine.entries?.() ?? [],
   restore: async () => null,
   offer: proposeInitialState,
@@ -65,12 +64,9 @@ function usageOf({ state: { machine }, genesis }: Replica): StateUsage | null {
  */
 async function quotaProblem(member: Replica, { epoch }: Successor): Promise<string | null> {
   const usage = await member.kind.usage(member);
-  const quota = hasCheckpoints(epoch) ? storeSettingsOf(epoch).quotaBytes : inlineQuotaOf(epoch);
+  const quota = storeSettingsOf(epoch).quotaBytes;
   if (usage === null || quota >= Math.min(usage.bytes, usage.quotaBytes)) return null;
-  const remedy = hasCheckpoints(epoch)
-    ? 'choose a larger quota with hypersync quota'
-    : 'set a larger maxSnapshotBytes, or run hypersync feature-version raise';
-  return `The state has ${formatSize(usage.bytes)}, which exceeds the new quota of ${formatSize(quota)}. Delete keys, or ${remedy}.`;
+  return `The state has ${formatSize(usage.bytes)}, which exceeds the new quota of ${formatSize(quota)}. Delete keys, or choose a larger quota with hypersync quota.`;
 }
 
 /**

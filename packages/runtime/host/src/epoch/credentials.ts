@@ -4,7 +4,6 @@
  */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { EXPIRY_GRACE_MS, isClientKey, KEY_RECORD, mergeKeyRecords, type KeyRecord } from '@hypersync/base/key-records';
-import { hasFeature } from '@hypersync/kv-model';
 import { encodeEpoch, type Epoch } from './epoch.ts';
 import { packKey } from './packed-keys.ts';
 import type { RevokedKey } from './security-settings.ts';
@@ -38,16 +37,11 @@ export function memberKeysOf(epoch: Epoch, member: string): readonly string[] {
 /**
  * Gives the request for an epoch the keys of `current`, merged with further records.
  *
- * @throws HS-2019 below feature version 5, and HS-1007 for an invalid record.
  * @throws HS-2053 if the epoch would add a member whose keys are revoked.
  * @throws HS-1008 if the revocations do not fit.
  */
 export function withCredentials(next: Epoch, current: Epoch, added: readonly KeyRecord[] = []): Epoch {
   if (current.credentials === undefined && added.length === 0) return next;
-  if (!hasFeature(next.featureVersion, 'keyRecords'))
-    throw new HyperSyncError(codes.unsupportedOperation, 'A cluster needs feature version 5 to record credentials.', {
-      hint: 'Upgrade every member, and then run hypersync feature-version raise.',
-    });
   if (!added.every(KEY_RECORD)) throw new HyperSyncError(codes.invalidConfiguration, 'A key record is invalid.');
 
   const credentials = keyRecordsOf({ ...next, credentials: mergeKeyRecords(keyRecordsOf(current), added) });

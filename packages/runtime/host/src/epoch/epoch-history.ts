@@ -1,6 +1,6 @@
 /**
- * @file The members, keys and voting weights of past epochs, which are needed to verify their certificates. From
- * feature version 3 on, each genesis carries this history, so it reaches every member that enters the epoch.
+ * @file The members, keys and voting weights of past epochs, which are needed to verify their certificates. Each
+ * genesis carries this history, so it reaches every member that enters the epoch.
  *
  * The history is a list of segments, oldest first, each of which can be decoded alone. A segment is a list of periods:
  *
@@ -11,10 +11,10 @@
  */
 import { canonicalJson, LIMITS } from '@hypersync/base';
 import { AbiReader, AbiWriter } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
-import { hasHistory, type ClusterMember, type Epoch, type Genesis } from './epoch.ts';
+import { type ClusterMember, type Epoch, type Genesis } from './epoch.ts';
 import { capsStakes } from './fault-model.ts';
 import { mechanismConfigOf } from './features.ts';
+import { capsAllVotes, hasHistory } from './old-rules.ts';
 
 /** Consecutive epochs that have the same mechanism, settings, members and voting weights. */
 export interface EpochPeriod {
@@ -89,7 +89,7 @@ export function votersOf({ members }: Epoch): EpochPeriod['members'] {
 function withEpoch(periods: readonly EpochPeriod[], epoch: Epoch): readonly EpochPeriod[] {
   const { number, mechanism } = epoch;
   // A verifier learns from the settings which votes count.
-  const isStrict = capsStakes(epoch) && hasFeature(epoch.featureVersion, 'cappedVotes');
+  const isStrict = capsStakes(epoch) && capsAllVotes(epoch);
   const config = { ...mechanismConfigOf(epoch), ...(isStrict && { onlyCappedVotes: true }) };
   const own = { firstEpoch: number, lastEpoch: number, mechanism, config, members: votersOf(epoch) };
   const last = periods.at(-1);

@@ -20,7 +20,6 @@ import {
   type Lineage,
   type NodeId,
 } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import {
   decodeCheckpoint,
   encodeCheckpoint,
@@ -41,6 +40,7 @@ import { isEpochIdentity, type EpochIdentity } from './identity.ts';
 import { packKey, unpackKey } from './packed-keys.ts';
 import { isSecurityRecord, type SecurityRecord } from './security-settings.ts';
 import { isUpgradePolicy, type UpgradePolicy } from './upgrade-policy.ts';
+import { fitsFeatureVersion, hasHistory, hasRevision, namesVersion } from './old-rules.ts';
 
 /** A member of the cluster, with the address and key by which the others reach and authenticate it. */
 export interface ClusterMember {
@@ -70,25 +70,24 @@ export interface Epoch extends EpochIdentity {
   /** All settings, including defaults, because members may run plugin versions with different defaults. */
   readonly config: PlainConfig;
   /**
-   * The names of the settings that the operator has chosen, sorted. The others follow the vendor's defaults. Requires
-   * feature version 5.
+   * The names of the settings that the operator has chosen, sorted. The others follow the vendor's defaults.
    */
   readonly chosen?: readonly string[];
-  /** The mechanism's own format; absent for format 1. Requires feature version 5. */
+  /** The mechanism's own format; absent for format 1. */
   readonly format?: number;
   /** The members, sorted by ID. */
   readonly members: readonly ClusterMember[];
-  /** The cluster feature version; absent for version 1. */
+  /** The cluster feature version. Read it with `featureVersionOf`, because the oldest records lack it. */
   readonly featureVersion?: number;
-  /** The settings of the built-in store that differ from the defaults. Requires feature version 2. */
+  /** The settings of the built-in store that differ from the defaults. */
   readonly store?: Partial<StoreSettings>;
-  /** Present if governance is enabled. Requires feature version 2. */
+  /** Present if governance is enabled. */
   readonly governance?: GovernanceRecord;
-  /** Present if unattended upgrades are enabled. Requires feature version 3. */
+  /** Present if unattended upgrades are enabled. */
   readonly unattended?: UpgradePolicy;
-  /** Present if the cluster, and not each member's files, decides the security settings. Requires feature version 3. */
+  /** Present if the cluster, and not each member's files, decides the security settings. */
   readonly security?: SecurityRecord;
-  /** @internal The keys that the issuer has certified. Read them with `keyRecordsOf`. Requires feature version 5. */
+  /** @internal The keys that the issuer has certified. Read them with `keyRecordsOf`. */
   readonly credentials?: readonly KeyRecord[];
 }
 
@@ -141,13 +140,13 @@ export interface Genesis {
    */
   readonly convictions?: readonly Convicted[] | undefined;
   /**
-   * From feature version 2 on, the revision that the built-in store had when the cluster last left total order. The
+   * The revision that the built-in store had when the cluster last left total order. The
    * store continues above it when the cluster returns. The default is 0.
    */
   readonly revision?: number | undefined;
   /** Present exactly if the epoch record has governance settings. */
   readonly ledger?: GovernanceLedger | undefined;
-  /** From feature version 3 on, the members and weights of earlier epochs, encoded as in `epoch-history.ts`. */
+  /** The members and weights of earlier epochs, encoded as in `epoch-history.ts`. */
   readonly history?: readonly Uint8Array[] | undefined;
 }
 
@@ -165,7 +164,7 @@ export interface EpochEntry {
 const KINDS = ['nothing', 'application', 'own', 'keyed', 'awaited', 'checkpoint', 'continued'] as const;
 
 /**
- * Encodes an epoch record as canonical JSON. From feature version 2 on, the record is nested beside its version, so
+ * Encodes an epoch record as canonical JSON. The record is nested beside its version, so
  * that a runtime which knows of no versions refuses it instead of ignoring the new fields.
  */
 export function encodeEpoch(record: Epoch): Uint8Array {
@@ -190,7 +189,7 @@ export function decodeEpoch(bytes: Uint8Array, source: string): Epoch {
       `${source} needs feature version ${featureVersion}, but this runtime supports only up to ${FEATURE_VERSION}.`,
     );
   if (featureVersion === undefined && isEpoch(value) && fitsFeatureVersion(value, 1)) return value;
-  if (isPositiveInteger(featureVersion) && hasFeature(featureVersion, 'versionedRecords')) {
+  if (isPositiveInteger(featureVersion) && namesVersion({ featureVersion })) {
     const epoch = withUnpackedKeys(packed);
     if (isEpoch(epoch) && fitsFeatureVersion(epoch, featureVersion)) return { ...epoch, featureVersion };
   }
@@ -200,21 +199,6 @@ export function decodeEpoch(bytes: Uint8Array, source: string): Epoch {
 function withUnpackedKeys(epoch: unknown): unknown {
   if (!isObject(epoch) || !Array.isArray(epoch['credentials'])) return epoch;
   return { ...epoch, credentials: epoch['credentials'].map(unpackKey) };
-}
-
-/** The feature that each optional field of an epoch record requires. */
-const FEATURE_OF_FIELD = [
-  ['store', 'versionedRecords'],
-  ['governance', 'versionedRecords'],
-  ['unattended', 'upgradePolicy'],
-  ['security', 'securitySettings'],
-  ['chosen', 'chosenSettings'],
-  ['format', 'ownFormats'],
-  ['credentials', 'keyRecords'],
-] as const;
-
-function fitsFeatureVersion(epoch: Epoch, version: number): boolean {
-  return FEATURE_OF_FIELD.every(([field, feature]) => epoch[field] === undefined || hasFeature(version, feature));
 }
 
 const isPositiveInteger = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) > 0;
@@ -262,8 +246,8 @@ const areSorted = (members: readonly ClusterMember[]): boolean =>
 
 /**
  * Encodes a genesis for storage, transfer and hashing: the epoch record as canonical JSON, the index of the state's
- * kind in `KINDS`, the state if that kind has one, the revision from feature version 2 on, the history from version 3
- * on, the ledger under governance, and the convictions if there are any.
+ * kind in `KINDS`, the state if that kind has one, the revision and the history unless an old epoch lacks them,
+ * the ledger under governance, and the convictions if there are any.
  */
 export function encodeGenesis(genesis: Genesis): Uint8Array {
   const { epoch, transferred, convictions = [], revision = 0, history = [], ledger } = genesis;
@@ -282,7 +266,7 @@ export function encodeGenesis(genesis: Genesis): Uint8Array {
     writeLineage(writer, transferred.lineage);
     writeMarks(writer, transferred.marks);
   }
-  if (hasFeature(epoch.featureVersion, 'revisionedStore')) writer.uint(revision);
+  if (hasRevision(epoch)) writer.uint(revision);
   if (hasHistory(epoch)) writer.list(history, (segment) => writer.bytes(segment));
   if (ledger !== undefined) writeLedger(writer, ledger);
   if (convictions.length > 0) writeConvictions(writer, convictions);
@@ -295,7 +279,7 @@ export function decodeGenesis(bytes: Uint8Array, source: string): Genesis {
     const reader = new AbiReader(bytes, true);
     const epoch = decodeEpoch(reader.bytes(), source);
     const transferred = readTransferredState(reader, KINDS[reader.byte()]);
-    const revision = hasFeature(epoch.featureVersion, 'revisionedStore') ? { revision: reader.uint() } : {};
+    const revision = hasRevision(epoch) ? { revision: reader.uint() } : {};
     const segments = hasHistory(epoch) ? reader.list(() => reader.bytes()) : [];
     const history = segments.length === 0 ? {} : { history: segments };
     const ledger = epoch.governance === undefined ? {} : { ledger: readLedger(reader) };
@@ -309,9 +293,6 @@ export function decodeGenesis(bytes: Uint8Array, source: string): Genesis {
     });
   }
 }
-
-/** Whether the genesis of this epoch carries the members and weights of the earlier ones. */
-export const hasHistory = ({ featureVersion }: Epoch): boolean => hasFeature(featureVersion, 'epochHistory');
 
 function readTransferredState(reader: AbiReader, kind: TransferredState['kind'] | undefined): TransferredState {
   switch (kind) {

@@ -1,6 +1,6 @@
 /** @file The fields of an epoch record that depend on its feature version. `FEATURES` lists what each version adds. */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import { hasFeature } from '@hypersync/kv-model';
+import { OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
 import { DEFAULT_STORE_SETTINGS, STORE_SETTING_RANGES, type StoreSettings } from '@hypersync/state';
 import { DEFAULT_SNAPSHOT_BYTES } from '../plugins/log-retention.ts';
 import { FEATURE_VERSION, isStoreSettings, type Epoch } from './epoch.ts';
@@ -10,20 +10,12 @@ import { isKnownTimeZone, isUpgradePolicy, type UpgradePolicy } from './upgrade-
 /** The fields of an epoch record that `nextFeatures` decides. */
 export type Features = Pick<Epoch, 'featureVersion' | 'store'>;
 
-/** Returns an epoch's feature version. A record without the field has version 1. */
+/** Returns an epoch's feature version. */
 export const featureVersionOf = (epoch: Pick<Epoch, 'featureVersion'>): number => epoch.featureVersion ?? 1;
-
-/** Whether the state is kept in checkpoints on disk, instead of passing through the mechanism. */
-export const hasCheckpoints = (epoch: Pick<Epoch, 'featureVersion'>): boolean =>
-  hasFeature(epoch.featureVersion, 'checkpoints');
-
-/** Whether one log entry may hold several writes. */
-export const hasPackedEntries = (epoch: Pick<Epoch, 'featureVersion'>): boolean =>
-  hasFeature(epoch.featureVersion, 'packedEntries');
 
 /**
  * Returns the fields with which an epoch record changes the feature version or the store's settings. A cluster that is
- * being bootstrapped has no `current`.
+ * being bootstrapped has no `current`. The version is at least the oldest that this release serves.
  *
  * @throws HS-1007 if the version or a setting is not possible.
  */
@@ -31,16 +23,16 @@ export function nextFeatures(
   current: Features | null,
   wanted: { [Name in keyof Features]?: Features[Name] | undefined },
 ): Features {
-  const lowest = featureVersionOf(current ?? {});
+  const lowest = Math.max(OLDEST_SERVED_VERSION, featureVersionOf(current ?? {}));
   const featureVersion = wanted.featureVersion ?? (current === null ? FEATURE_VERSION : lowest);
   const store = { ...current?.store, ...wanted.store };
   if (!Number.isInteger(featureVersion) || featureVersion < lowest || featureVersion > FEATURE_VERSION)
-    throw invalid(`The feature version must be from ${lowest} to ${FEATURE_VERSION}; it cannot be lowered.`);
-  if (Object.keys(store).length === 0) return hasFeature(featureVersion, 'versionedRecords') ? { featureVersion } : {};
-  if (!hasFeature(featureVersion, 'revisionedStore'))
-    throw invalid('The settings of the store need feature version 2.');
-  if (!hasFeature(featureVersion, 'etcdLimits') && (store.requestBytes ?? store.txnOperations) !== undefined)
-    throw invalid('The limits on the size of a request and of a transaction need feature version 3.');
+    throw new HyperSyncError(
+      codes.invalidConfiguration,
+      `Feature version ${featureVersion} is not possible: the lowest is ${lowest}, and the highest is ${FEATURE_VERSION}.`,
+      { hint: 'Leave out the setting feature_version, or the option featureVersion.' },
+    );
+  if (Object.keys(store).length === 0) return { featureVersion };
   if (isStoreSettings(store)) return { featureVersion, store };
   const ranges = Object.entries(STORE_SETTING_RANGES).map(([name, { min, max }]) => `${name} from ${min} to ${max}`);
   throw invalid(`The settings of the store are invalid. They are integers: ${ranges.join(', and ')}.`);
@@ -52,14 +44,12 @@ const invalid = (message: string): HyperSyncError => new HyperSyncError(codes.in
  * Adds the upgrade policy to the request for an epoch.
  *
  * @param change The new policy, or null to remove it. The default keeps that of `current`.
- * @throws HS-2019 below feature version 3.
  * @throws HS-2053 if the policy is invalid.
  */
 export function withUpgradePolicy(next: Epoch, current: Epoch, change: UpgradePolicy | null | undefined): Epoch {
   if (change === undefined)
     return current.unattended === undefined ? next : { ...next, unattended: current.unattended };
   if (change === null) return next;
-  requireUpgradePolicySupport(next);
   const refused = (problem: string): HyperSyncError =>
     new HyperSyncError(codes.migrationNotPossible, `${problem} Nothing has changed.`, {
       hint: 'Run hypersync upgrade auto --help for the settings of a policy.',
@@ -71,46 +61,13 @@ export function withUpgradePolicy(next: Epoch, current: Epoch, change: UpgradePo
 }
 
 /**
- * Checks that an epoch can hold a policy for unattended upgrades.
- *
- * @throws HS-2019 if an epoch of this feature version cannot hold an upgrade policy.
- */
-export function requireUpgradePolicySupport(epoch: Pick<Epoch, 'featureVersion'>): void {
-  const version = featureVersionOf(epoch);
-  if (hasFeature(version, 'upgradePolicy')) return;
-  throw new HyperSyncError(
-    codes.unsupportedOperation,
-    `Unattended upgrades need feature version 3, and this cluster is at ${version}.`,
-    { hint: 'Upgrade every member, and then run hypersync feature-version raise.' },
-  );
-}
-
-/**
  * Adds the security settings to the request for an epoch. Once a cluster has them, every later epoch does.
  *
  * @param change The new settings. The default keeps those of `current`.
- * @throws HS-2019 below feature version 3.
  * @throws HS-1007 if a setting is invalid, and HS-1008 if they are too large.
  */
 export function withSecurity(next: Epoch, current: Epoch, change: SecuritySettings | undefined): Epoch {
   if (change === undefined) return current.security === undefined ? next : { ...next, security: current.security };
-  const version = featureVersionOf(next);
-  if (!hasFeature(version, 'securitySettings'))
-    throw new HyperSyncError(
-      codes.unsupportedOperation,
-      `A cluster needs feature version 3 to decide its security settings, and this one is at ${version}.`,
-      {
-        hint: "Upgrade every member, and then run hypersync feature-version raise. Until then, edit each node's files.",
-      },
-    );
-  if (change.revoked !== undefined && !hasFeature(version, 'revokedKeys'))
-    throw new HyperSyncError(
-      codes.unsupportedOperation,
-      `A cluster needs feature version 4 to revoke a certificate, and this one is at ${version}.`,
-      {
-        hint: "Upgrade every member, and then run hypersync feature-version raise. Until then, use each node's token file.",
-      },
-    );
   if (!isSecuritySettings(change)) throw invalid('A security setting is missing, too long or invalid.');
   return { ...next, security: packSecurity(change) };
 }

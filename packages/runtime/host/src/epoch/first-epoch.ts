@@ -14,7 +14,7 @@ interface Founding {
 /** Returns the record of a cluster's first epoch, without governance. Every founder derives the same. */
 export function firstRecord(plugin: AdmittedPlugin, members: Epoch['members'], founding: Founding): Epoch {
   const features = nextFeatures(null, founding);
-  const settings = firstSettings(buildOf(plugin), founding.config ?? {}, features);
-  const format = firstFormat(plugin.descriptor, features);
+  const settings = firstSettings(buildOf(plugin), founding.config ?? {});
+  const format = firstFormat(plugin.descriptor);
   return { number: 1, mechanism: plugin.id, ...settings, members, ...features, ...format };
 }

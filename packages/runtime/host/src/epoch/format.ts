@@ -1,7 +1,6 @@
-/** @file The mechanism's own format, which an epoch record names from feature version 5 on. */
+/** @file The mechanism's own format, which an epoch record names. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import { formatsOf, type Descriptor } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import type { Epoch } from './epoch.ts';
 
 type Format = Pick<Epoch, 'format'>;
@@ -13,8 +12,8 @@ export const formatOf = ({ format = 1 }: Format): number => format;
  * Returns the format of a new cluster. It is the newest format, because the cluster has no earlier build to
  * roll back to.
  */
-export function firstFormat(descriptor: Descriptor, { featureVersion }: Pick<Epoch, 'featureVersion'>): Format {
-  return fieldFor(hasFeature(featureVersion, 'ownFormats') ? formatsOf(descriptor).max : 1);
+export function firstFormat(descriptor: Descriptor): Format {
+  return fieldFor(formatsOf(descriptor).max);
 }
 
 /**
@@ -23,12 +22,7 @@ export function firstFormat(descriptor: Descriptor, { featureVersion }: Pick<Epo
  *
  * @throws HS-1007 if the format is not possible.
  */
-export function nextFormat(
-  descriptor: Descriptor,
-  current: Epoch,
-  wanted: number | undefined,
-  { featureVersion }: Pick<Epoch, 'featureVersion'>,
-): Format {
+export function nextFormat(descriptor: Descriptor, current: Epoch, wanted: number | undefined): Format {
   const { id, version } = descriptor;
   const { min, max } = formatsOf(descriptor);
   const lowest = id === current.mechanism ? formatOf(current) : min;
@@ -38,10 +32,6 @@ export function nextFormat(
       codes.invalidConfiguration,
       `The format of ${id} ${version} must be from ${lowest} to ${max}; it cannot be lowered.`,
     );
-  if (format > 1 && !hasFeature(featureVersion, 'ownFormats'))
-    throw new HyperSyncError(codes.invalidConfiguration, `Format ${format} of ${id} needs feature version 5.`, {
-      hint: 'Upgrade every member, and then run hypersync feature-version raise.',
-    });
   return fieldFor(format);
 }
 

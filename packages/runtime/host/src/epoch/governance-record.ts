@@ -1,4 +1,4 @@
-/** @file What governance adds to the epoch record and the genesis. Both parts require feature version 2. */
+/** @file What governance adds to the epoch record and the genesis. */
 import type { AbiReader, AbiWriter, NodeId } from '@hypersync/interface';
 
 /** The settings of governance that an administrator chooses. */

@@ -16,9 +16,9 @@ import {
   textUpTo,
 } from '@hypersync/base/shape';
 import type { NodeId } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
+import { hasIdentity } from './old-rules.ts';
 
-/** The identity of a cluster and its members in an epoch record. All fields require feature version 4. */
+/** The identity of a cluster and its members in an epoch record. */
 export interface EpochIdentity {
   /** The first epoch follows from the configuration and lacks the ID, so read `Node.clusterId` instead. */
   readonly clusterId?: string;
@@ -48,11 +48,6 @@ export const isEpochIdentity = record<EpochIdentity>({
   ),
   recoveredIn: optional(count),
 });
-
-/** Whether an epoch's feature version supports cluster IDs and storage IDs. */
-export function hasIdentity({ featureVersion }: Pick<IdentifiedEpoch, 'featureVersion'>): boolean {
-  return hasFeature(featureVersion, 'clusterIdentity');
-}
 
 /** Returns the storage ID with which the epoch has admitted a member, or null if the record names none. */
 export function storageIdIn({ incarnations: storageIds = {} }: EpochIdentity, member: NodeId): string | null {
@@ -133,7 +128,7 @@ export interface IdentityReport {
   readonly lacksWrites?: boolean;
   /** The members that the sender cannot count on. Omitted if there are none, or its epoch has no rounds. */
   readonly unreached?: readonly NodeId[];
-  /** The phase of the sender's lifecycle. Release 0.4.0 omits it. */
+  /** The phase of the sender's lifecycle. */
   readonly phase?: string;
   /** The ID that the sender has or remembers. */
   readonly clusterId: string | null;
@@ -156,7 +151,7 @@ export interface IdentityReport {
   readonly refusal: RejoinRefusal | null;
   /** Whether the sender reaches a quorum of members with data. Only a peer without data is told. */
   readonly hasQuorum?: boolean;
-  /** Whether a write sent to the sender can commit. Release 0.4.0 omits it. */
+  /** Whether a write sent to the sender can commit. */
   readonly isReady?: boolean;
 }
 

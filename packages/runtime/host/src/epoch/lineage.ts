@@ -8,11 +8,11 @@ import {
   type VersionVector,
   type Writer,
 } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import type { ClusterMember, Epoch, Genesis, LogMark } from './epoch.ts';
 import { periodsSince } from './epoch-history.ts';
 import type { StartHistory } from './peer-messages.ts';
 import { changesAny } from './settings.ts';
+import { allowsAbsence } from './old-rules.ts';
 
 interface RunningEpoch {
   readonly genesis: Genesis;
@@ -21,7 +21,7 @@ interface RunningEpoch {
 
 /** Whether a majority can continue this epoch. */
 export function isContinuable({ genesis, descriptor }: RunningEpoch): boolean {
-  return descriptor.capabilities.continues !== undefined && hasFeature(genesis.epoch.featureVersion, 'absentMembers');
+  return descriptor.capabilities.continues !== undefined && allowsAbsence(genesis.epoch);
 }
 
 /** Whether `next` can continue this epoch, because it changes nothing that the stored state depends on. */

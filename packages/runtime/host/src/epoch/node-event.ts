@@ -53,6 +53,8 @@ export type NodeEvent =
   | { readonly type: 'migration-failed'; readonly node: NodeId; readonly to: string; readonly error: HyperSyncError }
   /** The node has saved the data that the migration which ends this epoch drops or changes. */
   | { readonly type: 'data-saved'; readonly node: NodeId; readonly epoch: number; readonly file: string }
+  /** The node has copied its files, before the members raise a feature version that this release does not serve. */
+  | { readonly type: 'backup-saved'; readonly node: NodeId; readonly directory: string }
   /** The node started or finished fetching a checkpoint, because it has joined or is too far behind for the log. */
   | { readonly type: 'state-transfer'; readonly node: NodeId; readonly isFinished: boolean }
   /** The node found damage in its data, or a difference from the state of other members. */

@@ -7,13 +7,13 @@
  */
 import { codes, HyperSyncError } from '@hypersync/base';
 import { currentSettings, type Descriptor, type MechanismInit } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import type { Realm } from '@hypersync/sandbox';
 import { canonicalSettings } from '@hypersync/settings';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import { configProblems, plainConfig, type PlainConfig } from '../plugins/config.ts';
 import type { Epoch } from './epoch.ts';
 import { mechanismConfigOf } from './features.ts';
+import { namesChosenSettings, passesVersion } from './old-rules.ts';
 
 type Value = PlainConfig[string];
 type Settings = Pick<Epoch, 'config' | 'chosen'>;
@@ -46,13 +46,9 @@ export function buildOf({ descriptor, entry }: AdmittedPlugin): Build {
  *
  * @throws HS-2015 if a value is not a scalar.
  */
-export function firstSettings(
-  build: Build,
-  given: Readonly<Record<string, unknown>>,
-  features: Pick<Epoch, 'featureVersion'>,
-): Settings {
+export function firstSettings(build: Build, given: Readonly<Record<string, unknown>>): Settings {
   const chosen = plainConfig(currentSettings(build.descriptor, canonicalSettings(given)));
-  return nextSettings(build, { config: build.defaults }, chosen, features);
+  return nextSettings(build, { config: build.defaults }, chosen);
 }
 
 /**
@@ -64,7 +60,6 @@ export function nextSettings(
   build: Build,
   current: Recorded,
   changes: Readonly<Record<string, Value | null>>,
-  { featureVersion }: Pick<Epoch, 'featureVersion'>,
 ): Settings {
   const { descriptor, defaults } = build;
   const config = new Map(Object.entries(current.config));
@@ -82,8 +77,7 @@ export function nextSettings(
     if (wanted === null) chosen.delete(key);
     else chosen.add(key);
   }
-  const isRecorded = chosen.size > 0 && hasFeature(featureVersion, 'chosenSettings');
-  return { config: Object.fromEntries(config), ...(isRecorded && { chosen: [...chosen].sort() }) };
+  return { config: Object.fromEntries(config), ...(chosen.size > 0 && { chosen: [...chosen].sort() }) };
 }
 
 /** Returns the settings without former names, for an epoch that earlier builds cannot run anyway. */
@@ -105,7 +99,7 @@ export function settingsInForce(build: Build, epoch: Recorded): readonly Setting
 
 /** Lists the settings that follow the vendor, and do not have the installed release's default yet. */
 export function pendingDefaults(build: Build, epoch: Recorded): readonly SettingInForce[] {
-  if (!hasFeature(epoch.featureVersion, 'chosenSettings')) return [];
+  if (!namesChosenSettings(epoch)) return [];
   return settingsInForce(build, epoch).filter((one) => one.source === 'vendor' && one.value !== one.default);
 }
 
@@ -129,9 +123,8 @@ export async function setupToRun(
   epoch: Epoch,
 ): Promise<Pick<MechanismInit, 'config' | 'featureVersion' | 'format'>> {
   const { featureVersion = 1, format } = epoch;
-  const isPassed = hasFeature(featureVersion, 'featureVersionInInit') && plugin.predatesFeatureVersion !== true;
   const config = await settingsToRun(plugin, realm, epoch);
-  return { config, ...(isPassed && { featureVersion }), ...(format !== undefined && { format }) };
+  return { config, ...(passesVersion(epoch) && { featureVersion }), ...(format !== undefined && { format }) };
 }
 
 /**
@@ -145,7 +138,7 @@ export async function settingsProblemOf(plugin: AdmittedPlugin, realm: Realm, ep
   const resets = Object.fromEntries(pending.map(({ name }) => [name, null]));
   const candidates = [
     ['the settings in force', epoch],
-    ['its new defaults', { ...epoch, chosen: [], ...nextSettings(build, epoch, resets, epoch) }],
+    ['its new defaults', { ...epoch, chosen: [], ...nextSettings(build, epoch, resets) }],
   ] as const;
   for (const [subject, one] of candidates) {
     const [problem] = await configProblems(realm, await settingsToRun(plugin, realm, one), epoch.members.length);
@@ -162,14 +155,14 @@ export function changesAny(descriptor: Descriptor, names: readonly string[], fro
 }
 
 /**
- * Returns the names of the settings that the operator has chosen. Below the feature version that records these names,
+ * Returns the names of the settings that the operator has chosen. If the epoch does not record these names,
  * every value that differs from the default counts as chosen.
  */
 function chosenIn(
   { descriptor, defaults }: Build,
   { config, chosen = [], featureVersion }: Recorded,
 ): readonly string[] {
-  if (hasFeature(featureVersion, 'chosenSettings')) return chosen;
+  if (namesChosenSettings({ featureVersion })) return chosen;
   return Object.keys(config).filter((key) => config[key] !== valueIn(defaults, currentName(descriptor, key) ?? key));
 }
 

@@ -1,10 +1,10 @@
 import { WeightedVotingSystem } from '@hypersync/governance';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import type { EpochRules } from '@hypersync/state';
 import type { Epoch } from './epoch.ts';
 import { capsStakes, faultModelOf, votingMembers } from './fault-model.ts';
 import { featureVersionOf, storeSettingsOf } from './features.ts';
+import { capsAllVotes } from './old-rules.ts';
 
 /**
  * Returns the rules of the built-in store in an epoch. Under the Byzantine fault model, a lease expires only when
@@ -22,13 +22,12 @@ export function storeRulesOf(epoch: Epoch, descriptor: Descriptor): EpochRules {
 }
 
 /**
- * Returns the members with the weights that count for the expiry of a lease. Below feature version 5, capped stakes
- * keep their rounding remainders, as in earlier releases. Members of all releases must expire a lease at the same log
- * entry, and one millionth of the weight can decide whether a third is exceeded.
+ * Returns the members with the weights that count for the expiry of a lease. In an old epoch, capped stakes keep their
+ * rounding remainders. A replay must expire a lease at the same log entry as the release that wrote the log, and one
+ * millionth of the weight can decide whether a third is exceeded.
  */
 function expiryVoters(epoch: Epoch, descriptor: Descriptor): readonly Member[] {
-  if (!capsStakes(epoch) || hasFeature(epoch.featureVersion, 'cappedVotes'))
-    return votingMembers(faultModelOf(descriptor, epoch));
+  if (!capsStakes(epoch) || capsAllVotes(epoch)) return votingMembers(faultModelOf(descriptor, epoch));
   const voting = new WeightedVotingSystem({ minimumStake: 1n });
   for (const { id, weight } of epoch.members) voting.registerNode(id, BigInt(weight));
   return voting.calculateWeights().map(({ nodeId, weight }) => ({ id: nodeId, weight }));

@@ -19,7 +19,7 @@ export function threatOf(genesis: History): Threat {
  * Replays the committed convictions, each of which counts from the following epoch on, so the result is the same on
  * every member and after a restart.
  */
-export function adaptiveQuorumOf({ epoch, convictions = [] }: History): AdaptiveQuorumManager {
+function adaptiveQuorumOf({ epoch, convictions = [] }: History): AdaptiveQuorumManager {
   // Convicted members have left the epoch, but belong to the population of which the detection rate is a share.
   const population = new Set([...epoch.members.map(({ id }) => id), ...convictions.map(({ member }) => member)]);
   const quorum = new AdaptiveQuorumManager([...population].map((id) => ({ id, weight: 1 })));

@@ -1,4 +1,4 @@
-/** @file The policy of unattended upgrades, as the epoch record holds it from feature version 3 on. */
+/** @file The policy of unattended upgrades, as the epoch record holds it. */
 
 export const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;
 export type Weekday = (typeof WEEKDAYS)[number];

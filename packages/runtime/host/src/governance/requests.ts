@@ -1,7 +1,6 @@
 /** @file Builds and checks the governance part of a request to end an epoch. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Descriptor } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import type { ClusterMember, Epoch, Genesis } from '../epoch/epoch.ts';
 import {
   DEFAULT_GOVERNANCE,
@@ -62,7 +61,7 @@ export function withGovernance(
 ): Epoch {
   const present = current?.epoch.governance;
   if (change === null || (change === undefined && present === undefined)) return next;
-  if (present === undefined) requireGovernable(next, descriptor);
+  if (present === undefined) requireGovernable(descriptor);
   const governance = { ...settingsOf(present ?? DEFAULT_GOVERNANCE), ...change };
   if (!isGovernanceRecord(governance)) {
     const ranges = Object.entries(GOVERNANCE_RANGES).map(([name, { min, max }]) => `${name} from ${min} to ${max}`);
@@ -72,16 +71,12 @@ export function withGovernance(
   return { ...next, governance };
 }
 
-function requireGovernable({ featureVersion }: Epoch, descriptor: Descriptor): void {
+function requireGovernable(descriptor: Descriptor): void {
   if (!isGovernable(descriptor))
     throw new HyperSyncError(
       codes.governanceUnavailable,
       `Governance needs a Byzantine total-order mechanism, which "${descriptor.id}" is not.`,
     );
-  if (!hasFeature(featureVersion, 'governance'))
-    throw new HyperSyncError(codes.governanceUnavailable, 'Governance needs feature version 2, not 1.', {
-      hint: 'Upgrade every member, and then run hypersync feature-version raise.',
-    });
 }
 
 function checkStakes(

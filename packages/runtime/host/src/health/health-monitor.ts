@@ -18,10 +18,11 @@ import {
   type Unreadiness,
 } from './health.ts';
 import { MemberProgress, type ProgressDeps } from './member-progress.ts';
-import { supportOf } from './peer-status.ts';
 import { TICK_MS } from './running-clock.ts';
 import { SelfCheck, type SelfCheckDeps } from './self-check.ts';
 import { StatusExchange, type ExchangeDeps, type OwnStatus } from './status-exchange.ts';
+import { featureVersionOf } from '../epoch/features.ts';
+import { isOldEpoch } from '../epoch/old-rules.ts';
 
 /** The state of the node that a {@link HealthMonitor} observes. */
 export interface MonitoredNode {
@@ -60,6 +61,8 @@ export class HealthMonitor {
   readonly exchange: StatusExchange;
   readonly progress: MemberProgress;
   readonly selfCheck: SelfCheck;
+  /** What the members of an old epoch wait for before they raise the feature version, in full sentences. */
+  awaitedForRaise = 'The members raise it once all of them run this release.';
   readonly #deps: MonitorDeps;
   /** Distinguishes this process from earlier ones on the same data directory. */
   readonly #run: number;
@@ -172,7 +175,16 @@ export class HealthMonitor {
       isAsking,
       leaderHasQuorum,
       members,
+      oldEpoch: this.oldEpochProblem,
     });
+  }
+
+  /** Why the node takes no requests, if it is in an old epoch; otherwise null. */
+  get oldEpochProblem(): string | null {
+    const { self, node } = this.#deps;
+    const epoch = node.isMember ? node.member.genesis.epoch : null;
+    if (epoch === null || !isOldEpoch(epoch)) return null;
+    return `Node "${self}" takes no requests while the cluster is at feature version ${featureVersionOf(epoch)}. ${this.awaitedForRaise}`;
   }
 
   get unreadiness(): Unreadiness | null {
@@ -214,16 +226,11 @@ export class HealthMonitor {
     return this.#deps.node.absenceOf(peer);
   }
 
-  /** Returns what a member's build supports, or null if it sends no reports. */
+  /** Returns what a member's build supports, or null if it has declared nothing. */
   supportOf(id: NodeId): FeatureSupport | null {
-    const { self, node, reporting } = this.#deps;
+    const { self, reporting } = this.#deps;
     if (id === self && reporting !== undefined) return this.#ownSupport();
-    return supportOf(this.exchange.of(id), node.member.descriptor.id);
-  }
-
-  /** Returns the newest feature version that a peer's runtime declares, or null if it declares none. */
-  declaredVersionOf(peer: NodeId): number | null {
-    return this.exchange.of(peer).build?.declared?.runtime ?? null;
+    return this.exchange.of(id).build?.declared ?? null;
   }
 
   /** Records the outcome of this node's preflight checks for an epoch, which the other members then learn. */

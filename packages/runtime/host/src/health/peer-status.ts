@@ -1,9 +1,4 @@
 /** @file The one record of what a peer has last announced about its build, its progress and its health. */
-import {
-  isIdentifyingCall,
-  releasedPeerFeatureVersion,
-  releasedPluginFeatureVersion,
-} from '@hypersync/manifest/builds';
 import type { Vitals } from '../epoch/messages/vitals.ts';
 import type { FeatureSupport, FrontierReport, PeerMessage, Progress, StartHistory } from '../epoch/peer-messages.ts';
 
@@ -14,13 +9,9 @@ import type { FeatureSupport, FrontierReport, PeerMessage, Progress, StartHistor
 interface Build {
   readonly run: number;
   readonly declared?: FeatureSupport;
-  readonly versions?: Pick<Progress, 'runtime' | 'plugin'>;
-  readonly hasMadeIdentifyingCall?: boolean;
 }
 
-/**
- * The last announcements of one peer. A field is missing until the peer has sent it. Nodes of release 0.1.0 send none.
- */
+/** The last announcements of one peer. A field is missing until the peer has sent it. */
 export interface PeerStatus {
   readonly build?: Build;
   /** `at` is the time of its arrival. */
@@ -32,23 +23,10 @@ export interface PeerStatus {
 
 /** Returns the status after a control message, or the same object if the message says nothing about the build. */
 export function withBuild(status: PeerStatus, message: PeerMessage): PeerStatus {
-  const { build } = status;
-  const ofRun = (run: number): Build => (build?.run === run ? build : { run });
   if (message.t === 'supports') {
     const { run, runtime, plugin } = message;
-    return { ...status, build: { ...ofRun(run), declared: { runtime, plugin } } };
+    return { ...status, build: { run, declared: { runtime, plugin } } };
   }
-  if (message.t === 'progress') return { ...status, build: { ...ofRun(message.run), versions: message } };
-  const identifiesBuild = message.t === 'call' && build !== undefined && isIdentifyingCall(message.topic);
-  return identifiesBuild ? { ...status, build: { ...build, hasMadeIdentifyingCall: true } } : status;
-}
-
-/** Returns what a peer that runs `mechanism` supports, or null if it has neither declared nor reported anything. */
-export function supportOf({ build }: PeerStatus, mechanism: string): FeatureSupport | null {
-  if (build?.declared !== undefined) return build.declared;
-  if (build?.versions === undefined) return null;
-  return {
-    runtime: releasedPeerFeatureVersion(build.versions.runtime, build.hasMadeIdentifyingCall === true),
-    plugin: releasedPluginFeatureVersion(mechanism, { version: build.versions.plugin, files: [] }),
-  };
+  const isNewRun = message.t === 'progress' && message.run !== status.build?.run;
+  return isNewRun ? { ...status, build: { run: message.run } } : status;
 }

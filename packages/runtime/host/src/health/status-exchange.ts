@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Lane, NodeId } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import type { Declaration, PeerMessage, Progress, StatusMessage } from '../epoch/peer-messages.ts';
 import { intervalFor } from '../primitives/repeat-interval.ts';
 import { MAX_LAG_MS } from './head-history.ts';
@@ -12,7 +11,7 @@ export const REPORT_MS = 1000;
 
 /** What a node announces of itself, in this order. */
 export interface OwnStatus {
-  /** The declaration comes first, so that a peer never assumes that the node runs an older release. */
+  /** The declaration comes first, because it names the run to which the others belong. */
   readonly declaration: Declaration;
   readonly starts: Extract<StatusMessage, { t: 'starts' }> | null;
   readonly progress: Progress;
@@ -101,7 +100,7 @@ export class StatusExchange {
     for (const peer of peers) {
       const sent = this.#sent.get(peer) ?? {};
       const last = sent[message.t];
-      if (last?.text === text && now - last.at < this.#repeatMsFor(peer) - TICK_MS / 2) continue;
+      if (last?.text === text && now - last.at < intervalFor(this.#deps.peerCount(), REPORT_MS) - TICK_MS / 2) continue;
       if (this.#deps.send(peer, message, 'control')) this.#sent.set(peer, { ...sent, [message.t]: { text, at: now } });
     }
   }
@@ -157,14 +156,5 @@ export class StatusExchange {
     if (!isDeepStrictEqual({ ...progress, records, applied }, last)) return true;
     const hasAdvanced = progress.records !== records || progress.applied !== applied;
     return elapsedMs >= (hasAdvanced ? this.paceMs : REPORT_MS);
-  }
-
-  /**
-   * Returns the interval at which a peer gets an unchanged status. A released node regards a report as outdated after
-   * `MAX_LAG_MS`, whatever the size of its cluster.
-   */
-  #repeatMsFor(peer: NodeId): number {
-    const version = this.of(peer).build?.declared?.runtime;
-    return hasFeature(version, 'pacedStatus') ? intervalFor(this.#deps.peerCount(), REPORT_MS) : REPORT_MS;
   }
 }

@@ -178,8 +178,7 @@ export class Comparison {
   }
 
   /**
-   * Sends this node's list of checkpoints to the peers, and asks for theirs. Nodes of release 0.2.0 list their
-   * checkpoints only when asked.
+   * Sends this node's list of checkpoints to the peers, and asks for theirs.
    */
   #exchangeLists(member: EpochMember): void {
     const epochs = this.#context.epochs();

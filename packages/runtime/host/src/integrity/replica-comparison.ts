@@ -11,7 +11,6 @@ import {
 import { outcomeOf } from '../driver/outcome-listener.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { frontierOf, includesWrites } from '../epoch/lineage.ts';
-import { acceptsRequests } from '../plugins/requests.ts';
 import { currentMember, pause, type IntegrityContext } from './context.ts';
 import type { Round } from './digest-exchange.ts';
 
@@ -40,8 +39,8 @@ interface Replica {
 type ComparedReplicas = Pick<Round, 'digests' | 'problems'>;
 
 /** Whether a member's mechanism can report a digest of its own state. */
-export function hasReplicaDigest({ descriptor, deps }: EpochMember): boolean {
-  return descriptor.capabilities.continues !== undefined && acceptsRequests(deps.plugin);
+export function hasReplicaDigest({ descriptor }: EpochMember): boolean {
+  return descriptor.capabilities.continues !== undefined;
 }
 
 /** Compares the states of members under causal or eventual consistency, once they have the same writes. */

@@ -3,7 +3,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { sha512Hex, toUtf8 } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Epoch } from '../epoch/epoch.ts';
-import { foundingEpochOf, hasIdentity, storageIdIn, withIdentity } from '../epoch/identity.ts';
+import { foundingEpochOf, storageIdIn, withIdentity } from '../epoch/identity.ts';
+import { hasIdentity } from '../epoch/old-rules.ts';
 import {
   clusterIdOf,
   connectedOf,

@@ -2,7 +2,8 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { rebuildSteps, sentence, site, steps, unprovenEpochSteps } from '@hypersync/base/steps';
 import type { NodeId } from '@hypersync/interface';
-import { hasIdentity, type IdentityAlarm, type RejoinRefusal } from '../epoch/identity.ts';
+import { type IdentityAlarm, type RejoinRefusal } from '../epoch/identity.ts';
+import { hasIdentity } from '../epoch/old-rules.ts';
 import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import type { Condition } from '../health/health.ts';
 import { refusalCodeOf } from '../primitives/link-problems.ts';
@@ -153,20 +154,10 @@ function nextStep(node: Lifecycle): string {
   if ((isRefused && connected.length === 0) || isRefusedByLaterEpoch(node))
     return `The members do not list it. To make it a member, ${steps().admit}. To retire it, ${steps().retire}.`;
   if (intact.length > 0 && intact.every((id) => peerOf(node, id).report?.clusterId == null) && hasQuorum(node))
-    return stepWithoutIdentity(node);
+    return `The cluster's feature version is too old for that. On another member, run hypersync members remove ${node.setup.self}, which raises the version. Then ${steps().admit}.`;
   if (awaitsAdmission(node) && !node.setup.identity!.rejoins)
     return `Rejoining is turned off. ${sentence(steps().enable('rejoin'))}`;
   return quorumStep(node);
-}
-
-/**
- * Returns the advice for a cluster below feature version 4. Under a mechanism without a quorum, raising the version is
- * no option, because it needs the writes of every member, including this node.
- */
-function stepWithoutIdentity(node: Lifecycle): string {
-  if (commitsLocally(knownClusterOf(node).descriptor))
-    return 'That needs feature version 4. Add a node with a new name, and remove this one with --allow-weaker.';
-  return 'That needs feature version 4. Upgrade every member, and run hypersync feature-version raise on another one, which readmits it. Or add a node with a new name, and remove this one.';
 }
 
 /**

@@ -2,13 +2,8 @@
 import type { Descriptor, NodeId } from '@hypersync/interface';
 import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
 import { faultModelOf, faultyStores, includesHonestMember, type FaultModel } from '../epoch/fault-model.ts';
-import {
-  foundingEpochOf,
-  hasIdentity,
-  storageIdIn,
-  type IdentityReport,
-  type MemberStatus,
-} from '../epoch/identity.ts';
+import { foundingEpochOf, storageIdIn, type IdentityReport, type MemberStatus } from '../epoch/identity.ts';
+import { hasIdentity } from '../epoch/old-rules.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { isConnectionRefused } from '../primitives/link-problems.ts';
@@ -113,7 +108,7 @@ export function isQuorum(node: Lifecycle, ids: readonly NodeId[]): boolean {
   return quorumOf(cluster.descriptor, cluster).isMetBy(ids);
 }
 
-/** Whether a peer has its data. Nodes before release 0.4.0 send no reports, and count as having it. */
+/** Whether a peer has its data. One that has sent no report counts as having it. */
 export function hasData(node: Lifecycle, id: NodeId): boolean {
   return (peerOf(node, id).report?.status ?? 'member') === 'member';
 }

@@ -12,7 +12,7 @@ export type Announcement = Extract<PeerMessage, { t: 'at' }>;
 export interface Introduction {
   /** Empty if the peer does not vote. */
   readonly storageId: string;
-  /** Null if the peer does not vote, has no ID, or runs release 0.4.0 or an earlier one. */
+  /** Null if the peer does not vote or has no ID. */
   readonly clusterId: string | null;
   /** The epoch of the peer's data; 0 while it waits for one. */
   readonly epoch: number;

@@ -3,7 +3,7 @@
  * that ID, and waits for an epoch that names the ID. `readmitting.ts` has the other members' side.
  */
 import { toHex } from '@hypersync/base';
-import { hasIdentity } from '../epoch/identity.ts';
+import { hasIdentity } from '../epoch/old-rules.ts';
 import { isOldCopy } from './admission.ts';
 import { restartCatchingUp } from './catching-up.ts';
 import { stateLostError, waitingError } from './errors.ts';

@@ -1,7 +1,8 @@
 /** @file How a node gets into an epoch: at its start, and whenever it is offered a later one. */
 import type { StoredExclusion } from '../datadir/exclusion-file.ts';
 import type { Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
-import { foundingEpochOf, hasIdentity, replacedBetween } from '../epoch/identity.ts';
+import { foundingEpochOf, replacedBetween } from '../epoch/identity.ts';
+import { hasIdentity } from '../epoch/old-rules.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { hasSuccessorIn, isOldCopy, judgeEntry, remember } from './admission.ts';

@@ -6,7 +6,6 @@ import {
   assertValidKey,
   encodeOperationInput,
   parseOperationInput,
-  RAISE_FEATURE_VERSION,
   unknownOperation,
   type OperationCall,
   type OperationList,
@@ -60,9 +59,11 @@ export async function callOperation(
 ): Promise<StateAnswer<'call'>> {
   const { name } = call;
   const spec = requireOperation(state.plugin, name);
-  if (featureVersion < (spec.featureVersion ?? 1)) {
+  if (featureVersion < (spec.featureVersion ?? featureVersion)) {
     const message = `${name} needs feature version ${spec.featureVersion}, and this cluster is at ${featureVersion}.`;
-    throw new HyperSyncError(codes.unsupportedOperation, message, { hint: RAISE_FEATURE_VERSION });
+    throw new HyperSyncError(codes.unsupportedOperation, message, {
+      hint: 'Upgrade every member, and then run hypersync feature-version raise.',
+    });
   }
 
   const input = parseOperationInput(encodeOperationInput(call.input));

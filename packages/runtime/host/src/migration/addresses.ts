@@ -2,7 +2,6 @@
 import { isIP } from 'node:net';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import { splitAddress } from '@hypersync/network';
 import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
 
@@ -40,23 +39,13 @@ export function movedBetween(current: Epoch, next: Epoch): Epoch['members'] {
  *
  * @param addressOf Returns the address at which this node knows a member.
  * @throws HS-1007 if a name is not a member's, or an address is invalid or taken.
- * @throws HS-2053 if the feature version is too low.
  */
 export function checkAddresses(
   addresses: Addresses,
-  { members, featureVersion }: Epoch,
+  { members }: Epoch,
   addressOf: (member: NodeId) => string | undefined,
 ): void {
   const wanted = new Map(Object.entries(addresses));
-  if (wanted.size > 0 && !hasFeature(featureVersion, 'movedMembers'))
-    throw new HyperSyncError(
-      codes.migrationNotPossible,
-      "The feature version is too low to change a member's address.",
-      {
-        hint: 'Run hypersync feature-version raise. If the member has moved already, first change its address under "peers" on the other members, and restart them.',
-      },
-    );
-
   for (const [member, address] of wanted) {
     if (!members.some(({ id }) => id === member)) throw invalid(`Node ${JSON.stringify(member)} is not a member.`);
     const problem = addressProblem(address);

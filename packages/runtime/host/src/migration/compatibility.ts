@@ -1,8 +1,8 @@
 import type { Descriptor, Guarantee } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import type { Epoch } from '../epoch/epoch.ts';
 import { faultyStores, votingMembers, type Electorate } from '../epoch/fault-model.ts';
 import { kindOf } from '../epoch-kinds/kind-of.ts';
+import { capsAllVotes } from '../epoch/old-rules.ts';
 
 /**
  * Whether a cluster can migrate from one mechanism to another.
@@ -39,14 +39,14 @@ const LOST: Readonly<Record<Exclude<Guarantee, 'approximate'>, string>> = {
  * relayed migration requests, so the request must go directly to members with more than a third of the voting weight,
  * or to more members than `faultyStores`.
  *
- * The mechanism counts these requests in its log, and below feature version 5 it does not cap their stakes.
+ * The mechanism counts these requests in its log, and in an old epoch it does not cap their stakes.
  */
 export function requiredAuthorizers(
   { faults, capabilities }: Pick<Descriptor, 'faults'> & Partial<Pick<Descriptor, 'capabilities'>>,
   epoch: Electorate & Pick<Epoch, 'featureVersion'>,
 ): number {
   if (faults.model === 'crash') return faultyStores(epoch.config) + 1;
-  const config = hasFeature(epoch.featureVersion, 'cappedVotes') ? epoch.config : {};
+  const config = capsAllVotes(epoch) ? epoch.config : {};
   const voters = votingMembers({ ...epoch, config, ...(capabilities && { capabilities }) });
   const weights = voters.map(({ weight }) => weight).sort((a, b) => b - a);
   const total = weights.reduce((sum, weight) => sum + weight, 0);

@@ -69,7 +69,7 @@ export interface MigrationDeps extends PreflightDeps, Mechanisms, JoinerDeps {
   readonly isInactive: (peer: NodeId) => boolean;
   /** Whether a member has lost its data, and waits to rejoin. */
   readonly isWithoutData: (member: NodeId) => boolean;
-  /** Whether a member announces that it is switching epochs, or runs a release that announces no phase. */
+  /** Whether a member announces that it is switching epochs, or has announced no phase. */
   readonly maySwitch: (member: NodeId) => boolean;
   /** Adds the cluster's ID and the new members' storage IDs, which are known once they have answered. */
   readonly identify: (current: Epoch, next: Epoch) => Epoch;
@@ -452,12 +452,12 @@ export class Migration {
     const follow = async (member: NodeId): Promise<void> => {
       while (!(await isReadyIn(member, epoch))) {
         if (isOver()) return;
-        // A member of an earlier release does not announce a change, so it is asked again.
+        // An embedded member does not announce a change, so it is asked again.
         await notifier.next(Math.min(TICK_MS, until - performance.now()));
       }
       unready.delete(member);
     };
-    // A member of an earlier release is asked, and its answer may take longer than the time that is left.
+    // An embedded member is asked, and its answer may take longer than the time that is left.
     await Promise.race([Promise.all(members.map(follow)), notifier.until(isOver, until - performance.now())]);
     return [...unready];
   }

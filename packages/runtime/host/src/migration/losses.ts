@@ -1,13 +1,11 @@
 /** @file What a migration loses beyond the difference between the two mechanisms. */
 import { LIMITS } from '@hypersync/base';
 import { applicationOperations, type Descriptor, type NodeId } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import { Store, type StateMachine } from '@hypersync/state';
 import type { Epoch } from '../epoch/epoch.ts';
 import { faultyStores } from '../epoch/fault-model.ts';
 import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import type { MigrationAssessment } from './compatibility.ts';
-import { describeLoss, type DataLoss } from './data/losses.ts';
 
 /** Adds further losses to an assessment. A refusal stays a refusal. */
 export function withLosses(assessment: MigrationAssessment, more: readonly string[]): MigrationAssessment {
@@ -43,16 +41,6 @@ export function lostOperations(machine: StateMachine, to: Descriptor): readonly 
     'locks and leader election',
     `keys longer than ${LIMITS.keyBytes} bytes`,
   ];
-}
-
-/**
- * Describes the losses of data. Members at an older feature version must all export typed values as their plugin did.
- */
-export function lostData(data: readonly DataLoss[], next: Epoch): readonly string[] {
-  const isEncoded = data.some(({ kind }) => kind === 'types') && !hasFeature(next.featureVersion, 'checkedLosses');
-  const encoding =
-    'readable values (typed values keep their binary encoding unless you first run hypersync feature-version raise)';
-  return [...data.map(describeLoss), ...(isEncoded ? [encoding] : [])];
 }
 
 /** Returns the operations that an application can use under one mechanism and not under the other. */

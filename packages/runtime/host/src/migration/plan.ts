@@ -22,8 +22,8 @@ import { withConfiguredWeights, withGovernance, type GovernanceChange } from '..
 import { refusalCodeOf } from '../primitives/link-problems.ts';
 import { movedBetween, withAddresses } from './addresses.ts';
 import { assessMigration, requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
-import type { DataLoss } from './data/losses.ts';
-import { lostData, lostInTransfer, lostOperations, lostWithMembers, stoppedOperations, withLosses } from './losses.ts';
+import { describeLoss, type DataLoss } from './data/losses.ts';
+import { lostInTransfer, lostOperations, lostWithMembers, stoppedOperations, withLosses } from './losses.ts';
 import { describeReadiness, type Readiness } from './readiness.ts';
 
 /** The mechanism, settings and members that the next epoch should have. */
@@ -40,16 +40,16 @@ export interface MigrationTarget {
   readonly members?: Epoch['members'];
   /**
    * The members whose place goes to a new node of the same name, which must be running with an empty data directory.
-   * `members` gives its key. This requires feature version 4.
+   * `members` gives its key.
    */
   readonly replaces?: readonly NodeId[];
-  /** New `host:port` addresses of members, which precede the configured ones. They require feature version 4. */
+  /** New `host:port` addresses of members, which precede the configured ones. */
   readonly addresses?: Readonly<Record<NodeId, string>>;
   /** Raises the cluster feature version, which cannot be undone. Every member must be ready for it. */
   readonly featureVersion?: number;
-  /** Raises the mechanism's own format, which cannot be undone either. It requires feature version 5. */
+  /** Raises the mechanism's own format, which cannot be undone either. */
   readonly format?: number;
-  /** Settings of the built-in store that override the current ones. They require feature version 2. */
+  /** Settings of the built-in store that override the current ones. */
   readonly store?: Epoch['store'];
   /** Enables or changes governance, or disables it if null. The default keeps it as it is. */
   readonly governance?: GovernanceChange;
@@ -57,7 +57,7 @@ export interface MigrationTarget {
   readonly unattended?: Epoch['unattended'] | null;
   /** Replaces the security settings, which the cluster decides from then on. The default keeps them as they are. */
   readonly security?: SecuritySettings;
-  /** @internal Records to merge into those of the cluster. They require feature version 5. */
+  /** @internal Records to merge into those of the cluster. */
   readonly credentials?: Epoch['credentials'];
 }
 
@@ -136,9 +136,9 @@ export function requestEpoch(
   const members = withAddresses(withConfiguredWeights(genesis, target.members), current, target.addresses);
   const [descriptor, defaults] = [descriptorOf(mechanism), defaultsOf(mechanism)];
   const features = nextFeatures(current, target);
-  const format = nextFormat(descriptor, current, target.format, features);
+  const format = nextFormat(descriptor, current, target.format);
   const base = mechanism === current.mechanism ? current : { config: defaults };
-  const changed = nextSettings({ descriptor, defaults }, base, changesIn(target), features);
+  const changed = nextSettings({ descriptor, defaults }, base, changesIn(target));
   const settings = raisesFormat(current, { mechanism, ...format }) ? withCurrentNames(descriptor, changed) : changed;
   const plain = { number: current.number + 1, mechanism, ...settings, members, ...features, ...format };
   const governed = withGovernance(withIdentity(plain, current), descriptor, genesis, target.governance);
@@ -316,5 +316,5 @@ export function withAssessment(plan: MigrationPlan, further: MigrationAssessment
 
 /** Adds the data that a migration drops or changes to its plan. */
 export function withDataLosses(plan: MigrationPlan, data: readonly DataLoss[]): MigrationPlan {
-  return { ...plan, data, move: withLosses(plan.move, lostData(data, plan.to)) };
+  return { ...plan, data, move: withLosses(plan.move, data.map(describeLoss)) };
 }

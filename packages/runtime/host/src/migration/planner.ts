@@ -2,7 +2,7 @@ import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
-import { hasIdentity } from '../epoch/identity.ts';
+import { hasIdentity } from '../epoch/old-rules.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { SWITCH_MS } from '../lifecycle/timeouts.ts';
 import type { MigrationAssessment } from './compatibility.ts';

@@ -1,6 +1,5 @@
 /** @file The result of a member's preflight checks, and its wording in plans and in the `ready` message. */
 import type { HyperSyncError } from '@hypersync/base';
-import { isReleasedFeatureRefusal } from '@hypersync/manifest/builds';
 
 /** The result of one member's preflight checks. */
 export type Readiness =
@@ -53,8 +52,7 @@ export function describeReadiness(readiness: Readiness): string {
  */
 export function readinessOfPeer(problem: string, featureVersion: number, declared: number | null): Readiness {
   if (problem === '') return { kind: 'ready' };
-  // A declaration outlives a rollback to a release that sends no reports, so the released answers always count.
-  const isUnsupported = (declared !== null && declared < featureVersion) || isReleasedFeatureRefusal(problem);
+  const isUnsupported = declared !== null && declared < featureVersion;
   return isUnsupported ? { kind: 'unsupported', featureVersion } : { kind: 'refused', detail: problem };
 }
 

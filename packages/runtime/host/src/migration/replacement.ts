@@ -2,21 +2,23 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Epoch } from '../epoch/epoch.ts';
-import { hasIdentity, replacedBetween } from '../epoch/identity.ts';
+import { replacedBetween } from '../epoch/identity.ts';
+import { hasIdentity } from '../epoch/old-rules.ts';
 import { movedBetween } from './addresses.ts';
+import { isOldEpoch } from '../epoch/old-rules.ts';
 
 /**
  * Checks the names of the members that a request replaces.
  *
  * @throws HS-1007 unless each name is that of another member of both epochs.
- * @throws HS-2053 if the feature version is too low.
+ * @throws HS-2053 in an old epoch.
  */
 export function checkReplacement(replaces: readonly NodeId[], self: NodeId, current: Epoch, next: Epoch): void {
-  if (replaces.length > 0 && !hasIdentity(current))
+  if (replaces.length > 0 && isOldEpoch(current))
     throw new HyperSyncError(
       codes.migrationNotPossible,
       'The feature version is too low to replace a member under its own name.',
-      { hint: 'Give the new node another name. Raising the feature version needs every member.' },
+      { hint: 'Remove the member, which raises the version, and then add its replacement.' },
     );
 
   for (const name of replaces) {

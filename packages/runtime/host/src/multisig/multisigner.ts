@@ -16,8 +16,7 @@ import { membersFileProblem, mismatchProblem, missingKeysProblem, tooFewProblem 
 import { RecordedKeys } from './recorded-keys.ts';
 
 /**
- * A signature covers the members' weights, so each set of weights has its own topic. Releases up to 0.4.0 sign only
- * with the recorded weights.
+ * A signature covers the members' weights, so each set of weights has its own topic.
  */
 const TOPICS = { voting: 'multi-signatures with voting weights', recorded: 'multi-signatures' } as const;
 type Weights = keyof typeof TOPICS;

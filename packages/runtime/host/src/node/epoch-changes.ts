@@ -5,7 +5,7 @@ import { Continuation } from '../continuation/continuation.ts';
 import { SealAgreement } from '../continuation/seal-agreement.ts';
 import { hasMatchingKey } from '../driver/key-ring.ts';
 import type { Epoch } from '../epoch/epoch.ts';
-import { hasIdentity } from '../epoch/identity.ts';
+import { hasIdentity } from '../epoch/old-rules.ts';
 import { isContinuable } from '../epoch/lineage.ts';
 import { identifyEpoch } from '../lifecycle/admission.ts';
 import { isWithoutData, statusOf } from '../lifecycle/knowledge.ts';
@@ -37,10 +37,6 @@ export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChang
     self: deps.self,
     isInactive: (peer: NodeId) => epochs.health.absenceOf(peer) !== null,
     isOut: () => epochs.ended !== null,
-    // Every release that answers calls sends a report before it announces its epoch, so a peer without a report is
-    // older.
-    ignoresCalls: (peer: NodeId) =>
-      deps.reporting !== undefined && epochs.health.supportOf(peer) === null && !isBehind(peer),
   };
   const continuation = new Continuation({
     ...common,
@@ -62,7 +58,7 @@ export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChang
     if (presenceOf(peerOf(peer)) !== 'connected') return false;
     const { report } = knownPeer(epochs.lifecycle, peer);
     if (report?.isReady !== undefined) return report.isReady && report.epoch >= epoch;
-    // Earlier releases and embedded nodes announce no readiness, so they count once they run the epoch with its state.
+    // Embedded nodes announce no readiness, so they count once they run the epoch with its state.
     if (isContinuable(epochs.member)) return continuation.haveState([peer], epoch);
     return !isBehind(peer) && !common.isInactive(peer);
   };
@@ -91,7 +87,7 @@ export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChang
     descriptorOf: (mechanism) => deps.plugin(mechanism).descriptor,
     defaultsOf: (mechanism) => plainConfig(deps.plugin(mechanism).entry.config),
     presence: (member) => presenceOf(peerOf(member)),
-    declaredFeatureVersion: (member) => epochs.health.declaredVersionOf(member),
+    declaredFeatureVersion: (member) => epochs.health.supportOf(member)?.runtime ?? null,
     connectionProblem: (member) => peerOf(member)?.problem ?? null,
     invite: (members) => epochs.invite(members),
   });

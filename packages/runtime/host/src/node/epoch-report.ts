@@ -1,5 +1,4 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { hasHistory } from '../epoch/epoch.ts';
 import { lastPeriods, periodsSince, type EpochPeriod } from '../epoch/epoch-history.ts';
 import type { Node } from './node.ts';
 
@@ -40,10 +39,9 @@ export function listEpochs(
     periods.push(period);
   }
   if (periods.length > 0) return { recordedSince, periods, next: null };
-  const why = hasHistory(genesis.epoch) ? '' : ' Past epochs are kept from feature version 3 on.';
   throw new HyperSyncError(
     codes.epochNotOnRecord,
-    `Epoch ${epoch ?? since} is not on record. Node "${node.id}" is in epoch ${genesis.epoch.number}, and its record begins with epoch ${recordedSince}.${why}`,
+    `Epoch ${epoch ?? since} is not on record. Node "${node.id}" is in epoch ${genesis.epoch.number}, and its record begins with epoch ${recordedSince}.`,
   );
 }
 

@@ -1,7 +1,6 @@
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import { WHOLE } from '@hypersync/governance';
 import type { NodeId } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import type { PeerState } from '@hypersync/network';
 import { Store } from '@hypersync/state';
 import type { NodeStorage } from '../datadir/node-storage.ts';
@@ -13,6 +12,7 @@ import type { Migration } from '../migration/coordinator.ts';
 import { Alarm, type Time } from '../primitives/time.ts';
 import { CommandOp } from '../requests/calls.ts';
 import type { StoreHost } from './store-host.ts';
+import { isOldEpoch } from '../epoch/old-rules.ts';
 
 const TICK_MS = 1000;
 const REPORTS_PER_EPOCH = 10;
@@ -89,7 +89,7 @@ export class Governor {
 
   #begin(member: EpochMember): void {
     const { epoch, ledger } = member.genesis;
-    if (epoch.governance === undefined || ledger?.isActive !== true) return this.stop();
+    if (epoch.governance === undefined || ledger?.isActive !== true || isOldEpoch(epoch)) return this.stop();
     this.#round = {
       member,
       intervalMs: epoch.governance.epochSeconds * 1000,
@@ -160,7 +160,6 @@ export class Governor {
    */
   async #readEarlierMs({ member, startedAt, intervalMs }: Round): Promise<number> {
     const { epoch } = member.genesis;
-    if (!hasFeature(epoch.featureVersion, 'storedEpochStart')) return 0;
     const start = Math.round(this.#time.wall().at / 1000 - (this.#now - startedAt));
     try {
       const enteredAt = (await this.#storage.enteredAt?.(epoch.number, start)) ?? start;

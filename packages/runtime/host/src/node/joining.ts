@@ -1,7 +1,6 @@
 /** @file Connects a node to both ends of the transfer that precedes a new member's first epoch. */
 import { encode } from '@hypersync/base/shape';
 import type { NodeId } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import type { Epoch } from '../epoch/epoch.ts';
 import { decodePrefetchRequest, PREFETCH_TOPIC, type PrefetchStatus } from '../epoch/messages/prefetch.ts';
 import { COPY_PART_TOPIC, decodePartRequest, encodePart, PREFETCH_COPY_TOPIC } from '../epoch/messages/state-copies.ts';
@@ -50,9 +49,7 @@ export function offerState({ plugin }: NodeDeps, parts: JoiningParts): JoinerDep
     prefetchSourceFor: (next) => prefetchSourceFor(plugin(next.mechanism).descriptor, parts, copies),
     joinersOf(next: Epoch) {
       const isNew = (id: NodeId): boolean => !epochs.member.genesis.epoch.members.some((member) => member.id === id);
-      const canPrefetch = (id: NodeId): boolean =>
-        hasFeature(epochs.health.declaredVersionOf(id) ?? next.featureVersion, 'prefetch');
-      return next.members.map(({ id }) => id).filter((id) => isNew(id) && canPrefetch(id));
+      return next.members.map(({ id }) => id).filter(isNew);
     },
   };
 }

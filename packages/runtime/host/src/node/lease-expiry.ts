@@ -1,5 +1,4 @@
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
-import { hasFeature } from '@hypersync/kv-model';
 import type { LeaseTable, LeaseTerm, Store } from '@hypersync/state';
 import type { Health } from '../health/health.ts';
 import type { Time } from '../primitives/time.ts';
@@ -32,7 +31,7 @@ const MIN_REPORT_LEAD_MS = 500;
 
 /**
  * Does a member's share of ending leases. It runs the store's lease clock while the cluster can commit, votes to expire
- * the leases whose TTL has passed on that clock, and from feature version 3 on reports their ages.
+ * the leases whose TTL has passed on that clock, and reports their ages.
  *
  * A vote follows a read barrier, so that the member has seen all renewals. After an outage or a slow barrier, it first
  * waits for renewals that were held up. That wait happens once for each vote, so repeated outages cannot add to it.
@@ -76,8 +75,7 @@ export class LeaseExpiry {
       if (this.#overdue(store, store.leaseClock.now()).length > 0) void this.#vote(store);
       else this.#waitingSince = null;
     }
-    const isReportDue = hasFeature(store.rules.featureVersion, 'durableLeaseTime') && this.#now >= this.#reportAt;
-    if (isAvailable && isReportDue && !this.#isReporting) void this.#report(store);
+    if (isAvailable && this.#now >= this.#reportAt && !this.#isReporting) void this.#report(store);
   }
 
   get #now(): number {

@@ -7,9 +7,7 @@ import {
   checkStoreRequest,
   KEY_WATCH,
   refuseUnconfirmedWipe,
-  hasFeature,
   isStoreQuery,
-  type DeleteRequest,
   type KeyWatchBatch,
   type KeyWatchRequest,
   type KeyWrite,
@@ -27,12 +25,9 @@ import type { PacedWatch, ResponseRoom } from '@hypersync/network';
 import {
   CHANGED,
   checkDeletionSize,
-  commandAt,
   complete,
-  countKeys,
   decodePlainPut,
   isVisibleTo,
-  joinResults,
   keyOf,
   KeyWatch,
   Pacer,
@@ -43,14 +38,11 @@ import {
   Refusal,
   requestLimitsOf,
   resultLost,
-  skipsReserved,
-  splitRanges,
   StepMeter,
   Store,
   StoreReader,
   UNCHANGED,
   viewSmallValue,
-  type CountKeys,
   type Lease,
   type Proposal,
   type RecordBatch,
@@ -60,8 +52,6 @@ import {
   type WatcherOptions,
   type Work,
 } from '@hypersync/state';
-import { FEATURE_VERSION } from '../epoch/epoch.ts';
-import { featureVersionOf } from '../epoch/features.ts';
 import { isKeyed } from '../plugins/requests.ts';
 import {
   CALL_OPTIONS,
@@ -142,8 +132,6 @@ export interface WatchOptions extends CallOptions, WatcherOptions {
   readonly sharesChanges?: boolean;
 }
 
-type KeyCommand = DeleteRequest | TxnRequest;
-
 /** How often a query of the current revision starts again because that was compacted while it was being read. */
 const QUERY_RETRIES = 3;
 
@@ -191,12 +179,12 @@ export class NodeStore {
 
   /** @internal The limits on a request in the current epoch. A node that waits to join has those of a new cluster. */
   get limits(): RequestLimits {
-    if (!this.#node.isMember) return requestLimitsOf(FEATURE_VERSION);
+    if (!this.#node.isMember) return requestLimitsOf();
     const { epoch } = this.#node.member.genesis;
     const bound = this.#node.capacities.transactionOperations;
     if (this.#limits?.epoch !== epoch || this.#limits.bound !== bound) {
       const ofMembers = { memberOperations: bound.transactionOperations, smallestMember: bound.node };
-      const ofCluster = requestLimitsOf(featureVersionOf(epoch), epoch.store);
+      const ofCluster = requestLimitsOf(epoch.store);
       const isLower = bound.transactionOperations < LIMITS.txnTotalOperations;
       this.#limits = { epoch, bound, limits: isLower ? { ...ofCluster, ...ofMembers } : ofCluster };
     }
@@ -223,7 +211,7 @@ export class NodeStore {
    * the same `session`. A range skips the reserved keys, unless it lies entirely among them.
    *
    * @throws HS-1008 or HS-2400 if the request is invalid.
-   * @throws HS-2019 if the mechanism, the feature version or the state machine does not support it.
+   * @throws HS-2019 if the mechanism or the state machine does not support it.
    * @throws HS-2060 or HS-2401 to HS-2405 if the store refuses it. It has then changed nothing.
    * @throws The errors of `Node.propose` and `Node.read`.
    */
@@ -261,6 +249,7 @@ export class NodeStore {
       // Without the barrier, a node that lags would start too early or take a valid revision for a future one.
       barrier: async () => {
         checkKeyWatch(request);
+        if (this.#node.isInOldEpoch) await this.#node.untilRaised(callOptions);
         this.#store();
         await this.#node.readBarrier(callOptions);
       },
@@ -282,6 +271,7 @@ export class NodeStore {
     checkOptions('node.store.watchKeys', request, KEY_WATCH);
     checkOptions('node.store.watchKeys', options, WATCH_OPTIONS);
     const { mechanism, ended } = this.#node;
+    if (this.#node.isInOldEpoch) throw this.#node.oldEpochError();
     if (!this.isKeyed || ended !== null) return this.watch(request, options);
     return mechanism.watches.open(request, mechanism.requests);
   }
@@ -313,11 +303,6 @@ export class NodeStore {
     return this.#pacer.run(step);
   }
 
-  /** @internal Whether a grant that names a wide ID gets an alternative store ID if its own is taken. */
-  get hasAlternativeIds(): boolean {
-    return this.#node.isMember && hasFeature(this.#featureVersion, 'alternativeStoreIds');
-  }
-
   /** @internal Returns the ID by which etcd's clients know a lease, if this node has the lease now. */
   etcdIdOfLease(id: number): bigint | undefined {
     const store = this.isAvailable ? this.#store() : null;
@@ -342,7 +327,7 @@ export class NodeStore {
   /** @internal Carries out a write to a key that exceeds one log entry. Returns null for any other proposal. */
   proposeIfLarge(proposal: Proposal, options: ProposeOptions): Promise<Committed> | null {
     const write = findLargeWrite(proposal);
-    if (write === null || !this.isAvailable || !hasFeature(this.#featureVersion, 'etcdLimits')) return null;
+    if (write === null || !this.isAvailable) return null;
     return this.#proposeLarge(write, options).catch(asError);
   }
 
@@ -361,6 +346,7 @@ export class NodeStore {
   }
 
   #execute(request: StoreRequest, options: StoreOptions): Promise<StoreResponse> {
+    if (this.#node.isInOldEpoch) return this.#node.untilRaised(options).then(() => this.#execute(request, options));
     const hasStore = this.#node.member.state.machine instanceof Store;
     const response = hasStore ? this.#executeInStore(request, options) : this.#executeWithoutStore(request, options);
     return response.catch((thrown: unknown) => {
@@ -382,22 +368,11 @@ export class NodeStore {
     const store = this.#store();
     if (isStoreQuery(request)) return this.#queryAfterBarrier(request, options);
     const isPlainRenewal = request.type === 'keep-alive' && request.claim === undefined && canShareCommand(options);
-    if (isPlainRenewal && hasFeature(this.#featureVersion, 'batchedRenewals'))
-      return this.#renewals.renew(request.lease, options);
-    if (request.type === 'skip-revisions' && !hasFeature(this.#featureVersion, 'skippedRevisions'))
-      throw new HyperSyncError(codes.unsupportedOperation, 'Skipping revisions needs feature version 4.', {
-        hint: 'Upgrade every member, and then run hypersync feature-version raise.',
-      });
+    if (isPlainRenewal) return this.#renewals.renew(request.lease, options);
     const { node, limit, deletionBytes } = this.#node.capacities.deletionBytes;
     const checking = checkDeletionSize(store, request, { node, limit, deletion: deletionBytes }, this.#pacer);
-    if (checking === null) return this.#command(store, request, options);
-    return checking.then(() => this.#command(this.#store(), request, options));
-  }
-
-  #command(store: Store, request: StoreCommand, options: StoreOptions): Promise<StoreResponse> {
-    if ((request.type === 'delete' || request.type === 'txn') && skipsReserved(request))
-      return this.#proposeAroundReserved(store, request, options).catch(asError);
-    return this.#propose(store, request, options);
+    if (checking === null) return this.#propose(store, request, options);
+    return checking.then(() => this.#propose(this.#store(), request, options));
   }
 
   async #queryAfterBarrier(query: StoreQuery, options: StoreOptions): Promise<StoreResponse> {
@@ -412,10 +387,8 @@ export class NodeStore {
   }
 
   #propose(store: Store, command: StoreCommand, options: StoreOptions): Promise<StoreResponse> {
-    const version = this.#featureVersion;
-    const op = new CommandOp(commandAt(version, command, options.actor));
-    const isLarge =
-      op.value.length > LIMITS.proposalBytes && hasFeature(version, 'etcdLimits') && command.type !== 'restore-chunk';
+    const op = new CommandOp(options.actor === undefined ? command : { ...command, actor: options.actor });
+    const isLarge = op.value.length > LIMITS.proposalBytes && command.type !== 'restore-chunk';
     const committed = isLarge ? this.#largeCommands.propose(op.value, options) : this.#node.propose(op, options);
     return committed.then(({ answer }) => {
       const revision = command.type === 'put' ? decodePlainPut(answer) : null;
@@ -438,19 +411,6 @@ export class NodeStore {
     const waiting = room === undefined ? null : roomForResult(room, command, result, this.limits.requestBytes);
     if (waiting !== null) await waiting.then(check);
     return this.#queries.run(readResponse(state.keyspace, command, result), check);
-  }
-
-  /**
-   * Proposes a command that must spare the reserved keys. Below feature version 3, its ranges are split around them.
-   * From that version on, the store itself skips the reserved keys.
-   */
-  async #proposeAroundReserved(store: Store, request: KeyCommand, options: StoreOptions): Promise<StoreResponse> {
-    const isSplit = !hasFeature(this.#featureVersion, 'storeSkipsReservedKeys');
-    const count: CountKeys = (range, limit) =>
-      store.isUsable ? complete(countKeys(store.state.keyspace, range, limit)) : 0;
-    const command = isSplit ? (splitRanges(request, count) as KeyCommand) : request;
-    const response = (await this.#propose(store, command, options)) as StoreResponse<KeyCommand>;
-    return { ...joinResults(request, response, isSplit), revision: response.revision };
   }
 
   /**
@@ -508,10 +468,6 @@ export class NodeStore {
       if (meter.isFullAfter()) yield;
     }
     return { type: 'leases', leases: described, revision };
-  }
-
-  get #featureVersion(): number {
-    return featureVersionOf(this.#node.member.genesis.epoch);
   }
 
   #store(): Store {

@@ -1,7 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { MemoryPlan } from '@hypersync/base/memory-plan';
 import { checkOptions, kindOf, type OptionRules } from '@hypersync/base/options';
-import type { AdaptiveQuorumManager } from '@hypersync/governance';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { OperationAnswer } from '@hypersync/kv-model';
 import { SessionPool, type PeerState } from '@hypersync/network';
@@ -11,7 +10,6 @@ import type { Convicted } from '../epoch/convictions.ts';
 import type { Epoch, TransferredState } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
-import { adaptiveQuorumOf } from '../epoch/threat.ts';
 import type { FeatureSupport } from '../epoch/peer-messages.ts';
 import type { DiskReport } from '../health/disk-monitor.ts';
 import type { Health, Unreadiness, MigrationReadiness } from '../health/health.ts';
@@ -68,6 +66,7 @@ import { NodePersonalData } from './personal-data.ts';
 import { PluginCrashes } from './plugin-crashes.ts';
 import { savedEntriesOf } from './saved-entries.ts';
 import { StoreHousekeeping } from './store-housekeeping.ts';
+import { isOldEpoch } from '../epoch/old-rules.ts';
 
 const KEYED_VALUE: OptionRules<Exclude<Extract<Proposal, { key: string }>, { kind: string }>> = {
   key: 'string',
@@ -252,13 +251,33 @@ export class Node {
     return this.#epochs.isMember;
   }
 
+  /** @internal Whether the current epoch has a feature version that this release does not serve. */
+  get isInOldEpoch(): boolean {
+    return this.isMember && isOldEpoch(this.epoch);
+  }
+
+  /** @internal Sets what `health` reports that the members of an old epoch wait for. */
+  reportRaise(awaited: string): void {
+    this.#epochs.health.awaitedForRaise = awaited;
+  }
+
+  /**
+   * @internal Waits until the node has left an old epoch.
+   *
+   * @throws HS-2059 on timeout, with what the members wait for.
+   */
+  async untilRaised({ timeoutMs = this.#context.timeoutMs }: CallOptions): Promise<void> {
+    await this.until(() => !this.isInOldEpoch || this.ended !== null, timeoutMs);
+    if (this.isInOldEpoch) throw this.ended ?? this.oldEpochError();
+  }
+
   /** The record of the current epoch. */
   get epoch(): Epoch {
     return this.member.genesis.epoch;
   }
 
   /**
-   * The cluster's random ID, as 32 hex digits; null below feature version 4 and until the cluster is founded. Use this
+   * The cluster's random ID, as 32 hex digits; null until the cluster is founded. Use this
    * instead of `epoch.clusterId`, which the first epoch lacks. A forced recovery keeps the ID.
    */
   get clusterId(): string | null {
@@ -283,11 +302,6 @@ export class Node {
   /** The current epoch's certificate; null until enough members have signed, or if members have no keys. */
   get certificate(): EpochCertificate | null {
     return this.#epochs.certifier.certificate;
-  }
-
-  /** @internal A copy of the adaptive quorum that the committed convictions produce. Kept for programs of 0.1.0. */
-  get quorum(): AdaptiveQuorumManager | null {
-    return adaptiveQuorumOf(this.member.genesis);
   }
 
   /** @internal The checkpoints that this node holds, oldest first. */
@@ -390,6 +404,7 @@ export class Node {
       checkOptions('The proposal', proposal, KEYED_VALUE);
     else if (typeof proposal === 'object' && 'key' in proposal && proposal.key !== undefined)
       checkKeyIsText('node.propose', proposal.key);
+    if (this.isInOldEpoch) await this.untilRaised(options);
     const large = this.store.proposeIfLarge(proposal, options);
     if (large !== null) return large;
 
@@ -408,6 +423,7 @@ export class Node {
 
   /** @internal Callback form of `propose`, for the client service, where thousands of requests are in flight. */
   proposeFor(caller: Caller<Committed>, proposal: Proposal, options: ProposeOptions): void {
+    if (this.isInOldEpoch) return settle(caller, this.propose(proposal, options));
     const { session } = options;
     const large = this.store.proposeIfLarge(proposal, options);
     if (large !== null) settle(caller, large);
@@ -422,6 +438,7 @@ export class Node {
   async read(key: string, options: ReadOptions = {}): Promise<ReadAnswer> {
     checkKeyIsText('node.read', key);
     if (options?.isBarrier !== true) checkOptions('node.read', options, READ_OPTIONS);
+    if (this.isInOldEpoch) await this.untilRaised(options);
     const read = (): Promise<ReadAnswer> =>
       new Promise((resolve, reject) =>
         submitWithRetries(new ReadCall(this.#context, { resolve, reject }, key, options), this.#context),
@@ -440,7 +457,7 @@ export class Node {
 
   /** @internal Callback form of `read`, for the client service. */
   readFor(caller: Caller<ReadAnswer>, key: string, options: ReadOptions): void {
-    if (this.#traces !== undefined) settle(caller, this.read(key, options));
+    if (this.#traces !== undefined || this.isInOldEpoch) settle(caller, this.read(key, options));
     else submitWithRetries(new ReadCall(this.#context, caller, key, options), this.#context);
   }
 
@@ -452,6 +469,7 @@ export class Node {
    */
   async call(name: string, input: object = {}, options: ProposeOptions = {}): Promise<OperationAnswer> {
     checkOptions('node.call', options, PROPOSE_OPTIONS);
+    if (this.isInOldEpoch) await this.untilRaised(options);
     return this.mechanism.call(name, input, options);
   }
 
@@ -464,6 +482,7 @@ export class Node {
    */
   async entries(options: CallOptions = {}): Promise<SavedState> {
     checkOptions('node.entries', options, CALL_OPTIONS);
+    if (this.isInOldEpoch) await this.untilRaised(options);
     return savedEntriesOf(this, options);
   }
 
@@ -562,8 +581,17 @@ export class Node {
     return this.#traces === undefined ? request() : this.#traces.span(name, traceparent, request, tracestate);
   }
 
+  /** @internal Returns the refusal of a request in an old epoch. The request has had no effect. */
+  oldEpochError(): HyperSyncError {
+    return new HyperSyncError(codes.noQuorum, this.#epochs.health.oldEpochProblem!, {
+      hint: 'Run hypersync status, which says what the members wait for.',
+      details: { reason: 'not-accepted' },
+    });
+  }
+
   #runningMember(): EpochMember {
     if (this.ended !== null) throw this.ended;
+    if (this.isInOldEpoch) throw this.oldEpochError();
     const { member, fault } = this;
     if (fault !== null && isUnrepairable(fault))
       throw new HyperSyncError(codes.nodeNotRunning, fault.message, { hint: fault.hint });

@@ -5,44 +5,24 @@
  */
 import { codes, HyperSyncError } from '@hypersync/base';
 import { formatsOf } from '@hypersync/interface';
-import { FEATURES } from '@hypersync/kv-model';
-import type { PluginEntry } from '@hypersync/manifest';
+import { OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
 import { runtimeCapabilities } from '@hypersync/manifest/builds';
-import { FEATURE_VERSION, type Epoch } from '../epoch/epoch.ts';
+import type { Epoch } from '../epoch/epoch.ts';
 import { featureVersionOf } from '../epoch/features.ts';
 import { formatOf } from '../epoch/format.ts';
 import { pluginFeatureVersion } from '../plugins/admission.ts';
 import type { Host } from '../plugins/host.ts';
 
 /**
- * Returns the default feature version of a new cluster, at which it can migrate to every installed mechanism. The
- * installations of an older release all have the same default, whatever their tier.
- */
-export function defaultFeatureVersion(host: Host): number {
-  // This host supports checkpoints with the sandbox of any runtime, so an old sandbox does not rule them out.
-  const ofSandbox = Math.max(FEATURES.checkpoints, runtimeCapabilities(host.manifest.runtime).featureVersion);
-  const ofPlugins = host.mechanisms.map(({ id }) => pluginFeatureVersion(host.plugin(id)));
-  return Math.min(FEATURE_VERSION, ofSandbox, ...ofPlugins);
-}
-
-/** Returns the installed plugins that keep the default of a new cluster from being above this feature version. */
-export function pluginsLimitedTo(host: Host, featureVersion: number): readonly PluginEntry[] {
-  if (featureVersion >= FEATURE_VERSION) return [];
-  return host.mechanisms
-    .map(({ id }) => host.plugin(id))
-    .filter((plugin) => pluginFeatureVersion(plugin) === featureVersion)
-    .map(({ entry }) => entry);
-}
-
-/**
- * Checks that the installed plugin can run an epoch.
+ * Checks that the installed plugin and its sandbox can run an epoch. For an old epoch, they must also support the
+ * version to which it will be raised.
  *
  * @throws HS-1007 if the installed plugin of the epoch's mechanism cannot run at its feature version or format.
  */
 export function requireFeatureSupport(host: Host, epoch: Epoch): void {
   const plugin = host.plugin(epoch.mechanism);
   const { name, version } = plugin.entry;
-  const needed = featureVersionOf(epoch);
+  const needed = Math.max(featureVersionOf(epoch), OLDEST_SERVED_VERSION);
   const format = formatOf(epoch);
   const { min, max } = formatsOf(plugin.descriptor);
   const tooOld = (what: string): HyperSyncError =>
@@ -50,6 +30,12 @@ export function requireFeatureSupport(host: Host, epoch: Epoch): void {
       codes.invalidConfiguration,
       `Plugin ${name} ${version} is too old for ${what}. Run hyper-install upgrade on this node's host.`,
       { hint: 'Install a newer version of the plugin, and start the node again.' },
+    );
+  if (needed > runtimeCapabilities(host.manifest.runtime).featureVersion)
+    throw new HyperSyncError(
+      codes.invalidConfiguration,
+      `The installation's runtime ${host.runtimeVersion} is too old for feature version ${needed}.`,
+      { hint: "Run hyper-install upgrade on this node's host." },
     );
   if (needed > pluginFeatureVersion(plugin)) throw tooOld(`feature version ${needed}`);
   if (format > max) throw tooOld(`its format ${format}`);

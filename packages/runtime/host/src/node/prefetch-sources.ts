@@ -1,7 +1,6 @@
 /** @file Chooses the form in which a coordinator offers its state to prospective members. */
 import { concatBytes, toUtf8 } from '@hypersync/base';
 import { AbiWriter, encodeEntries, type Descriptor } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import { Store, type Checkpoint } from '@hypersync/state';
 import { CheckpointSnapshots } from '../member/checkpoint-snapshots.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
@@ -33,23 +32,20 @@ export interface SourceParts {
  */
 export function prefetchSourceFor(next: Descriptor, parts: SourceParts, copies: CopyServer): PrefetchSource | null {
   const { epochs } = parts;
-  const { descriptor, kind, genesis, snapshots, state, deps } = epochs.member;
+  const { descriptor, kind, snapshots, state, deps } = epochs.member;
   if (kind.waitsFor !== 'quorum') return null;
-  const isRaised = hasFeature(genesis.epoch.featureVersion, 'prefetch');
-  if (kind.holdsKeys && next.id === descriptor.id && isRaised && exportsState(deps.plugin))
+  if (kind.holdsKeys && next.id === descriptor.id && exportsState(deps.plugin))
     return copiesOf(copies, () => encodeRegisters(epochs.member));
   if (!kind.hasLog || !kindOf(next).hasLog) return null;
-  if (!(snapshots instanceof CheckpointSnapshots))
-    return isRaised ? copiesOf(copies, async () => epochs.member.state.snapshot()) : null;
+  if (!(snapshots instanceof CheckpointSnapshots)) return copiesOf(copies, async () => epochs.member.state.snapshot());
   return state.machine instanceof Store ? storeCheckpoints(parts) : streamedCheckpoints(epochs);
 }
 
 function storeCheckpoints({ epochs, propose }: SourceParts): PrefetchSource {
   const refresh = async (): Promise<void> => {
-    const { genesis, state } = epochs.member;
-    const { machine } = state;
+    const { machine } = epochs.member.state;
     const isDue = machine instanceof Store && machine.isUsable && machine.state.keyspace.log.fill >= MIN_FILL;
-    if (isDue && hasFeature(genesis.epoch.featureVersion, 'prefetch')) {
+    if (isDue) {
       await propose(new CommandOp({ type: 'checkpoint' }), { timeoutMs: CHECKPOINT_TIMEOUT_MS });
       await machine.untilIdle();
     }

@@ -10,7 +10,7 @@ import {
   type StoreRequest,
   type StoreResponse,
 } from '@hypersync/kv-model';
-import { boundsOf, bytesOfKey, isWithin, keyOfText, KeyValue, ResponseBudget } from '@hypersync/state';
+import { boundsOf, bytesOfKey, isWithin, keyOfText, ResponseBudget } from '@hypersync/state';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { deleteKeys, readKeys, stampOf } from '../mechanism-state/keys.ts';
 import { isKeyed } from '../plugins/requests.ts';
@@ -80,7 +80,7 @@ function textOf(key: Uint8Array): string {
 }
 
 /** Returns the error that says why this member's epoch lacks the built-in store. */
-export function noStoreError({ descriptor, kind, state }: EpochMember, what: string): HyperSyncError {
+export function noStoreError({ descriptor, kind }: EpochMember, what: string): HyperSyncError {
   const needs = (requirement: string, hint: string): HyperSyncError =>
     new HyperSyncError(codes.unsupportedOperation, `${what} need ${requirement}.`, {
       hint,
@@ -90,11 +90,6 @@ export function noStoreError({ descriptor, kind, state }: EpochMember, what: str
     return needs(
       `a total order, which mechanism "${descriptor.id}" does not provide`,
       'Migrate to a total-order mechanism, such as raft.',
-    );
-  if (state.machine instanceof KeyValue)
-    return needs(
-      'feature version 2, and this cluster is at 1',
-      'Upgrade every member, and then run hypersync feature-version raise.',
     );
   return needs(
     'the built-in store, and this cluster has its own state machine',

@@ -15,10 +15,13 @@ export interface StoreHost {
   readonly capacities: LowestCapacities;
   readonly ended: HyperSyncError | null;
   readonly isReady: boolean;
+  readonly isInOldEpoch: boolean;
   readonly health: Health;
   readonly leader: NodeId | null;
   readonly mechanism: MechanismState;
   propose(proposal: Proposal, options?: ProposeOptions): Promise<Committed>;
+  oldEpochError(): HyperSyncError;
+  untilRaised(options: CallOptions): Promise<void>;
   readBarrier(options?: ReadOptions): Promise<Pick<ReadAnswer, 'position'>>;
   entries(options?: CallOptions): Promise<SavedState>;
 }

@@ -23,10 +23,6 @@ export interface AdmittedPlugin {
   readonly additionalEvidence?: VerifiedPlugin['additionalEvidence'];
   /** Throws HS-1212 if the plugin has been quarantined. It must be called before each evaluation of `module`. */
   readonly assertLoadable?: () => Promise<void>;
-  /** Set if it is installed with a runtime whose sandbox refuses `MechanismInit.featureVersion`. */
-  readonly predatesFeatureVersion?: boolean;
-  /** Set if it is installed with a runtime whose sandbox cannot decode `request` inputs. */
-  readonly predatesRequests?: boolean;
 }
 
 const MODULE = 'plugin.mjs';

@@ -1,8 +1,6 @@
 import { codes, fromUtf8, HyperSyncError, isHyperSyncError, systemClock } from '@hypersync/base';
 import { checkOptions, type OptionRules } from '@hypersync/base/options';
-import { hasFeature } from '@hypersync/kv-model';
 import type { MechanismFacts, RevocationList, TierId, TierManifest } from '@hypersync/manifest';
-import { runtimeCapabilities } from '@hypersync/manifest/builds';
 import type { SandboxCode } from '@hypersync/sandbox';
 import {
   followNewestCatalog,
@@ -157,15 +155,11 @@ export async function admitGeneration(
 ): Promise<Host> {
   const { manifest } = verified;
   const plugins = new Map<string, AdmittedPlugin>();
-  const { featureVersion } = runtimeCapabilities(manifest.runtime);
-  const predatesFeatureVersion = !hasFeature(featureVersion, 'featureVersionInInit');
   for (const [id, plugin] of verified.plugins) {
     const assertLoadable = async (): Promise<void> => quarantines?.assertLoadable(plugin.entry);
     plugins.set(id, {
       ...admitPlugin(plugin, manifest.runtime.interfaceRange),
       assertLoadable,
-      predatesFeatureVersion,
-      predatesRequests: !hasFeature(featureVersion, 'stateRequests'),
     });
   }
   const mechanisms = [...plugins.values()].map(summaryOf).sort((a, b) => (a.id < b.id ? -1 : 1));

@@ -19,6 +19,8 @@ import { systemTime } from '../primitives/time.ts';
 import { Preloader } from '../runner/preload.ts';
 import { scanStored } from '../runner/state-export.ts';
 import { commitWholeLog, salvageEntry, type SalvageDeps } from './salvage.ts';
+import { featureVersionOf } from '../epoch/features.ts';
+import { atOldVersion, isOldEpoch } from '../epoch/old-rules.ts';
 
 /** The request to recover a cluster with another mechanism. */
 export interface Departure {
@@ -71,7 +73,10 @@ async function leave(
   const { descriptor, defaults } = buildOf(host.plugin(to));
   requireRecoverable(descriptor);
   const mechanisms = { descriptorOf: () => descriptor, defaultsOf: () => defaults };
-  const requested = requestEpoch(entry.genesis, { mechanism: to }, mechanisms);
+  const { epoch: last } = entry.genesis;
+  const raised = requestEpoch(entry.genesis, { mechanism: to }, mechanisms);
+  // Only the end of an epoch converts the state, so the recovered node raises an old version itself.
+  const requested = isOldEpoch(last) ? atOldVersion(raised, featureVersionOf(last)) : raised;
   const ended = { ...entry.genesis, convicted: [], uptimeReports: new Map() };
   const { epoch: next, ledger } = governEpoch(requested, descriptor, ended);
 

@@ -12,7 +12,8 @@ import type { NodeDriver } from '../driver/node-driver.ts';
 import { CheckpointSnapshots } from '../member/checkpoint-snapshots.ts';
 import type { Epoch, EpochEntry, Genesis, TransferredState } from '../epoch/epoch.ts';
 import { extendHistory } from '../epoch/epoch-history.ts';
-import { EPOCH_JUMP, hasIdentity, withIdentity } from '../epoch/identity.ts';
+import { EPOCH_JUMP, withIdentity } from '../epoch/identity.ts';
+import { hasIdentity } from '../epoch/old-rules.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import { Node } from '../node/node.ts';
@@ -241,10 +242,17 @@ function missingForQuorum(descriptor: Descriptor, epoch: Epoch, self: NodeId): r
   return here.slice(1).map(({ id }) => id);
 }
 
+/** A node that also commits in an old epoch. Its only proposal is the empty one that decides the log's tail. */
+class SalvagingNode extends Node {
+  override get isInOldEpoch(): boolean {
+    return false;
+  }
+}
+
 function nodeInMemory(survivor: Survivor, network: MemoryNetwork): Node {
   const { host, self, entry, image, machine, plan, blobs, realms, random } = survivor;
   const keys = createKeyRing([self]);
-  return new Node(
+  return new SalvagingNode(
     {
       self,
       bootstrap: entry.genesis,

@@ -1,11 +1,10 @@
 import { hash } from 'node:crypto';
-import { hasFeature } from '@hypersync/kv-model';
 import { boundSequence, wasDecided, type OperationId } from '@hypersync/state';
 import type { EpochMember } from '../member/epoch-member.ts';
 
 /**
- * An operation whose session a client has chosen. `id` and `sequence` are those under which release 0.2.0 proposes it,
- * whoever the client is.
+ * An operation whose session a client has chosen. `id` and `sequence` are the client's own numbers. A retry table
+ * from an old epoch can hold the operation under these, whoever the client was.
  */
 export abstract class ClientOperation implements OperationId {
   readonly id: number;
@@ -31,7 +30,7 @@ export function ownerNumberOf(client: string): number {
 
 /**
  * An operation whose session ID is a hash of its client, its idempotency key and its request. A client could search for
- * a key with the same hash as another client's, so from feature version 3 on the sequence number names the client too.
+ * a key with the same hash as another client's, so the sequence number names the client too.
  */
 export class IdempotentOperation extends ClientOperation {
   readonly #client: string;
@@ -41,8 +40,8 @@ export class IdempotentOperation extends ClientOperation {
     this.#client = client;
   }
 
-  idIn({ genesis, state }: EpochMember): OperationId {
-    if (!hasFeature(genesis.epoch.featureVersion, 'boundSessions') || wasDecided(state, this)) return this;
+  idIn({ state }: EpochMember): OperationId {
+    if (wasDecided(state, this)) return this;
     return { id: this.id, sequence: boundSequence(ownerNumberOf(this.#client), this.sequence, 0) };
   }
 }

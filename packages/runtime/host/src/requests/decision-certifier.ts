@@ -1,7 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { attestedStatement, encodeAttestations, WeightTable } from '@hypersync/consensus-kit';
 import { AbiReader, AbiWriter, type NodeId, type Position } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import { withDeadline } from '@hypersync/network';
 import { isCommand, Store, unpackWrites, wasDecided, type OperationId } from '@hypersync/state';
 import { outcomeOf } from '../driver/outcome-listener.ts';
@@ -63,19 +62,17 @@ export class DecisionCertifier {
 
   /**
    * Returns a certificate of the current epoch. Returns null if the cluster no longer issues any or has forgotten the
-   * write, or if too few members sign while some may run a release that cannot.
+   * write.
    *
    * @param until The deadline, in `performance.now()` time.
    * @throws HS-2017 if the deadline passes, or the node stops.
    */
   async certify(write: DecidedWrite, until: number): Promise<Certified | null> {
     for (let member = this.#member; member !== null && performance.now() < until; member = this.#member) {
-      const { state, genesis } = member;
+      const { state } = member;
       if (!promisesCertificates(member) || (state.complete && !wasDecided(state, write))) return null;
       const certified = await withDeadline(this.#certifyIn(member, write), until - performance.now(), () => null);
       if (certified !== null) return certified;
-      const isUndisturbed = state.complete && !member.sealed && member === this.#member;
-      if (isUndisturbed && !hasFeature(genesis.epoch.featureVersion, 'attestedDecisions')) return null;
       await this.#node.until(() => this.#member !== member, RETRY_MS);
     }
     throw new HyperSyncError(

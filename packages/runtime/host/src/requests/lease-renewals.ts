@@ -21,7 +21,7 @@ export function canShareCommand({ session, timeoutMs, repeats, traceparent }: Pr
 }
 
 /**
- * Decides the lease renewals that arrive together in one command for each owner, from feature version 4 on. A renewal
+ * Decides the lease renewals that arrive together in one command for each owner. A renewal
  * joins only a command that has not been proposed yet, and is answered once that command is applied. The new TTL
  * therefore never starts before the client has asked for it.
  */

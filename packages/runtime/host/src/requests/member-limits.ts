@@ -1,7 +1,7 @@
 /**
  * @file Every member must apply what is decided, so a member refuses a request that any member's memory cannot hold.
  * Members announce their capacity to each other, outside the log, because a capacity changes with a restart, and no
- * decision depends on it. A member of release 0.4.0 or older announces none, and so does not count.
+ * decision depends on it. A member that has announced none does not count.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { planFor } from '@hypersync/base/memory-plan';

@@ -53,7 +53,7 @@ export interface NodeDeps {
   readonly configuredPeers?: readonly NodeId[];
   readonly network: (handlers: TransportHandlers) => Promise<Transport>;
   readonly keys: (members: readonly ClusterMember[]) => KeyRing;
-  /** A `KeyValue` stands for the built-in state, which is a `Store` from feature version 2 on. */
+  /** A `KeyValue` stands for the built-in state, which is a `Store` in an epoch with checkpoints. */
   readonly machine: StateMachine;
   /** Makes the store add each decided value to the `recentValues` of `machine`. */
   readonly keepsRecentValues?: boolean;

@@ -44,7 +44,7 @@ export function describeSettings(names: readonly SettingName[]): string {
 
 /**
  * Exchanges summaries with the other members while files decide, and objects to a new member whose summary differs. A
- * member that has never answered, such as one of an older release, is not reported.
+ * member that has never answered is not reported.
  */
 export class SettingsComparison implements Disposable {
   readonly #node: ComparedNode;

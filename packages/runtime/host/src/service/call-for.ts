@@ -2,7 +2,7 @@ import { LIMITS } from '@hypersync/base';
 import { pickOptions } from '@hypersync/base/options';
 import type { OperationAnswer, OperationCall } from '@hypersync/kv-model';
 import type { ResponseRoom } from '@hypersync/network';
-import { permissionsFor, type AccessGuard } from '@hypersync/network/access';
+import { permissionsFor, type AccessGuard } from '@hypersync/access';
 import { keyOfCall, requireOperation } from '../mechanism-state/operations.ts';
 import type { Node } from '../node/node.ts';
 import { PROPOSE_OPTIONS, type ProposeOptions } from '../requests/calls.ts';

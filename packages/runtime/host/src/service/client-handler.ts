@@ -9,7 +9,7 @@ import type {
   ProposeRequest,
   ResponseRoom,
 } from '@hypersync/network';
-import type { AccessGuard } from '@hypersync/network/access';
+import type { AccessGuard } from '@hypersync/access';
 import type { KeyWatchBatch, PersonalDataRequest, PersonalDataResult } from '@hypersync/kv-model';
 import { proposed, type Proposal } from '@hypersync/state';
 import type { AuditLog } from '../audit/audit-log.ts';
@@ -52,7 +52,7 @@ export function clientHandler(
   const watchdog = new ReadinessWatchdog(() => node.unreadiness, PATIENCE.retriedCall);
   const personalWatchdog = new ReadinessWatchdog(() => node.unreadiness, PATIENCE.personalWrite);
   const streamWatchdog = new ReadinessWatchdog(() => node.unreadiness, PATIENCE.stream);
-  const sessions = new SessionBinder(node);
+  const sessions = new SessionBinder();
   return {
     propose(request, { name }, reauthorize, room) {
       const { kind, key, value, expected, repeats, after } = request;

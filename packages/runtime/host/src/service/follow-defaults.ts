@@ -1,12 +1,12 @@
 /** @file Gives a cluster the vendor's changed defaults, in a new epoch, once every member has them. */
 import { canonicalJson, errorFrom, sha256Hex, toUtf8 } from '@hypersync/base';
-import { backoffDelay, type Backoff } from '@hypersync/base/backoff';
+import type { Backoff } from '@hypersync/base/backoff';
 import type { AuditLog } from '../audit/audit-log.ts';
-import { canAuthorize, faultModelOf } from '../epoch/fault-model.ts';
 import { buildOf, pendingDefaults, type SettingInForce } from '../epoch/settings.ts';
 import type { Node } from '../node/node.ts';
 import type { Log } from '../telemetry/log.ts';
 import { migrateFor } from './migrate-for.ts';
+import { isAsker, repeatInStep } from './own-changes.ts';
 
 const TOPIC = 'pending-defaults';
 /**
@@ -21,26 +21,10 @@ interface Sinks {
 
 /** Applies changed defaults until the result is disposed of. While there are none, it contacts nobody. */
 export function followDefaults(node: Node, sinks: Sinks): Disposable {
-  const stopServing = node.peerCalls.serve(TOPIC, async () => digestOf(node, dueOn(node)));
-  let timer: NodeJS.Timeout | null = null;
-  const schedule = (failures: number): void => {
-    // Byzantine members must ask at about the same time. Multiples of the interval on the wall clock coincide, however
-    // often each has failed.
-    const intervalMs = backoffDelay(CHECKS, failures);
-    timer = setTimeout(() => void check(failures), intervalMs - (Date.now() % intervalMs)).unref();
-  };
-  const check = async (failures: number): Promise<void> => {
-    const hasFailed = !(await applyIfAgreed(node, sinks));
-    if (timer !== null) schedule(hasFailed ? failures + 1 : 0);
-  };
-  schedule(0);
-  return {
-    [Symbol.dispose]: () => {
-      clearTimeout(timer ?? undefined);
-      timer = null;
-      stopServing();
-    },
-  };
+  const opened = new DisposableStack();
+  opened.defer(node.peerCalls.serve(TOPIC, async () => digestOf(node, dueOn(node))));
+  opened.use(repeatInStep(CHECKS, () => applyIfAgreed(node, sinks)));
+  return opened;
 }
 
 /** Returns the defaults that this member is ready to apply. An upgrade in progress may still be rolled back. */
@@ -61,9 +45,9 @@ function digestOf({ epoch }: Node, due: readonly SettingInForce[]): Uint8Array {
  */
 async function applyIfAgreed(node: Node, { log, audit }: Sinks): Promise<boolean> {
   const due = dueOn(node);
-  if (due.length === 0 || !isAsker(node)) return true;
+  if (due.length === 0 || !isOwnTurn(node)) return true;
   const { mechanism, number: fromEpoch } = node.epoch;
-  if (!(await isSharedByAll(node, digestOf(node, due))) || !isAsker(node)) return true;
+  if (!(await isSharedByAll(node, digestOf(node, due))) || !isOwnTurn(node)) return true;
 
   const resets = due.map(({ name }) => name);
   const what = `the changed defaults of ${mechanism} (${resets.join(', ')})`;
@@ -78,17 +62,7 @@ async function applyIfAgreed(node: Node, { log, audit }: Sinks): Promise<boolean
   }
 }
 
-/**
- * Whether this node should ask for the new epoch. Normally only the first member asks. If one member's request is not
- * enough, all members ask. An operator's change takes precedence, as far as it can be distinguished from the other
- * members' requests.
- */
-function isAsker({ id, epoch, descriptor, health, migration }: Node): boolean {
-  if (health.members.some(({ state }) => state !== 'up')) return false;
-  const first = epoch.members[0]!.id;
-  if (canAuthorize(faultModelOf(descriptor, epoch), [first])) return id === first && migration.phase === 'idle';
-  return migration.phase !== 'sealing' && !migration.isCoordinating && migration.joining.length === 0;
-}
+const isOwnTurn = (node: Node): boolean => node.health.members.every(({ state }) => state === 'up') && isAsker(node);
 
 async function isSharedByAll({ member, peerCalls }: Node, digest: Uint8Array): Promise<boolean> {
   const answers = await Promise.allSettled(member.peers.map((peer) => peerCalls.call(peer, TOPIC, new Uint8Array())));

@@ -1,5 +1,5 @@
 import type { RestoreSummary, SnapshotPart, SnapshotReceipt } from '@hypersync/kv-model';
-import { permissionsFor, type AccessGuard } from '@hypersync/network/access';
+import { permissionsFor, type AccessGuard } from '@hypersync/access';
 import type { AuditLog } from '../audit/audit-log.ts';
 import { isSecuritySettings } from '../epoch/security-settings.ts';
 import { requireImports } from '../mechanism-state/backup.ts';

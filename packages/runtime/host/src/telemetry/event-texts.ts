@@ -58,6 +58,8 @@ export function describeEvent(event: DescribableEvent): EventDescription {
       return describeFailedMigration(event);
     case 'data-saved':
       return describeSavedData(event);
+    case 'backup-saved':
+      return describeBackup(event);
     case 'state-transfer':
       return event.isFinished ? STATE_FETCHED : STATE_FETCHING;
     case 'state-damaged':
@@ -236,4 +238,9 @@ function describePeer({ peer, isFounding = false }: Extract<NodeEvent, { type: '
 function describeSavedData({ epoch, file }: Extract<NodeEvent, { type: 'data-saved' }>): EventDescription {
   const text = `The data that the migration drops or changes is saved in ${file}`;
   return { id: 'migration.saved', level: 'warn', text, facts: { epoch, file } };
+}
+
+function describeBackup({ directory }: Extract<NodeEvent, { type: 'backup-saved' }>): EventDescription {
+  const text = `The files from before the raise of the feature version are saved in ${directory}`;
+  return { id: 'feature-version.saved', level: 'info', text, facts: { directory } };
 }

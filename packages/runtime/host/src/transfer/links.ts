@@ -1,5 +1,4 @@
 import type { Lane, NodeId } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import type { Transport, TransportHandlers } from '@hypersync/network';
 import { MechanismClock } from '../driver/mechanism-clock.ts';
 import type { Epoch } from '../epoch/epoch.ts';
@@ -46,10 +45,9 @@ export class Links implements TransferPeers {
   }
 
   /** Returns the transport's handlers for slow links. */
-  createHandlers(currentEpoch: () => Epoch | undefined): Pick<TransportHandlers, 'congestion' | 'mayOfferChunks'> {
+  createHandlers(currentEpoch: () => Epoch | undefined): Pick<TransportHandlers, 'congestion'> {
     return {
       congestion: (congested) => this.#onCongestion(congested, currentEpoch()?.members ?? []),
-      mayOfferChunks: () => hasFeature(currentEpoch()?.featureVersion, 'chunkOffers'),
     };
   }
 

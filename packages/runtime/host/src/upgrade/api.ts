@@ -99,7 +99,7 @@ export interface UpgradePlan {
 export interface MemberUpgradeStatus {
   readonly id: NodeId;
   readonly isReachable: boolean;
-  /** The release that the member last reported; null if it has not, as with a runtime before 0.3.0. */
+  /** The release that the member last reported; null if it has not. */
   readonly release: number | null;
   /** Whether its updater is connected; null if that is unknown. */
   readonly hasUpdater: boolean | null;

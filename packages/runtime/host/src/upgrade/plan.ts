@@ -74,13 +74,8 @@ export function planOf(
   };
 }
 
-/**
- * Whether an offer would take a member back. An updater of 0.3.0 knows no release lines, so for its host the release
- * numbers are compared.
- */
-function goesBack({ offer, running }: Answer): boolean {
-  return offer !== null && (offer.isBehind ?? (running !== null && running.release > offer.release));
-}
+/** Whether an offer would take a member back. */
+const goesBack = ({ offer }: Answer): boolean => offer?.isBehind === true;
 
 /**
  * Asks every host what it would install. If only some hosts still have to pass a required release, the other hosts are

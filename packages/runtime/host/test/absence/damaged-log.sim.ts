@@ -303,18 +303,6 @@ describe.for(ALL)('a member with a damaged log under %s', (mechanism) => {
         expect(await fleet.valuesAt('a')).toEqual(fleet.acknowledged);
       }));
 
-  it('keeps only the writes before the damage while a member can be rolled back to feature version 4', () =>
-    inFleet(
-      mechanism,
-      async (fleet) => {
-        await ready(fleet.world, 'abc');
-        await rejoinWithDamage(fleet, await writeOffline(fleet, 3));
-        await fleet.expectConverged('abc');
-        expect((await fleet.valuesAt('a')).sort()).toEqual(fleet.acknowledged);
-      },
-      { ...NETWORKED, featureVersion: 4 },
-    ));
-
   it('gets back the writes after the damage that its peers have', () =>
     inCluster(async (fleet) => {
       await fleet.write('c', 10);

@@ -110,10 +110,8 @@ describe('the stake ledger', () => {
     );
   });
 
-  it('cannot be started under a crash-tolerant mechanism or at feature version 1', () => {
-    const { featureVersion: _, ...old } = epochOf(4);
+  it('cannot be started under a crash-tolerant mechanism', () => {
     expect(() => withGovernance(epochOf(4), RAFT, null, {})).toThrow(/Byzantine total-order/);
-    expect(() => withGovernance(old, PBFT, null, {})).toThrow(/feature version 2/);
   });
 });
 

@@ -191,12 +191,11 @@ it('a cluster that an operator has rebuilt goes on when one old host returns, an
   }));
 
 it.for([
-  ['raft', 'abc', 3],
-  ['raft', 'abc', 5],
-  ['raft', 'a', 5],
-  ['crdt', 'ab', 5],
-] as const)('%s with "%s" at feature version %i: members that are all blank wait', ([mechanism, ids, featureVersion]) =>
-  inCluster(mechanism, ids, { featureVersion }, async (world) => {
+  ['raft', 'abc'],
+  ['raft', 'a'],
+  ['crdt', 'ab'],
+] as const)('%s with "%s": members that are all blank wait', ([mechanism, ids]) =>
+  inCluster(mechanism, ids, {}, async (world) => {
     await ready(world, ids);
     await put(world, 'a', 'blue');
     await world.simulation.pass(1000);
@@ -208,30 +207,3 @@ it.for([
     );
   }),
 );
-
-it.for(['raft', 'pbft'])(
-  '%s: raising the feature version gives the cluster an ID, and readmits a blank member',
-  (mechanism) =>
-    inCluster(mechanism, 'abcd', { featureVersion: 3 }, async (world) => {
-      await put(world, 'a', 'blue');
-      await startBlank(world, 'd');
-      await world.simulation.pass(10_000);
-      expect(clusterIds(world, 'abcd')).toEqual([null]);
-      expect(world.node('d').identity.waiting).toContain('hypersync feature-version raise');
-      await world.migrate({ mechanism, featureVersion: 4 }, {});
-      await ready(world, 'abcd');
-      expect([clusterIds(world, 'abcd'), await valuesAt(world, 'd')]).toEqual([AN_ID, ['blue']]);
-    }),
-);
-
-it('crdt: a blank member below feature version 4 does not advise the raise, which would need its writes', () =>
-  inCluster('crdt', 'abc', { featureVersion: 3 }, async (world) => {
-    await put(world, 'a', 'blue');
-    await startBlank(world, 'c');
-    await world.simulation.pass(10_000);
-    const raise = world.migrate({ mechanism: 'crdt', featureVersion: 4 }, {});
-    await expect(raise).rejects.toMatchObject({ code: 'HS-2053' });
-    expect(world.node('c').identity.waiting).toMatch(
-      /version 4\. Add a node with a new name, and remove this one with/,
-    );
-  }));

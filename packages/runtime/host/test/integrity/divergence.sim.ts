@@ -192,14 +192,3 @@ it('an application state machine that streams its snapshots is compared at check
     expect(findings).toEqual(['d found divergence', 'd repaired divergence']);
     expect(await statesOf(world, 'a')).toEqual(ALL_AGREE);
   }));
-
-it('at feature version 1, a check stops the member that differs, and a restart repairs it', () =>
-  inWorld({ ...checkedCluster('raft'), featureVersion: 1 }, async (world) => {
-    await new Writer(world).write('a', 8);
-    await diverge(world, 'd');
-    expect(await statesOf(world, 'a')).toEqual({ ...ALL_AGREE, d: 'differs' });
-    await eventually(() => world.node('d').ended !== null, 1000);
-    expect(world.node('d').ended).toMatchObject({ code: 'HS-2024', hint: expect.stringContaining('Restart the node') });
-    await world.restart('d');
-    expect(await valueAt(world, 'd', 'k0')).toBe('v');
-  }));

@@ -6,7 +6,7 @@ import { inWorld, type World } from '../../../../../test/world/world.ts';
 const FOUR = ['a', 'b', 'c', 'd'];
 
 async function withCluster(mechanism: string, scenario: (world: World) => Promise<void>, nodes = FOUR): Promise<void> {
-  await inWorld({ mechanisms: [mechanism], nodes, featureVersion: 4, reporting: true }, async (world) => {
+  await inWorld({ mechanisms: [mechanism], nodes, reporting: true }, async (world) => {
     await world.node('a').propose({ key: 'k', value: 'v' });
     await world.simulation.pass(1000);
     await scenario(world);

@@ -30,7 +30,7 @@ async function remainingMs(world: World, id: string): Promise<number> {
   return 1000 * (await execute(world, id, { type: 'lease', lease: LEASE })).remainingSeconds;
 }
 
-const checkpointed = (mechanism: string): WorldOptions => ({ ...storeCluster(mechanism), featureVersion: 3 });
+const checkpointed = (mechanism: string): WorldOptions => ({ ...storeCluster(mechanism) });
 
 describe.each(IS_LONG ? BYZANTINE : ['pbft'])('under %s', (mechanism) => {
   it('one member with a fast clock reports ages and votes early, and cannot shorten a lease', () =>
@@ -134,7 +134,7 @@ describe.each(FAULT_MODELS)('under %s, a lease that nobody renews', (mechanism) 
       expect(world.simulation.ms - healedAt).toBeLessThan(TTL_MS);
     }));
 
-  it('ends on time at feature version 3 although every member restarts within its TTL', () =>
+  it('ends on time although every member restarts within its TTL', () =>
     inWorld(checkpointed(mechanism), async (world) => {
       await execute(world, 'a', { type: 'leases' });
       const start = world.simulation.ms;
@@ -145,7 +145,7 @@ describe.each(FAULT_MODELS)('under %s, a lease that nobody renews', (mechanism) 
       });
     }));
 
-  it('has the same remaining time at feature version 3 on members that replace all others', () => {
+  it('has the same remaining time on members that replace all others', () => {
     const joiners = ['e', 'f', 'g', 'h'];
     return inWorld({ ...checkpointed(mechanism), joiners }, async (world) => {
       await grant(world, 'a', 2 * TTL_MS);
@@ -181,7 +181,7 @@ it('a lease that nobody renews ends on time although the leader changes several 
     });
   }));
 
-it('at feature version 3, a member that was cut off or has restarted reports the remaining time of the cluster', () =>
+it('a member that was cut off or has restarted reports the remaining time of the cluster', () =>
   inWorld(checkpointed('raft'), async (world) => {
     await grant(world, 'a', 100_000);
     const follower = NODES.find((id) => id !== world.node('a').leader)!;

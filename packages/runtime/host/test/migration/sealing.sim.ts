@@ -40,32 +40,26 @@ async function readAt(world: World, id: NodeId, level: 'linearizable' | 'eventua
   return fromUtf8((await world.node(id).read('door', { level })).values[0]!).trim();
 }
 
-it.each([1, 4])(
-  'quorum: of two changes while a member goes down, one fails (feature version %i)',
-  async (featureVersion) => {
-    await inWorld(
-      { mechanisms: ['quorum'], nodes: ['a', 'b', 'c'], featureVersion, realDurations: true },
-      async (world) => {
-        await world.node('c').propose({ key: 'door', value: 'shut' });
-        await world.simulation.pass(3_000);
-        world.loses = ({ from }) => from === 'c';
-        // The second request arrives while the members wait for the registers of the third.
-        const first = ask(world, 'b', 'maxHints', 1002);
-        await world.simulation.pass(700);
-        const second = ask(world, 'a', 'maxHints', 1001);
-        await world.simulation.pass(100);
-        world.kill('c');
-        const results = await Promise.all([first, second]);
+it('quorum: of two changes while a member goes down, one fails', async () => {
+  await inWorld({ mechanisms: ['quorum'], nodes: ['a', 'b', 'c'], realDurations: true }, async (world) => {
+    await world.node('c').propose({ key: 'door', value: 'shut' });
+    await world.simulation.pass(3_000);
+    world.loses = ({ from }) => from === 'c';
+    // The second request arrives while the members wait for the registers of the third.
+    const first = ask(world, 'b', 'maxHints', 1002);
+    await world.simulation.pass(700);
+    const second = ask(world, 'a', 'maxHints', 1001);
+    await world.simulation.pass(100);
+    world.kill('c');
+    const results = await Promise.all([first, second]);
 
-        world.loses = () => false;
-        await world.restart('c');
-        await expectOneGenesis(world, ['a', 'b', 'c'], 2);
-        expect(results.toSorted()).toEqual([String(world.node('a').epoch.config['maxHints']), 'HS-2054']);
-        await world.node('c').propose({ key: 'door', value: 'open' });
-      },
-    );
-  },
-);
+    world.loses = () => false;
+    await world.restart('c');
+    await expectOneGenesis(world, ['a', 'b', 'c'], 2);
+    expect(results.toSorted()).toEqual([String(world.node('a').epoch.config['maxHints']), 'HS-2054']);
+    await world.node('c').propose({ key: 'door', value: 'open' });
+  });
+});
 
 it.each([
   ['quorum', 'maxHints', { faultyStores: 1 }],
@@ -87,14 +81,10 @@ it.each([
     });
 });
 
-it.each([
-  [1, {}],
-  [4, {}],
-  [4, { faultyStores: 1 }],
-])(
-  'quorum: a failed write reaches all members or none in the next epoch (version %i, %o)',
-  async (featureVersion, config) => {
-    await inWorld({ mechanisms: ['quorum'], nodes: [...FOUR, 'e'], featureVersion, config }, async (world) => {
+it.each([{}, { faultyStores: 1 }])(
+  'quorum: a failed write reaches all members or none in the next epoch (%o)',
+  async (config) => {
+    await inWorld({ mechanisms: ['quorum'], nodes: [...FOUR, 'e'], config }, async (world) => {
       await world.node('a').propose({ key: 'door', value: 'old' });
       await writeOnlyAt(world, 'c', 'new');
       expect([await readAt(world, 'a', 'eventual'), await readAt(world, 'c', 'eventual')]).toEqual(['old', 'new']);

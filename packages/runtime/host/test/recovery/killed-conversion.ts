@@ -3,12 +3,11 @@ import { flushCompileCache } from 'node:module';
 import { nodeLogFiles } from '@hypersync/storage';
 import { fixtureHost } from '../fixture-host.ts';
 import { realMechanism } from '../real-mechanism.ts';
-import { RAISE, singleNode } from '../single-node.ts';
+import { singleNode } from '../single-node.ts';
 
 const [dataDir = '', step] = process.argv.slice(2);
 const host = await fixtureHost([await realMechanism('raft')]);
 const node = await (await singleNode(host, dataDir)).start();
-await node.read('k0');
 // Node would write its cache only at the exit.
 flushCompileCache();
 
@@ -23,5 +22,5 @@ Object.assign(nodeLogFiles, {
     if (to.endsWith('begin')) count();
   },
 });
-await node.migration.start(RAISE);
+await node.untilRaised({ timeoutMs: 60_000 });
 await node.stop({ drainMs: 0 });

@@ -13,7 +13,7 @@ const SMALL_PLAN = planFor(200 * 2 ** 20);
 /** Three members, of which `c` has little memory. */
 function cluster(mechanism: string, more: Partial<WorldOptions> = {}): WorldOptions {
   const planOf = (host: string): MemoryPlan => (host === 'c' ? SMALL_PLAN : AMPLE_PLAN);
-  return { mechanisms: [mechanism], nodes: ['a', 'b', 'c'], featureVersion: 4, reporting: true, planOf, ...more };
+  return { mechanisms: [mechanism], nodes: ['a', 'b', 'c'], reporting: true, planOf, ...more };
 }
 
 const txnOf = (success: readonly KeyRequest[]): TxnRequest => ({ type: 'txn', compare: [], success, failure: [] });
@@ -62,16 +62,10 @@ describe('a member with much memory', () => {
       expect(await countOf(world, 'k')).toBe(0);
     }));
 
-  it.each([
-    ['crdt', 4],
-    ['merkle-tree', 4],
-    ['quorum', 4],
-    ['vector-clock', 4],
-    ['raft', 1],
-  ])(
-    "refuses to grow the state of %s at feature version %i beyond another member's memory",
-    async (mechanism, version) => {
-      await inWorld(cluster(mechanism, { featureVersion: version }), async (world) => {
+  it.each(['crdt', 'merkle-tree', 'quorum', 'vector-clock'])(
+    "refuses to grow the state of %s beyond another member's memory",
+    async (mechanism) => {
+      await inWorld(cluster(mechanism), async (world) => {
         const value = 'v'.repeat(50_000);
         let written = 0;
         const fill = async (): Promise<void> => {

@@ -29,7 +29,6 @@ describe.each(['raft', 'paxos'])('salvaging a cluster of %s', (mechanism) => {
       mechanism: founded,
       dataDir,
       credentials: null,
-      featureVersion: 1,
     }).start();
   };
 

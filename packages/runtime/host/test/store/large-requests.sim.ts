@@ -14,7 +14,7 @@ const PUTS = Array.from({ length: 128 }, (_, i) => ({ type: 'put', key: bytes(`k
 it.each(ORDERED)(
   '%s takes the largest requests of a default etcd, and keeps them across a restart',
   async (mechanism) => {
-    await inWorld({ mechanisms: [mechanism], nodes: NODES, featureVersion: 3 }, async (world) => {
+    await inWorld({ mechanisms: [mechanism], nodes: NODES }, async (world) => {
       const { store } = world.node('b');
       await store.execute({ type: 'grant', ...LEASE, ttlSeconds: LIMITS.leaseSeconds }, OPTIONS);
       await store.execute({ type: 'put', key: bytes('large'), value: VALUE, lease: LEASE.lease }, OPTIONS);
@@ -30,7 +30,7 @@ it.each(ORDERED)(
 );
 
 it('a large write takes effect once if the mechanism changes between its parts and their joining', () =>
-  inWorld({ mechanisms: ['raft', 'pbft'], nodes: NODES, featureVersion: 3 }, async (world) => {
+  inWorld({ mechanisms: ['raft', 'pbft'], nodes: NODES }, async (world) => {
     const node = world.node('b');
     const propose = node.propose.bind(node);
     const epochs: number[] = [];

@@ -19,7 +19,7 @@ function replicaAt(featureVersion: number) {
   return { replica, run: (command: Command) => throwIfRefused(replica.apply(encodeCommand(command))) };
 }
 
-it('a lease gets its owner from feature version 3 on, and keeps it through a state transfer, a migration and a restart', () => {
+it('a lease from an old epoch has no owner, and a later lease keeps its owner through a state transfer, a migration and a restart', () => {
   const nodes = ['n1', 'n2', 'n3', 'n4'];
   const options = { nodes, featureVersion: 2, geometry: { bytes: 2048, records: 16 }, mechanisms: ['raft', 'pbft'] };
   return inWorld({ ...options, config: { retainedBytes: 0 } }, async (world) => {
@@ -30,8 +30,8 @@ it('a lease gets its owner from feature version 3 on, and keeps it through a sta
       expect((await at.execute({ type: 'leases' }, OTHER)).leases).toMatchObject([{ lease: 1 }]);
       await expect(at.execute({ type: 'revoke', lease: 2 }, OTHER)).rejects.toThrow('Lease 2 does not exist');
     };
-    await store.execute(grant(1), ACME);
-    await world.migrate({ mechanism: 'raft', featureVersion: 3, config: { retainedBytes: 0 } }, {});
+    await store.execute(grant(1));
+    await world.migrate({ mechanism: 'raft', featureVersion: 5, config: { retainedBytes: 0 } }, {});
     let transfers = 0;
     world.onEvent = ({ type }) => void (transfers += Number(type === 'state-transfer'));
     world.separate(['n4']);

@@ -31,7 +31,7 @@ function replicaWith(rules: Partial<EpochRules> = {}) {
 
 it('a claim outlasts its lease through a migration and a restart of all members, and ends after one TTL', () => {
   const nodes = ['n1', 'n2', 'n3', 'n4'];
-  return inWorld({ nodes, featureVersion: 3, mechanisms: ['raft', 'pbft'] }, async (world) => {
+  return inWorld({ nodes, mechanisms: ['raft', 'pbft'] }, async (world) => {
     const store = (): NodeStore => world.node('n1').store;
     const contend = async (lease: number): Promise<string | undefined> => {
       await store().execute({ type: 'grant', lease, ttlSeconds: 60 }, PATIENT);

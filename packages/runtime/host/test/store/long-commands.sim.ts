@@ -9,7 +9,6 @@ const NODES = ['a', 'b', 'c'];
 const CLUSTER: WorldOptions = {
   mechanisms: ['raft'],
   nodes: NODES,
-  featureVersion: 3,
   geometry: { bytes: 8192, records: 128 },
 };
 

@@ -9,7 +9,7 @@ const put = (key: string, value: string, lease = 0) =>
   ({ type: 'put', key: bytes(key), value: bytes(value), lease }) as const;
 
 const NODES = ['n1', 'n2', 'n3', 'n4'];
-const SMALL = { nodes: NODES, featureVersion: 2, geometry: { bytes: 2048, records: 16 } };
+const SMALL = { nodes: NODES, geometry: { bytes: 2048, records: 16 } };
 
 async function listed(world: World, id: string): Promise<string[]> {
   const { entries } = await world
@@ -53,8 +53,7 @@ it('raising the feature version keeps the keys, and a lease survives a migration
   inWorld({ ...SMALL, featureVersion: 1, mechanisms: ['raft', 'pbft'] }, async (world) => {
     const { store } = world.node('n1');
     await world.node('n1').propose({ key: 'old', value: '1' });
-    await expect(store.execute({ type: 'grant', lease: 7, ttlSeconds: 5 })).rejects.toThrow('feature version 2');
-    await world.migrate({ mechanism: 'raft', featureVersion: 2 }, {});
+    await world.migrate({ mechanism: 'raft', featureVersion: 5 }, {});
     await store.execute({ type: 'grant', lease: 7, ttlSeconds: 5 });
     await store.execute(put('leased', '2', 7));
     await world.migrate({ mechanism: 'pbft' }, {});

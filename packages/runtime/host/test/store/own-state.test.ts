@@ -6,7 +6,7 @@ import { inWorld } from '../../../../../test/world/world.ts';
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 const nodes = ['n1', 'n2', 'n3'];
 
-it.each(['quorum', 'crdt', 'merkle-tree', 'vector-clock', 'raft'])(
+it.each(['quorum', 'crdt', 'merkle-tree', 'vector-clock'])(
   '%s lists keys without the store, and refuses the rest with the reason',
   async (mechanism) => {
     await inWorld({ mechanisms: [mechanism], nodes }, async (world) => {
@@ -16,7 +16,7 @@ it.each(['quorum', 'crdt', 'merkle-tree', 'vector-clock', 'raft'])(
       const page = await store.execute({ type: 'range', ...prefixRange(bytes('svc/')), limit: 1, count: true });
       expect(page).toMatchObject({ more: true, count: 2, revision: 0 });
       expect(page.entries.map(({ key, value }) => Buffer.concat([key, value]).toString())).toEqual(['svc/asvc/a']);
-      const reason = mechanism === 'raft' ? /feature version 2/ : /total order/;
+      const reason = /total order/;
       await expect(store.execute({ type: 'grant', lease: 1, ttlSeconds: 5 })).rejects.toThrow(reason);
       await expect(store.watch({ key: bytes('a') }).next()).rejects.toThrow(reason);
     });

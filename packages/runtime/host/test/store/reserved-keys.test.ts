@@ -58,9 +58,9 @@ function workload(): KeyRequest[] {
 }
 
 /** Runs the workload, and returns everything that a client sees of it. */
-async function observe(featureVersion: number, hasReserved: boolean) {
+async function observe(hasReserved: boolean) {
   const seen = { responses: [] as unknown[], changes: [] as unknown[], reserved: 0, backup: '' };
-  await inWorld({ nodes: ['n1'], mechanisms: ['raft'], featureVersion }, async (world) => {
+  await inWorld({ nodes: ['n1'], mechanisms: ['raft'] }, async (world) => {
     const node = world.node('n1');
     const { store } = node;
     const live = store.watch(ALL);
@@ -82,19 +82,10 @@ async function observe(featureVersion: number, hasReserved: boolean) {
 }
 
 it('answers ranges, deletes, comparisons and watches as if the reserved keys did not exist, and backs them up', async () => {
-  const expected = await observe(3, false);
-  for (const featureVersion of [2, 3]) {
-    const { responses, changes, reserved, backup } = await observe(featureVersion, true);
-    expect(responses).toEqual(expected.responses);
-    expect(changes).toEqual(expected.changes);
-    expect(reserved).toBe(RESERVED.length);
-    for (const key of RESERVED) expect(backup).toContain(`"key":"${key}"`);
-  }
-});
-
-it('refuses a transaction that splitting makes too large at feature version 2', async () => {
-  await inWorld({ nodes: ['n1'], mechanisms: ['raft'], featureVersion: 2 }, async (world) => {
-    const ranges = Array.from({ length: 50 }, (): KeyRequest => ({ type: 'range', ...ALL }));
-    await expect(world.node('n1').store.execute(sequence(ranges))).rejects.toThrow('split around the reserved keys');
-  });
+  const expected = await observe(false);
+  const { responses, changes, reserved, backup } = await observe(true);
+  expect(responses).toEqual(expected.responses);
+  expect(changes).toEqual(expected.changes);
+  expect(reserved).toBe(RESERVED.length);
+  for (const key of RESERVED) expect(backup).toContain(`"key":"${key}"`);
 });

@@ -4,7 +4,7 @@ import { Store } from '@hypersync/state';
 import { inWorld, type World } from '../../../../../test/world/world.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
-const STORE = { nodes: NODES, featureVersion: 2 };
+const STORE = { nodes: NODES };
 const SMALL_CRDT = { mechanism: 'crdt', config: { maxStateBytes: 1_048_576 } };
 
 const put = (world: World, key: string | Uint8Array, size = 1, lease = 0) =>
@@ -46,7 +46,7 @@ it.each([
 });
 
 it('the preflight names a value that only the built-in store can hold', () =>
-  inWorld({ nodes: NODES, featureVersion: 3, mechanisms: ['raft', 'crdt'] }, async (world) => {
+  inWorld({ nodes: NODES, mechanisms: ['raft', 'crdt'] }, async (world) => {
     await put(world, 'large', 1_400_000);
     await appliedEverywhere(world);
     const { problem } = await world.node('n1').migration.plan({ mechanism: 'crdt' });
@@ -81,11 +81,10 @@ it('a migration to approximate agreement carries over only the agreed point', ()
   }));
 
 it.each([
-  ['a quota', 2, { store: { quotaBytes: 65_536 } }],
-  ['a quota derived from maxSnapshotBytes', 2, { config: { maxSnapshotBytes: 1_048_576 } }],
-  ['a snapshot limit at feature version 1', 1, { config: { maxSnapshotBytes: 1_048_576 } }],
-])('a migration cannot lower %s below the size of the state', async (_, featureVersion, change) => {
-  await inWorld({ nodes: NODES, featureVersion, mechanisms: ['raft', 'paxos'] }, async (world) => {
+  ['a quota', { store: { quotaBytes: 65_536 } }],
+  ['a quota derived from maxSnapshotBytes', { config: { maxSnapshotBytes: 1_048_576 } }],
+])('a migration cannot lower %s below the size of the state', async (_, change) => {
+  await inWorld({ nodes: NODES, mechanisms: ['raft', 'paxos'] }, async (world) => {
     const node = world.node('n1');
     await node.propose({ key: 'big', value: new Uint8Array(900_000) });
     const target = { mechanism: 'paxos', ...change };
@@ -95,11 +94,3 @@ it.each([
     expect((await node.migration.start(target)).to.mechanism).toBe('paxos');
   });
 });
-
-it('an unreachable member blocks raising the feature version', () =>
-  inWorld({ nodes: NODES, mechanisms: ['raft'] }, async (world) => {
-    await world.node('n1').propose('first');
-    world.separate(['n3']);
-    const { problem } = await world.node('n1').migration.plan({ mechanism: 'raft', featureVersion: 2 });
-    expect(problem).toMatch(/"n3" is unreachable. Every member must confirm/);
-  }));

@@ -159,7 +159,7 @@ describe('a snapshot that the mechanism installs', () => {
       ),
     );
     const host = await fixtureHost([{ ...SEQUENCER, source }]);
-    return startCluster({ host, mechanism: 'sequencer', nodes: 1, workers: 'shared', featureVersion: 1 });
+    return startCluster({ host, mechanism: 'sequencer', nodes: 1, workers: 'shared' });
   };
 
   it('replaces the state, and later decisions follow it', async () => {

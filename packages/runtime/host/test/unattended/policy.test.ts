@@ -25,7 +25,6 @@ describe('the epoch record', () => {
     expect(reread({ ...current, unattended: POLICY })().unattended).toEqual(POLICY);
     for (const older of [plain, { ...plain, featureVersion: 2 }]) {
       expect(reread({ ...older, unattended: POLICY })).toThrow('valid epoch record');
-      expect(() => withUpgradePolicy(older, older, POLICY)).toThrow('need feature version 3');
     }
   });
 

@@ -130,7 +130,7 @@ describe('under raft', () => {
     witnessing({ mechanism: 'raft', size: 1, featureVersion: 1 }, async ({ node }) => {
       const watch = watchNode(node, null);
       const entries: number[] = [];
-      for (const target of [{ featureVersion: 2 }, { config: { maxPending: 999 } }, null]) {
+      for (const target of [{ featureVersion: 5 }, { config: { maxPending: 999 } }, null]) {
         await proposeAll(node, numbers(5));
         entries.push(node.member.state.logIndex);
         if (target !== null) await node.migration.start({ mechanism: 'raft', ...target });

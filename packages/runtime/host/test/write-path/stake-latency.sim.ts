@@ -30,9 +30,9 @@ it('proof-of-stake takes less than a second for a write between continents', () 
     expect(await slowestWriteMs(world, 10)).toBeLessThan(1000);
   }));
 
-it('proof-of-stake follows the clock, as released members do, until the operator raises the feature version', () =>
+it('proof-of-stake follows the clock, in an old epoch, and no longer after the raise', () =>
   inCluster('proof-of-stake', 'abcd', { ...DEFAULTS, featureVersion: 4 }, async (world) => {
-    await ready(world, 'abcd');
+    await world.simulation.pass(2000);
     expect(await slowestWriteMs(world, 1)).toBeGreaterThan(5000);
     await world.migrate({ mechanism: 'proof-of-stake', featureVersion: 5 }, {});
     await ready(world, 'abcd');

@@ -26,15 +26,13 @@ export interface LaneChunks {
  */
 export class ChunkExchange {
   readonly #now: () => number;
-  readonly #mayOffer: () => boolean;
   readonly #recent: RecentMessages;
   readonly #offers: IncomingOffers;
 
-  constructor(time: TransportTime, mayOffer: () => boolean, recentMessageBytes: number) {
+  constructor(time: TransportTime, recentMessageBytes: number) {
     this.#recent = new RecentMessages(recentMessageBytes);
     this.#offers = new IncomingOffers(this.#recent);
     this.#now = () => time.monotonic();
-    this.#mayOffer = mayOffer;
   }
 
   forLane(peer: NodeId, lane: Lane): LaneChunks {
@@ -59,7 +57,6 @@ export class ChunkExchange {
   }
 
   #makeOffer(lane: Lane, bytes: Uint8Array, offset: number, bytesPerSecond: number): Offer | null {
-    if (!this.#mayOffer()) return null;
     this.#recent.noteOffer(this.#now());
     // The last chunk is always sent, so that a fragment completes the message.
     const unsent = this.#recent.chunksOf(bytes).filter(({ start, end }) => start >= offset && end < bytes.length);

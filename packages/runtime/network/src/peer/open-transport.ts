@@ -195,7 +195,7 @@ class MemberTransport implements GrpcTransport {
       random,
       process: toHex(random.bytes(8)),
       handlers,
-      chunks: new ChunkExchange(time, () => handlers.mayOfferChunks?.() ?? false, plan.recentMessageBytes),
+      chunks: new ChunkExchange(time, plan.recentMessageBytes),
       interval,
       limits: this.#limits,
       sendQuota: new SendQuota(plan.sendQueueBytes, () => this.peers()),

@@ -60,11 +60,6 @@ export interface TransportHandlers {
    * It is a hint, and partly rests on what peers say of themselves.
    */
   congestion?(members: readonly NodeId[]): void;
-  /**
-   * Returns whether all members understand offers of chunks, by which a slow lane leaves out what its receiver
-   * already holds. Without this handler, offers are answered but not made.
-   */
-  mayOfferChunks?(): boolean;
 }
 
 /** Message that precedes all others on a connection. See `TransportHandlers.greeting`. */

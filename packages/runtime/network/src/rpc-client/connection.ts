@@ -192,26 +192,6 @@ function sizeError(request: Uint8Array, maxBytes: number): HyperSyncError | null
 /** Decodes a reply. Returns undefined, or throws, if it does not match the request. */
 type Decode<T> = (answer: Answer) => T | undefined;
 
-/**
- * Returns the converter for rejections of a request that older nodes do not know. Only such a node answers with
- * HS-2207, which becomes HS-2019 with this message.
- */
-function rejectionOfNewer(message: string, hint = 'Upgrade every member.'): (rejected: Rejected) => HyperSyncError {
-  return (rejected) =>
-    rejected.code === codes.protocolViolation
-      ? new HyperSyncError(codes.unsupportedOperation, message, { hint, details: { retryable: false } })
-      : codec.rejectionOf(rejected);
-}
-
-const storeRejectionOf = rejectionOfNewer(
-  'The node runs a version without key ranges, transactions, leases and key watches.',
-  'Upgrade every member, and then raise the feature version.',
-);
-const personalRejectionOf = rejectionOfNewer('The node offers personal data only over its REST API.');
-const mechanismRejectionOf = rejectionOfNewer(
-  'The node runs a version that passes neither operations nor backups to its mechanism.',
-);
-
 class Connection implements NodeConnection, StoreConnection {
   readonly #link: ClientLink;
   readonly #pending = new PendingCalls<ReplyHandler>();
@@ -295,16 +275,15 @@ class Connection implements NodeConnection, StoreConnection {
         const response = storeResponse(answer);
         return response?.type === request.type ? response : undefined;
       },
-      storeRejectionOf,
     );
   }
 
   watchKeys(request: KeyWatchRequest): AsyncIterableIterator<KeyWatchBatch> {
-    return this.#watch(watchKeysAsk(request), keyWatchBatch, sizeOfBatch, storeRejectionOf);
+    return this.#watch(watchKeysAsk(request), keyWatchBatch, sizeOfBatch);
   }
 
   personalData(request: PersonalDataRequest): Promise<PersonalDataResult> {
-    return this.#request(encoderOf(personalDataAsk(request)), personalResult, personalRejectionOf);
+    return this.#request(encoderOf(personalDataAsk(request)), personalResult);
   }
 
   operations(): Promise<OperationList> {
@@ -369,22 +348,17 @@ class Connection implements NodeConnection, StoreConnection {
   }
 
   #askMechanism<T>(ask: codec.Ask): Promise<T> {
-    return this.#request(encoderOf(ask), codec.jsonAnswer, mechanismRejectionOf) as Promise<T>;
+    return this.#request(encoderOf(ask), codec.jsonAnswer) as Promise<T>;
   }
 
-  #watch<T>(
-    ask: codec.Ask,
-    read: Decode<T>,
-    sizeOf: (event: T) => number,
-    errorOf = codec.rejectionOf,
-  ): ClientWatch<T> {
+  #watch<T>(ask: codec.Ask, read: Decode<T>, sizeOf: (event: T) => number): ClientWatch<T> {
     const watch = new ClientWatch(() => {
       this.#pending.take(id);
       this.#watchIds.delete(id);
       if (!this.#unsent.delete(id)) this.#link.writer?.add(codec.encodeRequest(id, { case: 'unwatch', value: {} }));
     }, sizeOf);
     const id = this.#send(encoderOf(ask), (answer) => {
-      const event = take(answer, read, errorOf);
+      const event = take(answer, read);
       if (!(event instanceof HyperSyncError)) return watch.push(event);
       this.#pending.take(id);
       this.#watchIds.delete(id);
@@ -394,11 +368,11 @@ class Connection implements NodeConnection, StoreConnection {
     return watch;
   }
 
-  #request<T>(encode: Encode, read: Decode<T>, errorOf = codec.rejectionOf): Promise<T> {
+  #request<T>(encode: Encode, read: Decode<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const id = this.#send(encode, (answer) => {
         this.#pending.take(id);
-        const value = take(answer, read, errorOf);
+        const value = take(answer, read);
         if (value instanceof HyperSyncError) reject(value);
         else resolve(value);
       });
@@ -444,13 +418,9 @@ class Connection implements NodeConnection, StoreConnection {
 }
 
 /** Decodes a reply into its value or an error. */
-function take<T>(
-  answer: Answer | HyperSyncError,
-  read: Decode<T>,
-  errorOf: (rejected: Rejected) => HyperSyncError,
-): T | HyperSyncError {
+function take<T>(answer: Answer | HyperSyncError, read: Decode<T>): T | HyperSyncError {
   if (answer instanceof HyperSyncError) return answer;
-  if (answer.outcome.case === 'rejected') return errorOf(answer.outcome.value);
+  if (answer.outcome.case === 'rejected') return codec.rejectionOf(answer.outcome.value);
   try {
     const value = read(answer);
     if (value !== undefined) return value;

@@ -18,7 +18,7 @@ export const MAX_REPLY_BYTES = 2 * LIMITS.storeRequestBytes + FRAME_PAYLOAD;
 /** The metadata in which each end of a stream declares the size of the largest frame that it accepts. */
 export const FRAME_BYTES_HEADER = 'hypersync-max-frame-bytes';
 
-/** What a node and a client accept if they declare nothing, as those up to release 0.3.0 do. */
+/** What a node and a client accept until they have declared their limits. */
 export const UNDECLARED_REQUEST_BYTES = LIMITS.proposalBytes + FRAME_PAYLOAD;
 export const UNDECLARED_REPLY_BYTES = 2 * LIMITS.messageBytes;
 

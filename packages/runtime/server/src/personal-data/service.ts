@@ -80,9 +80,10 @@ async function prepareForEpoch(node: Node, service: PersonalDataService, { numbe
 function recordStoreOf(node: Node): RecordStore {
   const { store } = node;
   const checkAvailable = (): void => {
-    if (store.isAvailable) return;
-    const message = 'Personal data needs the built-in store, under a total-order mechanism at feature version 2.';
-    const hint = 'Migrate with hypersync migrate start --to raft, or run hypersync feature-version raise.';
+    // In an old epoch, the store itself makes the request wait.
+    if (store.isAvailable || node.isInOldEpoch) return;
+    const message = 'Personal data needs the built-in store, under a total-order mechanism.';
+    const hint = 'Migrate with hypersync migrate start --to raft.';
     throw new HyperSyncError(codes.unsupportedOperation, message, { hint });
   };
   return {

@@ -33,7 +33,7 @@ function digestOf(tokens: readonly ClientToken[]): Buffer {
 
 /**
  * Exchanges digests with the other members in the background. No request and no change of the cluster waits for it. A
- * member that does not answer, such as one of an older release, is not reported.
+ * member that does not answer is not reported.
  */
 export class TokenComparison implements Disposable {
   readonly #node: Node;

@@ -5,11 +5,9 @@ import { planForProcess } from '@hypersync/base/memory-plan';
 import { steps } from '@hypersync/base/steps';
 import {
   createNode,
-  featureVersionOf,
   loadClusterKeys,
   lockDataFolder,
   logEvents,
-  pluginsLimitedTo,
   type AuditLog,
   type Host,
   type Log,
@@ -142,7 +140,8 @@ export async function startStandaloneNode(
     await server.serve({ node, personalData: () => services.personalData, peers: created }),
   );
   access.attach({ clients, etcd });
-  warnOfWeaknesses(host, node, configuration, log);
+  warnIfSmall(node, log);
+  warnIfClusterOutgrowsMemory(node, log);
   opened.defer(logQuarantines(host, node, log));
 
   const kept = opened.move();
@@ -207,30 +206,8 @@ async function awaitSelection(
   return await pending.wait(deps.signal);
 }
 
-/** Names the plugins, used or not, that have lowered the feature version of the cluster's first epoch. */
-function warnOfLimitingPlugins(host: Host, node: Node, log: Log): void {
-  if (!node.isMember || node.epoch.number !== 1) return;
-  const featureVersion = featureVersionOf(node.epoch);
-  for (const { name, version, mechanism } of pluginsLimitedTo(host, featureVersion)) {
-    const advice =
-      mechanism.id === node.epoch.mechanism
-        ? 'A later version needs a newer build of the plugin.'
-        : `If this cluster need not migrate to ${mechanism.id}, see hypersync feature-version to raise it.`;
-    log.warn(
-      { event: 'feature-version.limited', plugin: name, featureVersion },
-      `A new cluster starts at feature version ${featureVersion}, the newest that the installed plugin ${name} ${version} supports. ${advice}`,
-    );
-  }
-}
-
 function warnIfSmall(node: Node, log: Log): void {
   if (!node.isMember || node.ended !== null || node.epoch.members.length >= node.descriptor.faults.minNodes) return;
   const advice = `Add members before using it in production: ${steps().addMember}.`;
   log.warn({ event: 'cluster.small' }, `The cluster is too small to tolerate a failure. ${advice}`);
-}
-
-function warnOfWeaknesses(host: Host, node: Node, configuration: NodeConfiguration, log: Log): void {
-  warnIfSmall(node, log);
-  warnIfClusterOutgrowsMemory(node, log);
-  if (configuration.features?.featureVersion === undefined) warnOfLimitingPlugins(host, node, log);
 }

@@ -119,7 +119,7 @@ export const KEYS = {
     path: '/v1/values',
     tag: 'data',
     summary: 'Delete keys by prefix or range',
-    description: `The keys are deleted under one revision, or one by one without total order. Without \`limit\`, more than ${LIMITS.requestKeys} keys are refused, or more than ${LIMITS.deleteKeys} below feature version 3.`,
+    description: `The keys are deleted under one revision, or one by one without total order. Without \`limit\`, more than ${LIMITS.requestKeys} keys are refused.`,
     role: 'write',
     action: 'keys:delete',
     checksKeys: true,

@@ -47,7 +47,7 @@ export const SECURITY = {
     path: '/v1/cluster/security',
     summary: 'End the epoch to change the security settings on all members',
     description:
-      "It needs feature version 3. The cluster decides the settings from then on, and ignores each member's files. Like a migration, under a Byzantine mechanism the request must reach members that together hold more than a third of the voting weight. Responds when this node has entered the next epoch.",
+      "The cluster decides the settings from then on, and ignores each member's files. Like a migration, under a Byzantine mechanism the request must reach members that together hold more than a third of the voting weight. Responds when this node has entered the next epoch.",
     body: BODY,
     idempotent: 'node',
     answers: { 200: { description: 'The epoch in which the cluster now runs.', schema: 'SecurityChanged' } },

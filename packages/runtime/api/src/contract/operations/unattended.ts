@@ -19,7 +19,7 @@ export const UNATTENDED = {
     tag: 'cluster',
     summary: 'End the epoch to set or remove the policy of unattended upgrades',
     description:
-      'It needs feature version 3. Like a migration, under a Byzantine mechanism the request must reach members that together hold more than a third of the voting weight. Responds when this node has entered the next epoch.',
+      'Like a migration, under a Byzantine mechanism the request must reach members that together hold more than a third of the voting weight. Responds when this node has entered the next epoch.',
     role: 'admin',
     action: 'cluster:admin',
     body: {

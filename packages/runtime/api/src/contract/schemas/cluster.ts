@@ -55,8 +55,8 @@ const setting = (name: keyof typeof STORE_SETTING_RANGES, description: string): 
 });
 
 const FEATURES = {
-  featureVersion: count('Cluster feature version. Revisions, transactions, leases and key watches need version 2.'),
-  store: object('Settings of the built-in store. Absent at feature version 1.', {
+  featureVersion: count('Cluster feature version.'),
+  store: object('Settings of the built-in store.', {
     quotaBytes: count('Limit on the size of the current keys and values.'),
     historyRevisions: count('Number of revisions that automatic compaction keeps.'),
     requestBytes: count('Limit on the keys and values of one request.'),
@@ -289,11 +289,11 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
       members: list(NEW_MEMBER, 'All members of the next epoch. Defaults to the current members.'),
       replaces: list(
         text('Member ID.'),
-        'Members whose place goes to a running node of the same name with an empty data directory. `members` gives its key. This needs feature version 4.',
+        'Members whose place goes to a running node of the same name with an empty data directory. `members` gives its key.',
       ),
       addresses: table(
         { ...text('The `host:port` at which the other members reach it.'), maxLength: 260 },
-        'New addresses by node ID, which precede those in the configuration files. They need feature version 4.',
+        'New addresses by node ID, which precede those in the configuration files.',
       ),
       featureVersion: {
         type: 'integer',
@@ -306,22 +306,19 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
         description: "Raises the mechanism's own format, which cannot be undone. Every member must support it.",
       },
       store: object(
-        'Settings of the built-in store to change. They need feature version 2.',
+        'Settings of the built-in store to change.',
         {
           quotaBytes: setting('quotaBytes', 'Limit on the size of the current keys and values.'),
           historyRevisions: setting('historyRevisions', 'Number of revisions that automatic compaction keeps.'),
-          requestBytes: setting('requestBytes', 'Limit on the keys and values of one request. It needs version 3.'),
-          txnOperations: setting(
-            'txnOperations',
-            'Limit on the operations in a branch of a transaction. It needs version 3.',
-          ),
+          requestBytes: setting('requestBytes', 'Limit on the keys and values of one request.'),
+          txnOperations: setting('txnOperations', 'Limit on the operations in a branch of a transaction.'),
         },
         ['quotaBytes', 'historyRevisions', 'requestBytes', 'txnOperations'],
       ),
       credentials: {
         ...list(
           ref('KeyRecord'),
-          'Records that the issuer merges into those of the cluster. They need feature version 5 and the action `access:admin`.',
+          'Records that the issuer merges into those of the cluster. They need the action `access:admin`.',
         ),
         maxItems: 4096,
       },

@@ -65,13 +65,10 @@ const REPORT = {
   ),
 };
 
-/** Nodes of release 0.3.0 do not report these. */
-const LATER_FIELDS = ['tokenDifferences', 'isApiOpen'];
-
 /** Schemas for the security settings and the record of credentials. */
 export const SECURITY_SCHEMAS: Readonly<Record<string, Schema>> = {
   SecuritySettings: object('The settings on which all members must agree.', SETTINGS, ['revoked']),
-  SecurityReport: object('The state of the security settings on this node.', REPORT, LATER_FIELDS),
+  SecurityReport: object('The state of the security settings on this node.', REPORT),
   KeyRecord: object(
     'The TLS key of a client or member, a retired CA, a revoked invitation, or an issuer that has taken over.',
     {
@@ -93,18 +90,14 @@ export const SECURITY_SCHEMAS: Readonly<Record<string, Schema>> = {
   ),
   Credentials: object('What the cluster has recorded about credentials.', {
     epoch: count('The epoch of this record.'),
-    keys: list(ref('KeyRecord'), 'It is empty without an issuer, and below feature version 5.'),
+    keys: list(ref('KeyRecord'), 'It is empty without an issuer.'),
     revoked: SETTINGS.revoked,
   }),
-  SecurityState: object(
-    'The security settings in force on this node.',
-    {
-      ...REPORT,
-      sha256: orNull(text("The digest of the cluster's settings; null while files decide.")),
-      settings: ref('SecuritySettings'),
-    },
-    LATER_FIELDS,
-  ),
+  SecurityState: object('The security settings in force on this node.', {
+    ...REPORT,
+    sha256: orNull(text("The digest of the cluster's settings; null while files decide.")),
+    settings: ref('SecuritySettings'),
+  }),
   SecurityChange: object(
     'A change of the security settings.',
     {

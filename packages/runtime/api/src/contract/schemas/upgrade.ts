@@ -107,7 +107,7 @@ export const UPGRADE_SCHEMAS: Readonly<Record<string, Schema>> = {
   MemberUpgradeStatus: object('The release of one member, and its part in the latest upgrade.', {
     id: text('Node ID.'),
     isReachable: flag('Whether the responding node can reach it.'),
-    release: orNull(count('The release that it last reported; null if it has not, as with a runtime before 0.3.0.')),
+    release: orNull(count('The release that it last reported; null if it has not.')),
     hasUpdater: orNull(flag('Whether its updater is connected; null if that is unknown.')),
     step: orNull(
       choice(

@@ -1,9 +1,9 @@
 /** @file The stop sign names the kinds of data that the operator has agreed to lose, so all members check alike. */
 import { canonicalJsonBytes, fromUtf8, type JsonValue } from '@hypersync/base';
 import type { StopSign } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import { encodeEpoch, type Epoch } from '../../epoch/epoch.ts';
 import { mayLoseData, type DataLoss, type MechanismChange } from './losses.ts';
+import { checksLosses } from '../../epoch/old-rules.ts';
 
 type Fields = Readonly<Record<string, JsonValue>>;
 
@@ -12,9 +12,7 @@ type Fields = Readonly<Record<string, JsonValue>>;
  * data, whatever the plan has found.
  */
 export function checksConsent(change: MechanismChange, next: Epoch): boolean {
-  return (
-    hasFeature(next.featureVersion, 'checkedLosses') && mayLoseData(change) && change.to.guarantee !== 'approximate'
-  );
+  return checksLosses(next) && mayLoseData(change) && change.to.guarantee !== 'approximate';
 }
 
 /** Returns the stop sign that leads to `next` with at most these kinds of loss. */

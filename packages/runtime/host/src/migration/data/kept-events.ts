@@ -3,7 +3,6 @@
  * is too old to be continued by a majority therefore ends with a seal, which every member takes part in, but each
  * member then keeps its own log instead of importing the sealed state.
  */
-import { hasFeature } from '@hypersync/kv-model';
 import type { Epoch } from '../../epoch/epoch.ts';
 import { canContinueWith, isContinuable } from '../../epoch/lineage.ts';
 import type { EpochMember } from '../../member/epoch-member.ts';
@@ -12,8 +11,7 @@ import { hasEvents } from './losses.ts';
 /** Whether the members can keep their logs, and so their events, in the raise to `next`. */
 export function canKeepEvents(member: EpochMember, next: Epoch): boolean {
   const { genesis, descriptor } = member;
-  if (!hasEvents(descriptor) || isContinuable(member) || !hasFeature(next.featureVersion, 'absentMembers'))
-    return false;
+  if (!hasEvents(descriptor) || isContinuable(member)) return false;
   const idsIn = ({ members }: Epoch): string => members.map(({ id }) => id).join();
   const raised = { ...genesis, epoch: { ...genesis.epoch, featureVersion: next.featureVersion! } };
   return idsIn(next) === idsIn(genesis.epoch) && canContinueWith({ genesis: raised, descriptor }, next);

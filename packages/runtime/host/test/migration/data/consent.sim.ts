@@ -4,40 +4,25 @@ import { FEATURE_VERSION } from '../../../src/epoch/epoch.ts';
 import { inWorld, type World } from '../../../../../../test/world/world.ts';
 import { read, savedAt, TYPED, writeSiblings, writeTyped } from './samples.ts';
 
-async function inCluster(
-  mechanisms: string[],
-  scenario: (world: World) => Promise<void>,
-  featureVersion = FEATURE_VERSION,
-) {
-  await inWorld({ mechanisms, nodes: ['a', 'b', 'c'], featureVersion }, scenario);
+async function inCluster(mechanisms: string[], scenario: (world: World) => Promise<void>) {
+  await inWorld({ mechanisms, nodes: ['a', 'b', 'c'] }, scenario);
 }
 
-it.for([3, FEATURE_VERSION])(
-  'at feature version %i, siblings are dropped only with consent, and are saved',
-  (version) =>
-    inCluster(
-      ['vector-clock', 'raft'],
-      async (world) => {
-        const { migration } = world.node('a');
-        await writeSiblings(world);
-        await world.simulation.pass(100);
-        expect(await migration.plan({ mechanism: 'raft' }, () => true)).toMatchObject({
-          data: [
-            { kind: 'siblings', count: 1, examples: [{ key: 'cart', before: ['milk', 'eggs'], after: ['eggs'] }] },
-          ],
-          stoppedOperations: expect.arrayContaining(['siblings.get', 'causal reads']),
-        });
-        expect((await migration.plan({ mechanism: 'raft' })).data).toEqual([
-          { kind: 'siblings', count: 1, examples: [] },
-        ]);
-        await expect(migration.start({ mechanism: 'raft' })).rejects.toMatchObject({ code: 'HS-2055' });
-        expect(await migration.start({ mechanism: 'raft' }, { allowWeaker: true })).toHaveProperty('savedTo');
-        expect(await read(world, 'a', 'cart')).toEqual(['eggs']);
-        expect(savedAt(world, 'a')).toEqual({ cart: ['eggs', 'milk'] });
-      },
-      version,
-    ),
-);
+it('siblings are dropped only with consent, and are saved', () =>
+  inCluster(['vector-clock', 'raft'], async (world) => {
+    const { migration } = world.node('a');
+    await writeSiblings(world);
+    await world.simulation.pass(100);
+    expect(await migration.plan({ mechanism: 'raft' }, () => true)).toMatchObject({
+      data: [{ kind: 'siblings', count: 1, examples: [{ key: 'cart', before: ['milk', 'eggs'], after: ['eggs'] }] }],
+      stoppedOperations: expect.arrayContaining(['siblings.get', 'causal reads']),
+    });
+    expect((await migration.plan({ mechanism: 'raft' })).data).toEqual([{ kind: 'siblings', count: 1, examples: [] }]);
+    await expect(migration.start({ mechanism: 'raft' })).rejects.toMatchObject({ code: 'HS-2055' });
+    expect(await migration.start({ mechanism: 'raft' }, { allowWeaker: true })).toHaveProperty('savedTo');
+    expect(await read(world, 'a', 'cart')).toEqual(['eggs']);
+    expect(savedAt(world, 'a')).toEqual({ cart: ['eggs', 'milk'] });
+  }));
 
 it.for([
   ['raft', false],
@@ -70,19 +55,6 @@ it('a member that crashes before it has saved the data saves it after its restar
     expect(await read(world, 'a', 'visits')).toEqual(['42']);
     expect(savedAt(world, 'a')).toEqual(TYPED);
   }));
-
-it('at feature version 3, the plan says how to get typed values as text', () =>
-  inCluster(
-    ['crdt', 'raft'],
-    async (world) => {
-      await writeTyped(world);
-      await expect(world.migrate({ mechanism: 'raft' }, {})).rejects.toThrow(/binary encoding.*feature-version raise/);
-      await world.migrate({ mechanism: 'crdt', featureVersion: FEATURE_VERSION }, {});
-      await world.migrate({ mechanism: 'raft' }, { allowWeaker: true });
-      expect(await read(world, 'a', 'note')).toEqual(['hello']);
-    },
-    3,
-  ));
 
 it('refuses a typed value that is too large for a plain one, and names its key', () =>
   inCluster(['crdt', 'merkle-tree'], async (world) => {
@@ -157,25 +129,4 @@ it.for([
       expect(found, key).toEqual([`of ${key}`]);
     }
   }),
-);
-
-it.for([1, 3])('at feature version %i, gossip drops displaced events only with consent, and saves them', (version) =>
-  inCluster(
-    ['gossip'],
-    async (world) => {
-      const { migration } = world.node('a');
-      const configure = (fanout: number) => ({ mechanism: 'gossip', config: { fanout } });
-      for (const event of ['first', 'second']) await world.node('a').propose(event);
-      await world.migrate(configure(4), {});
-      await world.migrate(configure(5), {});
-      await world.node('a').propose('third');
-
-      expect((await migration.plan(configure(6))).data).toMatchObject([{ kind: 'events', count: 1 }]);
-      await expect(migration.start(configure(6))).rejects.toMatchObject({ code: 'HS-2055' });
-      await world.migrate(configure(6), { allowWeaker: true });
-      expect(await read(world, 'a', 'value')).toEqual(['second', 'third']);
-      expect(savedAt(world, 'a', 3)).toEqual({ value: ['first', 'second', 'third'] });
-    },
-    version,
-  ),
 );

@@ -78,8 +78,3 @@ it('refuses an address that cannot be right', () =>
     await expect(move(world, { c: 'b.old:7000' })).rejects.toThrow('cannot share');
     await move(world, { b: '[fd00::2]:7000', c: 'b.old:7000' });
   }));
-
-it('changes no address at a feature version whose members would ignore it', () =>
-  inCluster('raft', 'abc', { featureVersion: 3 }, async (world) => {
-    await expect(move(world, { c: MOVED.address })).rejects.toThrow('feature version is too low');
-  }));

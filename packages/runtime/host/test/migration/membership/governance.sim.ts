@@ -20,7 +20,7 @@ const MECHANISMS = ['simple-bft', 'pbft', 'tendermint', 'hotstuff', 'proof-of-st
 const FOUR = ['a', 'b', 'c', 'd'];
 const EIGHT = [...FOUR, 'e', 'f', 'g', 'h'];
 const TIMEOUT = 60_000;
-const GOVERNED = { featureVersion: 3, governance: {}, member: (id: NodeId) => ({ publicKey: id }) };
+const GOVERNED = { governance: {}, member: (id: NodeId) => ({ publicKey: id }) };
 
 const write = (world: World, id: NodeId, timeoutMs = TIMEOUT) =>
   world.node(id).propose({ key: id, value: 'v' }, { timeoutMs });
@@ -117,7 +117,7 @@ it('ends an epoch on time although its members restart, and counts the uptime fr
 
 it('keeps configured weights until governance is enabled, and keeps the stake ledger across a crash-tolerant epoch', async () => {
   const member = (id: NodeId) => ({ publicKey: id, weight: id === 'a' ? 100 : 1 });
-  await inWorld({ featureVersion: 2, mechanisms: ['pbft', 'raft'], nodes: FOUR, member }, async (world) => {
+  await inWorld({ mechanisms: ['pbft', 'raft'], nodes: FOUR, member }, async (world) => {
     const change = async (target: Parameters<World['migrate']>[0]): Promise<void> => {
       const next = world.node('a').epoch.number + 1;
       await world.migrate(target, { allowWeaker: true });
@@ -161,7 +161,7 @@ it('ignores a stake that only one member requests, and the weights in an end-of-
   });
 });
 
-it('keeps the record of its epochs from the raise to feature version 3 on, until none of the first members is left', async () => {
+it('keeps the record of its epochs from a raise on, until none of the first members is left', async () => {
   const member = (id: NodeId) => ({ id, address: '', weight: 1, publicKey: id });
   const options = { featureVersion: 2, mechanisms: ['raft'], nodes: ['a', 'b', 'c'], joiners: ['x', 'y', 'z'], member };
   await inWorld(options, async (world) => {
@@ -172,21 +172,20 @@ it('keeps the record of its epochs from the raise to feature version 3 on, until
           `${firstEpoch}-${lastEpoch} ${members.map(({ publicKey }) => publicKey).join('')}`,
       );
     await change('a', {});
-    expect(() => listEpochs(world.node('a'), { epoch: 1 })).toThrow(/begins with epoch 2.*feature version 3/);
-    await change('a', { featureVersion: 3 });
+    await change('a', {});
     await reach(world, options.nodes, 3);
     world.kill('c');
     await change('a', {});
     await change('a', {});
     await world.restart('c');
     await reach(world, ['c'], 5);
-    expect(summaryOn('c')).toEqual(['2-5 abc']);
+    expect(summaryOn('c')).toEqual(['1-5 abc']);
     for (const id of options.joiners) await world.join(id);
     await change('a', { members: [...options.nodes, ...options.joiners].map(member) });
     await world.waitFor(() => options.joiners.every((id) => world.node(id).isMember), TIMEOUT, 'nobody joins');
     await change('x', { members: options.joiners.map(member) });
     await reach(world, options.joiners, 7);
     await world.restart('z');
-    expect(summaryOn('z')).toEqual(['2-5 abc', '6-6 abcxyz', '7-7 xyz']);
+    expect(summaryOn('z')).toEqual(['1-5 abc', '6-6 abcxyz', '7-7 xyz']);
   });
 });

@@ -7,7 +7,6 @@ const WRONG_KEY = 'f'.repeat(64);
 const CONSENT = { allowWeaker: true };
 const OPTIONS = {
   nodes: FOUR,
-  featureVersion: 4,
   reporting: true,
   identity: { rejoins: false },
   wrongKey: WRONG_KEY,
@@ -65,11 +64,11 @@ it.for(['raft', 'crdt', 'pbft'])('%s: a member is replaced only with the key of 
 
 it('a wrong key on record does not prevent raising the feature version, or removing its member', () =>
   inWorld({ ...OPTIONS, ...WRONG_D, mechanisms: ['raft'], featureVersion: 3 }, async (world) => {
-    await awaitReady(world);
-    await world.migrate({ mechanism: 'raft', featureVersion: 4 }, {});
+    await world.node('a').readBarrier();
+    await world.migrate({ mechanism: 'raft', featureVersion: 5 }, {});
     await awaitReady(world);
     await world.node('a').migration.start({ mechanism: 'raft', members: world.node('a').epoch.members.slice(0, 3) });
-    expect(world.node('a').epoch).toMatchObject({ number: 3, featureVersion: 4 });
+    expect(world.node('a').epoch).toMatchObject({ number: 3, featureVersion: 5 });
   }));
 
 it('a member with a wrong key and no data blocks no change, and is replaced only with the right key', () =>

@@ -11,7 +11,6 @@ const CONSENT = { allowWeaker: true };
 // The simulated signatures do not depend on the key, so a blank node would be readmitted if it asked.
 const OPTIONS = {
   nodes: FOUR,
-  featureVersion: 4,
   reporting: true,
   identity: { rejoins: false },
   member: (id: NodeId) => ({ publicKey: id.repeat(64) }),
@@ -91,7 +90,7 @@ it('crdt: a replacement needs consent to the loss of the writes that only the ol
     await expect(world.migrate(replacing(world, 'd'), {})).rejects.toMatchObject({ code: 'HS-2055' });
   }));
 
-it('below feature version 4, a member cannot be replaced under its own name', () =>
+it('in an old epoch, a member cannot be replaced under its own name', () =>
   inWorld({ ...OPTIONS, mechanisms: ['raft'], featureVersion: 3 }, async (world) => {
     await expect(world.migrate(replacing(world, 'd'), {})).rejects.toThrow('feature version is too low');
   }));

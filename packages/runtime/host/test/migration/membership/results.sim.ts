@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { inWorld, type World } from '../../../../../../test/world/world.ts';
 import { TICK_MS } from '../../../src/lifecycle/timeouts.ts';
 
-const NETWORKED = { featureVersion: 4, reporting: true, identity: {} } as const;
+const NETWORKED = { reporting: true, identity: {} } as const;
 const FOUR = ['a', 'b', 'c', 'd'];
 
 const awaitReady = (world: World, ids: readonly NodeId[]): Promise<void> =>
@@ -44,7 +44,6 @@ it.each(['raft', 'crdt'])(
   '%s: a new member that announces no readiness counts once it runs the epoch',
   async (mechanism) => {
     const options = {
-      featureVersion: 3,
       reporting: true,
       mechanisms: [mechanism],
       nodes: FOUR,

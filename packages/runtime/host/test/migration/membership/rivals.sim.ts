@@ -3,7 +3,7 @@ import { PreflightExchange } from '../../../src/migration/preflight-exchange.ts'
 import { inWorld, type World } from '../../../../../../test/world/world.ts';
 
 const FOUR = ['a', 'b', 'c', 'd'];
-const OPTIONS = { nodes: FOUR, featureVersion: 4, reporting: true, identity: {} } as const;
+const OPTIONS = { nodes: FOUR, reporting: true, identity: {} } as const;
 const CONSENT = { allowWeaker: true };
 const LOST = {
   code: 'HS-2054',

@@ -11,7 +11,7 @@ import { inWorld, type World } from '../../../../../../test/world/world.ts';
 const FOUR = ['a', 'b', 'c', 'd'];
 const TIMEOUT = 60_000;
 const member = (id: NodeId) => ({ publicKey: id });
-const GOVERNED = { featureVersion: 3, governance: {}, member, mechanisms: ['pbft', 'raft'], nodes: FOUR };
+const GOVERNED = { governance: {}, member, mechanisms: ['pbft', 'raft'], nodes: FOUR };
 const STAKE = { mechanism: 'pbft', governance: { stakes: { a: 5000 } } };
 
 const reach = (world: World, epoch: number, ids = FOUR) =>

@@ -128,13 +128,6 @@ function encodedType(command: Command | RangeRequest): (typeof TYPES)[number] {
   return command.type;
 }
 
-/** Returns the command to propose for a request, without what is ignored at the feature version. */
-export function commandAt(featureVersion: number, request: StoreCommand, actor: LeaseActor | undefined): Command {
-  if (hasFeature(featureVersion, 'leaseOwners')) return actor === undefined ? request : { ...request, actor };
-  if (request.type === 'keep-alive' || request.type === 'revoke') return { type: request.type, lease: request.lease };
-  return request;
-}
-
 /** Whether a decided value starts like a store command. */
 export function isCommand(bytes: Uint8Array): boolean {
   for (let i = 0; i < MARK.length; i++) if (bytes[i] !== MARK[i]) return false;

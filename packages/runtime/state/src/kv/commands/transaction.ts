@@ -212,7 +212,7 @@ export class Transaction {
 }
 
 /** Returns the outcome of a comparison for a range without keys. */
-export function holdsWithoutKeys(comparison: Comparison): boolean {
+function holdsWithoutKeys(comparison: Comparison): boolean {
   if (comparison.target === 'value') return false;
   return satisfies(-Number(comparison.wideOperand ?? comparison.operand), comparison.operator);
 }

@@ -1,5 +1,5 @@
 import { LIMITS } from '@hypersync/base';
-import { hasFeature, highestLimitsAt, type RequestLimits } from '@hypersync/kv-model';
+import { hasFeature, HIGHEST_LIMITS, type RequestLimits } from '@hypersync/kv-model';
 
 /** The limits of the built-in store. They affect the results of commands, so all members must use the same. */
 export interface StoreSettings {
@@ -7,9 +7,9 @@ export interface StoreSettings {
   readonly quotaBytes: number;
   /** The number of revisions that automatic compaction keeps. */
   readonly historyRevisions: number;
-  /** Limit on the keys and values of one request. It needs feature version 3. */
+  /** Limit on the keys and values of one request. */
   readonly requestBytes?: number;
-  /** Limit on the operations in a branch of a transaction. It needs feature version 3. */
+  /** Limit on the operations in a branch of a transaction. */
   readonly txnOperations?: number;
 }
 
@@ -28,11 +28,9 @@ export const STORE_SETTING_RANGES = {
 } as const satisfies Record<keyof StoreSettings, object>;
 
 /** Returns the limits that a member checks before it proposes a request. */
-export function requestLimitsOf(featureVersion: number, settings: Partial<StoreSettings> = {}): RequestLimits {
-  const highest = highestLimitsAt(featureVersion);
-  if (!hasFeature(featureVersion, 'etcdLimits')) return highest;
+export function requestLimitsOf(settings: Partial<StoreSettings> = {}): RequestLimits {
   const { requestBytes = LIMITS.defaultStoreRequestBytes, txnOperations = LIMITS.txnOperations } = settings;
-  return { ...highest, requestBytes, txnOperations };
+  return { ...HIGHEST_LIMITS, requestBytes, txnOperations };
 }
 
 /** Returns the most keys that one request may delete or compare, and that one lease may hold. */
