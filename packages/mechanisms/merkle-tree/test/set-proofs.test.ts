@@ -5,7 +5,6 @@ import {
   proveAbsence,
   proveConsistency,
   proveRange,
-  put,
   rootHash,
   treeOf,
   verifyAbsence,
@@ -15,6 +14,7 @@ import {
   type RowChange,
   type Tree,
 } from '../src/index.ts';
+import { put } from '../src/search-tree.ts';
 import { decodePartial } from '../src/verification/partial-tree.ts';
 import { remove, rowsOf } from '../src/search-tree.ts';
 

@@ -88,6 +88,19 @@ function writeChild(writer: ByteWriter, hash: Uint8Array | null): void {
   if (hash !== null) writer.raw(hash);
 }
 
+/** Encodes an inclusion proof in the format of a decision's certificate. */
+export function encodeProof(proof: InclusionProof): Uint8Array {
+  const writer = new ByteWriter(1024);
+  writer.list(proof, (inner, { level, at, leaves, children }) => {
+    inner
+      .u8(level)
+      .varint(at)
+      .list(leaves, (each, leaf) => each.raw(leaf));
+    for (const child of children) writeChild(inner, child);
+  });
+  return writer.finish();
+}
+
 /** Decodes the output of `encodeProof`, such as a decision's certificate. Returns null if it is malformed. */
 export function decodeProof(bytes: Uint8Array): InclusionProof | null {
   const reader = new ByteReader(bytes);
