@@ -2,10 +2,9 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '@hypersync/base';
 import { decodeProof, proveInclusion, rootHash, verifyInclusion, type Row, type Tree } from '../src/index.ts';
-import { put } from '../src/search-tree.ts';
 import { encodeProof } from '../src/verification/proof.ts';
 import { leafHash } from '../src/row.ts';
-import { pageHash } from '../src/search-tree.ts';
+import { pageHash, put } from '../src/search-tree.ts';
 
 const row = (key: string, value = key): Row => ({
   key,

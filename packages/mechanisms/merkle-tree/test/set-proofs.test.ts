@@ -14,9 +14,8 @@ import {
   type RowChange,
   type Tree,
 } from '../src/index.ts';
-import { put } from '../src/search-tree.ts';
 import { decodePartial } from '../src/verification/partial-tree.ts';
-import { remove, rowsOf } from '../src/search-tree.ts';
+import { put, remove, rowsOf } from '../src/search-tree.ts';
 
 const row = (key: string, counter = 1, kind: Row['kind'] = 'value', size = 3): Row => ({
   key,
