@@ -66,8 +66,8 @@ export interface Running extends ReportedFields {
 /** Asks a node for everything that `status` shows about it and its cluster. */
 export async function runningOf(remote: Remote): Promise<Running> {
   const [cluster, installation] = await Promise.all([remote.call('getCluster'), remote.call('getInstallation')]);
-  const { node, epoch, leader, mayStillFail, migration, fault, mechanism, health } = cluster;
-  if (health === undefined)
+  const { node, epoch, leader, mayStillFail, migration, fault, mechanism, health, featureVersion } = cluster;
+  if (health === undefined || featureVersion === undefined)
     throw new HyperSyncError(
       codes.unsupportedOperation,
       `Node "${node}" runs a release that this command cannot read.`,
@@ -97,8 +97,8 @@ export async function runningOf(remote: Remote): Promise<Running> {
     remedy: fault?.hint ?? null,
     quarantined: installation.quarantined ?? [],
     licenses: cluster.upgrades?.licenses ?? [],
-    featureVersion: cluster.featureVersion ?? 1,
-    availableFeatureVersion: cluster.availableFeatureVersion ?? 1,
+    featureVersion,
+    availableFeatureVersion: cluster.availableFeatureVersion ?? featureVersion,
     formats: cluster.formats ?? { current: 1, available: 1 },
     pendingDefaults: cluster.pendingDefaults ?? [],
     settingsProblem: cluster.settingsProblem ?? null,
