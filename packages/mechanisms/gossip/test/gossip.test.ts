@@ -6,7 +6,8 @@ import { Cluster } from '@hypersync/testkit/replica-cluster';
 
 const IDS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'];
 const publish = (value: string): ConvergentOp => ({ kind: 'publish', value: new TextEncoder().encode(value) });
-const cluster = (n = 3, config = {}): Cluster<'convergent'> => new Cluster(plugin, IDS.slice(0, n), config);
+const cluster = (n = 3, config = {}, featureVersion?: number): Cluster<'convergent'> =>
+  new Cluster(plugin, IDS.slice(0, n), config, featureVersion);
 const texts = (values: readonly Uint8Array[]): string[] => values.map((value) => new TextDecoder().decode(value));
 const order = (c: Cluster<'convergent'>, id: string): string[] =>
   texts(c.delivered.get(id)!.map((decision) => decision.value));
@@ -82,8 +83,8 @@ describe('rumours', () => {
     expect(order(c, 'b')).toEqual(['x']);
   });
 
-  it('are rejected with a reason if invalid', () => {
-    const c = cluster(2, { maxUnstableRumours: 16 });
+  it('are rejected with a reason if invalid, at feature version 3', () => {
+    const c = cluster(2, { maxUnstableRumours: 16 }, 3);
     const outcome = (op: ConvergentOp) => c.outcomes.get(c.propose('a', op));
     expect(outcome({ kind: 'put', key: 'k', value: new Uint8Array(0) })).toMatchObject({ reason: 'unsupported' });
     expect(outcome({ kind: 'publish', value: new Uint8Array(1_048_577) })).toMatchObject({ reason: 'too-large' });
@@ -158,8 +159,8 @@ describe('rumours', () => {
     expect(order(c, 'b').toSorted()).toEqual(['one', 'two']);
   });
 
-  it('can be published after a restart while up-to-date peers are unreachable', () => {
-    const c = cluster(2, { maxUnstableRumours: 16, history: 2 });
+  it('can be published after a restart while up-to-date peers are unreachable, at feature version 3', () => {
+    const c = cluster(2, { maxUnstableRumours: 16, history: 2 }, 3);
     for (let i = 0; i < 3; i++) {
       for (let n = 0; n < 10; n++) c.propose('a', publish(`${n}`));
       c.elapse(5_000_000);
@@ -168,8 +169,8 @@ describe('rumours', () => {
     expect(c.outcomes.get(c.propose('a', publish('after')))?.kind).toBe('committed');
   });
 
-  it('can be read by origin while they are recent', () => {
-    const c = cluster(2, { history: 2 });
+  it('can be read by origin while they are recent, at feature version 3', () => {
+    const c = cluster(2, { history: 2 }, 3);
     for (let i = 1; i <= 4; i++) c.propose('a', publish(`${i}`));
     c.elapse(5_000_000);
     for (const id of c.ids) {

@@ -12,8 +12,8 @@ const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const put = (key: string, value: string): ConvergentOp => ({ kind: 'put', key, value: bytes(value) });
 const del = (key: string): ConvergentOp => ({ kind: 'delete', key });
 
-const cluster = (n = 3, config = {}): Cluster<'convergent'> =>
-  new Cluster(plugin, ['a', 'b', 'c', 'd', 'e'].slice(0, n), config);
+const cluster = (n = 3, config = {}, featureVersion?: number): Cluster<'convergent'> =>
+  new Cluster(plugin, ['a', 'b', 'c', 'd', 'e'].slice(0, n), config, featureVersion);
 
 function values(outcome: Outcome<'convergent'> | undefined): string[] {
   if (outcome?.kind !== 'values') throw new Error(`no values: ${outcome?.kind}`);
@@ -96,8 +96,8 @@ describe('the keyed set', () => {
     expect(verifyInclusion(decision.position.root, row, decodeProof(decision.certificate)!)).toBe(true);
   });
 
-  it('advances its counter past writes that peers attribute to it, so that new writes are not ignored', () => {
-    const c = cluster();
+  it('advances its counter past writes that peers attribute to it, so that new writes are not ignored, at feature version 3', () => {
+    const c = cluster(3, {}, 3);
     c.run();
     const none = [0, 0, 0];
     const digest = (counter: number) => {
@@ -126,8 +126,8 @@ describe('the keyed set', () => {
     for (const id of c.ids) expect(values(c.read(id, 'k'))).toEqual([]);
   });
 
-  it('rejects writes only to a key that has reached the maximum version', () => {
-    const c = cluster();
+  it('rejects writes only to a key that has reached the maximum version, at feature version 3', () => {
+    const c = cluster(3, {}, 3);
     c.propose('a', put('k', 'x'));
     c.run();
     const value = bytes('for ever');
@@ -148,8 +148,8 @@ describe('the keyed set', () => {
       expect([values(c.read(id, 'gone')), values(c.read(id, 'k'))]).toEqual([['again'], ['for ever']]);
   });
 
-  it('collects tombstones once nothing older can arrive', () => {
-    const c = cluster();
+  it('collects tombstones once nothing older can arrive, at feature version 3', () => {
+    const c = cluster(3, {}, 3);
     for (let i = 0; i < 20; i++) c.propose('a', put(`k${i}`, 'x'));
     c.run();
     for (let i = 0; i < 20; i++) c.propose('b', del(`k${i}`));
@@ -216,8 +216,8 @@ describe('a member', () => {
     expect(c.node('b').status().detail).toMatchObject({ rows: 3, early: 0 });
   });
 
-  it('rejects invalid proposals with a reason', () => {
-    const c = cluster(2, { maxStateBytes: 1_048_576 });
+  it('rejects invalid proposals with a reason, at feature version 3', () => {
+    const c = cluster(2, { maxStateBytes: 1_048_576 }, 3);
     const outcome = (op: ConvergentOp) => c.outcomes.get(c.propose('a', op));
     const big = (key: string): ConvergentOp => ({ kind: 'put', key, value: new Uint8Array(1_048_576) });
     expect(outcome({ kind: 'publish', value: bytes('x') })).toMatchObject({ reason: 'unsupported' });

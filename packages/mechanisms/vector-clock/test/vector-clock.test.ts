@@ -11,8 +11,8 @@ const put = (key: string, value: string, context: VersionVector | null = null): 
   context,
 });
 
-const cluster = (n = 3, config = {}): Cluster<'causal'> =>
-  new Cluster(plugin, ['a', 'b', 'c', 'd', 'e'].slice(0, n), config);
+const cluster = (n = 3, config = {}, featureVersion?: number): Cluster<'causal'> =>
+  new Cluster(plugin, ['a', 'b', 'c', 'd', 'e'].slice(0, n), config, featureVersion);
 
 const values = (outcome: Outcome<'causal'> | undefined): string[] => {
   if (outcome?.kind !== 'values') throw new Error(`no values: ${outcome?.kind}`);
@@ -124,8 +124,8 @@ describe('a put', () => {
     expect(values(c.read('b', 'k'))).toEqual(['first']);
   });
 
-  it('is rejected with a reason if it is invalid', () => {
-    const c = cluster(2, { maxUnstableEvents: 16, maxSiblings: 1 });
+  it('is rejected with a reason if it is invalid, at feature version 3', () => {
+    const c = cluster(2, { maxUnstableEvents: 16, maxSiblings: 1 }, 3);
     const outcome = (op: CausalOp) => c.outcomes.get(c.propose('a', op));
     expect(outcome(put('é'.repeat(121), 'v'))).toMatchObject({ reason: 'too-large', retryable: false });
     expect(outcome({ ...put('k', ''), value: new Uint8Array(1_048_577) })).toMatchObject({ reason: 'too-large' });

@@ -10,7 +10,7 @@ import type {
   ReadLevel,
   Sealed,
 } from '@hypersync/interface';
-import { formatAt } from '../feature-version.ts';
+import { featuresAt, formatAt } from '../feature-version.ts';
 import { applyWrites } from '../simulator/environment/disk.ts';
 
 interface Flight {
@@ -39,8 +39,16 @@ export class Cluster<G extends Guarantee> {
   now = 0;
   #gated: (Flight & { readonly after: number })[] = [];
   #ticket = 0;
+  readonly #versions: ReturnType<typeof featuresAt>;
 
-  constructor(plugin: MechanismPlugin<G>, ids: readonly string[], config: Readonly<Record<string, unknown>> = {}) {
+  /** @param featureVersion The default is the newest. */
+  constructor(
+    plugin: MechanismPlugin<G>,
+    ids: readonly string[],
+    config: Readonly<Record<string, unknown>> = {},
+    featureVersion?: number,
+  ) {
+    this.#versions = featuresAt(featureVersion);
     this.plugin = plugin;
     this.ids = ids;
     this.config = config;
@@ -59,7 +67,10 @@ export class Cluster<G extends Guarantee> {
     const init = { self: id, members, epoch: 1, seed, now: this.now, config: this.config, applied: 0 };
     this.nodes.set(
       id,
-      this.plugin.create({ ...init, ...formatAt(this.plugin.descriptor) }, new Map(this.images.get(id))),
+      this.plugin.create(
+        { ...init, ...this.#versions, ...formatAt(this.plugin.descriptor) },
+        new Map(this.images.get(id)),
+      ),
     );
   }
 

@@ -3,7 +3,7 @@ import { assertOptions } from '@hypersync/base/options';
 import { formatsOf, type Guarantee } from '@hypersync/interface';
 import { descriptorProblem } from '@hypersync/manifest/descriptor';
 import { KeyedCluster } from '../clusters/keyed-cluster.ts';
-import { formatAt } from '../feature-version.ts';
+import { featuresAt, formatAt } from '../feature-version.ts';
 import type { SimulationReport } from '../simulator/options.ts';
 import { simulate } from '../simulator/simulate.ts';
 import { commandFor, describe, it } from '../test-runner.ts';
@@ -76,7 +76,7 @@ function staticTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
       .slice(0, Math.max(1, smallestSize(options)))
       .map((id) => ({ id, weight: 1 }));
     const init = { self: 'n1', members, epoch: 1, seed: 1, now: 0, config: options.config ?? {}, applied: 0 };
-    const instance = plugin.create({ ...init, ...formatAt(plugin.descriptor) }, new Map());
+    const instance = plugin.create({ ...init, ...featuresAt(), ...formatAt(plugin.descriptor) }, new Map());
     assert.deepEqual(instance.descriptor, plugin.descriptor);
   });
 

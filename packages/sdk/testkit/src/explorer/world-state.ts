@@ -4,7 +4,7 @@ import type { Effects, Input, MechanismPlugin, Member, Micros, Persist, Position
 import { SignatureOracle } from '../simulator/environment/crypto.ts';
 import { Disk } from '../simulator/environment/disk.ts';
 import { violated } from '../simulator/failures/violation.ts';
-import { formatAt } from '../feature-version.ts';
+import { featuresAt, formatAt } from '../feature-version.ts';
 import { ExploredNode } from './explored-node.ts';
 import type { Budget, ExploreOptions } from './options.ts';
 import { pathOracleFor, type PathOracle } from './oracles/index.ts';
@@ -123,7 +123,8 @@ export class WorldState {
     const { members, config, plugin } = this.#world;
     const slot = index < members.length ? index : this.faultyLeader!;
     const init = { self: members[slot]!.id, members, epoch: 1, seed: slot + 1, now, config, applied };
-    const mechanism = plugin.create({ ...init, ...formatAt(plugin.descriptor) }, disk.image());
+    // The bounded scenarios and their recorded results were chosen for the oldest rules.
+    const mechanism = plugin.create({ ...init, ...featuresAt(1), ...formatAt(plugin.descriptor) }, disk.image());
     this.#nodes[index] = new ExploredNode(mechanism, disk, runNumber, now, applied);
     this.#own.add(index);
     this.#settleDisk(index);

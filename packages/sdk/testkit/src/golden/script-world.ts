@@ -14,7 +14,7 @@ import {
   type Status,
 } from '@hypersync/interface';
 import { SignatureOracle } from '../simulator/environment/crypto.ts';
-import { formatAt } from '../feature-version.ts';
+import { featuresAt, formatAt } from '../feature-version.ts';
 import { ScriptNode } from './script-node.ts';
 
 /** Message latency during the `run` command. */
@@ -92,6 +92,8 @@ export class ScriptWorld<G extends Guarantee> {
       now: this.now,
       config,
       applied: node.applied,
+      // A recorded trace pins the oldest rules, by which a plugin must still replay stored data.
+      ...featuresAt(1),
       ...formatAt(plugin.descriptor),
     };
     node.mechanism = plugin.create(init, image);
