@@ -16,7 +16,8 @@ import { explainFailure } from './harness/explain-failure.ts';
 import { fixture } from './harness/fixture.ts';
 import { openInstallation, outputInProcess, serveInProcess } from './harness/in-process.ts';
 import { runtimeOf, Shell } from './harness/programs.ts';
-import { raise, startAndRaise } from './harness/raise.ts';
+import { awaitRaise, startAndRaise } from './harness/raise.ts';
+import { stateHashesPath, stateHashOf } from './harness/state-hash.ts';
 import { entriesOf, eventsOf } from './harness/stored-values.ts';
 import { isSince020, isSince030, RELEASES, type Release } from './releases.ts';
 
@@ -46,6 +47,13 @@ function hypersync(...args: readonly string[]): Promise<Run['json']> {
 /** Returns what the released runtime printed about the cluster. */
 function recordedOutput({ directory }: Pick<Cluster, 'directory'>): Run['json'] {
   return JSON.parse(readFileSync(join(directory, 'output.json'), 'utf8').replaceAll('<dir>', directory));
+}
+
+/** Checks that the raise has left every member with the store that release 0.5.0 reads from the same files. */
+async function expectStateHash(cluster: Cluster, release: Release, name: string): Promise<void> {
+  if (!content.hasRevisions(name)) return;
+  const recorded = JSON.parse(readFileSync(stateHashesPath(release), 'utf8'))[name];
+  for (const id of cluster.ids) expect(await stateHashOf(cluster, id), id).toBe(recorded);
 }
 
 async function expectLease(cluster: Cluster): Promise<void> {
@@ -91,6 +99,7 @@ describe.for(RELEASES)('the data that $version stored', (release) => {
     it(title, async (test) => {
       await using cluster = await open(test, release, name);
       await start(cluster);
+      await expectStateHash(cluster, release, name);
       if (value !== undefined) {
         await cluster.expectEntries(cluster.ids, new Map([['value', value]]));
         for (const id of mechanism === 'gossip' ? cluster.ids : [])
@@ -123,7 +132,8 @@ describe.for(RELEASES)('the data that $version stored', (release) => {
           ? new Shell().startServer(runtimeOf(installation), ...args)
           : serveInProcess(host, ...args),
       );
-      await raise(host, cluster);
+      await awaitRaise(cluster);
+      await expectStateHash(cluster, release, `migrated-v${version}`);
       const epoch = version < FEATURE_VERSION ? 3 : 2;
       expect(await (await cluster.get('n1', '/v1/cluster/mechanism')).json()).toMatchObject({ epoch });
       await cluster.expectEntries(cluster.ids, MIGRATED_ENTRIES);
@@ -160,6 +170,7 @@ describe.for(RELEASES.filter(isSince020))('the compliance data that $version sto
   it('data keys decrypt personal data on every node, an erased subject stays erased, and the policy holds', async (test) => {
     await using cluster = await open(test, release, 'compliance');
     await start(cluster);
+    await expectStateHash(cluster, release, 'compliance');
     for (const id of cluster.ids) {
       const personalData = (...args: string[]): Promise<Run['json']> =>
         hypersync('personal-data', ...args, ...cluster.configFlags(id));
@@ -229,6 +240,7 @@ describe.for(RELEASES.filter(isSince030))('the additions of feature version 3 th
     await using cluster = await open(test, release, 'secured');
     const etcdAddress = `127.0.0.1:${await freePort()}`;
     await start(cluster, '--etcd-address', etcdAddress);
+    await expectStateHash(cluster, release, 'secured');
     await expectUnfinishedWork(cluster);
     await expectSecuredData(cluster, etcdAddress);
     const ask = (...args: string[]): Promise<Run['json']> => hypersync(...args, ...cluster.configFlags('n1'));

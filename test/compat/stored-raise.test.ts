@@ -13,7 +13,7 @@ import { explainFailure } from './harness/explain-failure.ts';
 import { fixture, Scratch } from './harness/fixture.ts';
 import { openInstallation, outputInProcess, serveInProcess, startInProcess } from './harness/in-process.ts';
 import { runtimeOf, Shell } from './harness/programs.ts';
-import { raise, startAndRaise } from './harness/raise.ts';
+import { awaitRaise, startAndRaise } from './harness/raise.ts';
 import { entriesOf, eventsOf, expectTypedValues } from './harness/stored-values.ts';
 import { RELEASES, type Release } from './releases.ts';
 
@@ -98,6 +98,17 @@ describe('a cluster whose members were killed one by one', () => {
   }
 });
 
+it('a member whose plugin is too old for the raise does not start, and keeps its data for a newer one', async (test) => {
+  const [stored] = chosen(['gossip-v3 of 0.3.0'], () => false) as [Stored];
+  await using cluster = await open(test, stored);
+  const old = await openInstallation(join(await fixture(stored.release, 'delivery'), 'host'));
+  test.onTestFinished(() => old.close());
+  const withOldPlugins = { ...host, plugin: (id: string) => old.plugin(id) };
+  await expect(startInProcess(withOldPlugins, cluster, ['n1'])).rejects.toThrow(/HS-1007.*mechanism-gossip/s);
+  await startAndRaise(host, cluster);
+  await expectStored(cluster, stored);
+});
+
 describe('a crash during the raise', () => {
   // Version 1 is converted, and the raise from version 3 is the last that seals every mechanism's epoch.
   const isCrashed = ({ mechanism, featureVersion, hasTypes }: Stored): boolean =>
@@ -148,10 +159,9 @@ describe('a crash during the raise', () => {
         await cluster.launch(cluster.ids, (...args) =>
           args.includes(config!) ? new Shell().startServer(runtime, ...args) : serveInProcess(host, ...args),
         );
-        const raised = raise(host, cluster);
         await killed.promise;
         await startInProcess(host, cluster, ['n2']);
-        await raised;
+        await awaitRaise(cluster);
         await expectStored(cluster, stored);
       });
     }
