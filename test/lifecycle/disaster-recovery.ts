@@ -126,7 +126,7 @@ export class DisasterRecovery {
   /** A configuration that has been edited overrides the last epoch. If it is outdated, the operator corrects it. */
   async #force(name: string): Promise<Epoch> {
     const site = this.#site;
-    const [host, { members, epochs }] = [site.world.host(name), this.#judge.membership];
+    const [host, { members }] = [site.world.host(name), this.#judge.membership];
     host.directory.mend();
     const epoch = await site.world.recover(name);
     const chosen = epoch.members.map(({ id }) => id).join(' ');

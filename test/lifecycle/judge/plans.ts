@@ -1,10 +1,6 @@
 import { DEFAULT_KEY } from '@hypersync/state';
 import type { Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
-import {
-  hasEvents,
-  takesKeyForEvents,
-  type LossKind,
-} from '../../../packages/runtime/host/src/migration/data/losses.ts';
+import { takesKeyForEvents, type LossKind } from '../../../packages/runtime/host/src/migration/data/losses.ts';
 import type { MigrationPlan } from '../../../packages/runtime/host/src/migration/plan.ts';
 import type { Site } from '../site.ts';
 import { BY_PLAN, type Ledger, type Write } from './ledger.ts';

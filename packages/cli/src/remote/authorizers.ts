@@ -12,6 +12,7 @@ import { contactOf, distantMember, neighborOf, type Member } from './member-apis
 import type { Remote } from './remote.ts';
 import { quotedList } from '../report.ts';
 import { shellCommand, type Flags } from '../shell-command.ts';
+import { OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
 
 export interface AuthorizerFlags extends NodeFlags {
   /** Whether the operator sends the same request to the other members separately. */
@@ -49,10 +50,13 @@ export async function authorizersOf(
     unreachable.includes(id) ? 2 : Number(change.removes?.includes(id) === true);
   const byPreference = members.toSorted((a, b) => drawback(a) - drawback(b) || b.weight - a.weight);
   const refusals: string[] = [];
+  // An old epoch counts the requests by uncapped stakes, so every reachable member is asked.
+  const asksAll = inUse.config['weighting'] === 'capped' && Number(inUse.featureVersion) < OLDEST_SERVED_VERSION;
   for (const { id } of namedApis(context, flags) === null ? byPreference : []) {
     const refused = ({ code, message }: HyperSyncError): void =>
       void refusals.push(`Node "${id}" refused the command (${code}): ${message}`);
-    if (isEnough() || asked.has(id)) continue;
+    const isWanted = !isEnough() || (asksAll && !unreachable.includes(id));
+    if (!isWanted || asked.has(id)) continue;
     const found =
       (await neighborOf(context, flags, id, members, refused)) ??
       (await distantMember(remote, { id, address: addresses.get(id) ?? '' }, members, refused));

@@ -1,7 +1,7 @@
 import { LIMITS } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
 import { eventually } from '../../../../test/world/member.ts';
-import { inServedCluster, type ServedCluster } from '../../../../test/world/served-cluster.ts';
+import { type ServedCluster } from '../../../../test/world/served-cluster.ts';
 import { openApi, type Api } from '../src/index.ts';
 import { complaints } from './contract.ts';
 import { catalog, tokenFor, type Asking } from './running.ts';

@@ -46,9 +46,9 @@ it('clients move once all members trust the new CA, and members once the operato
   expect([phase(), isNew(a)]).toEqual(['members', true]);
   await renewAll(b);
   expect([phase(), b.authorities.match(/BEGIN/g)]).toEqual(['complete', ['BEGIN']]);
-  const retired = fixture.keys!.find(({ role, isRevoked }) => role === 'authority' && isRevoked)!;
+  const retired = fixture.keys.find(({ role, isRevoked }) => role === 'authority' && isRevoked)!;
   // A full record may drop a revoked member's key if it names a retired CA.
-  const members = fixture.keys!.filter(({ role }) => role === 'member');
+  const members = fixture.keys.filter(({ role }) => role === 'member');
   expect(members.map(({ authority }) => retired.sha256.startsWith(authority))).toEqual([false, false]);
 });
 

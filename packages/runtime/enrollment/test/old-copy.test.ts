@@ -23,7 +23,7 @@ describe('an issuer that runs from an old copy', () => {
     await b.admit();
     revokeInvitation(fixture.folder, revoked.id);
     await fixture.sync();
-    fixture.revoked = fixture.keys!.filter(({ name }) => name === 'leaked');
+    fixture.revoked = fixture.keys.filter(({ name }) => name === 'leaked');
 
     await putBack();
     await expect((await fixture.host('c')).enroll(used)).rejects.toThrow('already been used, by "b"');
@@ -50,7 +50,7 @@ describe('an issuer that runs from an old copy', () => {
   it('may not take over from an issuer with a newer CA, or on a host that is revoked', async () => {
     const [fixture, a] = await Fixture.founded();
     const b = await fixture.joined('b');
-    fixture.revoked = fixture.keys!.filter(({ name }) => name === 'b');
+    fixture.revoked = fixture.keys.filter(({ name }) => name === 'b');
     await fixture.sync();
     requireMayTakeOver(fixture.folder, a.member.publicKey);
     expect(() => requireMayTakeOver(fixture.folder, b.member.publicKey)).toThrow('are revoked');
@@ -75,7 +75,7 @@ describe('an issuer that runs from an old copy', () => {
       await expect(ask()).rejects.toThrow('no quorum');
     fixture.hasQuorum = true;
     expect((await b.renew()).certificate).not.toBeNull();
-    expect(fixture.keys!.filter(({ name }) => name === 'b')).toHaveLength(2);
+    expect(fixture.keys.filter(({ name }) => name === 'b')).toHaveLength(2);
   });
 });
 
@@ -95,7 +95,7 @@ it('a revoked host cannot mislead the issuer by claiming a later epoch', async (
   for (const name of ['b', 'c']) await fixture.joined(name);
   const { members } = fixture;
   const viewWith = (epoch: number, isRevoked: (name: string) => boolean) => {
-    const keys = fixture.keys!.map((key) => ({ ...key, isRevoked: isRevoked(key.name) || undefined }));
+    const keys = fixture.keys.map((key) => ({ ...key, isRevoked: isRevoked(key.name) || undefined }));
     return { epoch, mechanism: 'raft', members, hasQuorum: true, keys, revoked: [] };
   };
   const [honest, forged] = [viewWith(5, (name) => name === 'c'), viewWith(99, (name) => name !== 'c')];

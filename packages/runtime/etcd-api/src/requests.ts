@@ -51,7 +51,7 @@ export function txnOf(request: TxnRequest, backend: Backend): store.TxnRequest {
 function nestedTxnOf({ compare, success, failure }: TxnRequest, backend: Backend): store.TxnRequest {
   return {
     type: 'txn',
-    compare: compare.map((one) => comparisonOf(one, backend)),
+    compare: compare.map(comparisonOf),
     success: success.map((operation) => operationOf(operation, backend)),
     failure: failure.map((operation) => operationOf(operation, backend)),
   };
@@ -73,7 +73,7 @@ function operationOf({ request }: RequestOp, backend: Backend): store.KeyRequest
 }
 
 /** Translates a comparison. As in etcd, an operand of another kind than the target counts as 0 or as empty. */
-function comparisonOf(compare: Compare, backend: Backend): store.Comparison {
+function comparisonOf(compare: Compare): store.Comparison {
   const { targetUnion: given } = compare;
   const [range, operator, target] = [rangeOf(compare), OPERATORS[compare.result], TARGETS[compare.target]];
   if (operator === undefined || target === undefined) throw etcdError('malformed');

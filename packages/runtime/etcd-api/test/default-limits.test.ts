@@ -1,5 +1,5 @@
 // @module-tag slow
-import { codes, LIMITS } from '@hypersync/base';
+import { LIMITS } from '@hypersync/base';
 import { narrowLeaseId } from '@hypersync/kv-model';
 import { describe, expect, it } from 'vitest';
 import { IS_LONG } from '../../../../test/strict.ts';

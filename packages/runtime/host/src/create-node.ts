@@ -286,18 +286,19 @@ async function start(
   // `admit` skips the minimum size of a cluster if it gets null, which stands for an epoch that has already started.
   const isFounding = latest === null && identity.clusterFile.found === null;
   const first = latest?.genesis ?? firstEpoch(options, isFounding && options.joins !== true);
-  const { epoch } = first;
+  const { epoch, ledger } = first;
   // The configured peers of a joining node may include the member that it replaces, so only the node itself is checked
   // here. The migration that adds the node checks the size of the cluster.
   if (latest === null && options.joins === true)
     admit({ ...epoch, members: epoch.members.filter(({ id }) => id === self) }, null);
   else admit(epoch, isFounding ? epoch.members.length : null);
   await claimForMachine(options.dataDir, machine, { isNew: latest === null });
-  const raising = new DisposableStack();
+  const opened = new DisposableStack();
+  opened.defer(release);
   const node: Node = new Node(
     {
       self,
-      bootstrap: { epoch, ledger: first.ledger, transferred: { kind: 'nothing' } },
+      bootstrap: { epoch, ledger, transferred: { kind: 'nothing' } },
       joins: options.joins ?? false,
       identity,
       plugin: (mechanism) => host.plugin(mechanism),
@@ -309,10 +310,7 @@ async function start(
       storage: withSetAside(storage, { dataDir: options.dataDir, self }, (problem, directory) =>
         node.emit({ type: 'identity', node: self, identity: { kind: 'set-aside', problem, directory } }),
       ),
-      release: (reason) => {
-        raising.dispose();
-        return realms.end(reason).finally(release);
-      },
+      release: (reason) => realms.end(reason).finally(() => opened.dispose()),
       addressOf: (id) => addresses.get(id) ?? null,
       configuredPeers: [...addresses.keys()],
       network: networkOf({ ...options, check }, (event) => node.emit(event), onTransport),
@@ -333,8 +331,13 @@ async function start(
   // Until a blank node enters an epoch, the members in its configuration count.
   check.setCluster(clusterKeysOf(first));
   followClusterKeys(node, check);
+  return launch(node, () => raiseOldEpochs(node, epoch, options.dataDir, opened));
+}
+
+/** Prepares a node and starts it, or stops it again if either fails. */
+async function launch(node: Node, prepare: () => Promise<void>): Promise<Node> {
   try {
-    await raiseOldEpochs(node, epoch, options.dataDir, raising);
+    await prepare();
     await node.start();
     return node;
   } catch (thrown) {

@@ -11,6 +11,7 @@ import type { NodeDeps } from '../src/runner/deps.ts';
 import { memoryStorage } from '../src/datadir/node-storage.ts';
 import { Node } from '../src/node/node.ts';
 import { systemTime } from '../src/primitives/time.ts';
+import { FEATURE_VERSION } from '../src/epoch/epoch.ts';
 
 /**
  * Starts n1, n2 and n3 in this process, with automatic restarts. `inject` overrides a node's dependencies to inject
@@ -27,7 +28,10 @@ export async function faultyNodes(
   const nodes = ids.map((id) => {
     const parts: NodeDeps = {
       self: id,
-      bootstrap: { epoch: { number: 1, mechanism, config: {}, members }, transferred: { kind: 'nothing' } },
+      bootstrap: {
+        epoch: { number: 1, mechanism, config: {}, members, featureVersion: FEATURE_VERSION },
+        transferred: { kind: 'nothing' },
+      },
       joins: false,
       plugin: (wanted) => host.plugin(wanted),
       admit: () => {},

@@ -37,7 +37,7 @@ export interface Member {
 
 /** The members and the mechanism of one epoch. */
 export interface Membership {
-  /** The cluster's ID, or null below feature version 4. */
+  /** The cluster's ID, or null if it has none yet. */
   readonly clusterId: string | null;
   readonly epoch: number;
   readonly mechanism: string;

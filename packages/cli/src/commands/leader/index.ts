@@ -13,7 +13,7 @@ export async function leader(
 ): Promise<number> {
   const remote = remotesOf(context, flags)[0]!;
   const status = await remote.call('getLeader');
-  const { mode = 'fixed', successor } = status;
+  const { mode, successor } = status;
   const print = (current: string | null, text: string): number => {
     const facts = { mode, leader: current, previous: status.leader, changed: current !== status.leader };
     context.report.result({ schemaVersion: 1, kind: 'leader', ...facts }, plain(text));

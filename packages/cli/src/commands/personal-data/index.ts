@@ -193,7 +193,7 @@ const NEEDS_STORE = 'For that, it needs a quorum and a mechanism with total orde
 /** Prints the state of the node's data keys and of their backups. */
 export const status: Command = async (context, flags) => {
   const keys = await remoteOf(context, flags).call('getDataKeys');
-  const { liveKeys, destroyedKeys, complete, unsynchronized, missingValues = 0, backups } = keys;
+  const { liveKeys, destroyedKeys, complete, unsynchronized, missingValues, backups } = keys;
   const comparison =
     unsynchronized?.length === 0
       ? 'This node has compared its keys with all other members.'

@@ -14,6 +14,7 @@ import { isInProgress, releasesText } from '../upgrade/format.ts';
 import { upgradeLines } from '../upgrade/summary.ts';
 import { licenseLines } from './licenses.ts';
 import type { Running } from './running.ts';
+import { OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
 
 /** What this host's configuration specifies. */
 export interface Desired {
@@ -163,7 +164,7 @@ const NEARLY_FULL = 0.8;
 function stateLines({ state, featureVersion, availableFeatureVersion }: Running, style: Style): readonly string[] {
   const current = `The cluster is at feature version ${featureVersion}.`;
   const version =
-    availableFeatureVersion > featureVersion
+    availableFeatureVersion > featureVersion && featureVersion >= OLDEST_SERVED_VERSION
       ? `${current} Every member supports version ${availableFeatureVersion}; see hypersync feature-version.`
       : current;
   if (state === null) return [version];

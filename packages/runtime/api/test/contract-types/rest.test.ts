@@ -32,7 +32,3 @@ it('does not compile a call that the contract does not allow', () => {
   ]);
   expectTypeOf<Results['getCluster']['mayStillFail']>().toEqualTypeOf<number>();
 });
-
-it('makes a field optional if a node of an earlier release omits it', () => {
-  expectTypeOf<undefined>().toExtend<Results['getLeader']['mode']>();
-});

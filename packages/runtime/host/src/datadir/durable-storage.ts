@@ -15,7 +15,7 @@ import {
   type Scrub,
 } from '@hypersync/storage';
 import type { Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
-import { featureVersionOf } from '../epoch/features.ts';
+import { featureVersionOf } from '../epoch/old-rules.ts';
 import { CheckpointMark, MarkedBlobs } from './checkpoint-mark.ts';
 import { saveDroppedData } from './dropped-data.ts';
 import { EpochFolder, type OnCut } from './epoch-folder.ts';

@@ -4,6 +4,7 @@ import { site, steps } from '@hypersync/base/steps';
 const replaceMember = (): string =>
   'Do not repair the data directory, because this member may have voted on what it lost. Check its disk. ' +
   `Then ${steps().enable('rejoin')}, and it comes back by itself. ` +
+  'If it does not, run hypersync members remove with its name on another member, and add it again with an empty data directory. ' +
   `If the other members have no quorum without this one, choose an intact member, and ${steps().recover('NAME')}, or see the manual on disaster recovery.`;
 
 /** Whether an error says that the node's epoch, votes or consensus log are damaged. */

@@ -6,12 +6,10 @@ import { DEFAULT_SNAPSHOT_BYTES } from '../plugins/log-retention.ts';
 import { FEATURE_VERSION, isStoreSettings, type Epoch } from './epoch.ts';
 import { isSecuritySettings, packSecurity, type SecuritySettings } from './security-settings.ts';
 import { isKnownTimeZone, isUpgradePolicy, type UpgradePolicy } from './upgrade-policy.ts';
+import { featureVersionOf } from './old-rules.ts';
 
 /** The fields of an epoch record that `nextFeatures` decides. */
 export type Features = Pick<Epoch, 'featureVersion' | 'store'>;
-
-/** Returns an epoch's feature version. */
-export const featureVersionOf = (epoch: Pick<Epoch, 'featureVersion'>): number => epoch.featureVersion ?? 1;
 
 /**
  * Returns the fields with which an epoch record changes the feature version or the store's settings. A cluster that is

@@ -15,8 +15,11 @@ const has =
   ({ featureVersion }: Versioned): boolean =>
     hasFeature(featureVersion, feature);
 
+/** Returns an epoch's feature version. A record without the field has version 1. */
+export const featureVersionOf = ({ featureVersion = 1 }: Versioned): number => featureVersion;
+
 /** Whether a node takes no requests in this epoch, and only helps to end it. */
-export const isOldEpoch = ({ featureVersion = 1 }: Versioned): boolean => featureVersion < OLDEST_SERVED_VERSION;
+export const isOldEpoch = (epoch: Versioned): boolean => featureVersionOf(epoch) < OLDEST_SERVED_VERSION;
 
 /** Whether the epoch record and the data directory name their feature version. */
 export const namesVersion = has('versionedRecords');

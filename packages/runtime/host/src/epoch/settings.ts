@@ -122,9 +122,13 @@ export async function setupToRun(
   realm: Realm,
   epoch: Epoch,
 ): Promise<Pick<MechanismInit, 'config' | 'featureVersion' | 'format'>> {
-  const { featureVersion = 1, format } = epoch;
+  const { featureVersion, format } = epoch;
   const config = await settingsToRun(plugin, realm, epoch);
-  return { config, ...(passesVersion(epoch) && { featureVersion }), ...(format !== undefined && { format }) };
+  return {
+    config,
+    ...(featureVersion !== undefined && passesVersion(epoch) && { featureVersion }),
+    ...(format !== undefined && { format }),
+  };
 }
 
 /**

@@ -3,8 +3,8 @@ import type { Descriptor, Member, NodeId } from '@hypersync/interface';
 import type { EpochRules } from '@hypersync/state';
 import type { Epoch } from './epoch.ts';
 import { capsStakes, faultModelOf, votingMembers } from './fault-model.ts';
-import { featureVersionOf, storeSettingsOf } from './features.ts';
-import { capsAllVotes } from './old-rules.ts';
+import { storeSettingsOf } from './features.ts';
+import { capsAllVotes, featureVersionOf } from './old-rules.ts';
 
 /**
  * Returns the rules of the built-in store in an epoch. Under the Byzantine fault model, a lease expires only when

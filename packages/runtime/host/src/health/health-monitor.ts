@@ -21,8 +21,7 @@ import { MemberProgress, type ProgressDeps } from './member-progress.ts';
 import { TICK_MS } from './running-clock.ts';
 import { SelfCheck, type SelfCheckDeps } from './self-check.ts';
 import { StatusExchange, type ExchangeDeps, type OwnStatus } from './status-exchange.ts';
-import { featureVersionOf } from '../epoch/features.ts';
-import { isOldEpoch } from '../epoch/old-rules.ts';
+import { featureVersionOf, isOldEpoch } from '../epoch/old-rules.ts';
 
 /** The state of the node that a {@link HealthMonitor} observes. */
 export interface MonitoredNode {

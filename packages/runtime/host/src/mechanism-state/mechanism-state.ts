@@ -4,7 +4,7 @@ import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { OperationAnswer, OperationList, RestoreSummary } from '@hypersync/kv-model';
 import type { SavedState } from '@hypersync/state';
 import type { EpochMember } from '../member/epoch-member.ts';
-import { featureVersionOf } from '../epoch/features.ts';
+import { featureVersionOf } from '../epoch/old-rules.ts';
 import { CALL_OPTIONS, type CallOptions, type ProposeOptions } from '../requests/calls.ts';
 import { prepareRestore, saveState, type RestoreOptions } from './backup.ts';
 import { KeyedWatches } from './keyed-watches.ts';

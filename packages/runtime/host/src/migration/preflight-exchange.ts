@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { decodeEpoch, encodeEpoch, type Epoch } from '../epoch/epoch.ts';
-import { featureVersionOf } from '../epoch/features.ts';
+import { featureVersionOf } from '../epoch/old-rules.ts';
 import type { MigrationMessage, PeerMessage } from '../epoch/peer-messages.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import { movedBetween } from './addresses.ts';

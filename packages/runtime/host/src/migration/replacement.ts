@@ -3,7 +3,6 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Epoch } from '../epoch/epoch.ts';
 import { replacedBetween } from '../epoch/identity.ts';
-import { hasIdentity } from '../epoch/old-rules.ts';
 import { movedBetween } from './addresses.ts';
 import { isOldEpoch } from '../epoch/old-rules.ts';
 

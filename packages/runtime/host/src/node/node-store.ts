@@ -1,4 +1,4 @@
-import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, errorFrom, LIMITS } from '@hypersync/base';
 import { checkOptions, pickOptions, type OptionRules } from '@hypersync/base/options';
 import type { ReadLevel } from '@hypersync/interface';
 import {

@@ -8,7 +8,7 @@ import { formatsOf } from '@hypersync/interface';
 import { OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
 import { runtimeCapabilities } from '@hypersync/manifest/builds';
 import type { Epoch } from '../epoch/epoch.ts';
-import { featureVersionOf } from '../epoch/features.ts';
+import { featureVersionOf } from '../epoch/old-rules.ts';
 import { formatOf } from '../epoch/format.ts';
 import { pluginFeatureVersion } from '../plugins/admission.ts';
 import type { Host } from '../plugins/host.ts';

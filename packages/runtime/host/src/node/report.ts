@@ -2,7 +2,7 @@ import { codes, isHyperSyncError, type HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { formatsOf, type Descriptor, type NodeId, type Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
-import { featureVersionOf } from '../epoch/features.ts';
+import { featureVersionOf } from '../epoch/old-rules.ts';
 import { formatOf } from '../epoch/format.ts';
 import {
   buildOf,

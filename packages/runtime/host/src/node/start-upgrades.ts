@@ -6,7 +6,7 @@ import type { NodeId } from '@hypersync/interface';
 import { writeDurably } from '@hypersync/storage';
 import { readExpendable } from '../datadir/guarded-file.ts';
 import { canAuthorize, faultModelOf } from '../epoch/fault-model.ts';
-import { featureVersionOf } from '../epoch/features.ts';
+import { featureVersionOf } from '../epoch/old-rules.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import type { Health } from '../health/health.ts';
 import type { Host } from '../plugins/host.ts';

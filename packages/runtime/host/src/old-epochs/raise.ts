@@ -7,8 +7,7 @@ import { codes, errorFrom, fromUtf8, HyperSyncError, toUtf8 } from '@hypersync/b
 import type { NodeId } from '@hypersync/interface';
 import { OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
 import type { Epoch } from '../epoch/epoch.ts';
-import { featureVersionOf } from '../epoch/features.ts';
-import { isOldEpoch } from '../epoch/old-rules.ts';
+import { featureVersionOf, isOldEpoch } from '../epoch/old-rules.ts';
 import type { Node } from '../node/node.ts';
 import { UnknownTopicError } from '../requests/peer-calls.ts';
 import { isAsker, repeatInStep } from '../service/own-changes.ts';

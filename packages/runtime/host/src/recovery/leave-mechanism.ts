@@ -19,8 +19,7 @@ import { systemTime } from '../primitives/time.ts';
 import { Preloader } from '../runner/preload.ts';
 import { scanStored } from '../runner/state-export.ts';
 import { commitWholeLog, salvageEntry, type SalvageDeps } from './salvage.ts';
-import { featureVersionOf } from '../epoch/features.ts';
-import { atOldVersion, isOldEpoch } from '../epoch/old-rules.ts';
+import { atOldVersion, featureVersionOf, isOldEpoch } from '../epoch/old-rules.ts';
 
 /** The request to recover a cluster with another mechanism. */
 export interface Departure {

@@ -7,14 +7,14 @@ import type { NodeId } from '@hypersync/interface';
 import { KeyValue, type StateMachine } from '@hypersync/state';
 import { nodeAuditPaths } from '../audit/files.ts';
 import { openAuditLog } from '../audit/open-audit-log.ts';
-import { keepEpochs, lockDataFolder, moveKeptEpochs } from '../datadir/durable-storage.ts';
+import { durableStorage, keepEpochs, lockDataFolder, moveKeptEpochs } from '../datadir/durable-storage.ts';
 import { readExclusion } from '../datadir/exclusion-file.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import { admission, type BootstrapOptions } from '../node/bootstrap.ts';
 import type { Host } from '../plugins/host.ts';
 import { salvageFor, type Departure, type Salvaged } from './leave-mechanism.ts';
 import { recoveredMembers, type MemberChoice } from './recovered-members.ts';
-import { bootstrapRecovered, salvageWith } from './salvage.ts';
+import { beginRecovered, salvageWith } from './salvage.ts';
 
 /** Describes the surviving member. By default, `peers` are the other members of the recovered cluster. */
 export interface RecoverOptions extends BootstrapOptions {
@@ -71,7 +71,11 @@ export async function recoverNode(options: RecoverOptions, machine: StateMachine
   const facts = { from: salvaged.epoch.number, mechanism: bootstrap.mechanism, members: members.map(({ id }) => id) };
   await audit.record({ by: 'local', event: 'cluster.recovering', facts });
   const kept = await keepEpochs(dataDir);
-  const epoch = await bootstrapRecovered(salvaged, { dataDir, bootstrap, self }, random);
+  const epoch = await beginRecovered(
+    salvaged,
+    { storage: await durableStorage(dataDir, self), bootstrap, self },
+    random,
+  );
   await moveKeptEpochs(dataDir, epoch.number);
   await audit.record({
     by: 'local',

@@ -3,7 +3,7 @@ import { planForProcess, type MemoryPlan } from '@hypersync/base/memory-plan';
 import type { Descriptor, DurableImage, NodeId } from '@hypersync/interface';
 import { rebuiltRevision } from '@hypersync/kv-model';
 import { MemoryNetwork } from '@hypersync/network';
-import { KeyValue, Store, type BlobStore, type StateMachine } from '@hypersync/state';
+import { Store, type BlobStore, type StateMachine } from '@hypersync/state';
 import { MemoryDisk } from '@hypersync/storage';
 import { claimForMachine, durableStorage } from '../datadir/durable-storage.ts';
 import { memoryStorage, type NodeStorage } from '../datadir/node-storage.ts';
@@ -30,31 +30,10 @@ const REMOVE_LOST_MEMBERS =
   'Start this node, and remove all lost members in one command, which needs no quorum: hypersync members remove NAME... --allow-weaker. Writes that only they had are lost.';
 
 /**
- * Atomically starts a new epoch from the result of `salvage`, in the salvaged data directory, which holds its
+ * Atomically starts a new epoch from a salvaged state, in the salvaged data directory, which holds its
  * checkpoint. The epoch number is far ahead, so that former members that return follow it or are refused. It is also
  * partly random, so that if two survivors are both recovered, one follows the other.
- *
- * @throws HS-2051 if the directory is in a different epoch.
  */
-export async function bootstrapRecovered(
-  salvaged: Genesis,
-  { dataDir, bootstrap, self }: { readonly dataDir: string; readonly bootstrap: Epoch; readonly self: NodeId },
-  random: Random = systemRandom,
-): Promise<Epoch> {
-  const storage = await durableStorage(dataDir, self);
-  const latest = await storage.latest();
-  if (latest !== null && latest.genesis.epoch.number !== salvaged.epoch.number)
-    throw new HyperSyncError(
-      codes.dataDirectoryMismatch,
-      `The data directory ${dataDir} already contains the data of a node.`,
-      {
-        hint: 'Use an empty data directory, or move the existing one away.',
-      },
-    );
-  return beginRecovered(salvaged, { storage, bootstrap, self }, random);
-}
-
-/** Does the work of `bootstrapRecovered` in a storage that is already open. */
 export async function beginRecovered(
   { epoch, ...left }: Genesis,
   { storage, bootstrap, self }: { readonly storage: NodeStorage; readonly bootstrap: Epoch; readonly self: NodeId },
@@ -73,25 +52,11 @@ export async function beginRecovered(
 }
 
 /**
- * Computes the state of a node that has lost its majority, by treating its local log as if a quorum had it. The stored
- * data is left as it is. Decisions known only to the lost members are lost, and entries that were not yet committed may
- * be included.
+ * Opens a data directory for `read`, and ends the sandboxes afterwards.
  *
  * @throws HS-2050 if the data directory holds no epoch.
- * @throws HS-2024 if the checkpoint of its state is missing.
  * @throws HS-2051 if it belongs to another kind of state machine.
- * @throws HS-2053 if the mechanism is Byzantine fault tolerant or does not provide total order.
  */
-export async function salvage(
-  host: Host,
-  dataDir: string,
-  self: NodeId,
-  machine: StateMachine = new KeyValue(),
-): Promise<Genesis> {
-  return salvageWith(salvageEntry, { host, dataDir, self, machine });
-}
-
-/** Opens a data directory for `read`, and ends the sandboxes afterwards. Throws as `salvage` does. */
 export async function salvageWith<T>(
   read: (entry: EpochEntry, storage: NodeStorage, deps: SalvageDeps) => Promise<T>,
   { host, dataDir, self, machine }: Pick<SalvageDeps, 'host' | 'self' | 'machine'> & { readonly dataDir: string },
@@ -130,7 +95,14 @@ export interface SalvageDeps {
   readonly random: Random;
 }
 
-/** Does the work of `salvage` for the latest entry of a storage that is already open. */
+/**
+ * Computes the state of a node that has lost its majority, by treating its local log as if a quorum had it. The stored
+ * data is left as it is. Decisions known only to the lost members are lost, and entries that were not yet committed may
+ * be included.
+ *
+ * @throws HS-2024 if the checkpoint of its state is missing.
+ * @throws HS-2053 if the mechanism is Byzantine fault tolerant or does not provide total order.
+ */
 export async function salvageEntry(entry: EpochEntry, storage: NodeStorage, deps: SalvageDeps): Promise<Genesis> {
   const { host } = deps;
   const last = entry.genesis;

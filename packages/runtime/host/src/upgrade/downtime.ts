@@ -11,7 +11,7 @@ import { isLocked, nodeLockFiles } from '@hypersync/base/lock-files';
 import { downtimeOf, oldestServedVersion } from '@hypersync/manifest/builds';
 import { nodeFileSystem, openStore } from '@hypersync/store';
 import { readStoredEpoch } from '../datadir/durable-storage.ts';
-import { featureVersionOf } from '../epoch/features.ts';
+import { featureVersionOf } from '../epoch/old-rules.ts';
 import type { Host } from '../plugins/host.ts';
 
 const onUnreadable = bestEffortErrorHandler('Reading the data directory of a node');

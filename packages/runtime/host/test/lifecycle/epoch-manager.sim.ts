@@ -1,5 +1,5 @@
-import { KeyValue } from '@hypersync/state';
 import { describe, expect, it } from 'vitest';
+import { CommandLog } from '../../../../../test/world/command-log.ts';
 import { inWorld, type World, type WorldOptions } from '../../../../../test/world/world.ts';
 import { encodeEpoch } from '../../src/epoch/epoch.ts';
 import type { Node } from '../../src/node/node.ts';
@@ -25,7 +25,7 @@ function refuseSecondEpoch(world: World, isFull: () => boolean): void {
 
 it('a leader transfers leadership before it takes a large snapshot', async () => {
   const snapshot = (): Uint8Array => new Uint8Array(9_000_000);
-  const machine = () => Object.assign(new KeyValue(), { snapshot });
+  const machine = () => Object.assign(new CommandLog(), { snapshot });
   await withThree({ mechanisms: ['raft'], machine }, async (nodes) => {
     const value = new Uint8Array(900_000);
     await nodes[0].propose({ key: 'color', value }, { timeoutMs: 20_000 });
@@ -39,7 +39,7 @@ it('a leader transfers leadership before it takes a large snapshot', async () =>
 it('the snapshot threshold after a migration accounts for the size of the transferred state', async () => {
   let snapshots = 0;
   const snapshot = (): Uint8Array => (snapshots++, new Uint8Array(2_000_000));
-  const machine = () => Object.assign(new KeyValue(), { snapshot, restore: () => {} });
+  const machine = () => Object.assign(new CommandLog(), { snapshot, restore: () => {} });
   await withThree({ mechanisms: ['raft'], machine }, async (nodes) => {
     await nodes[0].migration.start({ mechanism: 'raft' });
     for (const node of nodes) expect(await node.until(() => node.epoch.number === 2, 20_000)).toBe(true);
@@ -82,12 +82,21 @@ describe('an epoch transition', () => {
       expect(first.peers).toEqual([]);
     }));
 
+  it("is refused if the next mechanism rejects the entries of an application's state machine", () => {
+    const entries = () => ['a', 'b'].map((key) => ({ key, values: [new Uint8Array(600_000)] }));
+    const machine = () => Object.assign(new CommandLog(), { entries });
+    return withThree({ mechanisms: ['raft', 'crdt'], machine }, async ([first]) => {
+      const { problem } = await first.migration.plan({ mechanism: 'crdt', config: { maxStateBytes: 2 ** 20 } });
+      expect(problem).toContain('Node "n1" reports HS-2053: Mechanism "crdt" cannot import');
+    });
+  });
+
   it('is refused if the next mechanism cannot import the state', () =>
     withThree({ mechanisms: ['raft', 'crdt'] }, async (nodes) => {
       const [first] = nodes;
       for (const key of ['a', 'b']) await first.propose({ key, value: new Uint8Array(600_000) });
       const small = { mechanism: 'crdt', config: { maxStateBytes: 2 ** 20 } };
-      const refused = expect.stringContaining('Node "n1" reports HS-2053: Mechanism "crdt" cannot import');
+      const refused = expect.stringContaining('Node "n1" reports HS-2053: The state');
       expect((await first.migration.plan(small)).problem).toEqual(refused);
       await first.migration.start({ mechanism: 'crdt' }, { allowWeaker: true });
       await expect(first.migration.start(small)).rejects.toMatchObject({ code: 'HS-2053', message: refused });

@@ -111,6 +111,28 @@ it.for([
   }),
 );
 
+it('gossip keeps every event when a lost member is removed', async () => {
+  const options = { nodes: NODES, reporting: true, identity: {}, mechanisms: ['gossip'], featureVersion: 3 } as const;
+  await inWorld(options, async (world) => {
+    const events = Array.from({ length: 40 }, (_, i) => `event ${i}`);
+    for (const [i, event] of events.entries()) await world.node(NODES[i % 4]!).propose(event);
+    await world.simulation.pass(5000);
+    world.wipe('d');
+    const staying = ['a', 'b', 'c'];
+    await upgrade(world, staying);
+    await world.simulation.pass(15_000);
+    const target = { mechanism: 'gossip', members: staying.map((id) => world.member(id)) };
+    expect((await world.node('a').migration.start(target, { allowWeaker: true })).data).toEqual([]);
+    await world.node('b').propose('later');
+    await world.simulation.pass(5000);
+    for (const id of staying) {
+      const { output } = await world.node(id).call('events.read');
+      const read = (output as { events: { value: string }[] }).events.map(({ value }) => value);
+      expect(read.toSorted()).toEqual([...events, 'later'].toSorted());
+    }
+  });
+});
+
 it('nothing is raised while a member cannot save its backup, and the others say so', () =>
   inOldCluster('raft', 2, async (world) => {
     await upgrade(world, NODES);

@@ -1,8 +1,6 @@
 import { fromUtf8 } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { expect, it, vi } from 'vitest';
-import { SealAgreement } from '../../src/continuation/seal-agreement.ts';
-import { SEAL_VOTE_TOPIC } from '../../src/continuation/seal-voter.ts';
+import { expect, it } from 'vitest';
 import { inWorld, type World } from '../../../../../test/world/world.ts';
 
 const FOUR = ['a', 'b', 'c', 'd'];
@@ -129,19 +127,5 @@ it('quorum: a member that is a quorum by its weight can be switched off as soon 
 
     await expectOneGenesis(world, ['b', 'c', 'd'], 2);
     expect(await readAt(world, 'b', 'linearizable')).toBe('open');
-  });
-});
-
-it('quorum: a member does not wait for the votes of earlier releases if it has no quorum without them', async () => {
-  const { settle } = SealAgreement.prototype;
-  using _ = vi.spyOn(SealAgreement.prototype, 'settle').mockImplementation(function (this: SealAgreement, ...call) {
-    const [member, end, conclude] = call;
-    return member.self === 'a' ? settle.apply(this, call) : conclude(end);
-  });
-  await inWorld({ mechanisms: ['quorum'], nodes: ['a', 'b', 'c'] }, async (world) => {
-    for (const id of 'bc') world.node(id).peerCalls.serve(SEAL_VOTE_TOPIC, async (bytes) => bytes)();
-    await world.node('a').propose({ key: 'door', value: 'open' });
-    await world.node('a').migration.start({ ...QUORUM, members: [world.member('a')] });
-    expect(await readAt(world, 'a', 'linearizable')).toBe('open');
   });
 });

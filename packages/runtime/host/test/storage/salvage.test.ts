@@ -1,15 +1,13 @@
 // @module-tag slow
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@hypersync/network';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { KeyValue } from '@hypersync/state';
 import type { Host } from '../../src/plugins/host.ts';
 import { createNode } from '../../src/create-node.ts';
 import { durableStorage } from '../../src/datadir/durable-storage.ts';
 import type { Node } from '../../src/node/node.ts';
-import { bootstrapRecovered, salvage } from '../../src/recovery/salvage.ts';
 import { fixtureHost } from '../fixture-host.ts';
 import { realMechanism } from '../real-mechanism.ts';
 
@@ -19,7 +17,7 @@ describe.each(['raft', 'paxos'])('salvaging a cluster of %s', (mechanism) => {
   const folder = mkdtempSync(join(tmpdir(), 'hypersync remains '));
   let host: Host;
   let peers: { readonly id: string; readonly address: string }[];
-  const start = (id: string, dataDir: string, members = peers, founded = mechanism): Promise<Node> => {
+  const create = (id: string, dataDir: string, members = peers, founded = mechanism) => {
     const bindAddress = peers.find((peer) => peer.id === id)!.address;
     return createNode({
       host,
@@ -29,8 +27,9 @@ describe.each(['raft', 'paxos'])('salvaging a cluster of %s', (mechanism) => {
       mechanism: founded,
       dataDir,
       credentials: null,
-    }).start();
+    });
   };
+  const start = (...which: Parameters<typeof create>): Promise<Node> => create(...which).start();
 
   beforeAll(async () => {
     host = await fixtureHost([await realMechanism(mechanism)]);
@@ -45,25 +44,24 @@ describe.each(['raft', 'paxos'])('salvaging a cluster of %s', (mechanism) => {
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
+  /** Recovers a copy of a member's directory as a cluster of one, and returns the value that it serves. */
+  const salvaged = async (id: string): Promise<string> => {
+    const dataDir = join(mkdtempSync(join(folder, 'copy-')), 'data');
+    cpSync(join(folder, id), dataDir, { recursive: true });
+    const alone = peers.filter((peer) => peer.id === id);
+    const { number } = await create(id, dataDir, alone).recover();
+    const node = await start(id, dataDir, alone, 'uninstalled since');
+    try {
+      expect(number).toBeGreaterThan(100_000);
+      expect(node.epoch).toMatchObject({ number, mechanism });
+      return text((await node.read('color', { timeoutMs: 20_000 })).values[0]);
+    } finally {
+      await node.stop({ drainMs: 0 });
+    }
+  };
+
   it('recovers the whole state from one member, and bootstraps a later epoch from it', async () => {
-    const genesis = await salvage(host, join(folder, 'b'), 'b', new KeyValue());
-    const [first] = peers as [(typeof peers)[number]];
-    const dataDir = join(folder, 'new');
-    const members = [{ id: first.id, address: '', weight: 1, publicKey: '' }];
-    const { number } = await bootstrapRecovered(genesis, {
-      dataDir,
-      bootstrap: { ...genesis.epoch, members },
-      self: first.id,
-    });
-    const node = await start(first.id, dataDir, [first]);
-    expect(text((await node.read('color', { timeoutMs: 20_000 })).values[0])).toBe('blue');
-    expect(node.epoch.number).toBeGreaterThan(100_000);
-    await node.stop({ drainMs: 0 });
-    const later = await start(first.id, dataDir, [first], 'uninstalled since');
-    expect(later.epoch).toMatchObject({ number, mechanism });
-    await later.stop({ drainMs: 0 });
-    const again = bootstrapRecovered(genesis, { dataDir, bootstrap: genesis.epoch, self: first.id });
-    await expect(again).rejects.toMatchObject({ code: 'HS-2051' });
+    expect(await salvaged('b')).toBe('blue');
   });
 
   it('keeps convictions', async () => {
@@ -72,19 +70,9 @@ describe.each(['raft', 'paxos'])('salvaging a cluster of %s', (mechanism) => {
     const epoch = { number: 2, mechanism, config: {}, members };
     const storage = await durableStorage(dataDir, 'a');
     await storage.begin({ genesis: { epoch, transferred: { kind: 'nothing' }, convictions }, offer: null });
-    const { number } = await bootstrapRecovered(await salvage(host, dataDir, 'a'), {
-      dataDir,
-      bootstrap: epoch,
-      self: 'a',
-    });
+    const { number } = await create('a', dataDir, peers.slice(0, 1)).recover();
     expect((await storage.latest())?.genesis).toMatchObject({ epoch: { number }, convictions });
   });
-
-  const salvaged = async (id: string): Promise<string> => {
-    const machine = new KeyValue();
-    await salvage(host, join(folder, id), id, machine);
-    return text(machine.read('color')[0]);
-  };
 
   it('keeps the state after log compaction', async () => {
     const nodes = await Promise.all(peers.map(({ id }) => start(id, join(folder, id))));

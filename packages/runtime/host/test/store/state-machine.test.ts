@@ -1,15 +1,21 @@
 // @module-tag slow
+import { generateKeyPairSync } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { HyperSyncError, seededRandom, toUtf8 } from '@hypersync/base';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { encodeWrite } from '@hypersync/kv-model';
 import { KeyValue, ReplicatedState, UNCHANGED } from '@hypersync/state';
 import { EventStream } from '../../src/primitives/event-stream.ts';
 import { SessionPool } from '@hypersync/network';
-import { startCluster } from '../../src/embedded/start-cluster.ts';
+import { FEATURE_VERSION } from '../../src/epoch/epoch.ts';
 import { DedupTable, UNTRACKED } from '../../../state/src/machine/dedup-table.ts';
 import { CHANGED } from '../../../state/src/machine/key-value.ts';
 import { fixtureHost, SEQUENCER } from '../fixture-host.ts';
 import { sequencerSource } from '../sequencer.ts';
+import { singleNode } from '../single-node.ts';
+import { CommandLog } from '../../../../../test/world/command-log.ts';
 
 const words = (values: readonly Uint8Array[]): string[] => values.map((value) => new TextDecoder().decode(value));
 
@@ -148,39 +154,46 @@ describe('the built-in state machine', () => {
   });
 });
 
-describe('a snapshot that the mechanism installs', () => {
-  const snapshot = `Uint8Array.of(${filled(10).state.snapshot().join()})`;
+describe('an inline snapshot that the mechanism installs', () => {
+  const source = new ReplicatedState(new CommandLog());
+  source.enter(1, true, FEATURE_VERSION);
+  for (let i = 1; i <= 10; i++) source.apply(...at(i, toUtf8(`v${i}`)));
+  const snapshot = `Uint8Array.of(${source.snapshot().join()})`;
   const start = async (install: string) => {
-    const source = sequencerSource((text) =>
+    const plugin = sequencerSource((text) =>
       text.replace(
         "case 'propose':",
-        `case 'propose': if (input.op.value[0] === 94) { out.install = ${install}; this.index = 10;
+        `case 'propose': if (input.op.value.at(-1) === 94) { out.install = ${install}; this.index = 10;
           return void out.resolve.push({ ticket: input.ticket, outcome: { kind: 'committed', position: this.position() } }); }`,
       ),
     );
-    const host = await fixtureHost([{ ...SEQUENCER, source }]);
-    return startCluster({ host, mechanism: 'sequencer', nodes: 1, workers: 'shared' });
+    const dataDir = mkdtempSync(join(tmpdir(), 'hypersync-install-'));
+    const host = await fixtureHost([{ ...SEQUENCER, source: plugin }]);
+    const signingKey = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+    const created = await singleNode(host, dataDir, { mechanism: 'sequencer', clusterFile: null, signingKey });
+    const [machine, failures] = [new CommandLog(), [] as string[]];
+    created.registerStateMachine(machine);
+    const node = await created.start();
+    node.onLifecycle((event) => void (event.type === 'node-failed' && failures.push(event.error.code)));
+    onTestFinished(() => node.stop({ drainMs: 0 }).then(() => rmSync(dataDir, { recursive: true })));
+    return { node, machine, failures };
   };
 
   it('replaces the state, and later decisions follow it', async () => {
-    const cluster = await start(`{ index: 10, state: ${snapshot} }`);
-    await cluster.propose('^');
-    await cluster.propose('next');
-    const { applied, recent } = cluster.state('n1');
-    expect([applied, ...words(recent.slice(-2))]).toEqual([11, 'v10', 'next']);
-    await cluster.stop();
+    const { node, machine } = await start(`{ index: 10, state: ${snapshot} }`);
+    await node.propose('^').catch((error: unknown) => expect(error).toMatchObject({ code: 'HS-2058' }));
+    await node.propose('next');
+    expect([node.member.state.applied, ...machine.commands.slice(-2)]).toEqual([11, 'v10', 'next']);
   });
 
   it.each([
     ['is older than the state', `{ index: 1, state: ${snapshot} }`],
     ['is malformed', '{ index: 10, state: Uint8Array.of(1) }'],
-  ])('one that %s stops the node', async (_, install) => {
-    const cluster = await start(install);
-    await cluster.propose('first');
-    await expect(cluster.propose('^')).rejects.toMatchObject({ code: 'HS-2020' });
-    expect(cluster.fault('n1')).toMatchObject({ code: 'HS-2009' });
-    expect(cluster.state('n1').applied).toBe(1);
-    await cluster.stop();
+  ])('one that %s stops the mechanism', async (_, install) => {
+    const { node, machine, failures } = await start(install);
+    await node.propose('first');
+    await expect(node.propose('^', { timeoutMs: 200 })).rejects.toThrow();
+    expect([failures[0], machine.commands]).toEqual(['HS-2009', ['first']]);
   });
 });
 

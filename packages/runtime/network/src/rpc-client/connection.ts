@@ -37,7 +37,7 @@ import type {
   StoreResponse,
 } from '@hypersync/kv-model';
 import { ClientWatch, sizeOfBatch, sizeOfEvent } from './watch.ts';
-import type { Answer, Rejected } from '../generated/client_pb.ts';
+import type { Answer } from '../generated/client_pb.ts';
 import { readClientCredentials, type PemCredentials } from '../tls/client-credentials.ts';
 import { followCredentialFiles, type CredentialFiles, type CredentialSource } from '../tls/credential-source.ts';
 import { plaintextNotEnabled, tlsOptions } from '../tls/credentials.ts';

@@ -140,8 +140,7 @@ export async function startStandaloneNode(
     await server.serve({ node, personalData: () => services.personalData, peers: created }),
   );
   access.attach({ clients, etcd });
-  warnIfSmall(node, log);
-  warnIfClusterOutgrowsMemory(node, log);
+  warnOfWeaknesses(node, log);
   opened.defer(logQuarantines(host, node, log));
 
   const kept = opened.move();
@@ -206,7 +205,8 @@ async function awaitSelection(
   return await pending.wait(deps.signal);
 }
 
-function warnIfSmall(node: Node, log: Log): void {
+function warnOfWeaknesses(node: Node, log: Log): void {
+  warnIfClusterOutgrowsMemory(node, log);
   if (!node.isMember || node.ended !== null || node.epoch.members.length >= node.descriptor.faults.minNodes) return;
   const advice = `Add members before using it in production: ${steps().addMember}.`;
   log.warn({ event: 'cluster.small' }, `The cluster is too small to tolerate a failure. ${advice}`);

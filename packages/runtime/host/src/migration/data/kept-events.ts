@@ -1,7 +1,7 @@
 /**
  * @file A sealed state has only the events that a read returns, and invalidates the subscribers' cursors. An epoch that
- * is too old to be continued by a majority therefore ends with a seal, which every member takes part in, but each
- * member then keeps its own log instead of importing the sealed state.
+ * is too old to be continued by a majority therefore ends with a seal, which every member that stays takes part in, but
+ * each then keeps its own log instead of importing the sealed state.
  */
 import type { Epoch } from '../../epoch/epoch.ts';
 import { canContinueWith, isContinuable } from '../../epoch/lineage.ts';
@@ -12,7 +12,6 @@ import { hasEvents } from './losses.ts';
 export function canKeepEvents(member: EpochMember, next: Epoch): boolean {
   const { genesis, descriptor } = member;
   if (!hasEvents(descriptor) || isContinuable(member)) return false;
-  const idsIn = ({ members }: Epoch): string => members.map(({ id }) => id).join();
   const raised = { ...genesis, epoch: { ...genesis.epoch, featureVersion: next.featureVersion! } };
-  return idsIn(next) === idsIn(genesis.epoch) && canContinueWith({ genesis: raised, descriptor }, next);
+  return canContinueWith({ genesis: raised, descriptor }, next);
 }

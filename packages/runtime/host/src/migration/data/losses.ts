@@ -95,7 +95,7 @@ export function lossOfDefaultKey(values: readonly TypedValue[], isShown: boolean
 
 /** Returns the loss of events that are still retained, but that a read no longer returns. */
 export function lossOfOldEvents(count: number): DataLoss {
-  const reason = 'below feature version 4, the next epoch gets only those that a read returns';
+  const reason = 'after this seal, the next epoch gets only those that a read returns';
   return { kind: 'events', count, examples: [], reason };
 }
 

@@ -1,5 +1,6 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { decodePeerMessage, encodePeerMessage } from '../../../src/epoch/peer-messages.ts';
+import { Joiners } from '../../../src/migration/joiners.ts';
 import { PATIENCE_MS, storeCluster, Writer } from '../../../../../../test/world/store-cluster.ts';
 import { inWorld } from '../../../../../../test/world/world.ts';
 
@@ -12,6 +13,9 @@ it.each([
   ['paxos', { electionTimeoutMs: TIMEOUT_MS }],
   ['pbft', { viewChangeTimeoutMs: TIMEOUT_MS }],
 ])('%s: writes do not wait for a timeout while a new member fetches the state', async (mechanism, config) => {
+  // The member fetches nothing in advance, as if the state had changed completely since.
+  const catchUp = vi.spyOn(Joiners.prototype, 'catchUp').mockResolvedValue(false);
+  onTestFinished(() => catchUp.mockRestore());
   await inWorld({ ...storeCluster(mechanism), config, joiners: [JOINER] }, async (world) => {
     const writer = new Writer(world);
     await writer.write('a', 8);

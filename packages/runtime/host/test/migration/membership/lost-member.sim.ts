@@ -5,9 +5,9 @@ import { inWorld } from '../../../../../../test/world/world.ts';
 const text = (bytes: Uint8Array | undefined): string => new TextDecoder().decode(bytes);
 
 /** Such an epoch ends only when every member has reported, which a lost member never does. */
-it.each(['crdt'])('%s: a member that crashed while the epoch was ending can be removed', async (id) => {
+it.each(['crdt'])('%s: a member that crashed while an old epoch was being sealed can be removed', async (id) => {
   const nodes = ['a', 'b', 'c'];
-  await inWorld({ mechanisms: [id], nodes }, async (world) => {
+  await inWorld({ mechanisms: [id], nodes, featureVersion: 3 }, async (world) => {
     const node = (name: NodeId) => world.node(name);
     await node('a').propose({ key: 'color', value: 'blue' });
     let isReady = false;
