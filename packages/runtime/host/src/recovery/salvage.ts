@@ -37,7 +37,7 @@ const REMOVE_LOST_MEMBERS =
 export async function beginRecovered(
   { epoch, ...left }: Genesis,
   { storage, bootstrap, self }: { readonly storage: NodeStorage; readonly bootstrap: Epoch; readonly self: NodeId },
-  random: Random,
+  random: Random = systemRandom,
 ): Promise<Epoch> {
   const number = epoch.number + EPOCH_JUMP + Buffer.from(random.bytes(2)).readUInt16BE();
   const { storageId: own, clusterId: founded } = storage.storageIds.identity;
