@@ -58,6 +58,9 @@ const OLD_VERSION_CODE = [
   // A plugin is one file, so it always contains the rules by which it replays and votes.
   'packages/mechanisms/',
   'packages/sdk/consensus-kit/src/',
+  // The checks of a plugin, which also run those rules.
+  'packages/runtime/sandbox/src/prelude/check/',
+  'packages/sdk/testkit/src/',
   // Which builds and clusters are too old for an upgrade.
   'installer/src/nodes/data-directory.ts',
   'packages/services/rollout/src/members.ts',
