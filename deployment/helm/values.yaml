@@ -77,7 +77,8 @@ rollout:
   # If false, the chart runs no rollout pod and needs no Role. You then provide identitiesSecret and change the members
   # yourself, and only deploy.sh and rollback.sh replace pods. Nothing then records that the cluster was founded.
   job: true
-  # If false, no ready pod is evicted while the quorum depends on every member, as with one or two.
+  # If false, no ready pod is evicted while the quorum depends on every member, as with one or two. Nor is one
+  # replaced in a cluster whose feature version the nodes must raise before they serve.
   allowDowntime: false
   # How long a replaced pod must be ready before the next one is replaced.
   minReadySeconds: 5

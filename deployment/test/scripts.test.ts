@@ -89,6 +89,13 @@ describe('deploy.sh', () => {
     expect(run('rollback.sh', ['--yes'])).toMatchObject({ status: 64 });
   });
 
+  it('passes --allow-downtime to the installer, and refuses it for any target but a host', () => {
+    const args = ['--tier', 'CORE', '--allow-downtime'];
+    expect(run('deploy.sh', args).calls[0]).toBe('--tier CORE --root BOX/root --allow-downtime');
+    const refusal = { status: 64, text: expect.stringContaining('--allow-downtime cannot be used with --compose') };
+    expect(run('deploy.sh', [...args, '--compose', box])).toMatchObject(refusal);
+  });
+
   it('backs up the configuration to a file that only its owner can read', () => {
     run('deploy.sh', ['--tier', 'CORE', '--config-dir', join(box, 'etc')]);
     const [backup] = backups();

@@ -248,7 +248,7 @@ describe.for(RELEASES.filter(isSince030))('the additions of feature version 3 th
     expect((await ask('access', 'show')).settings).toMatchObject(access.settings);
     expect((await ask('upgrade', 'auto')).policy).toMatchObject(unattended.policy);
     // The raise adds an epoch to the last period.
-    const periods = epochs.periods.map(({ lastEpoch: _, ...period }: Run['json']) => period);
+    const periods = epochs.periods.map((period: object) => ({ ...period, lastEpoch: expect.any(Number) }));
     expect((await ask('governance', 'epochs')).periods).toMatchObject(periods);
     expect((await ask('personal-data', 'status')).keys.backups).toMatchObject([personalData.keys.backups[0]]);
     expect(await ask('quota')).toMatchObject({ txnOperations: SECURED.txnOperations });

@@ -15,7 +15,7 @@ import { openInstallation, outputInProcess, serveInProcess, startInProcess } fro
 import { runtimeOf, Shell } from './harness/programs.ts';
 import { awaitRaise, startAndRaise } from './harness/raise.ts';
 import { entriesOf, eventsOf, expectTypedValues } from './harness/stored-values.ts';
-import { RELEASES, type Release } from './releases.ts';
+import { NEWEST, RELEASES, type Release } from './releases.ts';
 
 type Stored = content.UnraisedCluster & { readonly release: Release; readonly title: string };
 
@@ -96,6 +96,15 @@ describe('a cluster whose members were killed one by one', () => {
       await expectStored(cluster, stored);
     });
   }
+});
+
+it('a member can be rolled back to the newest release after a raise in which it has kept its events', async (test) => {
+  const [stored] = chosen(['gossip-v3 of 0.3.0'], () => false) as [Stored];
+  await using cluster = await open(test, stored);
+  await startAndRaise(host, cluster);
+  await cluster.stop(['n3']);
+  await cluster.start(['n3'], join(await fixture(NEWEST, 'delivery'), 'host'));
+  await expectStored(cluster, stored);
 });
 
 it('a member whose plugin is too old for the raise does not start, and keeps its data for a newer one', async (test) => {

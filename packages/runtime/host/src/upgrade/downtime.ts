@@ -16,7 +16,7 @@ import type { Host } from '../plugins/host.ts';
 
 const onUnreadable = bestEffortErrorHandler('Reading the data directory of a node');
 
-/** @throws HS-1653 if a node runs in the data directory, at a feature version that the host's runtime does not serve. */
+/** @throws HS-1653 if a node runs in the data directory, at a feature version that this runtime does not serve. */
 export async function refuseDowntime({ manifest: { runtime } }: Host, dataDir: string): Promise<void> {
   // A directory that cannot be read may belong to another user, or be no data directory at all.
   const epoch = await readStoredEpoch(dataDir, null).catch(onUnreadable);
