@@ -226,7 +226,6 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'discovery',
     'chunks',
     'peer',
-    'access',
     'rpc',
     'rpc-server',
     'rpc-client',

@@ -85,8 +85,8 @@ export const LIMITS = {
   discoveryBytes: 4 * MIB,
   proposalBytes: 1 * MIB,
   /**
-   * A key in a mechanism that holds its own state, or in a custom state machine. It leaves space for a prefix within the 256
-   * bytes that a storage record's key may have.
+   * A key in a mechanism that holds its own state, or in a custom state machine. It leaves space for a prefix
+   * within the 256 bytes that a storage record's key may have.
    */
   keyBytes: 240,
   /** A key in the built-in store. */

@@ -2,13 +2,14 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { loadCatalog, offeredMechanism, readNodeConfiguration, type NodeConfiguration } from '@hypersync/manifest';
+import { loadCatalog, offeredMechanism, type NodeConfiguration } from '@hypersync/manifest';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { publicKeyOf } from '@hypersync/server/configuration';
 import { fixtureHost } from '../../../runtime/host/test/fixture-host.ts';
 import { realMechanism } from '../../../runtime/host/test/real-mechanism.ts';
 import { program } from '../program.ts';
+import { readNodeConfiguration } from '@hypersync/settings';
 
 const THREE = 'a=10.0.0.1:7000,b=b.cluster.local:7000,c=127.0.0.1:7003';
 const catalog = loadCatalog();

@@ -83,7 +83,6 @@ export {
   type EvidenceAnchor,
   type SignedEvidence,
 } from './evidence/signed.ts';
-export { configurationProblems, readNodeConfiguration, type MechanismOffer } from './settings/released-signatures.ts';
 export type { VersionAccess } from './documents.ts';
 export {
   checkReleaseIndex,

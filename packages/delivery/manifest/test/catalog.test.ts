@@ -3,7 +3,8 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { configurationProblems, effectiveConfig, loadCatalog, TIERS } from '../src/index.ts';
+import { effectiveConfig, loadCatalog, TIERS } from '../src/index.ts';
+import { configurationProblems } from '@hypersync/settings';
 
 const MANIFESTS_DIR = dirname(createRequire(import.meta.url).resolve('@hypersync/manifests/tier-mapping.json'));
 

@@ -298,11 +298,9 @@ export class Client implements AsyncDisposable {
   }
 
   /** Returns the node's status: mechanism, leader, members and remaining fault tolerance. */
-  status(options?: CommandOptions): Promise<NodeStatus>;
-  /** The released signature, which keeps the types that programs derive from it with `ReturnType`. */
-  status(): Promise<JsonValue>;
-  async status(options: CommandOptions = {}): Promise<JsonValue> {
-    return this.#retrier.query(checkCallOptions('status', options), () => this.#connection.status());
+  async status(options: CommandOptions = {}): Promise<NodeStatus> {
+    const status = await this.#retrier.query(checkCallOptions('status', options), () => this.#connection.status());
+    return status as NodeStatus;
   }
 
   /** Returns what a migration would do and what prevents it, without starting it. */

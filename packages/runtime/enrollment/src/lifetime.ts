@@ -25,8 +25,6 @@ export const isDue = (certificate: X509Certificate, now: number): boolean => use
 export const overdueTimeOf = ({ validFromDate: from, validToDate: to }: X509Certificate): number =>
   (from.getTime() + to.getTime()) / 2;
 
-export const isOverdue = (certificate: X509Certificate, now: number): boolean => now >= overdueTimeOf(certificate);
-
 export const isNearlyExpired = (certificate: X509Certificate, now: number): boolean =>
   usedShare(certificate, now) >= 0.95;
 

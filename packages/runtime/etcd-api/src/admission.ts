@@ -14,7 +14,7 @@ import {
   overheadOf,
   responsePool,
 } from '@hypersync/network/server';
-import { type ClientAuthenticator, ClientMemory, type Tenure } from '@hypersync/network/server';
+import { type ClientAuthenticator, type ClientMemory, type Tenure } from '@hypersync/network/server';
 import { ResponseMemory } from './answers/memory.ts';
 import { authorizationOf } from './authenticate.ts';
 import type { Backend } from './backend.ts';
@@ -89,7 +89,7 @@ export function authenticated(
 ): (path: string, handler: Handler) => Method {
   const accounts = new Accounts({ requests: settings.clientRequests, ...limits }, time);
   const watchAccounts = new Accounts({ requests: settings.clientWatches }, time);
-  const responses = new ResponseMemory(responseLanes(memory, settings), ClientMemory.planOf(memory).responseKeyBytes);
+  const responses = new ResponseMemory(responseLanes(memory, settings), memory.plan.responseKeyBytes);
   const known = new WeakMap<Socket, ExchangeDeps>();
   /**
    * Returns what depends only on a call's client. The calls of a connection share it while their client stays the same.

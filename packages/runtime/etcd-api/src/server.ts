@@ -106,7 +106,7 @@ function storeServices(options: EtcdApiOptions, { progressMs }: ListenerSettings
 export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
   const { node, credentials, peerAddress, clusterName = '', audit = null } = options;
   const { memory = new ClientMemory(node.plan) } = options;
-  const plan = ClientMemory.planOf(memory);
+  const plan = memory.plan;
   const settings = resolveSettings(options, plan);
   const tls = tlsOf(options);
   const access = new ClientAuthenticator(options.tokens, options.roster, options.check);

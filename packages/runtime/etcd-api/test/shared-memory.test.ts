@@ -146,7 +146,7 @@ describe('a short request with too many items for the memory', () => {
 it('refuses a transaction with more operations than the memory allows', async () => {
   const node = running.nodes[0]!;
   const { store, capacities } = node;
-  const transactionOperations = { ...ClientMemory.planOf(memory), node: node.id };
+  const transactionOperations = { ...memory.plan, node: node.id };
   using _ = vi.spyOn(node, 'capacities', 'get').mockReturnValue({ ...capacities, transactionOperations });
   const txn = (one: KeyRequest): KeyRequest => ({
     type: 'txn',
@@ -161,7 +161,7 @@ it('refuses a transaction with more operations than the memory allows', async ()
 
 it('refuses a response with more keys than the memory allows, and says if its command has taken effect', async () => {
   const node = running.nodes[0]!;
-  const tiny = new ClientMemory({ ...ClientMemory.planOf(memory), responseBytes: 512, responseKeyBytes: 1024 });
+  const tiny = new ClientMemory({ ...memory.plan, responseBytes: 512, responseKeyBytes: 1024 });
   const etcd = await openEtcdApi({ listen: '127.0.0.1:0', insecure: true, tokens: null, memory: tiny, node });
   onTestFinished(() => etcd.close({ drainMs: 0 }));
   const client = opened.use(new TestClient(etcd.address));

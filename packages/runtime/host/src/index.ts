@@ -23,7 +23,7 @@ export { clientHandler } from './service/client-handler.ts';
 export { lockDataFolder } from './datadir/durable-storage.ts';
 export { recoverNode } from './recovery/recover-node.ts';
 export type { Health, MemberHealth, MemberState, MigrationReadiness, Unreadiness } from './health/health.ts';
-export { FINDING_KINDS, type Finding, type FindingKind } from './epoch/finding.ts';
+export { FINDING_KINDS, type Finding, type FindingKind } from './epoch/node-event.ts';
 export type { ClusterCheck, MemberCheck } from './integrity/cluster-check.ts';
 export type { Integrity, IntegrityReport } from './integrity/integrity.ts';
 export { Outage, PATIENCE, type Patience } from './health/outage.ts';

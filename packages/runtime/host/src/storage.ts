@@ -1,8 +1,4 @@
-/**
- * @file A node's durable storage: the write-ahead log for a mechanism's writes, and small files that are replaced
- * atomically.
- */
+/** @file The write-ahead log for a mechanism's writes. */
 export type { Disk } from '@hypersync/storage';
 export { openDisk, type DiskOptions } from '@hypersync/storage';
 export type { Recovery } from '@hypersync/storage';
-export { readDurable, writeDurably } from '@hypersync/storage';

@@ -7,7 +7,6 @@ export type {
   TransportHandlers,
   UnexpectedCall,
 } from './peer/transport.ts';
-export { refusingEpoch } from './peer/non-member.ts';
 export { parseNonMember } from './peer/non-member.ts';
 export { NOT_CONNECTED_YET } from './peer/transport.ts';
 export { MemoryNetwork } from './peer/memory-network.ts';

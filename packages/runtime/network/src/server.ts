@@ -32,5 +32,4 @@ export { CertificateCheck, onCertificateRefused, type ClusterKeys, type Objectio
 export { NO_RESUMPTION } from './tls/credentials.ts';
 export { chainOf } from './tls/chain.ts';
 export { parsePresented, presentedOn } from './tls/presented.ts';
-export { describeRefusedCertificate } from './tls/refused-certificate.ts';
 export { errorForClient } from './rpc/codec.ts';

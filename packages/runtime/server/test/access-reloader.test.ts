@@ -2,11 +2,12 @@ import { mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sha256Hex, systemRandom, toUtf8 } from '@hypersync/base';
-import { loadCatalog, readNodeConfiguration } from '@hypersync/manifest';
+import { loadCatalog } from '@hypersync/manifest';
 import { issueCertificates, type ClientToken } from '@hypersync/network';
 import { createAuthority } from '@hypersync/network/issuing';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { AccessReloader } from '../src/standalone/access-reloader.ts';
+import { readNodeConfiguration } from '@hypersync/settings';
 
 const DAY_MS = 86_400_000;
 const { authority } = issueCertificates({ nodes: [] });

@@ -13,7 +13,7 @@ export { ResponseBudget } from './kv/commands/transaction.ts';
 export { isWithin } from './kv/index/memtable.ts';
 export { boundsOf } from './kv/keyspace/keyspace.ts';
 export { checkDeletionSize } from './reads/deletion-size.ts';
-export { countKeys, readLeasedKeys } from './kv/keyspace/queries.ts';
+export { readLeasedKeys } from './kv/keyspace/queries.ts';
 export { StepMeter } from './kv/keyspace/scans.ts';
 export { isVisibleTo, type LeaseTerm } from './kv/leases/lease-term.ts';
 export { CLUSTER_OWNER, idsByOwner, type Lease, type LeaseTable } from './kv/leases/leases.ts';
@@ -34,14 +34,7 @@ export { Store } from './kv/store.ts';
 export type { RecordBatch, WatcherOptions } from './kv/watches/watchers.ts';
 export { boundSequence, SEQUENCES_PER_SESSION } from './machine/dedup/bound-sequence.ts';
 export { KeyValue, CHANGED, UNCHANGED } from './machine/key-value.ts';
-export {
-  isRecognized,
-  resultGone,
-  resultOf,
-  wasDecided,
-  wasEvictedEarly,
-  type OperationId,
-} from './machine/operation-results.ts';
+export { resultGone, resultOf, wasDecided, wasEvictedEarly, type OperationId } from './machine/operation-results.ts';
 export {
   DEFAULT_KEY,
   proposed,

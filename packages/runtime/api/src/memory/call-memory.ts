@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { COSTS, Intake, noMemoryFor, Room, SocketHolder } from '@hypersync/network/server';
-import { type Claim, ClientMemory } from '@hypersync/network/server';
+import { type Claim, type ClientMemory } from '@hypersync/network/server';
 
 /**
  * The calls that wait for each connection to close. Node.js does not tell a pipelined response that its connection has
@@ -40,7 +40,7 @@ export class CallMemory {
   constructor(memory: ClientMemory, client: string, response: ServerResponse) {
     const { socket } = response.req;
     this.#memory = memory;
-    this.writeSliceBytes = ClientMemory.planOf(memory).writeSliceBytes;
+    this.writeSliceBytes = memory.plan.writeSliceBytes;
     this.#client = client;
     this.#holder = new SocketHolder(socket, () => memory.sendQueues.reset(socket));
     this.intake = new Intake(memory, client);

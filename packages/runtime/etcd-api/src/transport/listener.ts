@@ -8,7 +8,7 @@ import type { IncomingHttpHeaders, ServerHttp2Stream, ServerOptions } from 'node
 import type { Socket } from 'node:net';
 import { TLSSocket, type SecureContextOptions } from 'node:tls';
 import { LIMITS } from '@hypersync/base';
-import { openSocketServer, sliceWrites, ClientMemory, type SocketServerOptions } from '@hypersync/network/server';
+import { openSocketServer, sliceWrites, type ClientMemory, type SocketServerOptions } from '@hypersync/network/server';
 import type { Call, Connection } from '../call.ts';
 import { ClientConnection, type ConnectionDeps } from './client-connection.ts';
 import { GrpcCall } from './grpc-call.ts';
@@ -117,7 +117,7 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
         return;
       }
 
-      if (socket instanceof TLSSocket) sliceWrites(socket, ClientMemory.planOf(options.memory).writeSliceBytes);
+      if (socket instanceof TLSSocket) sliceWrites(socket, options.memory.plan.writeSliceBytes);
       http1.emit('connection', socket);
       socket.resume();
     });
@@ -166,7 +166,7 @@ function serveHttp2(connection: ClientConnection, { streams, memory, serveCall, 
     // instead.
     maxSessionMemory: Number.MAX_SAFE_INTEGER,
   };
-  const { writeSliceBytes } = ClientMemory.planOf(memory);
+  const { writeSliceBytes } = memory.plan;
   const session = performServerHandshake(connection.socket, limits);
   session.on('error', () => connection.socket.destroy());
   session.on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, _: number, rawHeaders: string[]) => {

@@ -4,8 +4,28 @@ import type { PeerState } from '@hypersync/network';
 import type { EpochCertificate } from './certifier.ts';
 import type { Convicted } from './convictions.ts';
 import type { EpochPeriod } from './epoch-history.ts';
-import type { Finding } from './finding.ts';
 import type { IdentityChange } from './identity.ts';
+
+/**
+ * What a node can find wrong with its data:
+ *
+ * - `segment`: a segment or a head of a checkpoint is missing or corrupt.
+ * - `index`: the key index is corrupt.
+ * - `file`: another file of the data directory is missing or corrupt.
+ * - `divergence`: the state differs from that of a majority of the members.
+ * - `dispute`: the state differs from that of another member, and no majority says which is right.
+ */
+export const FINDING_KINDS = ['segment', 'index', 'file', 'divergence', 'dispute'] as const;
+
+export type FindingKind = (typeof FINDING_KINDS)[number];
+
+/** One problem that a node has found in its data. */
+export interface Finding {
+  readonly kind: FindingKind;
+  /** The path of the file; null for a difference between members. */
+  readonly file: string | null;
+  readonly problem: string;
+}
 
 /** An event on one node. Each node emits its own events, so a decision appears once on every node that delivers it. */
 export type NodeEvent =

@@ -3,7 +3,7 @@ import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { AbiReader, AbiWriter, type NodeId } from '@hypersync/interface';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { faultModelOf, majorityClaim } from '../epoch/fault-model.ts';
-import { FINDING_KINDS, type Finding } from '../epoch/finding.ts';
+import { FINDING_KINDS, type Finding } from '../epoch/node-event.ts';
 import type { Comparison } from './comparison.ts';
 import { currentMember, pause, type IntegrityContext } from './context.ts';
 import type { Round } from './digest-exchange.ts';

@@ -1,5 +1,5 @@
 import type { NodeId } from '@hypersync/interface';
-import type { Finding, FindingKind } from '../epoch/finding.ts';
+import type { Finding, FindingKind } from '../epoch/node-event.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
 

@@ -1,7 +1,7 @@
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { Checkpoint } from '@hypersync/state';
-import type { Finding } from '../epoch/finding.ts';
+import type { Finding } from '../epoch/node-event.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { NodeDeps, StateObserver } from '../runner/deps.ts';
 import { ClusterChecker, type ClusterCheck } from './cluster-check.ts';

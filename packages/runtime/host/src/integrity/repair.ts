@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import { Store, unrepairableError, type Damage } from '@hypersync/state';
-import type { Finding } from '../epoch/finding.ts';
+import type { Finding } from '../epoch/node-event.ts';
 import type { Checkpointed } from '../runner/node-state.ts';
 import { currentCheckpoints, currentMember, isStateLoaded, pause, type IntegrityContext } from './context.ts';
 

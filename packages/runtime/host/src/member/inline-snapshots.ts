@@ -15,7 +15,7 @@ export interface SnapshotOwner {
   readonly driver: NodeDriver;
 }
 
-/** Passes the whole state through the mechanism: in an epoch without checkpoints, and for state machines that do not stream. */
+/** Passes the whole state through the mechanism, if the epoch has no checkpoints or the machine does not stream. */
 export class InlineSnapshots implements Snapshots {
   readonly #member: SnapshotOwner;
   readonly #schedule: SnapshotSchedule;

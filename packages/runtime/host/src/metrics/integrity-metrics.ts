@@ -1,5 +1,5 @@
 import { withDeadline } from '@hypersync/network';
-import { FINDING_KINDS } from '../epoch/finding.ts';
+import { FINDING_KINDS } from '../epoch/node-event.ts';
 import type { Node } from '../node/node.ts';
 import { each, single, type Family } from './family.ts';
 

@@ -17,7 +17,7 @@ const TOPIC = 'end-old-epoch';
 const MAX_PROBLEM_LENGTH = 1000;
 const CHECKS = { firstMs: 500, maxMs: 8000 } as const;
 
-/** What is known of one member. `problem` says why it is absent, or why its last attempt has failed; it may be empty. */
+/** What is known of one member. `problem` says why it is absent or why its last attempt has failed, or is empty. */
 interface Answer {
   readonly id: NodeId;
   readonly kind: 'upgraded' | 'not-upgraded' | 'absent';

@@ -6,7 +6,7 @@ import { codes, errorFrom, type HyperSyncError } from '@hypersync/base';
 import { Prng } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { Store } from '@hypersync/state';
-import type { Finding } from '../../src/epoch/finding.ts';
+import type { Finding } from '../../src/epoch/node-event.ts';
 import type { Node } from '../../src/node/node.ts';
 import { contentOf, FILE_DAMAGES } from '../../../state/test/file-damage.ts';
 import { CheckedClient, STUCK_MS, type Route } from './checked-client.ts';

@@ -6,7 +6,7 @@ import { sliceWrites } from '../memory/slice-writes.ts';
 import { peerOf } from './connection-limiter.ts';
 import { ServedConnection, watchSessions, type RawStream } from './served-connection.ts';
 import { openSocketServer, type SocketServerOptions } from './socket-server.ts';
-import { ClientMemory } from '../memory/client-memory.ts';
+import type { ClientMemory } from '../memory/client-memory.ts';
 
 /** The server side of a gRPC call whose messages are not decoded. */
 export type Call = ServerDuplexStream<Buffer, Buffer>;
@@ -114,7 +114,7 @@ export async function listen(options: ListenOptions): Promise<GrpcListener> {
       const connection = connections.get(call.getPeer());
       if (connection?.opening == null) return;
       if (options.memory !== undefined && options.tls !== null)
-        sliceWrites(connection.opening.stream, ClientMemory.planOf(options.memory).writeSliceBytes);
+        sliceWrites(connection.opening.stream, options.memory.plan.writeSliceBytes);
       const admit = (client: string): boolean => server.admitAs(connection.socket, client);
       const accepted = accept(call, connection.socket, { ...connection.opening, admit });
       if (accepted === false) return;

@@ -44,7 +44,7 @@ export function responsePool(limit: number): MemoryPool {
 
 /** The memory that clients may use, on all listeners of a node together. */
 export class ClientMemory {
-  readonly #plan: MemoryPlan;
+  readonly plan: MemoryPlan;
   /** The limit and the size of each share, as the metrics report them. */
   readonly budget: MemoryBudget;
   readonly requests: Lanes;
@@ -59,7 +59,7 @@ export class ClientMemory {
   readonly maxOverhead: number;
 
   constructor(plan: MemoryPlan) {
-    this.#plan = plan;
+    this.plan = plan;
     this.budget = budgetOf(plan);
     this.requests = new Lanes(plan.requestBytes, requestPool);
     this.responses = new Lanes(plan.responseBytes, responsePool);
@@ -68,11 +68,6 @@ export class ClientMemory {
     this.window = Math.min(MAX_WINDOW_BYTES, Math.max(STREAM_BUFFER_BYTES, Math.floor(plan.connectionBytes / WINDOWS)));
     this.backlogBytes = this.window + STREAM_BUFFER_BYTES;
     this.maxOverhead = plan.requestOverheadBytes;
-  }
-
-  /** Returns the memory plan. It is static, because a released type that programs pass in cannot gain a member. */
-  static planOf(memory: ClientMemory): MemoryPlan {
-    return memory.#plan;
   }
 }
 

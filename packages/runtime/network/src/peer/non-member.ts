@@ -12,11 +12,6 @@ export function describeNonMember(refuser: NodeId, refused: NodeId, epoch?: numb
   return `node "${refuser}" does not list node "${refused}" as a member${where}`;
 }
 
-/** Returns the epoch in which a peer does not list this node; null unless it has refused this node and named one. */
-export function refusingEpoch(peer: PeerState): number | null {
-  return parseNonMember(peer).epoch;
-}
-
 /**
  * Returns the epoch and the cluster in which a peer does not list this node. Each is null unless a refusal names it.
  */

@@ -1,17 +1,10 @@
 import type { TLSSocket } from 'node:tls';
 import { steps } from '@hypersync/base/steps';
 import { quotedName } from './chain.ts';
-import { presentedOn, type Presented } from './presented.ts';
+import type { Presented } from './presented.ts';
 
 /** OpenSSL's results for a chain that does not lead to a trusted CA. */
 const UNTRUSTED = /^UNABLE_TO_(VERIFY|GET_ISSUER)|SELF_SIGNED|^CERT_SIGNATURE_FAILURE$/;
-
-/** Says why a connection's certificate identifies no client. Returns null if the client has presented none. */
-export function describeRefusedCertificate(socket: TLSSocket): string | null {
-  if (socket.authorized) return 'The client certificate has no role or was revoked.';
-  const presented = presentedOn(socket);
-  return presented && describeUnverified(socket, presented);
-}
 
 /** Says why the TLS handshake has not accepted a client's certificate. */
 export function describeUnverified(socket: TLSSocket, { leaf, client }: Presented): string {

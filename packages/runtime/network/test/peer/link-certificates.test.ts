@@ -1,9 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import { afterEach, expect, it, vi } from 'vitest';
-import { issueCertificates, refusingEpoch, type Credentials } from '../../src/index.ts';
+import { issueCertificates, type Credentials } from '../../src/index.ts';
 import { CertificateCheck } from '../../src/tls/certificate-check.ts';
 import { keyDigestOf } from '../../src/tls/presented.ts';
 import { allConnected, credentialsOf, eventually, openMember, testAuthority, testCertificates } from '../members.ts';
+import { parseNonMember } from '../../src/peer/non-member.ts';
 
 const opened: { close(): Promise<void> }[] = [];
 afterEach(() => Promise.all(opened.splice(0).map((transport) => transport.close())));
@@ -36,7 +37,7 @@ it('a revoked host loses its links in both directions, learns why, and does not 
   const [n1, old, n3] = [await start('n1'), await start('n2'), await start('n3')];
   await link(n1, old, n3);
   for (const { revoke } of [n1, n3]) revoke(credentialsOf('n2'));
-  await eventually(() => expect(old.transport.peers().map(refusingEpoch)).toEqual([3, 3]));
+  await eventually(() => expect(old.transport.peers().map((peer) => parseNonMember(peer).epoch)).toEqual([3, 3]));
 
   const { nodes } = issueCertificates({ nodes: [{ id: 'n2', hosts: [] }], authority: testAuthority });
   await link(n1, await start('n2', { ca: testAuthority.certificate, ...nodes.get('n2')! }), n3);

@@ -11,7 +11,7 @@ export interface OperationId {
 }
 
 /** Whether the table would keep the operation from being applied, however long ago it was first sent. */
-export function isRecognized(state: ReplicatedState, operation: OperationId): boolean {
+function isRecognized(state: ReplicatedState, operation: OperationId): boolean {
   return state.canDeduplicate(Number.NEGATIVE_INFINITY, operation);
 }
 

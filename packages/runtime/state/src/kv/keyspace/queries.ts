@@ -46,13 +46,6 @@ export function* readPage(
   return { type: 'range', entries, more, revision };
 }
 
-/** Counts the keys of a range, up to a limit. */
-export function* countKeys(keyspace: IsolatedKeyspace, range: KeyRange, limit: number): Work<number> {
-  let count = 0;
-  if (limit > 0) yield* visitKeys(keyspace, boundsOf(range), keyspace.state.revision, () => ++count < limit);
-  return count;
-}
-
 /**
  * Visits the keys that have a lease, in order, while `visit` returns true. No command may be paused when it starts,
  * because the index knows only the latest lease of each key.
