@@ -93,7 +93,7 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(
     7,
     'packages/runtime/host',
-    'base interface consensus-kit governance manifest trust entitlement store network kv-model settings sandbox storage state',
+    'base access interface consensus-kit governance manifest trust entitlement store network kv-model settings sandbox storage state',
     'ajv pino @prometheus-io/client',
   ),
   rules(6, 'packages/runtime/enrollment', 'base access network http-server'),

@@ -5,7 +5,6 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { validateMechanismConfig, type Host } from '@hypersync/host';
 import {
   compareMechanisms as compare,
-  configurationProblems,
   effectiveConfig,
   offeredMechanism,
   parseTier,
@@ -20,6 +19,7 @@ import {
 import { canonicalSettings } from '@hypersync/settings';
 import type { Handler, ApiContext } from '../call.ts';
 import type { ConfigurationToValidate } from '../rest.ts';
+import { configurationProblems } from '@hypersync/settings';
 
 export const listTiers: Handler = async (_call, { catalog, host }) => ({
   tiers: catalog.tiers.map((tier) => tierAsJson(tier, host)),

@@ -6,7 +6,6 @@ import { sliceWrites } from '../memory/slice-writes.ts';
 import { peerOf } from './connection-limiter.ts';
 import { ServedConnection, watchSessions, type RawStream } from './served-connection.ts';
 import { openSocketServer, type SocketServerOptions } from './socket-server.ts';
-import type { ClientMemory } from '../memory/client-memory.ts';
 
 /** The server side of a gRPC call whose messages are not decoded. */
 export type Call = ServerDuplexStream<Buffer, Buffer>;

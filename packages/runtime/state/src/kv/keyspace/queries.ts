@@ -3,17 +3,11 @@
  * while the query is paused.
  */
 import { setOwnedBuffers } from '@hypersync/base/buffer-memory';
-import {
-  FIRST_NARROWED_ID,
-  type KeyEntry,
-  type KeyRange,
-  type RangeRequest,
-  type StoreResponse,
-} from '@hypersync/kv-model';
+import { FIRST_NARROWED_ID, type KeyEntry, type RangeRequest, type StoreResponse } from '@hypersync/kv-model';
 import type { Work } from '../../machine/work.ts';
 import type { IsolatedKeyspace } from './isolated-keyspace.ts';
 import { EntryPool } from './entry-pool.ts';
-import { boundsOf, entryOf } from './keyspace.ts';
+import { entryOf } from './keyspace.ts';
 import { bytesOfKey, keyOf, type Key, type Version } from '../model/record.ts';
 import { ResponseBudget, StepMeter, visitKeys, visitPage } from './scans.ts';
 
