@@ -1,7 +1,8 @@
 /** @file Raises clusters whose members were killed with different logs, and crashes them during the raise. */
 import { spawnSync } from 'node:child_process';
-import { globSync } from 'node:fs';
+import { existsSync, globSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Host } from '@hypersync/host';
 import { afterAll, beforeAll, describe, expect, it, type TestContext } from 'vitest';
 import type { Run } from '../e2e/harness/vendor.ts';
@@ -156,19 +157,12 @@ describe('a crash during the raise', () => {
         const [, config] = cluster.configFlags('n2');
         const epochs = filesOf(cluster, 'n2').flatMap((name) => /epochs\/(\d+)\/begin$/.exec(name)?.[1] ?? []);
         const mark = `n2/data/epochs/${Math.max(...epochs.map(Number)) + 1}${file}`;
-        const killed = Promise.withResolvers<void>();
-        using watcher = watch(
-          () => globSync(mark, { cwd: cluster.directory }).join(),
-          () => {
-            watcher[Symbol.dispose]();
-            killed.resolve(cluster.stop(['n2'], 'SIGKILL'));
-          },
-        );
         const runtime = runtimeOf(await currentInstallation());
         await cluster.launch(cluster.ids, (...args) =>
           args.includes(config!) ? new Shell().startServer(runtime, ...args) : serveInProcess(host, ...args),
         );
-        await killed.promise;
+        while (!existsSync(join(cluster.directory, mark))) await sleep(2, null, { signal: test.signal });
+        await cluster.stop(['n2'], 'SIGKILL');
         await startInProcess(host, cluster, ['n2']);
         await awaitRaise(cluster);
         await expectStored(cluster, stored);
