@@ -33,7 +33,9 @@ export class Raise implements Disposable {
   readonly #node: Node;
   readonly #saveBackup: () => Promise<string>;
   readonly #opened = new DisposableStack();
-  #backup: Promise<void> | null = null;
+  #backup: Promise<void> = Promise.resolve();
+  /** Whether `#backup` has succeeded or is under way, and no member can have taken a write since. */
+  #hasBackup = false;
   /** Why this member's last request for the raise has failed; empty if none has. */
   #problem = '';
   #logged: string | null = null;
@@ -99,20 +101,26 @@ export class Raise implements Disposable {
     const awaited = describeAwaited(await this.#ask(next.members));
     if (awaited !== null) throw new HyperSyncError(codes.migrationNotPossible, awaited);
     // A large backup outlasts the preflight, and a later attempt then finds it done.
-    this.#backup ??= this.#saveBackup().then(
-      (directory) => node.emit({ type: 'backup-saved', node: node.id, directory }),
-      (thrown: unknown) => {
-        this.#backup = null;
-        throw thrown;
-      },
-    );
+    if (!this.#hasBackup) this.#backup = this.#saveAfter(this.#backup);
     await this.#backup;
+  }
+
+  /** Saves a backup once the previous one, which uses the same folder, has ended. */
+  async #saveAfter(previous: Promise<void>): Promise<void> {
+    this.#hasBackup = true;
+    await Promise.allSettled([previous]);
+    try {
+      this.#node.emit({ type: 'backup-saved', node: this.#node.id, directory: await this.#saveBackup() });
+    } catch (thrown) {
+      this.#hasBackup = false;
+      throw thrown;
+    }
   }
 
   async #ask(members: Epoch['members']): Promise<readonly Answer[]> {
     const answers = await Promise.all(members.map(({ id }) => this.#askOne(id)));
     // A member of an earlier release takes writes, which a backup from before would lack.
-    if (answers.some(({ kind }) => kind === 'not-upgraded')) this.#backup = null;
+    if (answers.some(({ kind }) => kind === 'not-upgraded')) this.#hasBackup = false;
     return answers;
   }
 
