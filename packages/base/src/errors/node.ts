@@ -74,8 +74,8 @@ export const NODE_ERRORS = {
   'HS-2059': {
     title: 'Node cannot reach a quorum',
     cause:
-      'The node cannot commit anything. It may be partitioned from the rest of the cluster, stalled, far behind or removed. A write may have taken effect.',
-    hint: 'Use another node; clients with several addresses fail over automatically. If every node reports this, restart the members that hypersync status shows as unreachable. If their data is lost, see "Disaster recovery" in the manual.',
+      'The node cannot commit anything. It may be partitioned from the rest of the cluster, stalled, far behind or removed, or its cluster may wait for the upgrade of a member. A write may have taken effect.',
+    hint: 'Use another node; clients with several addresses fail over automatically. If every node reports this, run hypersync status, which says what the members wait for. If the data of a majority is lost, see "Disaster recovery" in the manual.',
     exit: 83,
     http: 503,
   },

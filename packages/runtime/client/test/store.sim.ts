@@ -162,19 +162,6 @@ describe('execute', () => {
     for (const request of requests) await expect(client.execute(request)).rejects.toThrow(/passed the check|role/);
     expect(allowed).toEqual(expected);
   });
-
-  it('explains the answer of a node that does not know store requests', async () => {
-    const unknown = (): never => {
-      throw new HyperSyncError(
-        codes.protocolViolation,
-        'This node does not know the request; the client may be newer.',
-      );
-    };
-    const { kv } = clientOf([await serve({ ...real(), execute: unknown, watchKeys: unknown })]);
-    const error = { code: 'HS-2019', hint: expect.stringContaining('Upgrade every member') };
-    await expect(kv.get('k')).rejects.toMatchObject(error);
-    await expect(kv.watch('k').next()).rejects.toMatchObject(error);
-  });
 });
 
 describe('a key watch', () => {

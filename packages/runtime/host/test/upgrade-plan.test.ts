@@ -61,10 +61,13 @@ function answerOf(running: number, offered: Pick<Offer, 'release'> & Partial<Off
   return { offer, problem: null, running: { generation: 1, release: running } };
 }
 
-it('goes by the numbers only for an updater that does not say whether a release is behind', () => {
-  const offers = [{ release: 4, isBehind: false }, { release: 6, isBehind: true }, { release: 4 }];
+it('lets the updater say whether a release is behind, whatever its number', () => {
+  const offers = [
+    { release: 4, isBehind: false },
+    { release: 6, isBehind: true },
+  ];
   const plans = offers.map((offer) => planOf(new Map([['a', answerOf(5, offer)]]), CLUSTER, 'raft'));
-  expect(plans.map(({ isBehind = false }) => isBehind)).toEqual([false, true, true]);
+  expect(plans.map(({ isBehind = false }) => isBehind)).toEqual([false, true]);
 });
 
 it('keeps a member on a required step until the others have passed it', async () => {

@@ -19,6 +19,7 @@ import { backupLines, backupReportOf, type BackupReport } from '../backups/statu
 import { isInProgress } from '../upgrade/format.ts';
 import { runningOf, type Running } from './running.ts';
 import { statusText, type Desired, type Installed } from './text.ts';
+import { OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
 
 export interface StatusFlags extends NodeFlags {
   readonly wait?: string;
@@ -147,6 +148,8 @@ const ASK_OTHERS =
 function remedyFor({ kind }: Unreadiness, running: Running): string {
   if (kind === 'stalled')
     return `Use another member meanwhile, and check the disk and the network of this one. It recovers without a restart when they do. ${ASK_OTHERS}`;
+  if (kind === 'waiting' && running.featureVersion < OLDEST_SERVED_VERSION)
+    return 'Run this release on every member, and they continue by themselves. See "Older versions" in the manual.';
   if (isInProgress(running.upgrade) && running.upgrade?.isStuck === false)
     return 'An upgrade is restarting members, so leave them to it. Follow it with hypersync upgrade watch.';
   const refusing = (code: ErrorCode) => running.members.find(({ problem }) => mentionsCode(problem, code));

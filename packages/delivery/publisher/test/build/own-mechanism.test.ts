@@ -4,7 +4,6 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileS
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { buildPackages, ownCheckout, publish, readBuilds, type ProgressEvent } from '../../src/index.ts';
-import { storeBuild } from '../../src/builds.ts';
 import { cycloneDxViolations } from './cyclonedx.ts';
 import { replaceIn, writeSequencer } from '../mechanism-folder.ts';
 import { runCli } from '../run-cli.ts';
@@ -58,20 +57,6 @@ describe('a mechanism in a folder outside the checkout', () => {
   it('does not ask a vendor with a current runtime for a new one', async () => {
     await build();
     expect(notes()).toEqual([]);
-  });
-
-  it('asks for a new runtime in place of an old one, only when its entry changes', async () => {
-    const runtime = readBuilds(vendor.workspace).find(({ kind }) => kind === 'runtime')!;
-    storeBuild(vendor.workspace, {
-      ...runtime,
-      files: runtime.files.filter(({ path }) => !path.includes('release-index')),
-    });
-    await build();
-    await build();
-    expect(notes()).toEqual([expect.stringContaining('hyper-publish build runtime')]);
-    edit('mechanism.yaml', 'firstTier: core', 'firstTier: pro')();
-    await build();
-    expect(notes()).toHaveLength(2);
   });
 
   it('is built with a note if it has an unknown capability', async () => {

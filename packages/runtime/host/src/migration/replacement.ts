@@ -4,20 +4,20 @@ import type { NodeId } from '@hypersync/interface';
 import type { Epoch } from '../epoch/epoch.ts';
 import { replacedBetween } from '../epoch/identity.ts';
 import { movedBetween } from './addresses.ts';
-import { isOldEpoch } from '../epoch/old-rules.ts';
+import { hasIdentity } from '../epoch/old-rules.ts';
 
 /**
  * Checks the names of the members that a request replaces.
  *
  * @throws HS-1007 unless each name is that of another member of both epochs.
- * @throws HS-2053 in an old epoch.
+ * @throws HS-2053 if the epoch is too old to tell two nodes of one name apart.
  */
 export function checkReplacement(replaces: readonly NodeId[], self: NodeId, current: Epoch, next: Epoch): void {
-  if (replaces.length > 0 && isOldEpoch(current))
+  if (replaces.length > 0 && !hasIdentity(current))
     throw new HyperSyncError(
       codes.migrationNotPossible,
       'The feature version is too low to replace a member under its own name.',
-      { hint: 'Remove the member, which raises the version, and then add its replacement.' },
+      { hint: 'Give the new node another name.' },
     );
 
   for (const name of replaces) {

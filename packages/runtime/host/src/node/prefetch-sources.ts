@@ -13,6 +13,7 @@ import type { PrefetchSource } from '../migration/joiners.ts';
 import { exportsState } from '../plugins/requests.ts';
 import { CommandOp, type ProposeOptions } from '../requests/calls.ts';
 import type { CopyServer } from '../transfer/copy-server.ts';
+import { isOldEpoch } from '../epoch/old-rules.ts';
 
 /** A checkpoint is worth taking once the open segment is this full, which is at 64 KiB or 128 records. */
 const MIN_FILL = 1 / 64;
@@ -28,12 +29,12 @@ export interface SourceParts {
 
 /**
  * Returns the source from which new members fetch the state in advance. Returns null if the current mechanism does not
- * wait for a quorum, or if the next mechanism gets the state in another form.
+ * wait for a quorum, or if the next epoch gets the state in another form, as after an old epoch.
  */
 export function prefetchSourceFor(next: Descriptor, parts: SourceParts, copies: CopyServer): PrefetchSource | null {
   const { epochs } = parts;
-  const { descriptor, kind, snapshots, state, deps } = epochs.member;
-  if (kind.waitsFor !== 'quorum') return null;
+  const { descriptor, kind, genesis, snapshots, state, deps } = epochs.member;
+  if (kind.waitsFor !== 'quorum' || isOldEpoch(genesis.epoch)) return null;
   if (kind.holdsKeys && next.id === descriptor.id && exportsState(deps.plugin))
     return copiesOf(copies, () => encodeRegisters(epochs.member));
   if (!kind.hasLog || !kindOf(next).hasLog) return null;

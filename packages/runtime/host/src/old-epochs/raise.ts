@@ -15,6 +15,8 @@ import { isAsker, repeatInStep } from '../service/own-changes.ts';
 /** A member that answers on this topic runs this release. It answers why its last attempt has failed, if it has. */
 const TOPIC = 'end-old-epoch';
 const MAX_PROBLEM_LENGTH = 1000;
+/** Members that start together are absent at first, so an obstacle is logged only after this many checks. */
+const LOG_AFTER = 10;
 const CHECKS = { firstMs: 500, maxMs: 8000 } as const;
 
 /** What is known of one member. `problem` says why it is absent or why its last attempt has failed, or is empty. */
@@ -26,7 +28,7 @@ interface Answer {
 
 /**
  * Raises the feature version once every member runs this release and has saved a backup. Until then, it keeps the
- * node's status up to date with what the members wait for. The only other change that it allows is the removal of
+ * node's status up to date with what the members wait for. The only other change that it allows is one of the
  * members, which raises the version too.
  */
 export class Raise implements Disposable {
@@ -38,7 +40,7 @@ export class Raise implements Disposable {
   #hasBackup = false;
   /** Why this member's last request for the raise has failed; empty if none has. */
   #problem = '';
-  #logged: string | null = null;
+  #obstacle: { readonly text: string | null; checks: number } = { text: null, checks: 0 };
 
   /** @param saveBackup Resolves to the place of the backup. */
   constructor(node: Node, saveBackup: () => Promise<string>) {
@@ -60,7 +62,7 @@ export class Raise implements Disposable {
     if (!node.isInOldEpoch || node.ended !== null) return true;
     const { mechanism, number: fromEpoch, members } = node.epoch;
     const answers = await this.#ask(members);
-    const awaited = describeAwaited(answers);
+    const awaited = this.#describeAwaited(answers);
     this.#report(awaited ?? describeFailure(answers));
     if (awaited !== null || !isAsker(node)) return true;
     try {
@@ -73,18 +75,18 @@ export class Raise implements Disposable {
     }
   }
 
-  /** Shows in the node's status what stands in the way of the raise, if anything does, and logs each new obstacle. */
+  /** Shows in the node's status what stands in the way of the raise, if anything does, and logs a lasting obstacle. */
   #report(obstacle: string | null): void {
     const node = this.#node;
     if (!node.isInOldEpoch || node.ended !== null) return;
     node.reportRaise(obstacle ?? 'The members are saving their backups and raising the version.');
-    if (obstacle !== null && obstacle !== this.#logged)
+    if (obstacle !== this.#obstacle.text) this.#obstacle = { text: obstacle, checks: 0 };
+    if (obstacle !== null && ++this.#obstacle.checks === LOG_AFTER)
       node.emit({
         type: 'readiness',
         node: node.id,
         reason: { kind: 'waiting', message: node.oldEpochError().message },
       });
-    this.#logged = obstacle;
   }
 
   /** This member's preflight check, whoever has asked for the next epoch. */
@@ -92,13 +94,16 @@ export class Raise implements Disposable {
     const node = this.#node;
     if (!node.isInOldEpoch || !next.members.some(({ id }) => id === node.id)) return;
     const { epoch } = node;
-    const addsMember = next.members.some(({ id }) => !epoch.members.some((member) => member.id === id));
-    if (isOldEpoch(next) || addsMember || next.mechanism !== epoch.mechanism)
+    if (isOldEpoch(next) || next.mechanism !== epoch.mechanism)
       throw new HyperSyncError(
         codes.migrationNotPossible,
-        `At feature version ${featureVersionOf(epoch)}, the only possible changes are the raise and the removal of members, on a node of this release.`,
+        `At feature version ${featureVersionOf(epoch)}, only the raise and a change of members are possible, on a node of this release.`,
       );
-    const awaited = describeAwaited(await this.#ask(next.members));
+    // A new member has no data to save, and checks by itself that it can enter the next epoch.
+    const staying = epoch.members.filter(({ id, publicKey }) =>
+      next.members.some((member) => member.id === id && member.publicKey === publicKey),
+    );
+    const awaited = this.#describeAwaited(await this.#ask(staying));
     if (awaited !== null) throw new HyperSyncError(codes.migrationNotPossible, awaited);
     // A large backup outlasts the preflight, and a later attempt then finds it done.
     if (!this.#hasBackup) this.#backup = this.#saveAfter(this.#backup);
@@ -138,20 +143,24 @@ export class Raise implements Disposable {
       return { id, kind: isOlder ? 'not-upgraded' : 'absent', problem: 'it does not answer' };
     }
   }
-}
 
-/** Says which members the raise waits for, and what to do about them. Returns null if it waits for none. */
-function describeAwaited(answers: readonly Answer[]): string | null {
-  const older = answers.filter(({ kind }) => kind === 'not-upgraded').map(({ id }) => `"${id}"`);
-  const absent = answers.filter(({ kind }) => kind === 'absent');
-  const sentences: string[] = [];
-  if (older.length > 0) sentences.push(`The members wait for the upgrade of ${older.join(', ')}.`);
-  if (absent.length > 0)
-    sentences.push(
-      `The members wait for ${absent.map(({ id, problem }) => `"${id}" (${problem})`).join(', ')} to run this release and take part.`,
-      `Only if that is impossible, run hypersync members remove ${absent.map(({ id }) => id).join(' ')}.`,
-    );
-  return sentences.length === 0 ? null : sentences.join(' ');
+  /** Says which members the raise waits for, and what to do about them. Returns null if it waits for none. */
+  #describeAwaited(answers: readonly Answer[]): string | null {
+    const older = answers.filter(({ kind }) => kind === 'not-upgraded').map(({ id }) => `"${id}"`);
+    const absent = answers.filter(({ kind }) => kind === 'absent');
+    const sentences = older.length > 0 ? [`The members wait for the upgrade of ${older.join(', ')}.`] : [];
+    if (absent.length > 0) {
+      const named = absent.map(({ id, problem }) => `"${id}" (${problem})`).join(', ');
+      const remedy =
+        this.#node.health.reason?.kind === 'no-quorum'
+          ? 'see "Disaster recovery" in the manual'
+          : `run hypersync members remove ${absent.map(({ id }) => id).join(' ')}, or hypersync members replace`;
+      sentences.push(
+        `The members wait for ${named} to run this release and take part. Only if that is impossible, ${remedy}.`,
+      );
+    }
+    return sentences.length === 0 ? null : sentences.join(' ');
+  }
 }
 
 /** Says why a member's last request for the raise has failed. Returns null if none has. */

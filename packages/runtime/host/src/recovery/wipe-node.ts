@@ -15,7 +15,16 @@ import { OwnerFile } from '../datadir/owner-file.ts';
 /**
  * The folders that a wipe empties. Nothing else is touched, because the directory may also hold the operator's files.
  */
-const FOLDERS = ['epochs', 'state', 'before-recovery', 'before-raise', 'before-raise.new', 'set-aside', 'dropped'];
+const FOLDERS = [
+  'epochs',
+  'state',
+  'before-recovery',
+  'before-raise',
+  'before-raise.new',
+  'after-raise',
+  'set-aside',
+  'dropped',
+];
 /** The files that a wipe deletes. The exclusion comes last, so that an interrupted wipe can be repeated. */
 const FILES = [
   'checkpointed',

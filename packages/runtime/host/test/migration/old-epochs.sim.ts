@@ -7,7 +7,13 @@ import { inWorld, type World } from '../../../../../test/world/world.ts';
 const NODES = ['a', 'b', 'c', 'd'];
 
 async function inOldCluster(mechanism: string, featureVersion: number, scenario: (world: World) => Promise<void>) {
-  const options = { nodes: NODES, reporting: true, identity: {}, member: (id: string) => ({ publicKey: id }) } as const;
+  const options = {
+    nodes: NODES,
+    reporting: true,
+    identity: {},
+    member: (id: string) => ({ publicKey: id }),
+    joiners: ['e'],
+  } as const;
   await inWorld({ ...options, mechanisms: [mechanism, 'raft', 'paxos'], featureVersion }, async (world) => {
     await world.simulation.pass(2000);
     await world.node('a').propose({ key: 'color', value: 'blue' }, { timeoutMs: 60_000 });
@@ -51,6 +57,10 @@ describe.for([
 ] as const)('%s at feature version %i', ([mechanism, version]) => {
   it('refuses requests until the last member is upgraded, and then saves backups and raises', () =>
     inOldCluster(mechanism, version, async (world) => {
+      const logged: string[] = [];
+      world.onEvent = (event, host) => {
+        if (host === 'b' && event.type === 'readiness' && event.reason !== null) logged.push(event.reason.message);
+      };
       await upgrade(world, ['a', 'b', 'c']);
       await world.simulation.pass(10_000);
       const node = world.node('b');
@@ -68,12 +78,26 @@ describe.for([
       for (const id of ['a', 'd'])
         expect((await world.node(id).migration.plan({ mechanism })).problem).toContain('the upgrade of "d"');
       expect(backupVersions(world)).toEqual([null, null, null, null]);
+      expect(logged).toEqual([message]);
 
       const waiting = node.read('color', { timeoutMs: 120_000 });
       await upgrade(world, ['d']);
       expect((await waiting).values).toHaveLength(1);
       await expectRaised(world, NODES);
       expect(backupVersions(world)).toEqual([version, version, version, version]);
+    }));
+
+  it('raises when a lost member is replaced, which a cluster of the smallest size needs', () =>
+    inOldCluster(mechanism, version, async (world) => {
+      world.wipe('d');
+      await upgrade(world, ['a', 'b', 'c']);
+      await world.join('e');
+      await world.simulation.pass(15_000);
+      const next = ['a', 'b', 'c', 'e'];
+      const members = next.map((id) => world.member(id));
+      await world.migrate({ mechanism, members }, { allowWeaker: true, timeoutMs: 120_000 });
+      await expectRaised(world, next);
+      expect(backupVersions(world)).toEqual([version, version, version, null]);
     }));
 
   it.for(['host', 'data'])('raises when a member that has lost its %s is removed', (lost) =>
@@ -85,7 +109,7 @@ describe.for([
       // A cluster with an ID readmits the member by itself.
       if (lost === 'data' && version === 4) return expectRaised(world, NODES);
       await world.simulation.pass(15_000);
-      expect(world.node('a').health.reason?.message).toMatch(/wait for "d".*hypersync members remove d\./);
+      expect(world.node('a').health.reason?.message).toMatch(/wait for "d".*hypersync members remove d, or/);
       const members = staying.map((id) => world.member(id));
       await world.migrate({ mechanism, members }, { allowWeaker: true, timeoutMs: 120_000 });
       await expectRaised(world, staying);
@@ -111,8 +135,15 @@ it.for([
   }),
 );
 
-it('gossip keeps every event when a lost member is removed', async () => {
-  const options = { nodes: NODES, reporting: true, identity: {}, mechanisms: ['gossip'], featureVersion: 3 } as const;
+it.for([[], ['e']])('gossip keeps every event when a lost member makes way for %j', async (joiners) => {
+  const options = {
+    nodes: NODES,
+    joiners,
+    reporting: true,
+    identity: {},
+    mechanisms: ['gossip'],
+    featureVersion: 3,
+  } as const;
   await inWorld(options, async (world) => {
     const events = Array.from({ length: 40 }, (_, i) => `event ${i}`);
     for (const [i, event] of events.entries()) await world.node(NODES[i % 4]!).propose(event);
@@ -120,6 +151,8 @@ it('gossip keeps every event when a lost member is removed', async () => {
     world.wipe('d');
     const staying = ['a', 'b', 'c'];
     await upgrade(world, staying);
+    for (const id of joiners) await world.join(id);
+    staying.push(...joiners);
     await world.simulation.pass(15_000);
     const target = { mechanism: 'gossip', members: staying.map((id) => world.member(id)) };
     expect((await world.node('a').migration.start(target, { allowWeaker: true })).data).toEqual([]);
@@ -144,14 +177,14 @@ it('nothing is raised while a member cannot save its backup, and the others say 
     await expectRaised(world, NODES);
   }));
 
-it('an old epoch changes neither its mechanism nor gains members', () =>
+it('an old epoch does not change its mechanism', () =>
   inOldCluster('paxos', 3, async (world) => {
     world.kill('d');
     await upgrade(world, ['a', 'b', 'c']);
     await world.simulation.pass(10_000);
     const members = ['a', 'b', 'c'].map((id) => world.member(id));
     const { problem } = await world.node('a').migration.plan({ mechanism: 'raft', members });
-    expect(problem).toContain('the only possible changes are the raise and the removal of members');
+    expect(problem).toContain('only the raise and a change of members are possible');
   }));
 
 it.for([

@@ -90,7 +90,7 @@ it('crdt: a replacement needs consent to the loss of the writes that only the ol
     await expect(world.migrate(replacing(world, 'd'), {})).rejects.toMatchObject({ code: 'HS-2055' });
   }));
 
-it('in an old epoch, a member cannot be replaced under its own name', () =>
+it('in an epoch without identities, a member cannot be replaced under its own name', () =>
   inWorld({ ...OPTIONS, mechanisms: ['raft'], featureVersion: 3 }, async (world) => {
     await expect(world.migrate(replacing(world, 'd'), {})).rejects.toThrow('feature version is too low');
   }));
