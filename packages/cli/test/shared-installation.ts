@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { toUtf8 } from '@hypersync/base';
+import { FEATURE_VERSION } from '@hypersync/host';
 import { createFakeVendor, installFake } from '@hypersync/testkit';
 import { madeOnce } from '../../../test/e2e/harness/shared.ts';
 import { SEQUENCER_DESCRIPTOR, sequencerSource } from '../../runtime/host/test/sequencer.ts';
@@ -7,7 +8,9 @@ import { runtimeBundle } from './runtime-bundle.ts';
 
 /** Returns the files of a test plugin that takes the place of `simple-bft`. */
 export function standInPlugin(): ReadonlyMap<string, Uint8Array> {
-  const descriptor = { ...SEQUENCER_DESCRIPTOR, id: 'simple-bft' };
+  // Without the declaration, its name and number would make it an old build.
+  const capabilities = { ...SEQUENCER_DESCRIPTOR.capabilities, maxFeatureVersion: FEATURE_VERSION };
+  const descriptor = { ...SEQUENCER_DESCRIPTOR, id: 'simple-bft', capabilities };
   const source = sequencerSource((text) =>
     text
       .replace(/const descriptor = .*/, `const descriptor = ${JSON.stringify(descriptor)};`)

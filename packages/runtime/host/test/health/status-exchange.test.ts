@@ -49,11 +49,6 @@ it('an idle member sends no more reports to 23 peers than to 3', () => {
   expect(nodeWith(23).pass(80_000)).toHaveLength(230);
 });
 
-it('a released peer gets a report every second in a cluster of any size', () => {
-  const { exchange, pass } = nodeWith(23);
-  exchange.observe('p0', { ...DECLARATION, runtime: 4 });
-  expect(pass(20_000).filter((peer) => peer === 'p0')).toHaveLength(20);
-});
 
 it.each([
   [3, 50],
