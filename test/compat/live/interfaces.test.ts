@@ -1,7 +1,8 @@
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, it } from 'vitest';
+import { checkPages } from '../../harness/page-commands.ts';
 import { checkOut, CURRENT, type Checkout } from '../harness/checkout.ts';
 import { commandLinePath } from '../harness/fixture.ts';
 import { NEWEST } from '../releases.ts';
@@ -23,6 +24,14 @@ async function errorSurface(checkout: Checkout) {
 it('every command and flag still exists', async () => {
   const released = readFileSync(commandLinePath(NEWEST), 'utf8').trimEnd().split('\n');
   expect(lostSpellings(released, await commandLineSurface(CURRENT))).toEqual([]);
+});
+
+it("every command on the release's pages is still accepted", async () => {
+  const { root } = await checkOut(NEWEST);
+  const pages = globSync('**/*.md', { cwd: root, exclude: ['**/node_modules'] });
+  const { count, faults } = checkPages(pages, (path) => readFileSync(join(root, path), 'utf8'));
+  expect(count).toBeGreaterThan(400);
+  expect(faults).toEqual([]);
 });
 
 it.for([

@@ -89,7 +89,7 @@ export class Raise implements Disposable {
       });
   }
 
-  /** This member's preflight check, whoever has asked for the next epoch. */
+  /** This member's preflight check, for a request of any member. */
   async #prepare(next: Epoch): Promise<void> {
     const node = this.#node;
     if (!node.isInOldEpoch || !next.members.some(({ id }) => id === node.id)) return;

@@ -4,7 +4,7 @@ import type { EpochMember } from '../member/epoch-member.ts';
 
 /**
  * An operation whose session a client has chosen. `id` and `sequence` are the client's own numbers. A retry table
- * from an old epoch can hold the operation under these, whoever the client was.
+ * from an old epoch can hold the operation under these, without the client's name.
  */
 export abstract class ClientOperation implements OperationId {
   readonly id: number;
