@@ -60,8 +60,12 @@ describe.for(RELEASES.filter(isSince040))('the files that init and join of $vers
       requiredKeys: async () => ({ auditCheckpoints: false, multiSignatures: false }),
       async checkSize() {},
       async add() {},
-      // This cluster has no records, so the issuer may send it the revoked invitation, but no other key.
-      record: async (_known, _view, keys) => expect(keys.filter(({ role }) => role !== 'invitation')).toEqual([]),
+      // The cluster has no records yet, so the issuer sends it those that it has stored, and revokes no further key.
+      async record(_known, _view, keys) {
+        const issued = keys.filter(({ role }) => role !== 'invitation');
+        expect(listIssued(folder)).toEqual(expect.arrayContaining(issued));
+        expect(issued.filter(({ isRevoked }) => isRevoked)).toEqual([]);
+      },
       refuses: async () => false,
     };
     const [registry, signer] = [
