@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { copyTree } from '../e2e/harness/vendor.ts';
+import { SEED } from '../seed.ts';
 import { IS_LONG } from '../strict.ts';
 import { BUCKET_TREE, serveBucket } from './harness/bucket.ts';
 import { CURRENT } from './harness/checkout.ts';
@@ -16,7 +17,7 @@ import {
 } from './harness/deployment.ts';
 import { Scratch } from './harness/fixture.ts';
 import { output, runtimeOf } from './harness/programs.ts';
-import { isSampled, isSince020, RELEASES } from './releases.ts';
+import { NEWEST, isSampled, isSince020, RELEASES } from './releases.ts';
 
 describe.for(RELEASES)('the vendor and the host that $version stored', (release) => {
   let released: Deployment;
@@ -61,13 +62,16 @@ describe.for(RELEASES)('the vendor and the host that $version stored', (release)
     expect(versionsByName(installedPackages(host.path))).toEqual(versionsByName(released.hostBuilds()));
   });
 
-  it('the current runtime opens the installation and runs its plugins', async () => {
+  it('the current runtime opens the installation, and runs its plugins unless they are too old', async () => {
     using copy = released.copy();
     const plugins = readdirSync(join(copy.root, 'current/plugins')).sort();
-    const sample = plugins.filter((_, i) => IS_LONG || RELEASES[i % RELEASES.length] === release);
+    const listed = await output(runtimeOf(upgraded.root), 'list', '--root', copy.root);
+    expect(listed.mechanisms).toMatchObject(plugins.map((id) => ({ id })));
+    const sample = plugins.filter((_, i) => IS_LONG || i % 5 === SEED % 5);
     const flags = sample.flatMap((id) => ['--mechanism', id]);
-    const result = await output(runtimeOf(upgraded.root), 'self-test', '--root', copy.root, ...flags);
-    expect(result.mechanisms).toMatchObject(sample.map((mechanism) => ({ mechanism, ok: true })));
+    const result = output(runtimeOf(upgraded.root), 'self-test', '--root', copy.root, ...flags);
+    if (release !== NEWEST) await expect(result).rejects.toThrow('too old for feature version');
+    else expect((await result).mechanisms).toMatchObject(sample.map((mechanism) => ({ mechanism, ok: true })));
   });
 });
 

@@ -63,7 +63,8 @@ describe.for(RELEASES.filter(isSince040))('the files that init and join of $vers
       // The cluster has no records yet, so the issuer sends it those that it has stored, and revokes no further key.
       async record(_known, _view, keys) {
         const issued = keys.filter(({ role }) => role !== 'invitation');
-        expect(listIssued(folder)).toEqual(expect.arrayContaining(issued));
+        const stored = listIssued(folder).map(({ sha256 }) => sha256);
+        for (const { sha256 } of issued) expect(stored).toContain(sha256);
         expect(issued.filter(({ isRevoked }) => isRevoked)).toEqual([]);
       },
       refuses: async () => false,

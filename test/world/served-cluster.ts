@@ -16,6 +16,7 @@ import type { Run } from '../e2e/harness/vendor.ts';
 import { Member, runOf, type Members } from './member.ts';
 import { SimulatedSockets } from './sockets.ts';
 import { inWorld, type World, type WorldOptions } from './world.ts';
+import { isOldEpoch } from '../../packages/runtime/host/src/epoch/old-rules.ts';
 
 const catalog = loadCatalog();
 
@@ -53,7 +54,7 @@ export async function inServedCluster<T>(
     await using cluster = new ServedCluster({ world, sockets, folder, options: all }, ids);
     const running = nodes.filter((id) => !late.includes(id)).map((id) => cluster.member(id));
     for (const one of running) await one.serve();
-    if (late.length === 0) for (const one of running) await one.untilConnected();
+    if (late.length === 0 && !isOldEpoch(all)) for (const one of running) await one.untilConnected();
     return await scenario(cluster);
   });
   return value;

@@ -266,6 +266,7 @@ class Pipeline {
     // The policy may have changed, or the certificate may have been revoked, while the body arrived.
     this.#connections.requireAccepted(socket);
     if (body !== undefined || this.#early.has(request)) admitted.guard.require(admitted.held);
+    if (isForApplications(operation)) this.#context.nodeOrNull()?.requireRaised();
     if (idempotencyKey !== null && operation.idempotent === 'cluster')
       requireRecognizedRetries(this.#context.nodeOrNull());
     if (idempotencyKey !== null) this.#idempotency.register(caller, idempotencyKey, requestOf(call));
@@ -284,6 +285,19 @@ class Pipeline {
     if (isStreaming(operation)) return answer;
     return operation.errors?.includes(codes.noQuorum) === true ? watchdog.guard(answer) : answer;
   }
+}
+
+/** The actions with which an operator inspects a cluster, changes its members and saves a member's own copy. */
+const OPERATOR_ACTIONS: readonly string[] = [
+  'cluster:read',
+  'cluster:admin',
+  'access:admin',
+  'metrics:read',
+  'backup:read',
+];
+
+function isForApplications({ action, anyKeyAction }: Operation): boolean {
+  return anyKeyAction === true || (action !== undefined && !OPERATOR_ACTIONS.includes(action));
 }
 
 /** Cuts off a streamed response, such as a watch or a backup, as soon as the policy no longer allows it. */

@@ -82,7 +82,7 @@ export class Backend {
 
   /** Throws unless this node is a member of a cluster whose store has the revisions on which etcd's clients rely. */
   requireStore(): void {
-    if (this.node.isInOldEpoch) throw this.node.ended ?? this.node.oldEpochError();
+    this.node.requireRaised();
     if (!this.node.store.isAvailable) throw this.unsupported ?? this.node.ended ?? etcdError('noLeader');
   }
 

@@ -271,7 +271,7 @@ export class NodeStore {
     checkOptions('node.store.watchKeys', request, KEY_WATCH);
     checkOptions('node.store.watchKeys', options, WATCH_OPTIONS);
     const { mechanism, ended } = this.#node;
-    if (this.#node.isInOldEpoch) throw this.#node.oldEpochError();
+    this.#node.requireRaised();
     if (!this.isKeyed || ended !== null) return this.watch(request, options);
     return mechanism.watches.open(request, mechanism.requests);
   }

@@ -268,6 +268,16 @@ export class Node {
    */
   async untilRaised({ timeoutMs = this.#context.timeoutMs }: CallOptions): Promise<void> {
     await this.until(() => !this.isInOldEpoch || this.ended !== null, timeoutMs);
+    this.requireRaised();
+  }
+
+  /**
+   * @internal Refuses a request in an old epoch. A listener calls it first, because a request that waited for the raise
+   * could take effect long after its client has given up.
+   *
+   * @throws HS-2059, with what the members wait for.
+   */
+  requireRaised(): void {
     if (this.isInOldEpoch) throw this.ended ?? this.oldEpochError();
   }
 
@@ -423,7 +433,6 @@ export class Node {
 
   /** @internal Callback form of `propose`, for the client service, where thousands of requests are in flight. */
   proposeFor(caller: Caller<Committed>, proposal: Proposal, options: ProposeOptions): void {
-    if (this.isInOldEpoch) return settle(caller, this.propose(proposal, options));
     const { session } = options;
     const large = this.store.proposeIfLarge(proposal, options);
     if (large !== null) settle(caller, large);
@@ -457,7 +466,7 @@ export class Node {
 
   /** @internal Callback form of `read`, for the client service. */
   readFor(caller: Caller<ReadAnswer>, key: string, options: ReadOptions): void {
-    if (this.#traces !== undefined || this.isInOldEpoch) settle(caller, this.read(key, options));
+    if (this.#traces !== undefined) settle(caller, this.read(key, options));
     else submitWithRetries(new ReadCall(this.#context, caller, key, options), this.#context);
   }
 
@@ -591,7 +600,7 @@ export class Node {
 
   #runningMember(): EpochMember {
     if (this.ended !== null) throw this.ended;
-    if (this.isInOldEpoch) throw this.oldEpochError();
+    this.requireRaised();
     const { member, fault } = this;
     if (fault !== null && isUnrepairable(fault))
       throw new HyperSyncError(codes.nodeNotRunning, fault.message, { hint: fault.hint });

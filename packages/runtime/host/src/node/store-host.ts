@@ -20,7 +20,7 @@ export interface StoreHost {
   readonly leader: NodeId | null;
   readonly mechanism: MechanismState;
   propose(proposal: Proposal, options?: ProposeOptions): Promise<Committed>;
-  oldEpochError(): HyperSyncError;
+  requireRaised(): void;
   untilRaised(options: CallOptions): Promise<void>;
   readBarrier(options?: ReadOptions): Promise<Pick<ReadAnswer, 'position'>>;
   entries(options?: CallOptions): Promise<SavedState>;

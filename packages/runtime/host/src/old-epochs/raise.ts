@@ -154,7 +154,7 @@ export class Raise implements Disposable {
       const remedy =
         this.#node.health.reason?.kind === 'no-quorum'
           ? 'see "Disaster recovery" in the manual'
-          : `run hypersync members remove ${absent.map(({ id }) => id).join(' ')}, or hypersync members replace`;
+          : `replace each with hypersync members replace, or run hypersync members remove ${absent.map(({ id }) => id).join(' ')}`;
       sentences.push(
         `The members wait for ${named} to run this release and take part. Only if that is impossible, ${remedy}.`,
       );

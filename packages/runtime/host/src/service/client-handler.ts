@@ -40,7 +40,8 @@ interface PersonalDataSource {
 }
 
 /**
- * Adapts a node to the handler interface of `openClientService`. Administrative actions are recorded in `audit`.
+ * Adapts a node to the handler interface of `openClientService`. Administrative actions are recorded in `audit`. In an
+ * old epoch, requests are refused at once, so that none takes effect after its client has turned to another member.
  *
  * @param personalData Returns null while personal data is not offered.
  */
@@ -55,6 +56,7 @@ export function clientHandler(
   const sessions = new SessionBinder();
   return {
     propose(request, { name }, reauthorize, room) {
+      if (node.isInOldEpoch) return Promise.reject(node.oldEpochError());
       const { kind, key, value, expected, repeats, after } = request;
       const session = request.session && sessions.bind(name, request.session, { kind, key, value, expected });
       const options = { session, repeats, after, readmit: reauthorize } as ProposeOptions;
@@ -74,6 +76,7 @@ export function clientHandler(
       }),
     watch: (from, _, seesReserved = () => false) => watchEventsOf(node, from, seesReserved, streamWatchdog),
     execute(request, { session: own, repeats, level, after }, { name: by }, actor, reauthorize, room) {
+      if (node.isInOldEpoch) return Promise.reject(node.oldEpochError());
       const session = own && sessions.bind(by, own, request);
       // The current mechanism validates the read level.
       const options = {
@@ -91,6 +94,7 @@ export function clientHandler(
     watchKeys: (request) => whileReady(node.store.watchKeys(request, { sharesChanges: true }), watchdog),
     operations: async () => node.mechanism.operations,
     call(call, { session: own, ...others }, { name }, guard, admitWrite, room) {
+      if (node.isInOldEpoch) return Promise.reject(node.oldEpochError());
       const options = own === undefined ? others : { ...others, session: sessions.bind(name, own, call) };
       const write = <T>(send: () => T): T => {
         admitWrite();

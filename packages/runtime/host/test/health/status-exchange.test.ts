@@ -49,7 +49,6 @@ it('an idle member sends no more reports to 23 peers than to 3', () => {
   expect(nodeWith(23).pass(80_000)).toHaveLength(230);
 });
 
-
 it.each([
   [3, 50],
   [23, 10],

@@ -2,6 +2,7 @@
 import { fromUtf8 } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
 import { IS_LONG } from '../../../../../test/strict.ts';
+import { inServedCluster } from '../../../../../test/world/served-cluster.ts';
 import { inWorld, type World } from '../../../../../test/world/world.ts';
 
 const NODES = ['a', 'b', 'c', 'd'];
@@ -109,7 +110,7 @@ describe.for([
       // A cluster with an ID readmits the member by itself.
       if (lost === 'data' && version === 4) return expectRaised(world, NODES);
       await world.simulation.pass(15_000);
-      expect(world.node('a').health.reason?.message).toMatch(/wait for "d".*hypersync members remove d, or/);
+      expect(world.node('a').health.reason?.message).toMatch(/wait for "d".*hypersync members remove d\./);
       const members = staying.map((id) => world.member(id));
       await world.migrate({ mechanism, members }, { allowWeaker: true, timeoutMs: 120_000 });
       await expectRaised(world, staying);
@@ -165,6 +166,32 @@ it.for([[], ['e']])('gossip keeps every event when a lost member makes way for %
     }
   });
 });
+
+it.for(['raft', 'crdt'])('%s: a write that a listener has refused does not take effect after the raise', (mechanism) =>
+  inServedCluster(
+    { mechanisms: [mechanism], featureVersion: 3 },
+    async ({ world, members: [upgraded, other, old] }) => {
+      world.upgraded.set('n1', null);
+      await upgraded.stop();
+    await upgraded.start();
+      await world.simulation.pass(3000);
+      const refusal = { code: 'HS-2059' };
+      await expect(upgraded.client.propose('color', 'stale', { timeoutMs: 2000 })).rejects.toMatchObject(refusal);
+      await expect(upgraded.client.kv.put('color', 'stale', { timeoutMs: 2000 })).rejects.toMatchObject(refusal);
+      const began = performance.now();
+      await expect(upgraded.rest('PUT', '/v1/values/color', { value: 'stale' })).rejects.toMatchObject(refusal);
+      expect(performance.now() - began).toBeLessThan(1000);
+      await old.client.propose('color', 'blue');
+      for (const member of [other, old]) {
+        world.upgraded.set(member.id, null);
+        await member.stop();
+      await member.start();
+      }
+      await world.simulation.pass(15_000);
+      await expectRaised(world, ['n1', 'n2', 'n3']);
+    },
+  ),
+);
 
 it('nothing is raised while a member cannot save its backup, and the others say so', () =>
   inOldCluster('raft', 2, async (world) => {

@@ -80,8 +80,8 @@ async function prepareForEpoch(node: Node, service: PersonalDataService, { numbe
 function recordStoreOf(node: Node): RecordStore {
   const { store } = node;
   const checkAvailable = (): void => {
-    // In an old epoch, the store itself makes the request wait.
-    if (store.isAvailable || node.isInOldEpoch) return;
+    node.requireRaised();
+    if (store.isAvailable) return;
     const message = 'Personal data needs the built-in store, under a total-order mechanism.';
     const hint = 'Migrate with hypersync migrate start --to raft.';
     throw new HyperSyncError(codes.unsupportedOperation, message, { hint });
