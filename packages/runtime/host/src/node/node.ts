@@ -190,7 +190,8 @@ export class Node {
       notifier,
       assess: ({ to, lost }) => this.personalData.assess(to, deps.plugin(to.mechanism).descriptor, lost),
       preflight: async (epoch, coordinator) => {
-        this.upgrades?.requireIdle();
+        // An interrupted upgrade waits for ready members, so it must not hold up the end of an old epoch.
+        if (!this.isInOldEpoch) this.upgrades?.requireIdle();
         await this.epochChecks.run(epoch, coordinator);
         await this.#epochs.preflight(epoch);
       },

@@ -31,7 +31,7 @@ export async function migrateFor(
   await audit?.record({ by, event: 'migration.asked', facts });
   let plan: MigrationPlan;
   try {
-    node.upgrades?.requireIdle();
+    if (!node.isInOldEpoch) node.upgrades?.requireIdle();
     plan = await node.migration.start(target, options);
   } catch (error) {
     const failure = errorFrom(error);

@@ -173,7 +173,7 @@ it.for(['raft', 'crdt'])('%s: a write that a listener has refused does not take 
     async ({ world, members: [upgraded, other, old] }) => {
       world.upgraded.set('n1', null);
       await upgraded.stop();
-    await upgraded.start();
+      await upgraded.start();
       await world.simulation.pass(3000);
       const refusal = { code: 'HS-2059' };
       await expect(upgraded.client.propose('color', 'stale', { timeoutMs: 2000 })).rejects.toMatchObject(refusal);
@@ -185,7 +185,7 @@ it.for(['raft', 'crdt'])('%s: a write that a listener has refused does not take 
       for (const member of [other, old]) {
         world.upgraded.set(member.id, null);
         await member.stop();
-      await member.start();
+        await member.start();
       }
       await world.simulation.pass(15_000);
       await expectRaised(world, ['n1', 'n2', 'n3']);
