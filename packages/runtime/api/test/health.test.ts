@@ -34,6 +34,12 @@ it('the probe, the report and the metrics agree about a data directory that was 
   const second = await start(2);
   await second.node.propose({ key: 'color', value: 'red' }, { timeoutMs: 20_000 });
   await expect.poll(() => a.node.health).toMatchObject({ ready: true, mayStillFail: 1 });
+  // A follower can answer before its own disk has the write. Its last report must count that record.
+  const unsynced = async (): Promise<number> => {
+    const { lastIndex, durableIndex } = (await second.node.status()).detail;
+    return Number(lastIndex) - Number(durableIndex);
+  };
+  await expect.poll(unsynced).toBe(0);
   await second.node.stop();
   rmSync(join(folder, 'c'), { recursive: true });
   renameSync(join(folder, 'copy'), join(folder, 'c'));
