@@ -8,6 +8,7 @@ import {
 } from '@hypersync/settings';
 import type { Context } from './context.ts';
 import { defaultMechanism, installedOn } from './default-mechanism.ts';
+import type { Environment } from './environment.ts';
 import { findConfiguration } from './host-nodes.ts';
 
 export { findConfiguration };
@@ -32,7 +33,7 @@ export function readConfiguration(
  * @throws HS-1004 or HS-1008 if the file is unreadable or too large.
  */
 export function settingSources(
-  { env, cwd }: Context['environment'],
+  { env, cwd }: Pick<Environment, 'env' | 'cwd'>,
   path: string | null,
   flags: ConfigurationFlags,
 ): SettingSources {
@@ -49,7 +50,7 @@ const kebab = (name: string): string => name.replaceAll(/[A-Z]/g, (letter) => `-
  * Returns the tier's mechanisms with their signed defaults. It includes recalled ones that were left out, because a
  * node that has migrated away from one still names it in its configuration.
  */
-export function offerOf(host: Host, { environment }: Context): MechanismOffer {
+export function offerOf(host: Host, { environment }: { environment: Pick<Environment, 'catalog'> }): MechanismOffer {
   const mechanisms = host.manifest.plugins.map(({ mechanism, config }) => [mechanism.id, config] as const);
   const catalog = environment.catalog();
   const defaultFor = (nodes: number): string | null => defaultMechanism(installedOn(catalog, host), nodes);

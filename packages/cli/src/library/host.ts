@@ -1,6 +1,5 @@
 /** @file `@hypersync/runtime/host`: embeds a node, or a whole cluster, in your process. */
 export {
-  createNode,
   multiSignatureDriver,
   openHost,
   startCluster,
@@ -16,7 +15,7 @@ export {
 } from '@hypersync/host';
 export { parseTokens } from '@hypersync/api';
 export { openPersonalData } from '@hypersync/server/personal-data';
-export { serveNode } from './serve-node.ts';
+export { createNode, serveNode, type WithConfigFile } from './embedded-node.ts';
 export type { NodeServices, ServeOptions } from '@hypersync/server';
 /** The trust anchor of this installation. */
 export { anchor } from '../anchor.ts';

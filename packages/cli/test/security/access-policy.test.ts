@@ -11,7 +11,7 @@ import type { Operation } from '../../../runtime/api/src/contract/operation.ts';
 import { OPERATIONS } from '../../../runtime/api/src/contract/operations/index.ts';
 import { startRunning, type Running } from '../../../runtime/api/test/running.ts';
 import { PolicyFile } from '../../../runtime/server/src/policy/policy-file.ts';
-import { serveNode } from '../../src/library/serve-node.ts';
+import { serveNode } from '../../src/library/host.ts';
 import { program } from '../program.ts';
 
 const POLICY = `version: 1

@@ -12,7 +12,7 @@ import { startRunning } from '../../../runtime/api/test/running.ts';
 import { publicKeyOf } from '../../../runtime/host/src/driver/key-ring.ts';
 import { startNodes } from '../../../runtime/host/test/running-nodes.ts';
 import type { Environment } from '../../src/environment.ts';
-import { serveNode } from '../../src/library/serve-node.ts';
+import { serveNode } from '../../src/library/host.ts';
 import { programWith } from '../program.ts';
 import { quickScrypt } from './quick-scrypt.ts';
 

@@ -11,7 +11,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { NodeServices } from '@hypersync/server';
 import { openPersonalData } from '@hypersync/server/personal-data';
 import { startRunning } from '../../../runtime/api/test/running.ts';
-import { serveNode } from '../../src/library/serve-node.ts';
+import { serveNode } from '../../src/library/host.ts';
 import { program, programWith } from '../program.ts';
 import { quickScrypt } from './quick-scrypt.ts';
 

@@ -152,7 +152,7 @@ const PEER_OPTIONS: OptionRules<PeerOptions> = {
   publicKey: 'string?',
 };
 
-const CREATE_NODE_OPTIONS: OptionRules<CreateNodeOptions> = {
+export const CREATE_NODE_OPTIONS: OptionRules<CreateNodeOptions> = {
   host: 'object',
   bindAddress: 'string',
   advertisedAddress: 'string?',
@@ -313,6 +313,7 @@ async function start(
       release: (reason) => realms.end(reason).finally(() => opened.dispose()),
       addressOf: (id) => addresses.get(id) ?? null,
       configuredPeers: [...addresses.keys()],
+      configuredKeys: new Map(membersOf(options).map(({ id, publicKey }) => [id, publicKey])),
       network: networkOf({ ...options, check }, (event) => node.emit(event), onTransport),
       keys: (members) => keyRingFrom(self, signingKey, members),
       machine,

@@ -5,7 +5,7 @@
 export type { TrustAnchor } from '@hypersync/trust';
 export { openHost, type Host, type InstalledMechanism } from './plugins/host.ts';
 export { startCluster, type ClusterOptions } from './embedded/start-cluster.ts';
-export { createNode, type CreateNodeOptions, type NewNode } from './create-node.ts';
+export { CREATE_NODE_OPTIONS, createNode, type CreateNodeOptions, type NewNode } from './create-node.ts';
 export type { BootstrapOptions, PeerOptions } from './node/bootstrap.ts';
 export type { Convicted } from './epoch/convictions.ts';
 export type { ClusterMember, Epoch } from './epoch/epoch.ts';

@@ -72,7 +72,7 @@ export function requirePublicKeys(
   if (authentication === 'signed' && keyless.length > 0)
     throw new HyperSyncError(
       codes.memberCannotSign,
-      `Mechanism "${mechanism}" signs its messages, but these members have no public key: ${keyless.join(', ')}.`,
+      `Mechanism "${mechanism}" signs its messages, but these members have no public key: ${keyless.join(', ')}. Start every member with its signing key and the public keys of its peers.`,
     );
 }
 

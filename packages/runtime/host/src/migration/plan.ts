@@ -106,6 +106,8 @@ export interface MigrationPlan {
 export interface Mechanisms {
   readonly descriptorOf: (mechanism: string) => Descriptor;
   readonly defaultsOf: (mechanism: string) => Epoch['config'];
+  /** The public keys in this node's configuration, for members that have none when a mechanism first needs them. */
+  readonly configuredKeys?: ReadonlyMap<NodeId, string> | undefined;
 }
 
 type ConnectionProblem = (member: NodeId) => string | null;
@@ -130,12 +132,16 @@ export function targetSettings(changes: SettingChanges): Pick<MigrationTarget, '
 export function requestEpoch(
   genesis: Pick<Genesis, 'epoch' | 'ledger'>,
   target: MigrationTarget,
-  { descriptorOf, defaultsOf }: Mechanisms,
+  { descriptorOf, defaultsOf, configuredKeys }: Mechanisms,
 ): Epoch {
   const current = genesis.epoch;
   const { mechanism } = target;
-  const members = withAddresses(withConfiguredWeights(genesis, target.members), current, target.addresses);
   const [descriptor, defaults] = [descriptorOf(mechanism), defaultsOf(mechanism)];
+  // Under a mechanism that signs, each member's preflight checks that the key is its own.
+  const keys = descriptor.authentication === 'signed' ? configuredKeys : undefined;
+  const members = withAddresses(withConfiguredWeights(genesis, target.members), current, target.addresses).map(
+    (member) => ({ ...member, publicKey: member.publicKey || (keys?.get(member.id) ?? '') }),
+  );
   const features = nextFeatures(current, target);
   const format = nextFormat(descriptor, current, target.format);
   const base = mechanism === current.mechanism ? current : { config: defaults };

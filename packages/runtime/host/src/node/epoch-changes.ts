@@ -80,6 +80,7 @@ export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChang
     identify: (current, next) => identifyEpoch(epochs.lifecycle, current, next),
     member: () => epochs.member,
     addressOf: (member) => (member === deps.self ? deps.reporting?.address : peerOf(member)?.address),
+    configuredKeys: deps.configuredKeys,
     ended: () => epochs.ended,
     behind: () => epochs.behind,
     agreement: () => epochs.agreement,

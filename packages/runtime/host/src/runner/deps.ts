@@ -51,6 +51,8 @@ export interface NodeDeps {
   readonly addressOf: (id: NodeId) => string | null;
   /** The peers in the node's own configuration. */
   readonly configuredPeers?: readonly NodeId[];
+  /** The members' public keys according to that configuration. */
+  readonly configuredKeys?: ReadonlyMap<NodeId, string>;
   readonly network: (handlers: TransportHandlers) => Promise<Transport>;
   readonly keys: (members: readonly ClusterMember[]) => KeyRing;
   /** A `KeyValue` stands for the built-in state, which is a `Store` in an epoch with checkpoints. */

@@ -30,6 +30,12 @@ export interface ServeOptions {
   readonly log?: Log;
 }
 
+/** Those options, with what only a configuration file can say. */
+export interface EmbeddedServeOptions extends ServeOptions {
+  /** Whether the REST API serves callers without credentials although the node has TLS. */
+  readonly isApiOpen?: boolean;
+}
+
 /** The listeners that `serveNode` has opened. */
 export interface NodeServices {
   /** The bound `host:port` of the client port; null if there is none. */

@@ -6,10 +6,14 @@ import { createListenerCheck } from '../security/listener-check.ts';
 import { openServer, type ServerConfiguration } from '../server.ts';
 import { applicationLog } from './application-log.ts';
 import { openEmbeddedSecurity } from './embedded-security.ts';
-import type { NodeServices, ServeOptions } from './options.ts';
+import type { EmbeddedServeOptions, NodeServices } from './options.ts';
 
 /** Serves a node that an application has started and will stop. If it throws, nothing stays open. */
-export async function serveEmbeddedNode(node: Node, options: ServeOptions, catalog: Catalog): Promise<NodeServices> {
+export async function serveEmbeddedNode(
+  node: Node,
+  options: EmbeddedServeOptions,
+  catalog: Catalog,
+): Promise<NodeServices> {
   const { host, clientAddress, apiAddress, credentials, auditDir } = options;
   const log = applicationLog(options.log);
   const tokens = options.tokens ?? (credentials === null ? null : []);
@@ -18,7 +22,7 @@ export async function serveEmbeddedNode(node: Node, options: ServeOptions, catal
   const audit = auditDir === undefined ? null : await openAuditLog({ directory: auditDir, node: node.id });
   opened.defer(() => audit?.close());
   let inForce = tokens ?? [];
-  const isApiOpen = apiAddress !== undefined && tokens === null;
+  const isApiOpen = apiAddress !== undefined && (tokens === null || options.isApiOpen === true);
   const security = await openEmbeddedSecurity(node, options.policy, audit, { isApiOpen, tokens: () => inForce });
   opened.defer(() => security.close());
   const check = createListenerCheck(log);
@@ -35,7 +39,7 @@ export async function serveEmbeddedNode(node: Node, options: ServeOptions, catal
     host,
     catalog,
     memory: new ClientMemory(node.plan),
-    api: apiAddress === undefined ? null : { listen: apiAddress, isGuarded: tokens !== null },
+    api: apiAddress === undefined ? null : { listen: apiAddress, isGuarded: !isApiOpen },
     clients: clientAddress === undefined ? null : { listen: clientAddress },
     etcd: null,
     access: { credentials: credentials ?? null, tokens, check },

@@ -28,7 +28,6 @@ export function nodeOptions(
   return {
     host,
     dataDir,
-    holdsLock: true,
     bindAddress: configuration.bindAddress,
     ...(advertisedAddress == null ? {} : { advertisedAddress }),
     clusterName: configuration.clusterName,

@@ -121,6 +121,7 @@ export async function startStandaloneNode(
     ...options,
     ...bootstrapMembersOf(named),
     ...selection,
+    holdsLock: true,
     credentials: access.credentials,
     check: access.check,
     ...(traces === null ? {} : { traces }),
