@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, globSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { OLDEST_CLIENT_NODE } from '@hypersync/base/old-node';
+import { OLDEST_CLIENT_NODE, OLDEST_NODE } from '@hypersync/base/old-node';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { NodeHost } from '../e2e/harness/nodes.ts';
 import { run, Vendor } from '../e2e/harness/vendor.ts';
@@ -53,6 +53,25 @@ client.close();
 console.log(JSON.stringify({ node: process.versions.node, mechanism, nextEpoch, members: members.length, causes }));
 `;
 
+const COMMONJS_APPLICATION = `
+import assert = require('node:assert/strict');
+import { readFileSync } from 'node:fs';
+import { connect, HyperSyncError, Value } from '@hypersync/runtime/client';
+
+const read = (name: string) => readFileSync(__dirname + '/cluster/' + name);
+const credentials = { ca: read('ca.crt'), certificate: read('clients/app/client.crt'), key: read('clients/app/client.key') };
+const client = connect({ addresses: process.argv.slice(3), credentials });
+client.kv.put('format', 'commonjs').then(async () => {
+  const entry = await client.kv.get('format');
+  assert.ok(entry?.value instanceof Value);
+  // @ts-expect-error The option does not exist.
+  await assert.rejects(async () => client.kv.get('format', { colour: 1 }), HyperSyncError);
+  client.close();
+  const imported = await import('@hypersync/runtime/client');
+  console.log(JSON.stringify({ text: entry.value.text(), isOneCopy: Object.is(imported.Value, Value) }));
+});
+`;
+
 const PACKAGES = ['client', 'base', 'interface'];
 
 let host: NodeHost;
@@ -83,9 +102,9 @@ afterAll(async () => {
   await host?.remove();
 });
 
-it.each(['runtime', ...PACKAGES])('the package %s allows the oldest Node.js', (name) => {
+it.each(['runtime', ...PACKAGES])('the package %s declares the Node.js that all its entries need', (name) => {
   const { engines } = JSON.parse(readFileSync(join(installed(name), 'package.json'), 'utf8'));
-  expect(engines).toEqual({ node: `>=${OLDEST_CLIENT_NODE}` });
+  expect(engines).toEqual({ node: `>=${name === 'runtime' ? OLDEST_NODE : OLDEST_CLIENT_NODE}` });
 });
 
 it.each(['@hypersync/client', '@hypersync/runtime/client'])(
@@ -115,6 +134,31 @@ it.each(['@hypersync/client', '@hypersync/runtime/client'])(
     });
   },
 );
+
+it.each([
+  ['@hypersync/client', 'oldest', true],
+  ['@hypersync/client', 'current', true],
+  // This Node.js is older than the runtime declares, and cannot require an ES module. Neither can Jest.
+  ['@hypersync/runtime/client', 'oldest', false],
+  ['@hypersync/runtime/client', 'current', true],
+])('%s compiles with module node16, and runs as CommonJS on the %s Node.js', async (name, node, isOneCopy) => {
+  const { program, typeRoot } = oldestNode();
+  const compilerOptions = { strict: true, lib: ['es2023'], module: 'node16', types: ['node'], typeRoots: [typeRoot] };
+  writeFileSync(inFolder('app.cts'), COMMONJS_APPLICATION.replaceAll('@hypersync/runtime/client', name));
+  writeFileSync(inFolder('tsconfig.json'), JSON.stringify({ compilerOptions, files: ['app.cts'] }));
+  expect.soft(await run(TSC, ['--project', host.folder])).toMatchObject({ code: 0, stdout: '' });
+
+  const ran = await run(node === 'oldest' ? program : process.execPath, [inFolder('app.cjs'), ...addresses]);
+  expect(ran).toMatchObject({ stderr: '', json: { text: 'commonjs', isOneCopy } });
+});
+
+it.each(['runtime', ...PACKAGES])('the CommonJS files of %s have no import(), which Jest refuses', async (name) => {
+  const { parseSync } = await import('rolldown/utils');
+  const files = globSync('*.cjs', { cwd: installed(name) });
+  expect(files).not.toEqual([]);
+  for (const file of files)
+    expect(parseSync(file, readFileSync(join(installed(name), file), 'utf8')).module.dynamicImports).toEqual([]);
+});
 
 it('the runtime itself refuses that Node.js', async () => {
   const refused = await run(oldestNode().program, [join(installed('runtime'), 'runtime.mjs'), '--version']);

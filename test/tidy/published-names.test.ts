@@ -16,7 +16,13 @@ const modules = join(project.path, 'node_modules');
 beforeAll(() => installLibraries(project.path));
 afterAll(() => project[Symbol.dispose]());
 
-const typeFiles = (): string[] => globSync('@hypersync/*/*.d.ts', { cwd: modules }).sort();
+/** Lists the files of declarations. That of a CommonJS entry point stands for its ES module too. */
+function typeFiles(): string[] {
+  const commonjs = (path: string): string => path.replace(/\.ts$/, '.cts');
+  const paths = globSync('@hypersync/*/*.d.ts', { cwd: modules }).sort();
+  const isWrapper = (path: string): boolean => readFileSync(join(modules, path), 'utf8').startsWith('export * ');
+  return paths.map((path) => (isWrapper(path) ? commonjs(path) : path));
+}
 
 /** Parses a file of declarations without its comments, and without the suffixes that keep equal names apart. */
 function statementsIn(path: string): readonly { readonly node: ESTree.Node; readonly text: string }[] {
@@ -37,10 +43,10 @@ function namesExportedBy(node: ESTree.Node): readonly string[] {
 
 /** Returns the names of each entry point, by its specifier. Unlike a shared file of types, an entry point has code. */
 function publishedNames(): ReadonlyMap<string, readonly string[]> {
-  const entries = typeFiles().filter((path) => existsSync(join(modules, path.replace('.d.ts', '.mjs'))));
+  const entries = typeFiles().filter((path) => existsSync(join(modules, path.replace(/\.d\.c?ts$/, '.mjs'))));
   return new Map(
     entries.map((path) => [
-      path.replace(/(\/index)?\.d\.ts$/, ''),
+      path.replace(/(\/index)?\.d\.c?ts$/, ''),
       [...new Set(statementsIn(path).flatMap(({ node }) => namesExportedBy(node)))].sort(),
     ]),
   );

@@ -109,7 +109,7 @@ export async function buildRuntime(
   const libraries = await buildLibraries({ ...request, kind: 'program', replace });
   // `engines` matters only to applications, which install the runtime with npm. The installer reads the Node.js version
   // from the signed manifest instead.
-  const engines = { node: `>=${isPortable(source) ? OLDEST_CLIENT_NODE : OLDEST_NODE}` };
+  const engines = source.engines ?? { node: `>=${isPortable(source) ? OLDEST_CLIENT_NODE : OLDEST_NODE}` };
   const files = filesWithLibraries(request, subject, [...modules], libraries, { engines });
   for (const [name, text] of code) files.set(name, toUtf8(text));
   for (const [name, path] of copiedFiles(directory, copied)) files.set(name, readSourceFile(path));

@@ -49,6 +49,16 @@ export async function rewriteBuiltinImports(name: string, code: string, isPortab
   return text + code.slice(done);
 }
 
+/**
+ * Does the same for CommonJS. An application's bundler can then turn the code into an ES module, which has no `require`
+ * at run time.
+ */
+export function rewriteBuiltinRequires(code: string): string {
+  return code.replaceAll(/(?<![\w$.])require\("([\w:/]+)"\)/g, (call, id: string) =>
+    isBuiltin(id) ? `(${LOADER}?.("${id}") ?? ${call})` : call,
+  );
+}
+
 interface Edit {
   readonly start: number;
   readonly end: number;

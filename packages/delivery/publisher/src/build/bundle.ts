@@ -3,7 +3,7 @@ import { dirname, join, resolve } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { codes, HyperSyncError, LIMITS, readUserText, type JsonObject } from '@hypersync/base';
 import type { CodeSplittingOptions, InputOptions, OutputOptions, Plugin, RolldownOutput } from 'rolldown';
-import { rewriteBuiltinImports } from './builtin-imports.ts';
+import { rewriteBuiltinImports, rewriteBuiltinRequires } from './builtin-imports.ts';
 import { importPlace } from './source-place.ts';
 
 /** The output of one bundler run: code by file name, and the absolute paths of the source modules. */
@@ -12,6 +12,8 @@ export interface Bundle {
   readonly modules: readonly string[];
   /** The source maps as JSON, with absolute paths, by file name. They are made only on request. */
   readonly maps: ReadonlyMap<string, string>;
+  /** The names that each entry point exports, by output name. */
+  readonly exports: ReadonlyMap<string, readonly string[]>;
 }
 
 /** The entry points and options of one bundler run. */
@@ -35,6 +37,8 @@ export interface BundleRequest {
   readonly readable?: boolean;
   /** Whether a program's files must load on every Node.js that the client library supports. @default false */
   readonly portable?: boolean;
+  /** Whether a program's files are CommonJS, with the extension `.cjs`. @default false */
+  readonly commonjs?: boolean;
   /**
    * Absolute paths of lazily loaded modules that each get one chunk with all their imports, except those in an earlier
    * module's chunk. Otherwise the bundler creates dozens of small shared chunks, and each file slows down startup.
@@ -143,16 +147,13 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
         name: 'replace',
         resolveId: { filter: { id: anyOf(request.replace.keys()) }, handler: (id) => id },
         load: { filter: { id: anyOf(request.replace.keys()) }, handler: (id) => request.replace.get(id) },
-        renderChunk: (code, chunk) =>
-          request.kind === 'program' ? rewriteBuiltinImports(chunk.fileName, code, request.portable) : null,
+        renderChunk: (code, chunk) => rewriteBuiltins(chunk.fileName, code, request),
       },
     ],
   });
   try {
     const generating = build.generate({
-      format: 'esm',
-      entryFileNames: '[name].mjs',
-      chunkFileNames: 'chunk-[hash].mjs',
+      ...(request.commonjs === true ? COMMONJS_OPTIONS : ESM_OPTIONS),
       codeSplitting: codeSplitting(request),
       ...(request.renamed && { paths: Object.fromEntries(request.renamed) }),
       // Startup time is dominated by parsing, so minify, but keep function names for stack traces. Emit only ASCII,
@@ -180,6 +181,22 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
   }
 }
 
+const ESM_OPTIONS: OutputOptions = { format: 'esm', entryFileNames: '[name].mjs', chunkFileNames: 'chunk-[hash].mjs' };
+
+const COMMONJS_OPTIONS: OutputOptions = {
+  format: 'cjs',
+  entryFileNames: '[name].cjs',
+  chunkFileNames: 'chunk-[hash].cjs',
+  strict: true,
+  // Jest refuses `import()` unless Node.js runs with a flag.
+  dynamicImportInCjs: false,
+};
+
+function rewriteBuiltins(name: string, code: string, request: BundleRequest): Promise<string> | string | null {
+  if (request.kind === 'plugin') return null;
+  return request.commonjs === true ? rewriteBuiltinRequires(code) : rewriteBuiltinImports(name, code, request.portable);
+}
+
 const SOURCE_MAP_OPTIONS: OutputOptions = {
   sourcemap: 'hidden',
   sourcemapPathTransform: (source, mapPath) => resolve(dirname(mapPath), source),
@@ -188,15 +205,18 @@ const SOURCE_MAP_OPTIONS: OutputOptions = {
 async function bundleOf(output: RolldownOutput['output'], request: BundleRequest): Promise<Bundle> {
   const files = new Map<string, string>();
   const maps = new Map<string, string>();
+  const exports = new Map<string, readonly string[]>();
   const modules = new Set<string>();
   for (const item of output) {
     if (request.maps === true && item.fileName.endsWith('.map')) continue;
     if (item.type !== 'chunk') throw refusal(`rolldown made the asset ${item.fileName}; only code is expected.`);
     files.set(item.fileName, item.code);
+    if (item.isEntry) exports.set(item.name, item.exports);
     if (item.map) maps.set(item.fileName, item.map.toString());
     for (const id of item.moduleIds) modules.add(id);
   }
-  const made = { files: new Map([...files].sort(([a], [b]) => (a < b ? -1 : 1))), modules: [...modules].sort(), maps };
+  const sorted = new Map([...files].sort(([a], [b]) => (a < b ? -1 : 1)));
+  const made = { files: sorted, modules: [...modules].sort(), maps, exports };
   const problems: string[] = [];
   for (const [name, text] of files) problems.push(...(await remainingImports(name, text, made, request)));
   if (problems.length > 0) throw refusal(problems.slice(0, 5).join('; '));
@@ -273,6 +293,7 @@ export interface SourcePackage {
   readonly version: string;
   readonly description?: string;
   readonly license?: string;
+  readonly engines?: JsonObject;
   readonly exports?: Readonly<Record<string, string>>;
   readonly bin?: Readonly<Record<string, string>>;
   readonly optionalDependencies?: Readonly<Record<string, string>>;
@@ -299,4 +320,9 @@ export function readSourcePackage(directory: string): SourcePackage {
  */
 export function isPortable(source: SourcePackage): boolean {
   return (source as { readonly hypersync?: { readonly portable?: boolean } }).hypersync?.portable === true;
+}
+
+/** Lists the subpaths, such as `.` or `./client`, that a package offers to `require` too. */
+export function commonjsEntriesOf(source: SourcePackage): readonly string[] {
+  return (source as { readonly hypersync?: { readonly commonjs?: readonly string[] } }).hypersync?.commonjs ?? [];
 }

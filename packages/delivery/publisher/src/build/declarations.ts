@@ -21,6 +21,8 @@ export interface RollUpRequest {
   readonly entries: Readonly<Record<string, string>>;
   /** The specifiers of the package's dependencies, whose types are imported instead of copied. */
   readonly external?: ReadonlySet<string>;
+  /** Whether the declarations describe CommonJS files, and so end in `.d.cts`. @default false */
+  readonly commonjs?: boolean;
 }
 
 /** The bundler sees the declarations in this imaginary folder, so that no real path can affect its output. */
@@ -57,7 +59,12 @@ export async function rollUpTypes(request: RollUpRequest): Promise<ReadonlyMap<s
     if (foreign !== undefined)
       throw refusal(`${fileName} uses a type from ${foreign}, which users of the package will not have installed`);
   }
-  return new Map(chunks.map(({ fileName, code }) => [fileName, withLibraries(code)]));
+  const files = chunks.map(({ fileName, code }) => [fileName, withLibraries(code)] as const);
+  return new Map(request.commonjs === true ? files.map(asCommonjs) : files);
+}
+
+function asCommonjs([name, text]: readonly [string, string]): readonly [string, string] {
+  return [name.replace(/\.d\.ts$/, '.d.cts'), text.replaceAll(/(?<="\.\/[\w-]+)\.js"/g, '.cjs"')];
 }
 
 const idOf = (module: string): string => `${ROOT}${module}.d.ts`;

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { JsonObject } from '@hypersync/base';
-import { bundle, isPortable, readSourcePackage, type BundleRequest } from './bundle.ts';
+import { bundle, commonjsEntriesOf, isPortable, readSourcePackage, type BundleRequest } from './bundle.ts';
 import { compileTypes, rollUpTypes, type CompiledTypes } from './declarations.ts';
 
 /** The importable libraries of a published package: every source export other than `.`, with type declarations. */
@@ -47,17 +47,34 @@ export async function buildLibraries(
   // A plugin's libraries are single files, like the plugin. A program's libraries share chunks.
   const groups = kind === 'plugin' ? names.map((name) => ({ [name]: entries[name]! })) : [entries];
   const folder = outside ? directory : undefined;
-  const portable = isPortable(readSourcePackage(directory));
+  const source = readSourcePackage(directory);
+  const portable = isPortable(source);
+  const required = Object.fromEntries(
+    Object.entries(entries).filter(([name]) => commonjsEntriesOf(source).includes(`./${name}`)),
+  );
+  const hasRequired = Object.keys(required).length > 0;
   const [compiled, ...made] = await Promise.all([
     request.types ?? compileTypes(checkout, Object.values(entries), folder),
     ...groups.map((group) => bundle({ checkout, entries: group, replace, kind, outside, readable: true, portable })),
+    ...(hasRequired ? [bundle({ checkout, entries: required, replace, kind, readable: true, commonjs: true })] : []),
   ]);
   const types = await rollUpTypes({ checkout, folder, compiled, entries });
+  const requiredTypes = hasRequired
+    ? await rollUpTypes({ checkout, folder, compiled, entries: required, commonjs: true })
+    : [];
   return {
-    files: new Map([...made.flatMap(({ files }) => [...files]), ...types]),
+    files: new Map([...made.flatMap(({ files }) => [...files]), ...types, ...requiredTypes]),
     modules: made.flatMap(({ modules }) => modules),
-    exports: Object.fromEntries(
-      names.map((name) => [`./${name}`, { types: `./${name}.d.ts`, default: `./${name}.mjs` }]),
-    ),
+    exports: Object.fromEntries(names.map((name) => [`./${name}`, targetsOf(name, name in required)])),
   };
+}
+
+/**
+ * The libraries share their classes as ES modules. `module-sync` and `module` give `require` those same modules in
+ * Node.js and in bundlers, so the CommonJS copy is loaded only where they cannot be, as under Jest.
+ */
+function targetsOf(name: string, isRequired: boolean): JsonObject {
+  const esm = `./${name}.mjs`;
+  const require = { types: `./${name}.d.cts`, 'module-sync': esm, module: esm, default: `./${name}.cjs` };
+  return { ...(isRequired && { require }), types: `./${name}.d.ts`, default: esm };
 }

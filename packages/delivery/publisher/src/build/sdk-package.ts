@@ -2,7 +2,7 @@ import { join, sep } from 'node:path';
 import { codes, HyperSyncError, toUtf8, type JsonObject } from '@hypersync/base';
 import { OLDEST_CLIENT_NODE } from '@hypersync/base/old-node';
 import { commonFiles, packArtifact, runtimeInterfaceRange, type BuiltArtifact } from './artifact.ts';
-import { bundle, isPortable } from './bundle.ts';
+import { bundle, commonjsEntriesOf, isPortable, type Bundle } from './bundle.ts';
 import { rollUpTypes, type CompiledTypes } from './declarations.ts';
 import { internalSubpath, sharedSpecifiersOf, specifiersOf, type SdkSource } from './sdk-sources.ts';
 
@@ -55,11 +55,19 @@ async function buildPackage(
     kind: 'program',
     readable: true,
     portable: isPortable(manifest),
+    commonjs: isCommonjs(source),
     external: new Set([...external, ...renamed.keys(), ...renamed.values()]),
     renamed,
   });
   checkNothingCopied(source, others, made.modules);
-  const code = new Map([...made.files, ...(await rollUpTypes({ checkout, compiled: types, entries, external }))]);
+  const declarations = await rollUpTypes({
+    checkout,
+    compiled: types,
+    entries,
+    external,
+    commonjs: isCommonjs(source),
+  });
+  const code = new Map([...made.files, ...declarations, ...(isCommonjs(source) ? esmEntries(made, entries) : [])]);
   const imported = importedBy(code.values());
   const dependencies = others.filter((other) => imported.has(other.manifest.name));
   // With a range, npm installs one copy of each package, and can replace a recalled version.
@@ -76,21 +84,42 @@ async function buildPackage(
   return { artifact: await packArtifact(about, files), dependencies };
 }
 
+/** Such a package has its code only as CommonJS, so that `import` and `require` get the same classes. */
+function isCommonjs({ manifest }: SdkSource): boolean {
+  return commonjsEntriesOf(manifest).length > 0;
+}
+
+/** Returns the ES modules that re-export each CommonJS entry point, and the declarations of the `typed` ones. */
+function esmEntries({ exports }: Bundle, typed: Readonly<Record<string, string>>): (readonly [string, string])[] {
+  return [
+    ...[...exports].map(
+      ([name, names]) => [`${name}.mjs`, `export { ${names.join(', ')} } from './${name}.cjs';\n`] as const,
+    ),
+    ...Object.keys(typed).map((name) => [`${name}.d.ts`, `export * from './${name}.cjs';\n`] as const),
+  ];
+}
+
 function entryName(subpath: string): string {
   return subpath === '.' ? 'index' : subpath.slice('./'.length).replaceAll('/', '-');
 }
 
 /** Returns the fields of package.json that describe the code. */
-function fieldsOf({ manifest, exports, shared }: SdkSource, dependencies: JsonObject): JsonObject {
+function fieldsOf(source: SdkSource, dependencies: JsonObject): JsonObject {
+  const { manifest, exports, shared } = source;
   const { bin, peerDependencies } = manifest;
   const targets = [...exports.keys()].map((subpath) => {
     const name = entryName(subpath);
-    return [subpath, { types: `./${name}.d.ts`, default: `./${name}.mjs` }] as const;
+    const required = isCommonjs(source) && { require: { types: `./${name}.d.cts`, default: `./${name}.cjs` } };
+    return [subpath, { ...required, types: `./${name}.d.ts`, default: `./${name}.mjs` }] as const;
   });
-  const internals = [...shared.keys()].map(internalSubpath).map((subpath) => [subpath, `./${entryName(subpath)}.mjs`]);
+  const internals = [...shared.keys()].map(internalSubpath).map((subpath) => {
+    const file = `./${entryName(subpath)}`;
+    return [subpath, isCommonjs(source) ? { require: `${file}.cjs`, default: `${file}.mjs` } : `${file}.mjs`] as const;
+  });
   const peers = Object.entries(peerDependencies ?? {});
   return {
     ...(isPortable(manifest) && { engines: { node: `>=${OLDEST_CLIENT_NODE}` } }),
+    ...(isCommonjs(source) && { main: './index.cjs' }),
     types: './index.d.ts',
     exports: { ...Object.fromEntries([...targets, ...internals]), './package.json': './package.json' },
     ...(bin && { bin: Object.fromEntries(Object.keys(bin).map((name) => [name, `${name}.mjs`])) }),
@@ -106,7 +135,7 @@ function fieldsOf({ manifest, exports, shared }: SdkSource, dependencies: JsonOb
 /** Lists the scoped packages that generated code and declarations import. */
 function importedBy(texts: Iterable<string>): ReadonlySet<string> {
   const matches = [...texts].flatMap((text) => [
-    ...text.matchAll(/\b(?:from |import |import\()["'](@[\w-]+\/[\w-]+)/g),
+    ...text.matchAll(/\b(?:from |import |import\(|require\()["'](@[\w-]+\/[\w-]+)/g),
   ]);
   return new Set(matches.map(([, specifier = '']) => specifier));
 }
