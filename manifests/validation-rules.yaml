@@ -28,3 +28,13 @@ configuration:
   - { mechanism: tendermint, key: maxBlockBytes, atLeast: 1.01, times: maxValueBytes, why: "the largest value and its signatures must fit into a block" }
   - { mechanism: tendermint, key: timeoutMaxMs, atLeast: 1, times: timeoutProposeMs, why: "the maximum timeout must not be below the initial timeout" }
   - { mechanism: hotstuff, key: maxTimeoutMs, atLeast: 1, times: baseTimeoutMs, why: "the maximum timeout must not be below the initial timeout" }
+# The settings that must grow with the round-trip time beyond a profile's latencyMs, and up to which time that is tested.
+timeouts:
+  - { mechanism: vector-clock, upToMs: 1000, keys: [repairDelayMs, contextWaitMs] }
+  - { mechanism: simple-bft, upToMs: 1000, keys: [deltaMs] }
+  - { mechanism: quorum, upToMs: 1000, keys: [retransmitMs, sealGraceMs] }
+  - { mechanism: raft, upToMs: 1000, keys: [electionTimeoutMs, heartbeatIntervalMs] }
+  - { mechanism: paxos, upToMs: 1000, keys: [electionTimeoutMs, heartbeatIntervalMs] }
+  - { mechanism: pbft, upToMs: 1000, keys: [viewChangeTimeoutMs, retransmitMs] }
+  - { mechanism: tendermint, upToMs: 1000, keys: [timeoutProposeMs, timeoutVoteMs] }
+  - { mechanism: hotstuff, upToMs: 1000, keys: [baseTimeoutMs] }

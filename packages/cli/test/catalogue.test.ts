@@ -15,6 +15,14 @@ describe('choosing a mechanism needs no installation', () => {
     expect(out).toMatch(/ {2}raft +does not tolerate Byzantine faults; needs the Basic tier\n/);
   });
 
+  it('recommend says which features a mechanism lacks, and which timeouts it needs', async () => {
+    const linearizable = ['recommend', '--consistency', 'linearizable'];
+    expect((await program(null, ...linearizable)).out).toMatch(/^quorum .*\n.*\n {2}offers no watches, .*locks/);
+    const { out } = await program(null, ...linearizable, '--needs', 'locks,leases', '--latency', '150ms');
+    expect(out).toMatch(/^raft .*\n.*\n.*\{ electionTimeoutMs: 2000, heartbeatIntervalMs: 200 \}\n/);
+    expect(out).toMatch(/ {2}quorum +offers no leases or locks\n/);
+  });
+
   it('recommend reports that no mechanism fits', async () => {
     const { out } = await program(null, 'recommend', '--nodes', '2', '--failures', '1');
     expect(out).toMatch(/^No mechanism meets all of these requirements/);
@@ -45,6 +53,8 @@ describe('choosing a mechanism needs no installation', () => {
     [['info', 'pbft', '--tier', 'core'], 64, /CORE has no mechanism "pbft"/],
     [['tier-info', 'platinum'], 64, /QM Imperium/],
     [['recommend', '--nodes', 'many'], 64, /--nodes must be an integer .* not "many"/],
+    [['recommend', '--needs', 'locks,queues'], 64, /"queues" is not a known need[^]*state-machine/],
+    [['validate', 'raft'], 64, /"raft" is a mechanism[^]*hypersync info raft/],
     [['explain', 'HS-0001'], 64, /error code "HS-0001" does not exist/],
     [['completion', 'csh'], 64, /bash, zsh or fish/],
   ])('%j: exit %i', async (argv, exit, message) => {

@@ -36,7 +36,7 @@ describe('--output json matches the schema of its kind', () => {
     ['tier-info'],
     ['tier-info', 'qm_venture'],
     ['compare', 'raft', 'pbft', 'crdt'],
-    ['recommend', '--faults', 'byzantine', '--nodes', '7', '--memory', '512'],
+    ['recommend', '--faults', 'byzantine', '--nodes', '7', '--memory', '512', '--needs', 'locks', '--latency', '300ms'],
     ['explain', 'HS-1301'],
   ])('for %s %s %s', async (...argv) => {
     expect(await json(null, ...argv)).toMatchObject({ schemaVersion: 1 });

@@ -47,6 +47,10 @@ export function addCatalogue(add: Add): void {
         .choices(['order', 'linearizable', 'causal', 'eventual', 'approximate'])
         .default('order'),
     )
+    .option(
+      '--needs <features>',
+      'what the application uses, separated by commas: watches, transactions, leases, locks, elections, state-machine',
+    )
     .addOption(
       new Option('--faults <kind>', 'fault model to tolerate').choices(['crash', 'byzantine']).default('crash'),
     )
@@ -57,6 +61,10 @@ export function addCatalogue(add: Add): void {
     .option('--tier <tier>', 'consider only the mechanisms of this tier')
     .addHelpText(
       'after',
-      examples('hypersync recommend --nodes 5 --latency 40ms', 'hypersync recommend --nodes 4 --faults byzantine'),
+      examples(
+        'hypersync recommend --nodes 5 --latency 40ms',
+        'hypersync recommend --consistency linearizable --needs locks,watches',
+        'hypersync recommend --nodes 4 --faults byzantine',
+      ),
     );
 }

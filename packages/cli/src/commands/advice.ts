@@ -2,10 +2,12 @@ import { durationFlag } from '@hypersync/base/duration-flag';
 import {
   compareMechanisms,
   offeredMechanism,
+  parseNeeds,
   parseTier,
   recommend,
   tierCovers,
   tierName,
+  timeoutsText,
   withTierDefaults,
   type Aspect,
   type Consistency,
@@ -54,6 +56,7 @@ function comparisonText(ids: readonly string[], nodes: number, aspects: readonly
 export interface Needs {
   readonly nodes: string;
   readonly consistency: Consistency;
+  readonly needs?: string;
   readonly faults: 'crash' | 'byzantine';
   readonly failures: string;
   readonly latency?: string;
@@ -71,6 +74,7 @@ export async function recommendation(context: Context, flags: Needs): Promise<nu
   const requirements = {
     nodes: integerFlag(flags.nodes, '--nodes'),
     consistency: flags.consistency,
+    needs: flags.needs === undefined ? [] : parseNeeds(flags.needs),
     faults: flags.faults,
     failures: integerFlag(flags.failures, '--failures', { least: 0 }),
     roundTripMs:
@@ -107,12 +111,14 @@ function recommendationText(mechanisms: readonly Recommendation[], style: Style)
   return [...lines, ...rowsOf(others), ...next].join('\n');
 }
 
-function nearestLines({ mechanism, fits, reasons, tier, nearestIn }: Recommendation, style: Style): readonly string[] {
+function nearestLines(nearest: Recommendation, style: Style): readonly string[] {
+  const { mechanism, fits, reasons, tier, settings, nearestIn } = nearest;
   if (nearestIn === undefined) return [];
   const choice = `The nearest choice in the ${tierName(nearestIn)} tier is ${style.bold(mechanism)}`;
   if (!fits) return ['', `${choice}, but it:`, ...reasons.map((reason) => `  ${reason}`)];
   const allowsSize = tier !== null && tierCovers(nearestIn, tier);
-  return ['', `${choice}, ${allowsSize ? 'which also meets the requirements' : 'but that tier allows fewer nodes'}.`];
+  const verdict = allowsSize ? 'which also meets the requirements' : 'but that tier allows fewer nodes';
+  return ['', `${choice}, ${verdict}.`, ...(settings === undefined ? [] : [`  ${timeoutsText(settings)}`])];
 }
 
 function rowsOf(mechanisms: readonly Recommendation[]): readonly string[] {

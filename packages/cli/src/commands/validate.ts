@@ -4,7 +4,7 @@ import { hasSystemCode, isMissingFile } from '@hypersync/base/system-error';
 import { checkConfiguration, checkMechanism, configuredSelection, readTokens } from '@hypersync/server/configuration';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { findConfiguration, offerOf, offerOfVendor } from '../configuration.ts';
-import { usageError, type Context } from '../context.ts';
+import { absolute, usageError, type Context } from '../context.ts';
 import { withInstallation } from '../installation.ts';
 import { locateNode } from './data-directory/locate.ts';
 import { checkGovernable, loneQuorumWarning } from './governance/check-configuration.ts';
@@ -14,6 +14,7 @@ import { checkGovernable, loneQuorumWarning } from './governance/check-configura
  * plugin is installed, it validates its own configuration too.
  */
 export async function validate(context: Context, file: string | undefined): Promise<number> {
+  if (file !== undefined) refuseMechanism(context, file);
   const flags = file === undefined ? {} : { config: file };
   const path = findConfiguration(context, flags);
   if (path === null && context.environment.env['CONSENSUS_NODE_ID'] === undefined)
@@ -46,6 +47,15 @@ export async function validate(context: Context, file: string | undefined): Prom
     `${path ?? 'The configuration'} is valid: node "${node}" is ${members === 1 ? 'the only member' : `one of ${members} members`}, with ${mechanism}.${remark}`,
   );
   return 0;
+}
+
+/** @throws HS-1002 if the argument is no file, but the name of a mechanism. */
+function refuseMechanism(context: Context, name: string): void {
+  if (!offerOfVendor(context).mechanisms.has(name) || existsSync(absolute(context.environment, name))) return;
+  throw usageError(
+    `"${name}" is a mechanism, but validate takes a node's configuration file.`,
+    `To see its settings, run hypersync info ${name}. To see whether it fits your application, run hypersync recommend. To check your own settings, run hypersync validate node.yaml.`,
+  );
 }
 
 /** Checks the policy file against the node's clients, and returns the warnings about it. */

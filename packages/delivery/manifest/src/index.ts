@@ -47,8 +47,10 @@ export type { AccessTable, RegistryInfo, TierView } from './documents.ts';
 export {
   messagesPerDecision,
   GUARANTEE_NAMES,
+  parseNeeds,
   recommend,
   survives,
+  timeoutsText,
   type Consistency,
   type Recommendation,
   type Requirements,

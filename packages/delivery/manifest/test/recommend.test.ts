@@ -31,6 +31,12 @@ describe('recommend', () => {
   it.each([
     ['a replicated state machine', {}, 'raft'],
     ['linearizable keys', { consistency: 'linearizable' }, 'quorum'],
+    ['linearizable keys with locks', { consistency: 'linearizable', needs: ['locks'] }, 'raft'],
+    ['linearizable keys with watches', { consistency: 'linearizable', needs: ['watches'] }, 'raft'],
+    ['eventual consistency with watches', { consistency: 'eventual', needs: ['watches'] }, 'merkle-tree'],
+    ['its own state machine', { consistency: 'eventual', needs: ['state-machine'] }, 'raft'],
+    ['distant members', { nodes: 5, roundTripMs: 300 }, 'raft'],
+    ['distant members in CORE', { nodes: 5, roundTripMs: 300, tier: 'core' }, 'simple-bft'],
     ['Byzantine faults', { faults: 'byzantine', nodes: 4 }, 'hotstuff'],
     ['Byzantine faults in CORE', { faults: 'byzantine', nodes: 4, tier: 'core' }, 'simple-bft'],
     ['causal consistency', { consistency: 'causal' }, 'vector-clock'],
@@ -42,19 +48,27 @@ describe('recommend', () => {
 
   it('gives the reasons why each other mechanism does not fit', () => {
     const reasons = new Map(
-      recommendFor({ faults: 'byzantine', nodes: 3, tier: 'basic', roundTripMs: 150 }).map((one) => [
+      recommendFor({ faults: 'byzantine', nodes: 3, tier: 'basic', roundTripMs: 1500 }).map((one) => [
         one.mechanism,
         one.reasons,
       ]),
     );
     expect(reasons.get('raft')).toEqual([
       'does not tolerate Byzantine faults',
-      'is tuned for round-trip times up to 100 ms',
+      'supports round-trip times up to 1000 ms',
     ]);
     expect(reasons.get('pbft')).toContain('needs at least 4 nodes');
     expect(reasons.get('pbft')).toContain('tolerates the loss of 0 of 3 nodes, not 1');
     expect(reasons.get('pbft')).toContain('needs the Advanced tier');
     expect(reasons.get('crdt')).toContain('provides only eventual consistency');
+  });
+
+  it('names longer timeouts only where the defaults are too short', () => {
+    expect(recommendFor({ roundTripMs: 100 })[0]).not.toHaveProperty('settings');
+    expect(recommendFor({ roundTripMs: 250 })[0]?.settings).toEqual({
+      electionTimeoutMs: 3000,
+      heartbeatIntervalMs: 300,
+    });
   });
 
   it('reports zero tolerated failures for a mechanism without fault tolerance', () => {

@@ -20,6 +20,14 @@ export interface CatalogRule {
 export interface Rules {
   readonly catalog: readonly CatalogRule[];
   readonly configuration: readonly ConfigurationRule[];
+  readonly timeouts?: readonly TimeoutRule[];
+}
+
+/** The settings of a mechanism that must grow with the round-trip time, and the longest time that they allow. */
+export interface TimeoutRule {
+  readonly mechanism: string;
+  readonly upToMs: number;
+  readonly keys: readonly string[];
 }
 
 /** A tier as defined in `manifests/`. */

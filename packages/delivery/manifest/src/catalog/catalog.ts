@@ -31,7 +31,11 @@ export function loadCatalog(directory: string = defaultManifestsDirectory()): Ca
     tiers: mapping.tiers.map((row) => readTier(directory, row, mapping)),
     mechanisms: mapping.mechanisms.map((facts) => readMechanism(directory, facts, capabilities, costs)),
     overrides,
-    rules: { catalog: rules.catalog, configuration: rules.configuration },
+    rules: {
+      catalog: rules.catalog,
+      configuration: rules.configuration,
+      ...(rules.timeouts && { timeouts: rules.timeouts }),
+    },
   };
   checkOverrides(catalog, join(directory, 'tier-overrides.yaml'));
   checkRules(catalog, directory);

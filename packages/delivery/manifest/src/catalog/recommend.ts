@@ -1,12 +1,16 @@
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { Catalog, MechanismSource, TierSource } from './catalog-types.ts';
 import type { MechanismFacts } from '../tier-manifest.ts';
 import { tierCovers, tierName, type TierId } from '../tier.ts';
-import { nodeMemoryOf } from './usage.ts';
+import { withTierDefaults } from './mechanism.ts';
+import { nodeMemoryOf, usageOf } from './usage.ts';
 
 /** What an application requires of its cluster. Requirements that are null exclude no mechanism. */
 export interface Requirements {
   readonly nodes: number;
   readonly consistency: Consistency;
+  /** The features that the application uses. */
+  readonly needs?: readonly Need[];
   /** The fault model to tolerate. */
   readonly faults: 'crash' | 'byzantine';
   /** The number of simultaneous member failures that the cluster must tolerate. */
@@ -25,6 +29,24 @@ export interface Requirements {
  */
 export type Consistency = 'order' | 'linearizable' | 'causal' | 'eventual' | 'approximate';
 
+/** The features that an application can ask for. */
+const NEEDS = ['watches', 'transactions', 'leases', 'locks', 'elections', 'state-machine'] as const;
+
+type Need = (typeof NEEDS)[number];
+
+/**
+ * Parses a list of needs that is separated by commas.
+ * @throws HS-1002 for an unknown one.
+ */
+export function parseNeeds(text: string): readonly Need[] {
+  const names = text.split(',').map((name) => name.trim());
+  const unknown = names.find((name) => !NEEDS.some((need) => need === name));
+  if (unknown === undefined) return NEEDS.filter((need) => names.includes(need));
+  throw new HyperSyncError(codes.invalidUsage, `${JSON.stringify(unknown.slice(0, 64))} is not a known need.`, {
+    hint: `Use one or more of these, separated by commas: ${NEEDS.join(', ')}.`,
+  });
+}
+
 /** The result of evaluating one mechanism against the requirements. */
 export interface Recommendation {
   readonly mechanism: string;
@@ -38,6 +60,8 @@ export interface Recommendation {
   readonly survives: number;
   /** Messages per decision, summed over all nodes. Null if the mechanism does not produce a sequence of decisions. */
   readonly messages: number | null;
+  /** The longer timeouts that the round-trip time needs, by their keys in `protocol.config`. */
+  readonly settings?: Readonly<Record<string, number>>;
   /**
    * Set on the mechanism that comes closest to the requirements within the requested tier, or else the installed tier.
    * The value is that tier. It is set only if no mechanism fits, or if the best mechanism needs a higher tier.
@@ -75,14 +99,16 @@ export function recommend(catalog: Catalog, wanted: Requirements): readonly Reco
   const evaluated = catalog.mechanisms.map((mechanism) => {
     const against = reasonsAgainst(catalog, mechanism, wanted);
     const { id, title } = mechanism;
+    const settings = longerTimeouts(catalog, mechanism, wanted);
     const recommendation: Recommendation = {
       mechanism: id,
       title,
       fits: against.length === 0,
-      reasons: against.length === 0 ? reasonsFor(mechanism, wanted) : against,
+      reasons: against.length === 0 ? reasonsFor(mechanism, wanted, settings) : against,
       tier: tierFor(catalog, mechanism, wanted.nodes)?.id ?? null,
       survives: survives(mechanism, wanted.nodes),
       messages: messagesPerDecision(mechanism, wanted.nodes),
+      ...(settings !== null && { settings }),
     };
     return { mechanism, recommendation, sortKey: sortKeyOf(mechanism, wanted, against.length) };
   });
@@ -99,13 +125,49 @@ export function recommend(catalog: Catalog, wanted: Requirements): readonly Reco
 }
 
 /**
- * Returns a sort key for the shortcomings that more or larger machines cannot fix: first the guarantee, and then the
- * fault model.
+ * Returns a sort key for the shortcomings that more or larger machines cannot fix: first the guarantee, then the
+ * features, and then the fault model.
  */
-function shortfallOf({ guarantee, capabilities }: MechanismSource, wanted: Requirements): readonly number[] {
+function shortfallOf(mechanism: MechanismSource, wanted: Requirements): readonly number[] {
+  const { guarantee, capabilities } = mechanism;
   const isOtherKind = (guarantee === 'approximate') !== (wanted.consistency === 'approximate');
   const lacksBft = wanted.faults === 'byzantine' && capabilities.faults === 'crash';
-  return [Number(isOtherKind), Math.max(0, WANTED[wanted.consistency] - STRENGTH[guarantee]), Number(lacksBft)];
+  const weaker = Math.max(0, WANTED[wanted.consistency] - STRENGTH[guarantee]);
+  return [Number(isOtherKind), weaker, lacking(mechanism, wanted.needs).length, Number(lacksBft)];
+}
+
+/** Returns the needs that a mechanism does not meet. Under total order, the host provides all of them. */
+function lacking(mechanism: MechanismSource, needs: readonly Need[] = []): readonly Need[] {
+  if (mechanism.guarantee === 'total-order') return [];
+  return needs.filter((need) => need !== 'watches' || !usageOf(mechanism).operations.includes('watch'));
+}
+
+function lackText(needs: readonly Need[]): string {
+  const names = needs.map((need) => (need === 'state-machine' ? 'state machine of your own' : need));
+  return `offers no ${new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(names)}`;
+}
+
+/** Returns the longest round-trip time that a mechanism supports, if need be with longer timeouts. */
+function longestRoundTripMs({ rules }: Catalog, { id, profile }: MechanismSource): number {
+  return Math.max(profile.latencyMs, rules.timeouts?.find(({ mechanism }) => mechanism === id)?.upToMs ?? 0);
+}
+
+/**
+ * Returns the timeouts that keep their ratio to the round-trip time at least as it is in the defaults. Returns null if
+ * the defaults are enough, or if no timeouts are.
+ */
+function longerTimeouts(
+  catalog: Catalog,
+  mechanism: MechanismSource,
+  { roundTripMs }: Requirements,
+): Readonly<Record<string, number>> | null {
+  const { id, profile } = mechanism;
+  const rule = catalog.rules.timeouts?.find((one) => one.mechanism === id);
+  if (rule === undefined || roundTripMs === null || roundTripMs <= profile.latencyMs || roundTripMs > rule.upToMs)
+    return null;
+  const { defaults } = withTierDefaults(catalog, mechanism);
+  const factor = Math.ceil(roundTripMs / profile.latencyMs);
+  return Object.fromEntries(rule.keys.map((key) => [key, factor * Number(defaults[key])]));
 }
 
 /** Returns how many of `nodes` members can fail at the same time, whichever ones they are. */
@@ -137,14 +199,16 @@ function reasonsAgainst(catalog: Catalog, mechanism: MechanismSource, wanted: Re
   const found: string[] = [];
   const apart = (guarantee === 'approximate') !== (consistency === 'approximate');
   if (apart || STRENGTH[guarantee] < WANTED[consistency]) found.push(`provides only ${GUARANTEE_NAMES[guarantee]}`);
+  const unmet = lacking(mechanism, wanted.needs);
+  if (unmet.length > 0) found.push(lackText(unmet));
   if (wanted.faults === 'byzantine' && capabilities.faults === 'crash')
     found.push('does not tolerate Byzantine faults');
   if (nodes < profile.minNodes) found.push(`needs at least ${profile.minNodes} nodes`);
   if (profile.maxNodes > 0 && nodes > profile.maxNodes) found.push(`supports at most ${profile.maxNodes} nodes`);
   const spare = survives(mechanism, nodes);
   if (spare < failures) found.push(`tolerates the loss of ${spare} of ${nodes} nodes, not ${failures}`);
-  if (roundTripMs !== null && roundTripMs > profile.latencyMs)
-    found.push(`is tuned for round-trip times up to ${profile.latencyMs} ms`);
+  const longestMs = longestRoundTripMs(catalog, mechanism);
+  if (roundTripMs !== null && roundTripMs > longestMs) found.push(`supports round-trip times up to ${longestMs} ms`);
   const nodeMemory = nodeMemoryOf(mechanism);
   if (memoryBytes !== null && memoryBytes < nodeMemory) found.push(`needs ${mebibytes(nodeMemory)}`);
   if (cpuCores !== null && cpuCores < profile.cpuCores) found.push(`needs ${coresOf(mechanism)}`);
@@ -156,13 +220,20 @@ function reasonsAgainst(catalog: Catalog, mechanism: MechanismSource, wanted: Re
   return found;
 }
 
-function reasonsFor(mechanism: MechanismSource, { nodes, faults }: Requirements): readonly string[] {
+function reasonsFor(
+  mechanism: MechanismSource,
+  { nodes, faults }: Requirements,
+  settings: Recommendation['settings'] | null,
+): readonly string[] {
   const { guarantee, capabilities } = mechanism;
+  const absent = guarantee === 'approximate' ? [] : lacking(mechanism, NEEDS);
   const messages = messagesPerDecision(mechanism, nodes);
   const spare = survives(mechanism, nodes);
   const byzantineNote = capabilities.faults === 'byzantine' ? ', including Byzantine faults' : '';
   return [
     `provides ${GUARANTEE_NAMES[guarantee]}`,
+    ...(absent.length === 0 ? [] : [lackText(absent)]),
+    ...(settings == null ? [] : [timeoutsText(settings)]),
     `tolerates the failure of ${spare} of ${nodes} nodes${byzantineNote}`,
     ...(messages === null ? [] : [`sends about ${formatEstimate(messages)} messages per decision`]),
     `needs ${mebibytes(nodeMemoryOf(mechanism))} and ${coresOf(mechanism)} per node, plus memory for its data`,
@@ -189,6 +260,12 @@ function sortKeyOf(mechanism: MechanismSource, wanted: Requirements, problems: n
 function compare(a: readonly number[], b: readonly number[]): number {
   const first = a.findIndex((value, i) => value !== b[i]);
   return first < 0 ? 0 : (a[first] ?? 0) - (b[first] ?? 0);
+}
+
+/** Says which longer timeouts a mechanism needs, as a phrase like the other reasons. */
+export function timeoutsText(settings: Readonly<Record<string, number>>): string {
+  const values = Object.entries(settings).map(([key, value]) => `${key}: ${value}`);
+  return `needs longer timeouts in protocol.config: { ${values.join(', ')} }`;
 }
 
 const coresOf = ({ profile }: MechanismSource): string =>

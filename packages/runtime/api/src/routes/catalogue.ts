@@ -7,6 +7,7 @@ import {
   compareMechanisms as compare,
   effectiveConfig,
   offeredMechanism,
+  parseNeeds,
   parseTier,
   recommend,
   tierCovers,
@@ -80,10 +81,11 @@ export const compareMechanisms: Handler = async ({ parameters }, { catalog }) =>
 
 export const recommendMechanism: Handler = async ({ parameters }, { catalog }) => {
   const amount = (name: string): number | null => (parameters[name] === undefined ? null : Number(parameters[name]));
-  const { tier, consistency = 'order', faults = 'crash' } = parameters;
+  const { tier, needs, consistency = 'order', faults = 'crash' } = parameters;
   const mechanisms = recommend(catalog, {
     nodes: amount('nodes') ?? 3,
     consistency: consistency as Consistency,
+    needs: needs === undefined ? [] : parseNeeds(String(needs)),
     faults: faults as 'crash' | 'byzantine',
     failures: amount('failures') ?? 1,
     roundTripMs: amount('roundTripMs'),

@@ -131,6 +131,11 @@ export const CATALOGUE = {
         { type: 'string', enum: ['order', 'linearizable', 'causal', 'eventual', 'approximate'] },
         'order',
       ),
+      needs: query(
+        'What the application uses, separated by commas: `watches`, `transactions`, `leases`, `locks`, `elections` or `state-machine`.',
+        { type: 'string', maxLength: 200 },
+        'locks,watches',
+      ),
       faults: query(
         'Fault model to tolerate. Defaults to `crash`.',
         { type: 'string', enum: ['crash', 'byzantine'] },
@@ -143,6 +148,6 @@ export const CATALOGUE = {
       tier: query('The tier that is available to you.', { type: 'string', maxLength: 40 }, 'pro'),
     },
     answers: { 200: { description: 'All mechanisms with reasons, best match first.', schema: 'Recommendation' } },
-    errors: [codes.unknownTier],
+    errors: [codes.unknownTier, codes.invalidUsage],
   },
 } as const satisfies Readonly<Record<string, Operation>>;

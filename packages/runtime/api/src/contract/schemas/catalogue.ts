@@ -130,13 +130,14 @@ export const CATALOGUE_SCHEMAS: Readonly<Record<string, Schema>> = {
           tier: orNull(TIER),
           survives: count('Number of simultaneous node failures that it tolerates.'),
           messages: orNull(amount('Measured number of messages per decision, over all nodes.')),
+          settings: { ...CONFIG, description: 'The longer timeouts that the round-trip time needs.' },
           nearestIn: {
             ...TIER,
             description:
               'The requested or installed tier, on its nearest choice, unless the first mechanism fits in that tier.',
           },
         },
-        ['nearestIn'],
+        ['settings', 'nearestIn'],
       ),
       'Mechanisms that fit come first.',
     ),
