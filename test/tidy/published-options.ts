@@ -84,12 +84,12 @@ export function optionsParameters(project: Project, entryPoints: readonly string
   return found;
 }
 
-function isOwn({ declarations }: Symbol): boolean {
+export function isOwn({ declarations }: Symbol): boolean {
   return declarations.length === 0 || declarations.some(({ path }) => !path.includes('/node_modules/'));
 }
 
 /** Whether a type is an object, other than a class or an interface of the language or a dependency. */
-function isOwnObject(type: Type): boolean {
+export function isOwnObject(type: Type): boolean {
   if (type.isIntersectionType()) return !type.getTypes().some((part) => part.isIntrinsicType());
   const symbol = type.getSymbol();
   const isForeign =
@@ -97,7 +97,7 @@ function isOwnObject(type: Type): boolean {
   return type.isObjectType() && !isForeign;
 }
 
-function isHidden(declaration: Node): boolean {
+export function isHidden(declaration: Node): boolean {
   const { text } = declaration.getSourceFile();
   const start = declaration.getStart();
   const isTagged = text.slice(declaration.pos, start).includes('@internal');

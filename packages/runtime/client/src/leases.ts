@@ -96,7 +96,7 @@ export class Leases {
     return (await this.#store.execute({ type: 'leases' }, checkCallOptions('leases.list', options, QUERY))).leases;
   }
 
-  /** Stops renewing all leases of this client, and leaves them to expire. */
+  /** @internal Stops renewing all leases of this client, and leaves them to expire. */
   stopAll(): void {
     for (const lease of this.#kept) lease.stop();
   }

@@ -105,20 +105,22 @@ export interface StoreStatus {
 
 /** The changes to a range of keys. */
 export interface StoreWatch extends AsyncIterableIterator<KeyWatchBatch> {
-  /** Whether `next` has returned every change up to the node's current revision. */
+  /** @internal Whether `next` has returned every change up to the node's current revision. */
   readonly isSynced: boolean;
   /**
    * Resolves to true when there may be a batch, and to false once the watch has ended. Calling `ready` and then `poll`
    * has the effect of `next`, but lets the caller wait for memory before the changes are read.
+   * @internal
    */
   ready(): Promise<boolean>;
-  /** Returns the next batch, or null if there is none yet. */
+  /** @internal Returns the next batch, or null if there is none yet. */
   poll(): Promise<KeyWatchBatch | null>;
   /** @internal Like `poll`, but it leaves the values in the store, from where the `reader` can get them. */
   pollEntries(reader: () => StoreReader): Promise<RecordBatch<StoredEntry> | null>;
   /**
    * Returns at once the next whole revisions that take at most `maxBytes`, or null if the watch must be polled instead.
    * Its changes are shared with other watches, so they must not be modified.
+   * @internal
    */
   takeSmall(maxBytes: number): KeyWatchBatch | null;
 }
@@ -172,7 +174,7 @@ export class NodeStore {
     return this.#node.isMember && this.#node.member.state.machine instanceof Store;
   }
 
-  /** Whether the mechanism holds the keys itself, and answers gets, lists and deletes. */
+  /** @internal Whether the mechanism holds the keys itself, and answers gets, lists and deletes. */
   get isKeyed(): boolean {
     return this.#node.isMember && isKeyed(this.#node.member.deps.plugin);
   }
@@ -191,7 +193,7 @@ export class NodeStore {
     return this.#limits.limits;
   }
 
-  /** Whether the store is available and loaded, and the node is running. */
+  /** @internal Whether the store is available and loaded, and the node is running. */
   get isReadable(): boolean {
     return this.#node.ended === null && this.isAvailable && this.#store().isUsable;
   }

@@ -216,7 +216,7 @@ export class Node {
     return this.#epochs.run();
   }
 
-  /** Calls `load` and then `run`. */
+  /** @internal Calls `load` and then `run`. */
   async start(): Promise<void> {
     await this.load();
     await this.run();
@@ -536,7 +536,7 @@ export class Node {
     return this.#notifier.until(condition, timeoutMs);
   }
 
-  /** Stops the mechanism as a crash would, losing unflushed writes, and restarts it from its durable state. */
+  /** @internal Stops the mechanism as a crash would, losing unflushed writes, and restarts it from its disk. */
   async restart(): Promise<void> {
     if (this.ended !== null) throw this.ended;
     await this.#epochs.restart();

@@ -102,10 +102,10 @@ export interface ClientHandler {
 
 /** A watch whose events can stay at their source until the client has room for them. */
 export interface PacedWatch<Event> extends AsyncIterableIterator<Event> {
-  /** Resolves with true when there may be an event, and with false once the watch has ended. */
+  /** @internal Resolves with true when there may be an event, and with false once the watch has ended. */
   ready(): Promise<boolean>;
-  /** Returns the next event, or null if there is none yet. */
+  /** @internal Returns the next event, or null if there is none yet. */
   poll(): Promise<Event | null>;
-  /** Returns the next event at once if it is known to take at most `maxBytes`, and otherwise null. */
+  /** @internal Returns the next event at once if it is known to take at most `maxBytes`, and otherwise null. */
   takeSmall?(maxBytes: number): Event | null;
 }
