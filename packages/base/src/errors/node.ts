@@ -52,7 +52,7 @@ export const NODE_ERRORS = {
     title: 'Member has no valid signing key',
     cause:
       'The mechanism signs its messages, but a member has no public key, or one that does not match its signing key. Under any mechanism, the public key given for a new member must match its signing key.',
-    hint: 'Run hypersync certs, which creates a signing key for each node and sets public_key for each peer in its configuration. Restart the members with these keys, and try again. createNode takes them as configFile, or as signingKey and the publicKey of each peer.',
+    hint: 'Run hypersync certs, which creates a signing key for each node and sets public_key for each peer in its configuration. Restart the members with these keys, and try again. An application passes that file to createNode(), or passes signingKey and the publicKey of each peer.',
     exit: 78,
     http: 409,
   },

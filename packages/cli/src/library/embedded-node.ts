@@ -91,7 +91,7 @@ export async function serveNode(
     throw new HyperSyncError(
       codes.invalidConfiguration,
       `${options.configFile} configures node "${configuration.nodeId}", but this is node "${node.id}".`,
-      { hint: 'Pass the same configFile to createNode and serveNode.' },
+      { hint: 'Pass the same file to createNode() and serveNode().' },
     );
   const configured = embeddedServeOptions(configuration, options.configFile, options);
   return serveEmbeddedNode(node, { ...configured, ...withoutUndefined(options) }, catalog);

@@ -3,7 +3,6 @@ import { expect, it } from 'vitest';
 import { SPELLINGS } from '../../src/command-line/spellings.ts';
 import { convertDurations } from '../../src/commands/serve.ts';
 import { settingSources } from '../../src/configuration.ts';
-import type { Environment } from '../../src/environment.ts';
 import { commandTree } from '../../src/program.ts';
 import { program } from '../program.ts';
 
@@ -36,7 +35,7 @@ it('explains every setting of serve', async () => {
 
 it('passes durations to the settings that count days or seconds', () => {
   const flags = convertDurations({ auditRetention: '48h', governanceEpochLength: '10m' });
-  expect(settingSources({ env: {}, cwd: '/' } as Environment, null, flags).flags).toMatchObject({
+  expect(settingSources({ env: {}, cwd: '/' }, null, flags).flags).toMatchObject({
     'audit-retention-days': '2',
     'governance-epoch-seconds': '600',
   });

@@ -2,7 +2,7 @@ import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFil
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '@hypersync/base';
-import { connect } from '@hypersync/client';
+import { connect, type PemCredentials } from '@hypersync/client';
 import { freePort } from '@hypersync/network';
 import { newSigningKey, publicKeyOf } from '@hypersync/server/configuration';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -48,7 +48,7 @@ it('a cluster from the files of certs migrates to pbft', async () => {
   const [node] = await Promise.all(IDS.map((id) => start({ host, configFile: join(folder, id, 'node.yaml') })));
   await node!.propose({ key: 'kept', value: 'yes' }, PATIENT);
   await expectMigration(node!);
-}, 90_000);
+});
 
 it('a cluster without keys migrates to pbft once its members have restarted with keys, as the refusal says', async () => {
   const members = await freeAddresses(IDS);
@@ -78,7 +78,7 @@ it('a cluster without keys migrates to pbft once its members have restarted with
     .poll(async () => (await nodes[0]!.migration.plan({ mechanism: 'pbft' })).problem, { timeout: 20_000 })
     .toBeNull();
   await expectMigration(nodes[0]!);
-}, 120_000);
+});
 
 it("serveNode takes the file's credentials, and options override the file", async () => {
   const folder = await certs(['n1'], '--clients', 'app=write');
@@ -90,15 +90,15 @@ it("serveNode takes the file's credentials, and options override the file", asyn
   const [ca, certificate, key] = ['ca.crt', 'client.crt', 'client.key'].map((name) =>
     readFileSync(join(folder, 'clients', 'app', name), 'utf8'),
   ) as [string, string, string];
-  const put = async (credentials: { ca: string }): Promise<unknown> => {
+  const put = async (credentials: PemCredentials): Promise<unknown> => {
     const client = connect({ addresses: [services.clientAddress!], credentials });
     onTestFinished(() => client.close());
     return client.kv.put('a', 'b');
   };
-  await put({ ca, ...{ certificate, key } });
+  await put({ ca, certificate, key });
   await expect(put({ ca })).rejects.toThrow(/token|certificate/);
   expect(existsSync(join(folder, 'n1', 'data', 'audit'))).toBe(true);
-}, 60_000);
+});
 
 it('serveNode opens the API if the file says so, and refuses the file of another member', async () => {
   const configFile = join(await certs(['n1'], '--open-api'), 'n1', 'node.yaml');
@@ -108,7 +108,7 @@ it('serveNode opens the API if the file says so, and refuses the file of another
   expect((await fetch(`${services.apiUrl}/v1/cluster`)).status).toBe(200);
   const other = join(await certs(['n2']), 'n2', 'node.yaml');
   await expect(serveNode(node, { host, configFile: other })).rejects.toThrow('configures node "n2"');
-}, 60_000);
+});
 
 it('createNode refuses a file that it cannot honor', async () => {
   const folder = await certs(['n1', 'n2']);

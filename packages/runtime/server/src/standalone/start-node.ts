@@ -77,7 +77,7 @@ export async function startStandaloneNode(
 ): Promise<StandaloneNode | null> {
   const { host, catalog, root, env, signal, onReload } = deps;
   const dataDir = dataDirOf(root, configuration);
-  const options = { ...nodeOptions(host, configuration, dataDir, env), plan: planForProcess() };
+  const options = { ...nodeOptions(host, configuration, dataDir, env), plan: planForProcess(), holdsLock: true };
 
   await using opened = new AsyncDisposableStack();
   opened.defer(await lockDataFolder(dataDir));
@@ -121,7 +121,6 @@ export async function startStandaloneNode(
     ...options,
     ...bootstrapMembersOf(named),
     ...selection,
-    holdsLock: true,
     credentials: access.credentials,
     check: access.check,
     ...(traces === null ? {} : { traces }),
