@@ -97,6 +97,14 @@ describe('the API over a cluster', () => {
     expect(body['code']).toBe('HS-2013');
   });
 
+  it('recommends by needs and round-trip time, and refuses an unknown need', async () => {
+    const recommend = (query: string) => ask(running.apis[0]!, `/v1/recommendation?consistency=linearizable&${query}`);
+    const { body } = await recommend('needs=locks&roundTripMs=150');
+    const settings = { electionTimeoutMs: 2000, heartbeatIntervalMs: 200 };
+    expect(body).toHaveProperty(['mechanisms', 0], expect.objectContaining({ mechanism: 'raft', settings }));
+    expect(await recommend('needs=queues')).toMatchObject({ status: 400 });
+  });
+
   it('lets the plugin validate a configuration', async () => {
     const validate = (config: object) =>
       ask(running.apis[0]!, '/v1/mechanisms/raft/validate', { body: { config, nodes: 3 } });
