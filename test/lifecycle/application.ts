@@ -1,5 +1,6 @@
 import type { KeyedValues } from '@hypersync/interface';
-import { KeyValue, type StateMachine } from '@hypersync/state';
+import { encodeWrite } from '@hypersync/kv-model';
+import { KeyValue, type CommandContext, type StateMachine } from '@hypersync/state';
 
 const CHUNK_BYTES = 256;
 
@@ -7,8 +8,8 @@ const CHUNK_BYTES = 256;
 export class Application implements StateMachine {
   readonly #keys = new KeyValue();
 
-  apply(command: Uint8Array): Uint8Array | null {
-    return this.#keys.apply(command);
+  apply(value: Uint8Array, { key }: CommandContext): Uint8Array | null {
+    return this.#keys.apply(key === null ? value : encodeWrite({ key, value }));
   }
 
   read(key: string): readonly Uint8Array[] {

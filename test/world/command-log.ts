@@ -1,6 +1,6 @@
 import type { KeyedValues } from '@hypersync/interface';
 import { decodeWrite } from '@hypersync/kv-model';
-import type { StateMachine } from '@hypersync/state';
+import type { CommandContext, StateMachine } from '@hypersync/state';
 
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 
@@ -11,8 +11,8 @@ const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 export class CommandLog implements StateMachine {
   commands: string[] = [];
 
-  apply(command: Uint8Array): null {
-    this.commands.push(decodeWrite(command)?.key ?? text(command));
+  apply(command: Uint8Array, { key }: CommandContext): null {
+    this.commands.push(key ?? decodeWrite(command)?.key ?? text(command));
     return null;
   }
 

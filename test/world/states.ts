@@ -1,4 +1,4 @@
-import { KeyValue, Store } from '@hypersync/state';
+import { KeyValue, Store, type Application } from '@hypersync/state';
 import type { Node } from '../../packages/runtime/host/src/node/node.ts';
 import { StreamingCommandLog, type CommandLog } from './command-log.ts';
 import type { WorldOptions } from './world.ts';
@@ -20,7 +20,7 @@ export function commandsOf({ member: { state } }: Node): readonly string[] | nul
   const { machine } = state;
   if (state.isLoading) return null;
   if (machine instanceof KeyValue) return machine.entries().map(({ key }) => key);
-  if (!(machine instanceof Store)) return (machine as CommandLog).commands;
+  if (!(machine instanceof Store)) return ((machine as Application).own as CommandLog).commands;
   if (!machine.isUsable) return null;
   const entries = machine.state.keyspace.scan({ from: '', to: null }).toArray();
   entries.sort(([, a], [, b]) => a.modRevision - b.modRevision);

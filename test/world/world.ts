@@ -37,6 +37,7 @@ import { SimulatedDataDirectory, type NodeRun } from './data-directory.ts';
 import type { HostFiles, NodeFile, SimulatedHost } from './host.ts';
 import { openRealm, simulatedKeys } from './machine.ts';
 import { mechanismsAt, type Installed, type Tuning } from './mechanisms.ts';
+import { followApplication } from '../../packages/runtime/host/src/service/follow-application.ts';
 import { SimulatedNetwork } from './network.ts';
 import { actAsEarlierRelease } from './old-epochs.ts';
 import { Oracle } from './oracle.ts';
@@ -64,7 +65,7 @@ export interface WorldOptions extends Partial<Conditions>, Tuning {
   readonly mechanisms: readonly string[];
   readonly nodes: readonly NodeId[];
   /** The default is the built-in key-value store. */
-  readonly machine?: () => StateMachine;
+  readonly machine?: (host: string) => StateMachine;
   /** The default is weight 1 and no public key, so that the member signs no epoch certificate. */
   readonly member?: (id: NodeId) => Partial<ClusterMember>;
   /** A public key that matches no node's signing key. Every other key matches that of any node. */
@@ -316,7 +317,7 @@ export class World {
     const deps = {
       host,
       self: file.id,
-      machine: this.#newMachine(),
+      machine: this.#options.machine?.(id) ?? new KeyValue(),
       plan: this.#planOf(id),
       realms,
       random: this.#random,
@@ -408,7 +409,8 @@ export class World {
     const { simulation } = this;
     const { name, file, directory } = host;
     const installed = this.installedAt(name);
-    const { epoch, ledger } = directory.latest?.genesis ?? this.firstEpoch(file);
+    const machine = this.#options.machine?.(name) ?? new KeyValue();
+    const { epoch, ledger } = directory.latest?.genesis ?? this.firstEpoch(file, machine);
     const raising = new DisposableStack();
     const node = new Node(
       {
@@ -433,7 +435,7 @@ export class World {
             simulation,
             members.filter(({ publicKey }) => publicKey === wrongKey).map(({ id }) => id),
           ),
-        machine: this.#newMachine(),
+        machine,
         plan: this.#planOf(name),
         ...(geometry && { geometry }),
         time: timeAt(this.#options.clockRates?.[name] ?? 1),
@@ -449,6 +451,7 @@ export class World {
     );
     if (isOldEpoch(epoch) && !this.upgraded.has(name)) actAsEarlierRelease(node);
     else if (isOldEpoch(epoch)) raising.use(new Raise(node, () => this.#saveBackup(host, nodeRun)));
+    if (reporting && !(machine instanceof KeyValue)) raising.use(followApplication(node, machine));
     await node.load().catch(async (thrown: unknown) => {
       await node.stop({ drainMs: 0 });
       throw thrown;
@@ -465,18 +468,18 @@ export class World {
   }
 
   /** Returns the epoch that a node founds from its configuration. */
-  firstEpoch({ id, peers, mechanism }: NodeFile): Pick<Genesis, 'epoch' | 'ledger'> {
+  firstEpoch(
+    { id, peers, mechanism }: NodeFile,
+    machine = this.#options.machine?.(id),
+  ): Pick<Genesis, 'epoch' | 'ledger'> {
     const { featureVersion = FEATURE_VERSION, store, governance, mechanisms } = this.#options;
     const plugin = this.installedAt(id).host.plugin(mechanism);
     const config = mechanism === mechanisms[0] ? this.#options.config : {};
     const members = peers.map((peer) => this.member(peer));
-    const newest = firstRecord(plugin, members, { config, store });
-    const epoch = isOldEpoch({ featureVersion }) ? atOldVersion(newest, featureVersion) : newest;
+    const isOld = isOldEpoch({ featureVersion });
+    const first = firstRecord(plugin, members, isOld ? { config, store } : { config, store, featureVersion, machine });
+    const epoch = isOld ? atOldVersion(first, featureVersion) : first;
     return governEpoch(withGovernance(epoch, plugin.descriptor, null, governance), plugin.descriptor, null);
-  }
-
-  #newMachine(): StateMachine {
-    return this.#options.machine?.() ?? new KeyValue();
   }
 
   #newStorageId(): string {

@@ -110,6 +110,21 @@ export const NODE_ERRORS = {
     exit: 65,
     http: 410,
   },
+  'HS-2064': {
+    title: "The application's state machine has failed",
+    cause: 'A method of the state machine that the application registered threw, or returned what it must not.',
+    hint: "Fix the application's code, and start the member again. The error's cause has the stack. No data is lost.",
+    exit: 70,
+    http: 500,
+  },
+  'HS-2065': {
+    title: 'State machine does not fit the cluster',
+    cause:
+      'The node has no state machine, has that of another application, or lacks the version of the rules that the cluster uses.',
+    hint: 'Start the node with the code that the other members run.',
+    exit: 78,
+    http: 409,
+  },
   'HS-2090': {
     title: 'Member cannot lead',
     cause: 'The node that should become the leader is not a member, or is unreachable, behind or failed.',
@@ -150,6 +165,8 @@ export const NODE_CODES = {
   watchInterrupted: 'HS-2061',
   invalidProof: 'HS-2062',
   sessionLost: 'HS-2063',
+  applicationFailed: 'HS-2064',
+  applicationMismatch: 'HS-2065',
   unfitLeader: 'HS-2090',
   leaderNotMoved: 'HS-2091',
   tooFewAuthorizers: 'HS-2092',

@@ -5,12 +5,14 @@ export {
   startCluster,
   type Cluster,
   type ClusterOptions,
+  type CommandContext,
   type Committed,
   type CreateNodeOptions,
   type Host,
   type MultiSignatureDriver,
   type NewNode,
   type Node,
+  type RulesContext,
   type StateMachine,
 } from '@hypersync/host';
 export { parseTokens } from '@hypersync/api';

@@ -34,7 +34,7 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
     membership: 'none',
     snapshot: 'state',
     stop: 'frontier',
-    maxFeatureVersion: 5,
+    maxFeatureVersion: 6,
     keyed: { watch: true },
     continues: { fixedSettings: [], salvages: true },
   },

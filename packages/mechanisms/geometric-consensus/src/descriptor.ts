@@ -29,7 +29,7 @@ export const DESCRIPTOR: Descriptor<'approximate'> = {
     membership: 'none',
     snapshot: 'state',
     stop: 'frontier',
-    maxFeatureVersion: 5,
+    maxFeatureVersion: 6,
     exports: true,
   },
   api: seriesApi(),

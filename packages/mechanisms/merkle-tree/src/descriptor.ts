@@ -30,7 +30,7 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
     membership: 'none',
     snapshot: 'state',
     stop: 'frontier',
-    maxFeatureVersion: 5,
+    maxFeatureVersion: 6,
     keyed: { watch: true },
     continues: { fixedSettings: ['authentication'], salvages: true },
   },

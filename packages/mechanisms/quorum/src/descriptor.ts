@@ -28,7 +28,7 @@ export const descriptor: Descriptor<'register'> = {
     snapshot: 'state',
     stop: 'frontier',
     keyed: { watch: false },
-    maxFeatureVersion: 5,
+    maxFeatureVersion: 6,
   },
   limits: {
     stateBytes: { setting: 'maxBytes', default: DEFAULT_MAX_BYTES },

@@ -27,6 +27,6 @@ export const descriptor: Descriptor<'total-order'> = {
     membership: 'joint',
     snapshot: 'log',
     stop: 'stop-sign',
-    maxFeatureVersion: 5,
+    maxFeatureVersion: 6,
   },
 };

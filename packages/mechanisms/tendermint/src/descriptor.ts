@@ -28,6 +28,6 @@ export const DESCRIPTOR: Descriptor<'total-order'> = {
     membership: 'none',
     snapshot: 'log',
     stop: 'stop-sign',
-    maxFeatureVersion: 5,
+    maxFeatureVersion: 6,
   },
 };

@@ -29,7 +29,7 @@ export const DESCRIPTOR: Descriptor<'causal'> = {
     membership: 'epoch',
     snapshot: 'state',
     stop: 'frontier',
-    maxFeatureVersion: 5,
+    maxFeatureVersion: 6,
     keyed: { watch: true },
     continues: { fixedSettings: ['authentication'], salvages: true },
   },

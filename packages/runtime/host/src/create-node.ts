@@ -13,6 +13,7 @@ import { isLogLost } from './datadir/recovery-steps.ts';
 import { canRejoin, isBeingSetAside, setAside, withSetAside } from './datadir/set-aside.ts';
 import { keyRingFrom } from './driver/key-ring.ts';
 import { checkStateMachine } from './embedded/check-machine.ts';
+import { reserveMachine, untilCurrent, warnOfApplication } from './embedded/start-application.ts';
 import type { Epoch, Genesis } from './epoch/epoch.ts';
 import { firstRecord } from './epoch/first-epoch.ts';
 import type { GovernanceSettings } from './epoch/governance-record.ts';
@@ -33,6 +34,7 @@ import { systemTime, type Time } from './primitives/time.ts';
 import { recoverNode } from './recovery/recover-node.ts';
 import { recorderIn } from './replay/replay-node.ts';
 import type { RetryPolicy } from './requests/retry.ts';
+import { followApplication } from './service/follow-application.ts';
 import type { Traces } from './telemetry/traces.ts';
 import type { AdmittedPlugin } from './plugins/admission.ts';
 import { isOldEpoch } from './epoch/old-rules.ts';
@@ -105,7 +107,7 @@ export interface CreateNodeOptions extends BootstrapOptions {
   readonly eventBuffer?: number;
   /**
    * Called synchronously with every event, in order and before other subscribers, from the start of the node. It must
-   * return quickly and must not throw.
+   * return quickly and must not throw. Without it, a state machine's faults are printed as warnings of the process.
    */
   readonly witness?: (event: NodeEvent) => void;
   /** @internal */
@@ -121,7 +123,12 @@ export interface NewNode {
    * exists.
    */
   registerStateMachine(machine: StateMachine): void;
-  /** Starts listening, then resumes from the data directory, or bootstraps or joins the cluster if that is empty. */
+  /**
+   * Starts listening, then resumes from the data directory, or bootstraps or joins the cluster if that is empty. With a
+   * registered state machine, it resolves when the state is current, unless no quorum appears within a few seconds.
+   *
+   * @throws HS-2064 if the state machine fails, and HS-2065 if it does not fit the cluster.
+   */
   start(): Promise<Node>;
   /**
    * Forces a new cluster from this node's data after a majority is permanently lost. Call it once, before `start`. The
@@ -212,15 +219,16 @@ export function createNode(options: CreateNodeOptions): NewNode {
     },
     async start() {
       using lock = new DisposableStack();
-      if (options.holdsLock !== true) lock.defer(await lockDataFolder(options.dataDir));
+      hasStarted = true;
       // The lock passes to the node only once that has started, because a second attempt may need it.
       let held: Disposable | undefined = undefined;
+      if (options.holdsLock !== true) lock.defer(await lockDataFolder(options.dataDir));
+      lock.defer(reserveMachine(machine));
       const node = await startOrRejoin({ ...options, plan: options.plan ?? planForProcess() }, machine, {
         release: () => held?.[Symbol.dispose](),
         onTransport: (opened) => void (transport = opened),
       });
       held = lock.move();
-      hasStarted = true;
       return node;
     },
     async recover(consent = {}) {
@@ -270,6 +278,8 @@ async function start(
   { release, onTransport }: StartHooks,
 ): Promise<Node> {
   const { host, nodeId: self, plan, random = systemRandom, check = new CertificateCheck() } = options;
+  const isApplication = !(machine instanceof KeyValue);
+  const { witness = isApplication ? warnOfApplication : undefined } = options;
   const signingKey = signingKeyOf(options);
   const addresses = new Map(options.peers.map(({ id, address }) => [id, address]));
   const realms = realmSource(host.parts, options.limits ?? {}, 'per-node', plan.limit);
@@ -285,7 +295,7 @@ async function start(
   const identity = await identitySettingsOf(options, latest === null);
   // `admit` skips the minimum size of a cluster if it gets null, which stands for an epoch that has already started.
   const isFounding = latest === null && identity.clusterFile.found === null;
-  const first = latest?.genesis ?? firstEpoch(options, isFounding && options.joins !== true);
+  const first = latest?.genesis ?? firstEpoch({ ...options, machine }, isFounding && options.joins !== true);
   const { epoch, ledger } = first;
   // The configured peers of a joining node may include the member that it replaces, so only the node itself is checked
   // here. The migration that adds the node checks the size of the cluster.
@@ -320,7 +330,7 @@ async function start(
       plan,
       time: timeWithin(options.clockErrorMs ?? 100),
       random,
-      ...(options.witness === undefined ? {} : { onEvent: options.witness }),
+      ...(witness === undefined ? {} : { onEvent: witness }),
       autoRestart: true,
       reporting: { runtimeVersion: host.runtimeVersion, address: options.advertisedAddress ?? options.bindAddress },
       ...(options.patience === undefined ? {} : { retryPolicy: options.patience }),
@@ -332,14 +342,19 @@ async function start(
   // Until a blank node enters an epoch, the members in its configuration count.
   check.setCluster(clusterKeysOf(first));
   followClusterKeys(node, check);
-  return launch(node, () => raiseOldEpochs(node, epoch, options.dataDir, opened));
+  return launch(node, async () => {
+    await raiseOldEpochs(node, epoch, options.dataDir, opened);
+    if (isApplication) opened.use(followApplication(node, machine));
+    await node.start();
+    // The caller of a node that joins may be the one who adds it.
+    if (isApplication && (latest !== null || options.joins !== true)) await untilCurrent(node, !isFounding);
+  });
 }
 
-/** Prepares a node and starts it, or stops it again if either fails. */
-async function launch(node: Node, prepare: () => Promise<void>): Promise<Node> {
+/** Starts a node, or stops it again if that fails. */
+async function launch(node: Node, run: () => Promise<void>): Promise<Node> {
   try {
-    await prepare();
-    await node.start();
+    await run();
     return node;
   } catch (thrown) {
     // A worker or listener that is still open would keep the process alive, and a service manager would then not
@@ -407,7 +422,10 @@ function networkOf(
  * @param mayFound Whether the node may found a cluster. Any other node takes its cluster's feature version, so a
  * configuration from before the raise still fits.
  */
-function firstEpoch(options: CreateNodeOptions, mayFound: boolean): Pick<Genesis, 'epoch' | 'ledger'> {
+function firstEpoch(
+  options: CreateNodeOptions & { readonly machine: StateMachine },
+  mayFound: boolean,
+): Pick<Genesis, 'epoch' | 'ledger'> {
   const plugin = options.host.plugin(options.mechanism);
   const { descriptor } = plugin;
   const epoch = firstRecord(plugin, membersOf(options), mayFound ? options : { ...options, featureVersion: undefined });

@@ -67,7 +67,7 @@ export {
   type SnapshotEntry,
   type SnapshotHead,
 } from '@hypersync/state';
-export type { StateMachine } from '@hypersync/state';
+export type { CommandContext, RulesContext, StateMachine } from '@hypersync/state';
 export type { LogPosition } from '@hypersync/kv-model';
 export type { WatchItem } from './telemetry/watch-buffer.ts';
 export { watchNode } from './service/watch.ts';

@@ -63,6 +63,12 @@ export const FEATURES = {
   /** An etcd lease gets an alternative store ID if another lease has its first. */
   alternativeStoreIds: 5,
 
+  /**
+   * The epoch record names the application and the version of its rules. The application's state is kept in
+   * checkpoints even if it does not stream, and its commands can have keys.
+   */
+  applicationRecords: 6,
+
   // Plugins cannot import this package, so the interface defines their rows.
   ...MECHANISM_FEATURES,
 } as const;

@@ -3,7 +3,7 @@
  * the same runtime, so the ABI has no version. Requests and replies use the binary codec of `@hypersync/interface`
  * (`AbiWriter` and `AbiReader`).
  */
-import { MECHANISM_FEATURES, type MechanismInit } from '@hypersync/interface';
+import type { MechanismInit } from '@hypersync/interface';
 
 /**
  * The operations that the host can call. Each call passes an operation and the request's length, and returns the
@@ -49,8 +49,8 @@ export interface CheckRequest {
   readonly featureVersion: number;
 }
 
-/** The newest cluster feature version that makes a difference to a mechanism. */
-export const NEWEST_FEATURE_VERSION: number = /* @__PURE__ */ Math.max(...Object.values(MECHANISM_FEATURES));
+/** The newest cluster feature version. */
+export const NEWEST_FEATURE_VERSION = 6;
 
 /** See `OPERATIONS.rehearse`. It is a key of the image, which the preludes of released runtimes ignore. */
 export const WARM_UP_ONLY = 'warm-up-only';

@@ -4,7 +4,7 @@ export { CheckpointLog } from './checkpoint/checkpoint-log.ts';
 export { decodeCheckpoint, encodeCheckpoint, isSameCheckpoint, type Checkpoint } from './checkpoint/checkpoint.ts';
 export { damagedBlob, isUnrepairable, unrepairableError, type Damage } from './checkpoint/damage.ts';
 export { DirectoryBlobs } from './checkpoint/directory-blobs.ts';
-export { streamedPersistence, type Persistence } from './checkpoint/persistence.ts';
+export { applicationPersistence, captureApplication, type Persistence } from './checkpoint/persistence.ts';
 export { digestOfCommand, PART_BYTES } from './kv/commands/command-parts.ts';
 export { decodeCommand, encodeCommand, isCommand, isSlice, MAX_RENEWALS, type Command } from './kv/commands/command.ts';
 export { decodePlainPut } from './kv/commands/put-result.ts';
@@ -32,6 +32,18 @@ export {
 export type { EpochRules, StoreState } from './kv/store-state.ts';
 export { Store } from './kv/store.ts';
 export type { RecordBatch, WatcherOptions } from './kv/watches/watchers.ts';
+export { CHECKPOINT_REQUEST, encodePlainCommand } from './machine/application-commands.ts';
+export {
+  applicationBuildOf,
+  firstApplicationRecord,
+  isApplicationBuild,
+  isApplicationRecord,
+  requireApplication,
+  sharedApplicationRecord,
+  type ApplicationBuild,
+  type ApplicationRecord,
+} from './machine/application-record.ts';
+export { Application, isApplicationFault, type ApplicationRules } from './machine/application.ts';
 export { boundSequence, SEQUENCES_PER_SESSION } from './machine/dedup/bound-sequence.ts';
 export { KeyValue, CHANGED, UNCHANGED } from './machine/key-value.ts';
 export { resultGone, resultOf, wasDecided, wasEvictedEarly, type OperationId } from './machine/operation-results.ts';
@@ -63,7 +75,14 @@ export {
   type SnapshotEntry,
   type SnapshotHead,
 } from './machine/saved-state.ts';
-export { BuiltInMachine, isStreaming, type StateMachine } from './machine/state-machine.ts';
+export {
+  BuiltInMachine,
+  isStreaming,
+  type CommandContext,
+  type Machine,
+  type RulesContext,
+  type StateMachine,
+} from './machine/state-machine.ts';
 export { encodeOffer, isOffer } from './machine/state-offers.ts';
 export { complete, Slice, type Work } from './machine/work.ts';
 export type { StoredEntry } from './reads/held-log.ts';

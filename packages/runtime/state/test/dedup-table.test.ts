@@ -6,7 +6,7 @@ import { resultOf, wasEvictedEarly } from '../src/machine/operation-results.ts';
 import { DedupTable, EVICTED_EARLY } from '../src/machine/dedup-table.ts';
 import { RESULT_DROPPED, SEQUENCE_REUSED, WINDOW_OPERATIONS } from '../src/machine/dedup/retention.ts';
 import { ReplicatedState } from '../src/machine/replicated-state.ts';
-import type { StateMachine } from '../src/machine/state-machine.ts';
+import type { Machine } from '../src/machine/state-machine.ts';
 
 const BOUND_ID = 2 ** 52 + 7;
 
@@ -92,7 +92,7 @@ it('at feature version 2, evicts and encodes as release 0.2.0 does, and remember
 describe.for([2, 3])('the result for a client of a custom state machine at feature version %i', (version) => {
   function stateWith(operations: readonly (readonly [session: number, sequence: number, resultKiB: number])[]) {
     const apply = ([kiB]: Uint8Array): Uint8Array | null => (kiB === 0 ? null : new Uint8Array(1024 * kiB!));
-    const state = new ReplicatedState({ apply } as unknown as StateMachine);
+    const state = new ReplicatedState({ apply } as unknown as Machine);
     state.enter(1, true, version);
     state.resume(0, Uint8Array.of(0));
     for (const [i, [session, sequence, kiB]] of operations.entries())

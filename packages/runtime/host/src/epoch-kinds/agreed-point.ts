@@ -1,6 +1,6 @@
 /** @file The epochs of approximate agreement. Their state is a point, which each member carries into the next. */
 import { NO_SESSION_ID, type Descriptor, type KeyedValues } from '@hypersync/interface';
-import { DEFAULT_KEY, Store, type StateMachine } from '@hypersync/state';
+import { DEFAULT_KEY, Store, type Machine } from '@hypersync/state';
 import { outcomeOf } from '../driver/outcome-listener.ts';
 import { exportsState } from '../plugins/requests.ts';
 import { asPlainEntries, scanEntries, withoutTypes } from './entries.ts';
@@ -41,7 +41,7 @@ export const AGREED_POINT: EpochKind = {
  * Returns the entries that may hold a point. The built-in store may be too large to read, and only one of its keys can
  * hold a point.
  */
-function takeFrom(machine: StateMachine): readonly KeyedValues[] {
+function takeFrom(machine: Machine): readonly KeyedValues[] {
   if (!(machine instanceof Store)) return machine.entries?.() ?? [];
   const values = machine.read(DEFAULT_KEY);
   return values.length === 0 ? [] : [{ key: DEFAULT_KEY, values }];

@@ -12,7 +12,7 @@ import type {
   StateEntry,
 } from '@hypersync/interface';
 import type { Realm } from '@hypersync/sandbox';
-import type { ReplicatedState, StateMachine } from '@hypersync/state';
+import type { ReplicatedState, Machine } from '@hypersync/state';
 import type { NodeDriver } from '../driver/node-driver.ts';
 import type { Convicted } from '../epoch/convictions.ts';
 import type { Epoch, EpochEntry, Genesis, TransferredState } from '../epoch/epoch.ts';
@@ -141,10 +141,10 @@ interface TakingOver {
   /** Checks before the present epoch ends whether this member's state would fit. */
   fitProblem(member: Replica, next: Successor): Promise<string | null>;
   /** Checks the application's final state. All members get the same result, so it can undo a migration. */
-  importProblem(machine: StateMachine, next: Successor): string | null;
+  importProblem(machine: Machine, next: Successor): string | null;
   maxValueBytes(epoch: Epoch): number;
   /** Returns the entries that the mechanism takes over from the application's state. */
-  takeFrom(machine: StateMachine): readonly KeyedValues[];
+  takeFrom(machine: Machine): readonly KeyedValues[];
   /**
    * Returns the contents of a member's first disk, or null if that stays empty.
    *

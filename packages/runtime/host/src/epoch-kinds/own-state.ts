@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { codes, formatSize, HyperSyncError, LIMITS } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { DurableImage, KeyedValues, MechanismInit } from '@hypersync/interface';
-import { bytesOfKey, Store, type StateMachine } from '@hypersync/state';
+import { bytesOfKey, Store, type Machine } from '@hypersync/state';
 import { canContinueWith } from '../epoch/lineage.ts';
 import { importState } from '../epoch/state-import.ts';
 import { stateCapacity, stateLimitOf } from '../plugins/state-capacity.ts';
@@ -130,7 +130,7 @@ async function loweredLimitProblem(member: Replica, { epoch }: Successor): Promi
 }
 
 /** Checks the built-in store without loading it. The mechanism may still refuse the import. */
-function importProblem(machine: StateMachine, { epoch: { config }, descriptor }: Successor): string | null {
+function importProblem(machine: Machine, { epoch: { config }, descriptor }: Successor): string | null {
   if (!(machine instanceof Store)) return null;
   const { keyspace } = machine.state;
   const { keys, bytes } = keyspace.usage;

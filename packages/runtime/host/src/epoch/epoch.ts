@@ -20,10 +20,13 @@ import {
   type Lineage,
   type NodeId,
 } from '@hypersync/interface';
+import { NEWEST_FEATURE_VERSION } from '@hypersync/sandbox';
 import {
   decodeCheckpoint,
   encodeCheckpoint,
+  isApplicationRecord,
   STORE_SETTING_RANGES,
+  type ApplicationRecord,
   type Checkpoint,
   type StoreSettings,
 } from '@hypersync/state';
@@ -81,6 +84,8 @@ export interface Epoch extends EpochIdentity {
   readonly featureVersion?: number;
   /** The settings of the built-in store that differ from the defaults. */
   readonly store?: Partial<StoreSettings>;
+  /** Present if the cluster replicates an application's state machine, from feature version 6 on. */
+  readonly application?: ApplicationRecord;
   /** Present if governance is enabled. */
   readonly governance?: GovernanceRecord;
   /** Present if unattended upgrades are enabled. */
@@ -92,7 +97,7 @@ export interface Epoch extends EpochIdentity {
 }
 
 /** The newest feature version that this runtime supports. New clusters start with it. */
-export const FEATURE_VERSION = 5;
+export const FEATURE_VERSION: number = NEWEST_FEATURE_VERSION;
 
 /** The greatest length that a member has reported for its write-ahead log, and the run that reported it. */
 export type LogMark = Readonly<{
@@ -221,6 +226,7 @@ const hasEpochFields = record<Omit<Epoch, keyof EpochIdentity>>({
   members: list(isClusterMember),
   featureVersion: optional(isPositiveInteger),
   store: optional(isStoreSettings),
+  application: optional(isApplicationRecord),
   governance: optional(isGovernanceRecord),
   unattended: optional(isUpgradePolicy),
   security: optional(isSecurityRecord),

@@ -1,7 +1,14 @@
 /** @file The fields of an epoch record that depend on its feature version. `FEATURES` lists what each version adds. */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import { OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
-import { DEFAULT_STORE_SETTINGS, STORE_SETTING_RANGES, type StoreSettings } from '@hypersync/state';
+import { FEATURES, hasFeature, OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
+import {
+  DEFAULT_STORE_SETTINGS,
+  firstApplicationRecord,
+  STORE_SETTING_RANGES,
+  type ApplicationRecord,
+  type StateMachine,
+  type StoreSettings,
+} from '@hypersync/state';
 import { DEFAULT_SNAPSHOT_BYTES } from '../plugins/log-retention.ts';
 import { FEATURE_VERSION, isStoreSettings, type Epoch } from './epoch.ts';
 import { isSecuritySettings, packSecurity, type SecuritySettings } from './security-settings.ts';
@@ -68,6 +75,41 @@ export function withSecurity(next: Epoch, current: Epoch, change: SecuritySettin
   if (change === undefined) return current.security === undefined ? next : { ...next, security: current.security };
   if (!isSecuritySettings(change)) throw invalid('A security setting is missing, too long or invalid.');
   return { ...next, security: packSecurity(change) };
+}
+
+/** Whether an epoch's record says which application the cluster runs. */
+export const namesApplication = ({ featureVersion }: Features): boolean =>
+  hasFeature(featureVersion, 'applicationRecords');
+
+/**
+ * Returns the application of an epoch, or null for the built-in store. A record that cannot name one is taken to be of
+ * this node's, at version 1.
+ */
+export function applicationOf(epoch: Epoch, machine: StateMachine): ApplicationRecord | null {
+  if (namesApplication(epoch)) return epoch.application ?? null;
+  const own = firstApplicationRecord(machine);
+  return own && { ...own, version: 1 };
+}
+
+/**
+ * Adds the application to the request for an epoch.
+ *
+ * @param change The new record. The default keeps that of `current`.
+ * @throws HS-2019 if the feature version does not allow the change.
+ */
+export function withApplication(next: Epoch, current: ApplicationRecord | null, change?: ApplicationRecord): Epoch {
+  if (change !== undefined) requireApplicationRecords(next, "New versions of an application's rules");
+  const application = change ?? current;
+  return application === null || !namesApplication(next) ? next : { ...next, application };
+}
+
+/** @throws HS-2019, with the advice to raise the feature version, if the epoch's record cannot name an application. */
+export function requireApplicationRecords(epoch: Epoch, what: string): void {
+  if (namesApplication(epoch)) return;
+  const needed = FEATURES.applicationRecords;
+  throw new HyperSyncError(codes.unsupportedOperation, `${what} need feature version ${needed}.`, {
+    hint: `Once every member runs this release, run hypersync feature-version raise, or call node.migration.start({ mechanism: '${epoch.mechanism}', featureVersion: ${needed} }).`,
+  });
 }
 
 /** The share of the snapshot size limit that the state may use. The rest is for writes in flight and deduplication. */

@@ -1,6 +1,7 @@
+import { firstApplicationRecord, type StateMachine } from '@hypersync/state';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import type { Epoch } from './epoch.ts';
-import { nextFeatures } from './features.ts';
+import { nextFeatures, withApplication } from './features.ts';
 import { firstFormat } from './format.ts';
 import { buildOf, firstSettings } from './settings.ts';
 
@@ -9,6 +10,8 @@ interface Founding {
   readonly config?: Readonly<Record<string, unknown>> | undefined;
   readonly featureVersion?: number | undefined;
   readonly store?: Epoch['store'] | undefined;
+  /** The default is the built-in store. */
+  readonly machine?: StateMachine | undefined;
 }
 
 /** Returns the record of a cluster's first epoch, without governance. Every founder derives the same. */
@@ -16,5 +19,6 @@ export function firstRecord(plugin: AdmittedPlugin, members: Epoch['members'], f
   const features = nextFeatures(null, founding);
   const settings = firstSettings(buildOf(plugin), founding.config ?? {});
   const format = firstFormat(plugin.descriptor);
-  return { number: 1, mechanism: plugin.id, ...settings, members, ...features, ...format };
+  const record = { number: 1, mechanism: plugin.id, ...settings, members, ...features, ...format };
+  return withApplication(record, founding.machine === undefined ? null : firstApplicationRecord(founding.machine));
 }

@@ -53,6 +53,7 @@ const FEATURE_OF_FIELD = [
   ['chosen', 'chosenSettings'],
   ['format', 'ownFormats'],
   ['credentials', 'keyRecords'],
+  ['application', 'applicationRecords'],
 ] as const;
 
 type Fields = Versioned & { readonly [Field in (typeof FEATURE_OF_FIELD)[number][0]]?: unknown };

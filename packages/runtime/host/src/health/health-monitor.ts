@@ -51,6 +51,8 @@ export interface MonitorDeps
   /** If this is absent, the node sends no progress reports. */
   readonly reporting?: Reporting;
   readonly plugin: (mechanism: string) => AdmittedPlugin;
+  /** Returns why the node does not serve its state, or null. */
+  readonly stateProblem?: () => string | null;
   /** Returns 32 random bits. */
   readonly random: () => number;
 }
@@ -144,6 +146,7 @@ export class HealthMonitor {
     const isInEarlierEpoch = (id: NodeId): boolean =>
       behind.includes(id) && (this.progress.lastReportOf(id)?.epoch ?? Infinity) < genesis.epoch.number;
     const lags = kind.hasLog || this.progress.frontiers !== null ? this.progress.lags() : null;
+    const ownProblem = fetchingProblem(node.member) ?? this.#deps.stateProblem?.();
     const members = genesis.epoch.members.map(({ id, address, hasMoved }): MemberFacts => {
       const peer = peers.get(id);
       const knownAddress = peer?.address || address || (id === self ? reporting?.address : '');
@@ -153,7 +156,7 @@ export class HealthMonitor {
         address: hasMoved === true ? address : (knownAddress ?? ''),
         versions: this.#versionsOf(id),
         peer,
-        absence: (id === self ? fetchingProblem(node.member) : null) ?? this.absenceOf(id),
+        absence: (id === self ? ownProblem : null) ?? this.absenceOf(id),
         stall: stall === ignored ? null : stall,
         missesEpoch: id === self ? node.hasMissedEpoch : isInEarlierEpoch(id),
         announced: node.conditionOf(id),

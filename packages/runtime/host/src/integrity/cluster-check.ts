@@ -97,7 +97,7 @@ export class ClusterChecker {
     );
     const verifications = new Map(await Promise.all(asked));
     const { member } = epochs();
-    const logRound = member.kind.hasLog ? await this.#comparison.compareDigests(member) : null;
+    const logRound = member.kind.hasLog ? await this.#comparison.compareDigests(member, { waitsForAll: true }) : null;
     const round = hasReplicaDigest(member) ? await this.#replicas.compare(member) : logRound;
     const members = member.genesis.epoch.members.map(({ id }): MemberCheck => {
       const verification = verifications.get(id) ?? { damage: [], repaired: 0, problem: 'It joined during the check.' };

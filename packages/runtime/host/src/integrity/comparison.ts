@@ -1,54 +1,77 @@
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import type { NodeId } from '@hypersync/interface';
 import type { LogPosition } from '@hypersync/kv-model';
-import { Store, type Checkpoint } from '@hypersync/state';
+import type { Checkpoint, CheckpointLog, ReplicatedState } from '@hypersync/state';
+import { isOldEpoch } from '../epoch/old-rules.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
-import { faultModelOf, includesHonestMember, majorityClaim } from '../epoch/fault-model.ts';
 import { intervalFor } from '../primitives/repeat-interval.ts';
-import type { Checkpointed } from '../runner/node-state.ts';
-import { currentCheckpoints, currentMember, isStateLoaded, pause } from './context.ts';
-import type { IntegrityContext } from './context.ts';
-import type { DigestExchange, Round } from './digest-exchange.ts';
-import { UnconfirmedCheckpoints } from './unconfirmed-checkpoints.ts';
+import { currentCheckpoints, currentMember, isStateLoaded, pause, type IntegrityContext } from './context.ts';
+import { DigestExchange, type Round } from './digest-exchange.ts';
+import { Doubt } from './doubt.ts';
+import { ResultComparison, type ResultDifference } from './result-comparison.ts';
+import type { StateDigests } from './state-digests.ts';
+import { isAtOrBefore, UnconfirmedCheckpoints } from './unconfirmed-checkpoints.ts';
+import { isConsent, isFinal, isObjection, judge, type Objection, type Verdict } from './verdict.ts';
 
 const TICK_MS = 500;
 /**
- * The time between comparisons in a small cluster. After a start or a finding, the interval begins at one tick and
- * grows to this value.
+ * The time between comparisons of the state in a small cluster. After a start or a finding, the interval begins at one
+ * tick and grows to this value.
  */
-const INTERVAL_MS = 20_000;
-
-type Verdict = 'agrees' | 'differs' | 'undecided';
+const INTERVAL_MS = { application: 4000, store: 8000 } as const;
+/** The share of a member's time that the digests for all members' comparisons may take. A large state waits longer. */
+const TIME_SHARE = 0.02;
+const END: LogPosition = { epoch: Number.POSITIVE_INFINITY, index: 0 };
 
 /**
- * Compares this node's state with that of the other members: the heads at each checkpoint, and the digests in between.
- * Each node judges only itself, and only by a majority, so no single peer can stop it. A diverged member may take its
- * checkpoints at other positions, so a checkpoint that no peer confirms leads to a comparison of digests.
+ * Compares this node's state with that of the other members: the heads at each checkpoint, the digests in between, and
+ * the results of an application's commands. Each node judges only itself. A diverged member may take its checkpoints at
+ * other positions, so a checkpoint that no peer confirms leads to a comparison of digests.
  *
- * Under a crash-tolerant mechanism, a member that is behind trusts the checkpoint of any one peer. A node therefore
- * gives its checkpoint to the mechanism and to peers only once a peer has the same checkpoint, or no peer contradicts
- * it. There are two exceptions: the oldest checkpoint is released when more wait than the memory plan allows, and all
- * are released when the node leaves their epoch or has no loaded state.
+ * A member that is behind trusts the checkpoint that it is given. A node therefore gives its checkpoint to the
+ * mechanism and to peers only once the members have confirmed the state. Until then, the mechanism keeps its log, and
+ * the last confirmed checkpoint stays on disk. Every copy is thus of a confirmed state, and no wrong state gains a
+ * second witness.
  */
 export class Comparison {
   readonly #onFailed = backgroundErrorHandler('Comparing the state');
   readonly #context: IntegrityContext;
+  readonly #digests: StateDigests;
   readonly #exchange: DigestExchange;
   readonly #onDiverged: (problem: string) => void;
-  readonly #unconfirmed: UnconfirmedCheckpoints;
+  readonly #unconfirmed = new UnconfirmedCheckpoints();
+  readonly results: ResultComparison;
+  readonly doubt: Doubt;
   #intervalMs = TICK_MS;
   #dueAt = 0;
+  #resultsDueAt = 0;
   #isComparing = false;
+  /** The checkpoints whose record of an earlier process's doubt has been taken over. */
+  #adopted: CheckpointLog | null = null;
   /** The head of the last checkpoint on which a majority agreed with this node. */
   #agreedHead = '';
+  /** For each state, the last log entry after which the members have confirmed it. */
+  readonly #confirmed = new WeakMap<ReplicatedState, number>();
   /** When a majority last agreed with this node, in ms since the Unix epoch; null if none has yet. */
   agreedAt: number | null = null;
 
-  constructor(context: IntegrityContext, exchange: DigestExchange, onDiverged: (problem: string) => void) {
+  constructor(context: IntegrityContext, digests: StateDigests, onDiverged: (problem: string) => void) {
     this.#context = context;
-    this.#unconfirmed = new UnconfirmedCheckpoints(context.plan.unconfirmedCheckpoints);
-    this.#exchange = exchange;
+    this.#digests = digests;
+    this.#exchange = new DigestExchange(context, digests);
     this.#onDiverged = onDiverged;
+    this.results = new ResultComparison(context);
+    this.doubt = new Doubt(context.findings);
+  }
+
+  /** The number of checkpoints that wait for a confirmation. */
+  get backlog(): number {
+    return this.#unconfirmed.size;
+  }
+
+  /** How long this node needs for a digest of its state, in ms. */
+  get costMs(): number {
+    return this.#digests.costMs;
   }
 
   async run(): Promise<void> {
@@ -56,36 +79,39 @@ export class Comparison {
     while (await pause(TICK_MS, signal)) this.#tick();
   }
 
-  /** Collects the members' digests, and judges this node by them. */
-  async compareDigests(member: EpochMember): Promise<Round> {
-    const { self, findings } = this.#context;
-    const round = await this.#exchange.collect(member);
-    if (member !== currentMember(this.#context) || !isStateLoaded(this.#context)) return round;
-    const verdict = this.#judgeAndAct(member, round, round.digests);
-    const own = round.digests.get(self);
-    const others = [...round.digests].filter(([, digest]) => own !== undefined && digest !== own).map(([id]) => id);
-    if (verdict === 'agrees') findings.resolve(({ kind }) => kind === 'dispute');
-    if (verdict === 'undecided' && others.length > 0) {
-      const problem = `${differsFrom(self, round)} ${quoted(others)}, and no majority says which is right.`;
-      findings.add({ kind: 'dispute', file: null, problem });
-    }
-    if (!findings.has('dispute')) this.#unconfirmed.releaseUpTo(round);
+  /** Whether the members have confirmed a member's state after this log entry or a later one. */
+  isConfirmed({ state }: EpochMember, logIndex: number): boolean {
+    return (this.#confirmed.get(state) ?? -1) >= logIndex;
+  }
+
+  /** Collects the members' digests, and judges this node by them. It waits for all members only if asked to. */
+  async compareDigests(member: EpochMember, { waitsForAll = false } = {}): Promise<Round> {
+    const round = await this.#exchange.collect(member, (digests) => !waitsForAll && isFinal(judge(member, digests)));
+    await this.#actOn(judge(member, round.digests), member, round);
     return round;
   }
 
-  /** Compares a new checkpoint with those of the peers. Resolves when its descriptor may go to the mechanism. */
-  async onCheckpoint(checkpoint: Checkpoint): Promise<void> {
-    const member = currentMember(this.#context);
-    if (member === null || member.peers.length === 0) return;
-    const released = this.#unconfirmed.add(checkpoint);
-    this.#exchangeLists(member);
-    this.compareCheckpoints();
-    if (member.descriptor.faults.model === 'crash') await released;
+  /** Compares the results of an application's latest commands, and judges this node by them. */
+  async compareResults(member: EpochMember): Promise<void> {
+    const difference = await this.results.compare(member);
+    if (difference !== null) this.#object(difference.verdict, member, positionOf(member), difference);
   }
 
-  /** Whether peers may fetch a blob. Under crash faults, the head of an unconfirmed checkpoint is withheld. */
+  /** Compares a new checkpoint with those of the peers. Resolves when the mechanism may have it. */
+  onCheckpoint(checkpoint: Checkpoint | LogPosition): Promise<void> {
+    const member = currentMember(this.#context);
+    if (member === null) return Promise.resolve();
+    const released = this.#unconfirmed.add(checkpoint);
+    if (!this.#isCompared(member)) this.#confirm(END);
+    this.#exchangeLists(member);
+    this.compareCheckpoints();
+    return released;
+  }
+
+  /** Whether peers may fetch a blob. The head of an unconfirmed checkpoint is withheld. */
   mayServe(hash: string): boolean {
-    return !this.#unconfirmed.hasHead(hash) || currentMember(this.#context)?.descriptor.faults.model !== 'crash';
+    this.#adoptDoubt();
+    return !this.#unconfirmed.hasHead(hash);
   }
 
   /** Compares this node's checkpoints with those that its peers have listed, back to the newest with a verdict. */
@@ -94,94 +120,146 @@ export class Comparison {
     const checkpointed = currentCheckpoints(this.#context);
     if (member === null || checkpointed === null || !isStateLoaded(this.#context)) return;
     const own = checkpointed.log.recent.filter(({ epoch }) => epoch === member.genesis.epoch.number);
-    for (const checkpoint of own.toReversed())
-      if (this.#compareCheckpoint(member, checkpoint, checkpointed) !== 'undecided') return;
+    for (const checkpoint of own.toReversed()) {
+      const { hash } = checkpoint.head;
+      if (hash === this.#agreedHead) return;
+      const verdict = judge(member, headsAt(checkpoint, checkpointed.transfer.listed).set(member.self, hash));
+      // A peer's list may be older than its repair, so only a majority's counts against this node.
+      if (!isFinal(verdict) && !isConsent(verdict)) continue;
+      this.#actOn(verdict, member, checkpoint).catch(this.#onFailed);
+      if (verdict.kind !== 'agrees') return;
+      this.#agreedHead = hash;
+      // A cluster that takes checkpoints often needs no digests, so the next comparison of digests is postponed.
+      if (this.#intervalMs === intervalOf(member) && this.doubt.kind === null) this.#scheduleNext(member);
+      return;
+    }
+  }
+
+  /** Records that this node has started its epoch from another state than a majority. */
+  onGenesisDiffers(problem: string): void {
+    const epoch = currentMember(this.#context)?.genesis.epoch.number ?? 0;
+    this.doubt.raise({ kind: 'differs', others: [] }, { epoch, index: 0 }, problem);
+  }
+
+  /** Forgets the checkpoints of a state that is being discarded. */
+  onDiscarded(): void {
+    this.#unconfirmed.drop(() => true);
+    this.#compareSoon();
+  }
+
+  async #actOn(verdict: Verdict, member: EpochMember, position: LogPosition): Promise<void> {
+    if (isObjection(verdict)) {
+      // Looking for the first result that differs takes a moment, for which a known doubt need not wait.
+      const isNew = member.state.results !== null && this.doubt.kind !== verdict.kind;
+      return this.#object(verdict, member, position, isNew ? await this.results.compare(member) : null);
+    }
+    if (!isConsent(verdict) || !this.#isCurrent(member)) return;
+    if (verdict.kind === 'agrees') this.agreedAt = Date.now();
+    this.#confirmed.set(member.state, Math.max(position.index, this.#confirmed.get(member.state) ?? 0));
+    this.#confirm(position);
+    const { kind } = this.doubt;
+    if ((kind !== 'differs' && verdict.kind !== 'agrees') || !this.doubt.endAt(position)) return;
+    if (kind !== 'differs') this.results.skipTo(member.state, member.state.applied);
+    // An application's code that has differed once may do so again, so its repairs keep their backoff.
+    else if (member.state.results === null) this.#context.epochs().resetRestarts();
+  }
+
+  #object(verdict: Objection, member: EpochMember, position: LogPosition, first: ResultDifference | null): void {
+    if (!this.#isCurrent(member)) return;
+    const problem = describeObjection(verdict, member, position, first);
+    this.doubt.raise(verdict, { epoch: position.epoch, index: position.index }, problem);
+    if (verdict.kind === 'differs') return this.#onDiverged(problem);
+    const log = currentCheckpoints(this.#context)?.log;
+    // No state can be confirmed until corrected code has replayed the log, which must start from a confirmed one.
+    if (verdict.kind === 'contradicted' && log?.latest != null && this.#unconfirmed.hasHead(log.latest.head.hash))
+      log.forgetLatest().catch(this.#onFailed);
+  }
+
+  /** Releases the checkpoints up to a position. */
+  #confirm(position: LogPosition): void {
+    this.#adoptDoubt();
+    this.#unconfirmed.releaseUpTo(position);
+    const log = this.#context.epochs().state.checkpointed?.log;
+    const confirmed = log?.recent.findLast((checkpoint) => isAtOrBefore(checkpoint, position));
+    if (confirmed !== undefined) log?.confirm(confirmed);
+    this.#recordDoubt();
+  }
+
+  /** Keeps an overdue checkpoint unconfirmed across a restart. */
+  #recordDoubt(): void {
+    this.#context.epochs().state.checkpointed?.log.setDoubted(this.#unconfirmed.hasOverdue).catch(this.#onFailed);
+  }
+
+  #adoptDoubt(): void {
+    const log = this.#context.epochs().state.checkpointed?.log;
+    if (log === undefined || log === this.#adopted) return;
+    this.#adopted = log;
+    if (!log.isDoubted || log.latest === null) return;
+    void this.#unconfirmed.add(log.latest, 0);
+    this.#unconfirmed.takeOverdue();
+  }
+
+  #isCurrent(member: EpochMember): boolean {
+    return member === currentMember(this.#context) && isStateLoaded(this.#context);
+  }
+
+  /** Whether there is anybody to compare with. In an old epoch, a peer may be unable to compare a state in memory. */
+  #isCompared({ peers, kind, genesis }: EpochMember): boolean {
+    return (
+      peers.length > 0 && kind.hasLog && (!isOldEpoch(genesis.epoch) || currentCheckpoints(this.#context) !== null)
+    );
   }
 
   /** Makes the next comparisons frequent again. */
-  compareSoon(): void {
+  #compareSoon(): void {
     this.#intervalMs = TICK_MS;
     this.#dueAt = 0;
     this.#agreedHead = '';
   }
 
-  #compareCheckpoint(member: EpochMember, checkpoint: Checkpoint, { transfer }: Checkpointed): Verdict {
-    const { hash } = checkpoint.head;
-    if (hash === this.#agreedHead) return 'agrees';
-    const heads = new Map<NodeId, string>();
-    for (const [id, listed] of transfer.listed) {
-      const theirs = listed.find(({ epoch, index }) => epoch === checkpoint.epoch && index === checkpoint.index);
-      if (theirs !== undefined) heads.set(id, theirs.head.hash);
-    }
-    const isConfirmed = includesHonestMember(
-      faultModelOf(member.descriptor, member.genesis.epoch),
-      ({ id }) => heads.get(id) === hash,
-    );
-    const verdict = this.#judgeAndAct(member, checkpoint, heads.set(member.self, hash));
-    if (verdict === 'agrees' || (verdict === 'undecided' && isConfirmed)) this.#unconfirmed.releaseUpTo(checkpoint);
-    if (verdict !== 'agrees') return verdict;
-    this.#agreedHead = hash;
-    // A cluster that takes checkpoints often needs no digests, so the next comparison of digests is postponed.
-    if (this.#intervalMs === INTERVAL_MS && !this.#context.findings.has('dispute')) this.#scheduleNext(member);
-    return verdict;
-  }
-
-  /**
-   * Compares this node's hash with that of a majority, and acts on the verdict: agreement closes an earlier finding of
-   * divergence, and a difference starts the repair.
-   */
-  #judgeAndAct(member: EpochMember, position: LogPosition, claims: ReadonlyMap<NodeId, string>): Verdict {
-    const { self, findings, epochs } = this.#context;
-    const majority = majorityClaim(faultModelOf(member.descriptor, member.genesis.epoch), claims);
-    if (majority === null || !claims.has(self)) return 'undecided';
-    if (majority === claims.get(self)) {
-      this.agreedAt = Date.now();
-      if (findings.resolve(({ kind }) => kind === 'divergence')) epochs().resetRestarts();
-      return 'agrees';
-    }
-    const others = [...claims].filter(([, claim]) => claim === majority).map(([id]) => id);
-    this.#onDiverged(`${differsFrom(self, position)} a majority: ${quoted(others)}.`);
-    return 'differs';
-  }
-
   #tick(): void {
     const member = currentMember(this.#context);
-    const checkpointed = currentCheckpoints(this.#context);
-    if (member === null || checkpointed === null || !isStateLoaded(this.#context)) {
-      this.#unconfirmed.releaseAll();
-      return this.compareSoon();
+    if (member === null || !isStateLoaded(this.#context)) return this.#compareSoon();
+    if (!this.#isCompared(member)) {
+      this.doubt.endAt(END);
+      return this.#confirm(END);
     }
-    // Release the checkpoints of earlier epochs, which are no longer compared.
-    this.#unconfirmed.releaseUpTo({ epoch: member.genesis.epoch.number, index: 0 });
-    const { size, lastReleased } = this.#unconfirmed;
-    // A member that is behind needs the checkpoint whose descriptor the mechanism has.
-    if (size > 0 && lastReleased !== null) checkpointed.log.pin(lastReleased.head.hash);
-    if (size > 0) this.#exchangeLists(member);
-    if (this.#isComparing || member.peers.length === 0) return;
-    const isOverdue = this.#unconfirmed.takeOverdue();
-    if (!isOverdue && performance.now() < this.#dueAt) return;
-    this.#intervalMs = Math.min(2 * this.#intervalMs, INTERVAL_MS);
-    this.#scheduleNext(member);
-    this.#exchangeLists(member);
-    // The digest of an application's own state machine costs as much as a snapshot.
-    if (member.state.machine instanceof Store || isOverdue) void this.#compareInBackground(member);
+    this.#adoptDoubt();
+    // The checkpoints of earlier epochs are no longer compared, and the last of them may be this epoch's first.
+    this.#unconfirmed.drop(({ epoch }) => epoch < member.genesis.epoch.number);
+    if (this.#unconfirmed.size > 0) this.#exchangeLists(member);
+    if (this.#isComparing) return;
+    const isDue = this.#unconfirmed.takeOverdue() || performance.now() >= this.#dueAt;
+    this.#recordDoubt();
+    if (isDue) {
+      this.#intervalMs = Math.min(2 * this.#intervalMs, intervalOf(member));
+      this.#scheduleNext(member);
+      this.#exchangeLists(member);
+    }
+    const areResultsDue = member.state.results !== null && performance.now() >= this.#resultsDueAt;
+    if (areResultsDue) this.#resultsDueAt = performance.now() + intervalFor(member.peers.length, TICK_MS) - TICK_MS / 2;
+    if (isDue || areResultsDue) void this.#compareInBackground(member, isDue, areResultsDue);
   }
 
-  #scheduleNext(member: EpochMember): void {
-    this.#dueAt = performance.now() + intervalFor(member.peers.length, this.#intervalMs);
+  #scheduleNext({ peers }: EpochMember): void {
+    const affordableMs = ((peers.length + 1) * this.costMs) / TIME_SHARE;
+    const intervalMs = intervalFor(peers.length, this.#intervalMs);
+    // A member that serves nothing has the time.
+    this.#dueAt = performance.now() + (this.doubt.isSevere ? intervalMs : Math.max(intervalMs, affordableMs));
   }
 
-  async #compareInBackground(member: EpochMember): Promise<void> {
+  async #compareInBackground(member: EpochMember, digests: boolean, results: boolean): Promise<void> {
     this.#isComparing = true;
-    await this.compareDigests(member).catch(this.#onFailed);
+    await Promise.all([results && this.compareResults(member), digests && this.compareDigests(member)]).catch(
+      this.#onFailed,
+    );
     this.#isComparing = false;
   }
 
-  /**
-   * Sends this node's list of checkpoints to the peers, and asks for theirs.
-   */
+  /** Sends this node's list of checkpoints to the peers, and asks for theirs. */
   #exchangeLists(member: EpochMember): void {
     const epochs = this.#context.epochs();
+    if (currentCheckpoints(this.#context) === null) return;
     for (const peer of member.peers) {
       if (isStateLoaded(this.#context)) epochs.send(peer, { t: 'checkpoints', checkpoints: epochs.state.checkpoints });
       epochs.send(peer, { t: 'want-checkpoints' });
@@ -189,13 +267,40 @@ export class Comparison {
   }
 }
 
-function differsFrom(self: NodeId, { epoch, index }: LogPosition): string {
-  return `The state of node "${self}" after log entry ${index} of epoch ${epoch} differs from that of`;
+/** Returns the heads that the peers have listed at a position. */
+export function headsAt(
+  position: LogPosition,
+  listed: ReadonlyMap<NodeId, readonly Checkpoint[]>,
+): Map<NodeId, string> {
+  const heads = new Map<NodeId, string>();
+  for (const [id, checkpoints] of listed) {
+    const theirs = checkpoints.find(({ epoch, index }) => epoch === position.epoch && index === position.index);
+    if (theirs !== undefined) heads.set(id, theirs.head.hash);
+  }
+  return heads;
 }
 
-function quoted(ids: readonly NodeId[]): string {
-  return ids
-    .map((id) => `"${id}"`)
-    .sort()
-    .join(', ');
+const intervalOf = ({ state }: EpochMember): number => INTERVAL_MS[state.results === null ? 'store' : 'application'];
+
+const positionOf = ({ genesis, state }: EpochMember): LogPosition => ({
+  epoch: genesis.epoch.number,
+  index: state.logIndex,
+});
+
+const APPLICATION_ADVICE =
+  "Check that the application's state machine is deterministic, and that changed rules have a new version.";
+
+function describeObjection(
+  { kind, others }: Objection,
+  { self, state }: EpochMember,
+  { epoch, index }: LogPosition,
+  first: ResultDifference | null,
+): string {
+  const names = others.map((id) => `"${id}"`).join(', ');
+  const whose = kind === 'differs' ? `a majority: ${names}` : `${names}, and no majority says which is right`;
+  const difference =
+    first === null
+      ? `The state of node "${self}" after log entry ${index} of epoch ${epoch} differs from that of ${whose}.`
+      : `From command ${first.index} of epoch ${epoch} on, the results of node "${self}" differ from those of ${whose}.`;
+  return state.results === null ? difference : `${difference} ${APPLICATION_ADVICE}`;
 }

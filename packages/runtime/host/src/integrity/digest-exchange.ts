@@ -4,6 +4,7 @@ import type { LogPosition } from '@hypersync/kv-model';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { pause, type IntegrityContext } from './context.ts';
 import type { StateDigests } from './state-digests.ts';
+import { askUntil } from './verdict.ts';
 
 /**
  * The call that asks a member for a digest. The request is an epoch and a log index. The reply is the digest there, or
@@ -54,21 +55,27 @@ export class DigestExchange {
 
   /**
    * Collects the digests, in several attempts if members miss the position. Returns the attempt with the most digests.
+   *
+   * @param isEnough Whether the remaining members need not be waited for.
    */
-  async collect(member: EpochMember): Promise<Round> {
+  async collect(member: EpochMember, isEnough: (digests: Round['digests']) => boolean): Promise<Round> {
     const { signal } = this.#context;
-    let best = await this.#round(member, 0);
+    let best = await this.#round(member, 0, isEnough);
     for (const lead of LEADS) {
-      if (signal.aborted || !best.wasMissed) break;
+      if (signal.aborted || !best.wasMissed || isEnough(best.digests)) break;
       const before = member.state.logIndex;
       await pause(SAMPLE_MS, signal);
-      const round = await this.#round(member, lead * (member.state.logIndex - before));
-      if (round.digests.size >= best.digests.size) best = round;
+      const round = await this.#round(member, lead * (member.state.logIndex - before), isEnough);
+      if (round.digests.size >= best.digests.size || isEnough(round.digests)) best = round;
     }
     return best;
   }
 
-  async #round(member: EpochMember, entriesAhead: number): Promise<Round> {
+  async #round(
+    member: EpochMember,
+    entriesAhead: number,
+    isEnough: (digests: Round['digests']) => boolean,
+  ): Promise<Round> {
     const position = { epoch: member.genesis.epoch.number, index: member.state.logIndex + entriesAhead };
     const digests = new Map<NodeId, string>();
     const problems = new Map<NodeId, string>();
@@ -84,7 +91,7 @@ export class DigestExchange {
       }
     };
     // The requests leave before this node spends time on its own digest.
-    await Promise.all([...member.peers, member.self].map(ask));
+    await askUntil([...member.peers, member.self], ask, () => isEnough(digests));
     return { ...position, digests, problems, wasMissed };
   }
 

@@ -7,9 +7,9 @@ import type { NodeDeps, StateObserver } from '../runner/deps.ts';
 import { ClusterChecker, type ClusterCheck } from './cluster-check.ts';
 import { Comparison } from './comparison.ts';
 import { currentCheckpoints, isStateLoaded, pause, type IntegrityContext } from './context.ts';
-import { DigestExchange } from './digest-exchange.ts';
 import { Findings, type FindingCounts } from './findings.ts';
 import { Repair } from './repair.ts';
+import { Safeguard } from './safeguard.ts';
 import { Scrubber } from './scrubber.ts';
 import { StateDigests } from './state-digests.ts';
 
@@ -49,6 +49,7 @@ export class Integrity {
   readonly #comparison: Comparison;
   readonly #checker: ClusterChecker;
   #isStarted = false;
+  readonly safeguard: Safeguard;
   readonly observer: StateObserver;
 
   constructor({ node, epochs, calls, emit }: IntegrityDeps) {
@@ -56,18 +57,26 @@ export class Integrity {
     const context = { self, plan, epochs, calls, findings: new Findings(self, emit), signal: this.#stopping.signal };
     const digests = new StateDigests(context);
     const onDiverged = (problem: string): void => {
+      this.safeguard.startProbation();
       this.#repair.onDiverged(problem);
-      this.#comparison.compareSoon();
     };
     this.#node = node;
     this.#context = context;
-    this.#repair = new Repair(context);
+    this.#repair = new Repair(context, () => this.#comparison.onDiscarded());
     this.#scrubber = new Scrubber(context, node.storage);
-    this.#comparison = new Comparison(context, new DigestExchange(context, digests), onDiverged);
+    this.#comparison = new Comparison(context, digests, onDiverged);
+    this.safeguard = new Safeguard(context, this.#comparison);
     this.#checker = new ClusterChecker(context, this.#scrubber, this.#comparison);
     this.observer = {
       onDamage: (damage) => this.#repair.onDamage(damage),
-      onGenesisDiffers: () => onDiverged(`Node "${self}" has started the epoch from another state than a majority.`),
+      onGenesisDiffers: () => {
+        const problem = `Node "${self}" has started the epoch from another state than a majority.`;
+        this.#comparison.onGenesisDiffers(problem);
+        this.safeguard.startProbation();
+        this.#repair.discard(problem, null);
+      },
+      isInDoubt: () => this.#comparison.doubt.kind !== null,
+      absence: () => (this.#comparison.doubt.isSevere ? 'its state differs from that of the other members' : null),
       onEntryApplied: () => digests.onEntryApplied(),
       onCheckpoint: async (checkpoint) => (this.#isStarted ? this.#comparison.onCheckpoint(checkpoint) : undefined),
       mayServe: (hash) => this.#comparison.mayServe(hash),

@@ -1,13 +1,26 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
-import { Store, unrepairableError, type Damage } from '@hypersync/state';
+import {
+  Application,
+  CHECKPOINT_REQUEST,
+  Store,
+  unrepairableError,
+  type Checkpoint,
+  type Damage,
+} from '@hypersync/state';
+import { outcomeOf } from '../driver/outcome-listener.ts';
+import { faultModelOf, majorityClaim } from '../epoch/fault-model.ts';
 import type { Finding } from '../epoch/node-event.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import type { Checkpointed } from '../runner/node-state.ts';
+import { headsAt } from './comparison.ts';
 import { currentCheckpoints, currentMember, isStateLoaded, pause, type IntegrityContext } from './context.ts';
 
 /** The wait between attempts doubles from the first value to the second. */
 const FIRST_RETRY_MS = 20;
 const MAX_RETRY_MS = 1000;
+/** How long a diverged member waits for the checkpoint that it has asked the others to take. */
+const CHECKPOINT_MS = 5000;
 
 const STATE_FOLDER = 'state/';
 const ROOT_FILE = `${STATE_FOLDER}checkpoint`;
@@ -18,19 +31,25 @@ const INDEX_FILE = `${STATE_FOLDER}index.sqlite`;
  *
  * - A blob is replaced with a peer's copy while the node goes on serving. Only the reads that need it fail meanwhile.
  * - For a bad index, or after a command has failed halfway, the mechanism restarts from the latest checkpoint.
- * - For a diverged state, it restarts without any checkpoint, and so fetches one from its peers.
+ * - For a diverged state, it restarts without any checkpoint, and so fetches one from its peers. An
+ *   application's code might repeat its mistake in a replay, so its members first take a checkpoint of their present
+ *   state.
  */
 export class Repair {
   readonly #onFailed = backgroundErrorHandler('Repairing the state');
   readonly #context: IntegrityContext;
+  readonly #onDiscarded: () => void;
   #running: Promise<void> | null = null;
   #retryMs = FIRST_RETRY_MS;
   #isRootDamaged = false;
   /** Why the mechanism must stop so that the state is loaded again; null if it need not. */
   #reloadReason: HyperSyncError | null = null;
+  /** The diverged member that waits for the others to take a checkpoint. */
+  #asking: EpochMember | null = null;
 
-  constructor(context: IntegrityContext) {
+  constructor(context: IntegrityContext, onDiscarded: () => void) {
     this.#context = context;
+    this.#onDiscarded = onDiscarded;
   }
 
   /** Resolves when the work in progress has noticed that the node is stopping. */
@@ -47,16 +66,51 @@ export class Repair {
     this.#wake();
   }
 
-  /** Stops serving a state that differs from that of a majority. */
+  /** Replaces a state that differs from that of a majority. */
   onDiverged(problem: string): void {
-    const { findings, epochs } = this.#context;
-    findings.add({ kind: 'divergence', file: null, problem });
-    findings.resolve(({ kind }) => kind === 'dispute');
-    if (currentCheckpoints(this.#context) === null) return epochs().halt(divergedError(problem, REPLACE_HINT));
-    this.#reloadReason = divergedError(problem, FETCH_HINT);
-    epochs().state.discard(this.#reloadReason).catch(this.#onFailed);
+    const member = currentMember(this.#context);
+    const machine = member?.state.machine;
+    if (member === null || !(machine instanceof Application) || !machine.rules.hasKeys)
+      return this.discard(problem, null);
+    if (this.#asking === member) return;
+    this.#asking = member;
+    void this.#requestCheckpoint(member).then((replacement) => {
+      // In a later epoch, the next comparison decides anew.
+      if (member === currentMember(this.#context) && isStateLoaded(this.#context)) this.discard(problem, replacement);
+      if (this.#asking === member) this.#asking = null;
+    });
+  }
+
+  /** Discards the state, and restarts the mechanism from a checkpoint of the others or from its own log. */
+  discard(problem: string, replacement: Checkpoint | null): void {
+    const isApplication = currentMember(this.#context)?.state.machine instanceof Application;
+    const hint = `The node takes the state of the majority by itself. If this happens again, check ${isApplication ? "the application's code" : 'its memory and its disk'}.`;
+    this.#reloadReason = new HyperSyncError(codes.storageCorrupt, problem, { hint });
+    this.#context.epochs().state.discard(this.#reloadReason, replacement).catch(this.#onFailed);
+    this.#onDiscarded();
     this.#advanceReload();
     this.#wake();
+  }
+
+  /** Has the members take a checkpoint. Resolves to the newest on which a majority agrees, or to null. */
+  async #requestCheckpoint({ driver, state, descriptor, genesis, deps }: EpochMember): Promise<Checkpoint | null> {
+    const { epochs, signal } = this.#context;
+    const { logIndex } = state;
+    const model = faultModelOf(descriptor, genesis.epoch);
+    const newest = (): Checkpoint | undefined => {
+      const listed = epochs().state.checkpointed?.transfer.listed ?? new Map<string, readonly Checkpoint[]>();
+      return [...listed.values()]
+        .flat()
+        .filter(({ epoch }) => epoch === model.number)
+        .sort((a, b) => b.index - a.index)
+        .find((one) => majorityClaim(model, headsAt(one, listed)) === one.head.hash);
+    };
+    // Adding 1 avoids `NO_SESSION_ID`. The lists show the outcome.
+    const op = { kind: 'append', value: CHECKPOINT_REQUEST } as const;
+    void outcomeOf((listener) => driver.propose(listener, op, deps.seed() + 1, 1));
+    for (let waitedMs = 0; waitedMs < CHECKPOINT_MS && (newest()?.index ?? 0) <= logIndex; waitedMs += FIRST_RETRY_MS)
+      if (!(await pause(FIRST_RETRY_MS, signal))) break;
+    return newest() ?? null;
   }
 
   #requestReload(reason: HyperSyncError): void {
@@ -142,13 +196,4 @@ function findingFor(damage: Damage): Finding {
   return damage.kind === 'index'
     ? { kind: 'index', file: INDEX_FILE, problem }
     : { kind: 'file', file: ROOT_FILE, problem };
-}
-
-const FETCH_HINT =
-  'The node fetches the state of the majority by itself. If this happens again, check its memory and its disk.';
-const REPLACE_HINT =
-  'Restart the node, which rebuilds its state from its log, and run hypersync check again. If it still differs, replace the member, and check that the state machine is deterministic.';
-
-function divergedError(problem: string, hint: string): HyperSyncError {
-  return new HyperSyncError(codes.storageCorrupt, problem, { hint });
 }

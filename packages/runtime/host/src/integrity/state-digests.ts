@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { LogPosition } from '@hypersync/kv-model';
-import { isStreaming, Store } from '@hypersync/state';
+import { Application, Store } from '@hypersync/state';
 import { CheckpointSnapshots } from '../member/checkpoint-snapshots.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { currentMember, isStateLoaded, type IntegrityContext } from './context.ts';
@@ -23,6 +23,8 @@ interface Request extends LogPosition {
 export class StateDigests {
   readonly #context: IntegrityContext;
   readonly #waiting = new Set<Request>();
+  /** How long the last digest took, in ms. */
+  costMs = 0;
 
   constructor(context: IntegrityContext) {
     this.#context = context;
@@ -43,7 +45,9 @@ export class StateDigests {
     this.#waiting.add(request);
     this.onEntryApplied();
     try {
-      return await promise;
+      const digest = await promise;
+      this.costMs = digest?.costMs ?? this.costMs;
+      return digest;
     } finally {
       clearTimeout(timer);
       this.#waiting.delete(request);
@@ -82,9 +86,9 @@ async function digestOf({ state, snapshots }: EpochMember): Promise<StateDigest>
   const hash = createHash('sha256');
   if (machine instanceof Store)
     hash.update(state.encodeDedupTable()).update(machine.state.encode()).update(machine.state.keyspace.log.openSegment);
-  else if (snapshots instanceof CheckpointSnapshots && isStreaming(machine)) {
+  else if (snapshots instanceof CheckpointSnapshots && machine instanceof Application) {
     hash.update(state.encodeDedupTable());
-    for await (const chunk of machine.snapshotChunks()) hash.update(chunk);
+    for await (const chunk of machine.chunks()) hash.update(chunk);
   } else hash.update(state.snapshot());
   return { hash: hash.digest('hex'), costMs: performance.now() - began };
 }

@@ -5,42 +5,38 @@ import type { Checkpoint } from '@hypersync/state';
 const CONFIRMATION_MS = 2000;
 
 interface Entry {
-  readonly checkpoint: Checkpoint;
+  /** An inline snapshot has only a position. */
+  readonly checkpoint: Checkpoint | LogPosition;
   readonly release: () => void;
   readonly overdueAt: number;
   /** Whether `takeOverdue` has reported this checkpoint. */
   isReported: boolean;
 }
 
-/** The checkpoints of this node that no peer is known to share yet, oldest first. */
-export class UnconfirmedCheckpoints {
-  readonly #limit: number;
-  readonly #entries: Entry[] = [];
-  /** The newest checkpoint that was released. */
-  lastReleased: Checkpoint | null = null;
+export function isAtOrBefore(one: LogPosition, other: LogPosition): boolean {
+  return one.epoch < other.epoch || (one.epoch === other.epoch && one.index <= other.index);
+}
 
-  constructor(limit: number) {
-    this.#limit = limit;
-  }
+/** The checkpoints of this node that the other members have not confirmed yet, oldest first. */
+export class UnconfirmedCheckpoints {
+  #entries: Entry[] = [];
 
   get size(): number {
     return this.#entries.length;
   }
 
-  hasHead(hash: string): boolean {
-    return this.#entries.some(({ checkpoint }) => checkpoint.head.hash === hash);
+  get hasOverdue(): boolean {
+    return this.#entries[0]?.isReported === true;
   }
 
-  /** Resolves when the checkpoint is released. Beyond the limit, the oldest is released without confirmation. */
-  add(checkpoint: Checkpoint): Promise<void> {
+  hasHead(hash: string): boolean {
+    return this.#entries.some(({ checkpoint }) => 'head' in checkpoint && checkpoint.head.hash === hash);
+  }
+
+  /** Resolves when the checkpoint is released, and never if it is dropped. */
+  add(checkpoint: Checkpoint | LogPosition, waitMs: number = CONFIRMATION_MS): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    this.#entries.push({
-      checkpoint,
-      release: resolve,
-      overdueAt: performance.now() + CONFIRMATION_MS,
-      isReported: false,
-    });
-    this.#release(this.size - this.#limit);
+    this.#entries.push({ checkpoint, release: resolve, overdueAt: performance.now() + waitMs, isReported: false });
     return promise;
   }
 
@@ -51,20 +47,12 @@ export class UnconfirmedCheckpoints {
     return overdue.length > 0;
   }
 
-  releaseUpTo({ epoch, index }: LogPosition): void {
-    const isCovered = ({ checkpoint }: Entry): boolean =>
-      checkpoint.epoch < epoch || (checkpoint.epoch === epoch && checkpoint.index <= index);
-    this.#release(this.#entries.findLastIndex(isCovered) + 1);
+  releaseUpTo(position: LogPosition): void {
+    for (const { checkpoint, release } of this.#entries) if (isAtOrBefore(checkpoint, position)) release();
+    this.drop((checkpoint) => isAtOrBefore(checkpoint, position));
   }
 
-  releaseAll(): void {
-    this.#release(this.size);
-  }
-
-  #release(count: number): void {
-    for (const { checkpoint, release } of this.#entries.splice(0, Math.max(0, count))) {
-      this.lastReleased = checkpoint;
-      release();
-    }
+  drop(isObsolete: (position: LogPosition) => boolean): void {
+    this.#entries = this.#entries.filter(({ checkpoint }) => !isObsolete(checkpoint));
   }
 }

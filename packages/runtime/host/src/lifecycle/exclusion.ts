@@ -30,7 +30,7 @@ import { REFUSAL_MS } from './timeouts.ts';
  */
 export function exclude(node: Draft, cause: ExclusionCause, error: HyperSyncError): void {
   moveTo(node, { kind: 'excluded', cause, error, from: basePhase(node) });
-  if (cause === 'superseded' || cause === 'diverged') node.effects.push({ kind: 'retire', reason: error });
+  if (cause === 'superseded') node.effects.push({ kind: 'retire', reason: error });
   node.effects.push({ kind: 'report', error });
 }
 

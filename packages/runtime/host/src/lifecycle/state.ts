@@ -49,7 +49,7 @@ export type Phase =
 type SwitchStep = 'storing' | 'loading' | 'failed';
 
 /** A `presumed` removal is inferred from refusals that name no epoch. It ends when a peer accepts the node. */
-export type ExclusionCause = 'removed' | 'refused' | 'presumed' | 'superseded' | 'diverged';
+export type ExclusionCause = 'removed' | 'refused' | 'presumed' | 'superseded';
 
 const OUT = ['switching', 'leaving', 'excluded'] as const;
 
@@ -93,7 +93,7 @@ export interface LoadedEpoch {
   /** The digest of `record`, which is the same on every member, and that of the whole genesis. */
   readonly recordDigest: string;
   readonly digest: string;
-  /** Whether the genesis holds a checkpoint, which must be the same on every member. */
+  /** Whether the genesis holds a checkpoint or a snapshot, which must be the same on every member. */
   readonly hasCheckpoint: boolean;
   /** The epoch in which the node's write-ahead log began. */
   readonly logEpoch: number;

@@ -88,7 +88,7 @@ type NodeEvent =
   | { readonly kind: 'signed'; readonly storageId: string; readonly signature: string }
   | { readonly kind: 'verified'; readonly member: NodeId; readonly storageId: string; readonly isValid: boolean }
   | { readonly kind: 'inspected'; readonly result: 'has-own-writes' | 'dispensable' | 'failed' }
-  | { readonly kind: 'diverged' | 'failed' | 'stopped'; readonly error: HyperSyncError };
+  | { readonly kind: 'failed' | 'stopped'; readonly error: HyperSyncError };
 
 /** An input of the state machine. */
 export type LifecycleEvent = PeerEvent | EpochEvent | NodeEvent;
@@ -228,9 +228,6 @@ function apply(node: Draft, event: LifecycleEvent): void {
       if (node.phase.kind !== 'withdrawing') return;
       if (event.result === 'failed') return moveTo(node, { kind: 'withdrawing', isInspecting: false });
       return finishWithdrawal(node, { takesNewId: event.result === 'dispensable' });
-    case 'diverged':
-      if (node.phase.kind === 'voting') return exclude(node, 'diverged', event.error);
-      return void node.effects.push({ kind: 'retire', reason: event.error });
     case 'failed':
     case 'stopped':
       return moveTo(node, { kind: event.kind, error: event.error, from: node.phase });

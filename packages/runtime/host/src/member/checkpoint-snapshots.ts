@@ -1,6 +1,7 @@
 import { codes, errorFrom, HyperSyncError, invariant } from '@hypersync/base';
 import type { Install } from '@hypersync/interface';
 import {
+  Application,
   decodeCheckpoint,
   encodeCheckpoint,
   type Checkpoint,
@@ -79,7 +80,9 @@ export class CheckpointSnapshots implements Snapshots {
     const { machine } = this.#deps;
     const { decisions, bytes } = machine.interval;
     const isLimitReached = this.#decisions + writes >= decisions || this.#bytes + value.length >= bytes;
-    return this.#member.state.complete && (isLimitReached || machine.isCheckpointDue);
+    const { state } = this.#member;
+    const isRequested = state.machine instanceof Application && state.machine.asksForCheckpoint(value);
+    return state.complete && (isLimitReached || machine.isCheckpointDue || isRequested);
   }
 
   applied(_index: number, value: Uint8Array, writes: number): void {

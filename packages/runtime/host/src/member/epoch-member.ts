@@ -365,9 +365,9 @@ export class EpochMember {
       send: (to, bytes, lane) => {
         if (!this.isWithdrawn) send(to, bytes, lane);
       },
-      // The built-in store waits for its disk before each entry instead, so that the mechanism goes on meanwhile.
+      // A sliced member waits for its disk before each entry instead, so that the mechanism goes on meanwhile.
       prepare: (install) =>
-        install === null && this.#hasStore && !this.state.isLoading ? null : this.snapshots.prepare(install, signal),
+        install === null && this.#isSliced && !this.state.isLoading ? null : this.snapshots.prepare(install, signal),
       deliver: (decision) => this.#deliver(decision, signal),
       install: (snapshot) => this.snapshots.install(snapshot),
       evidence: (report) => events.evidence(report),
@@ -385,14 +385,14 @@ export class EpochMember {
     };
   }
 
-  get #hasStore(): boolean {
-    return this.state.machine instanceof BuiltInMachine;
+  /**
+   * Whether decisions are applied in slices, between which the node answers its peers. The built-in store can pause
+   * within a command, and an application's state machine between commands.
+   */
+  get #isSliced(): boolean {
+    return this.state.machine instanceof BuiltInMachine || !(this.snapshots instanceof InlineSnapshots);
   }
 
-  /**
-   * Delivers a decision. Only the built-in store is applied in slices, because only it can hide a paused command from
-   * readers.
-   */
   #deliver(decision: Decision, signal: AbortSignal): Work | undefined {
     const { position } = decision;
     if (position.class !== 'total-order') {
@@ -400,7 +400,7 @@ export class EpochMember {
       this.deps.events.decided(decision, true);
     } else if (!this.snapshots.includes(position.index)) {
       const work = this.#applyEntry(decision, position.index, signal);
-      if (this.#hasStore) return work;
+      if (this.#isSliced) return work;
       complete(work);
     }
     return undefined;
@@ -411,7 +411,7 @@ export class EpochMember {
     const { state } = this;
     const { proposer, key } = entry;
     const { epoch } = entry.position;
-    const prepared = this.#hasStore ? this.snapshots.prepare(null, signal) : null;
+    const prepared = this.#isSliced ? this.snapshots.prepare(null, signal) : null;
     if (prepared !== null) yield prepared;
     const packed = state.isPacking ? unpackWrites(entry) : null;
     // The certificate of a packed entry proves the whole entry, and cannot be verified with one of its writes.
@@ -425,7 +425,7 @@ export class EpochMember {
     try {
       yield* state.applyInSteps({ index, proposer, writes: packed ?? [entry], decided, finish });
     } catch (cause) {
-      if (cause instanceof InvariantError || (this.#hasStore && isHyperSyncError(cause))) throw cause;
+      if (cause instanceof InvariantError || isHyperSyncError(cause)) throw cause;
       const message = `Node "${this.self}" cannot apply decision ${index}: ${(cause as Error).message}.`;
       throw new HyperSyncError(codes.pluginViolatedInterface, message, { cause });
     }

@@ -1,6 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Descriptor, Install, NodeId } from '@hypersync/interface';
-import type { ReplicatedState } from '@hypersync/state';
+import type { LogPosition } from '@hypersync/kv-model';
+import { isApplicationFault, type ReplicatedState } from '@hypersync/state';
 import type { NodeDriver } from '../driver/node-driver.ts';
 import type { Genesis } from '../epoch/epoch.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
@@ -15,21 +16,31 @@ export interface SnapshotOwner {
   readonly driver: NodeDriver;
 }
 
-/** Passes the whole state through the mechanism, if the epoch has no checkpoints or the machine does not stream. */
+interface InlineEvents {
+  /** Called after each log entry. */
+  readonly applied: () => void;
+  /** Called with the position of a snapshot. Resolves when the mechanism may have it. */
+  readonly taken: (position: LogPosition) => Promise<void>;
+}
+
+/** Passes the whole state through the mechanism, in an epoch that keeps no checkpoints of it. */
 export class InlineSnapshots implements Snapshots {
   readonly #member: SnapshotOwner;
   readonly #schedule: SnapshotSchedule;
-  readonly #onApplied: () => void;
+  readonly #events: InlineEvents | null;
   #transferring = false;
+  /** Whether a snapshot waits for the other members to confirm the state. */
+  #isWaiting = false;
+  /** The index of the last snapshot that the mechanism has installed. */
+  #installed = 0;
 
-  /** @param onApplied Called after each log entry. */
-  constructor(member: SnapshotOwner, onApplied: () => void = () => {}) {
+  constructor(member: SnapshotOwner, events: InlineEvents | null = null) {
     const { self, genesis, descriptor } = member;
     const { epoch, transferred } = genesis;
     const place = descriptor.faults.model === 'crash' ? epoch.members.findIndex(({ id }) => id === self) : 0;
     const stateBytes = transferred.kind === 'application' ? transferred.snapshot.length : 0;
     this.#member = member;
-    this.#onApplied = onApplied;
+    this.#events = events;
     this.#schedule = new SnapshotSchedule({ place, members: epoch.members.length, stateBytes });
   }
 
@@ -51,21 +62,33 @@ export class InlineSnapshots implements Snapshots {
     try {
       state.restore(index, snapshot);
     } catch (cause) {
+      if (isApplicationFault(cause)) throw cause;
       const message = `Node "${self}" received a snapshot that its state machine cannot restore.`;
       throw new HyperSyncError(codes.pluginViolatedInterface, message, { cause });
     }
+    this.#installed = index;
     this.#schedule.took(snapshot);
   }
 
   applied(index: number, value: Uint8Array): void {
     const { descriptor, state } = this.#member;
-    this.#onApplied();
+    this.#events?.applied();
     const isDue = this.#schedule.countDecision(index, value);
-    if (descriptor.capabilities.snapshot !== 'log' || !state.complete || !isDue || this.#deferForTransfer()) return;
+    if (descriptor.capabilities.snapshot !== 'log' || !state.complete || !isDue) return;
+    if (this.#isWaiting || this.#deferForTransfer()) return;
     const snapshot = state.snapshot();
     this.#schedule.took(snapshot);
     this.#transferring = false;
-    this.#member.driver.compact(index, snapshot);
+    if (this.#events === null || state.results === null) this.#member.driver.compact(index, snapshot);
+    else void this.#compactOnceConfirmed(this.#events, index, snapshot);
+  }
+
+  async #compactOnceConfirmed({ taken }: InlineEvents, index: number, snapshot: Uint8Array): Promise<void> {
+    const { driver, genesis } = this.#member;
+    this.#isWaiting = true;
+    await taken({ epoch: genesis.epoch.number, index });
+    this.#isWaiting = false;
+    if (index > this.#installed) driver.compact(index, snapshot);
   }
 
   /**

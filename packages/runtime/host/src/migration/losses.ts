@@ -1,7 +1,7 @@
 /** @file What a migration loses beyond the difference between the two mechanisms. */
 import { LIMITS } from '@hypersync/base';
 import { applicationOperations, type Descriptor, type NodeId } from '@hypersync/interface';
-import { Store, type StateMachine } from '@hypersync/state';
+import { Store, type Machine } from '@hypersync/state';
 import type { Epoch } from '../epoch/epoch.ts';
 import { faultyStores } from '../epoch/fault-model.ts';
 import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
@@ -30,7 +30,7 @@ export function lostInTransfer(from: Descriptor, config: Epoch['config'], to: De
 }
 
 /** The operations of the built-in store that need a total order. */
-export function lostOperations(machine: StateMachine, to: Descriptor): readonly string[] {
+export function lostOperations(machine: Machine, to: Descriptor): readonly string[] {
   if (!(machine instanceof Store) || kindOf(to).hasLog) return [];
   const leases = machine.isUsable ? machine.state.leases.size : 0;
   return [

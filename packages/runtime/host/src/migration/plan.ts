@@ -3,13 +3,14 @@ import { codes, LIMITS } from '@hypersync/base';
 import type { OptionRules } from '@hypersync/base/options';
 import { site } from '@hypersync/base/steps';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
+import type { StateMachine } from '@hypersync/state';
 import { mayDecide } from '../lifecycle/ballots.ts';
 import { describeConviction, readmitted } from '../epoch/convictions.ts';
 import { withCredentials } from '../epoch/credentials.ts';
 import type { Epoch, Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { includesHonestMember } from '../epoch/fault-model.ts';
-import { nextFeatures, withSecurity, withUpgradePolicy } from '../epoch/features.ts';
+import { applicationOf, nextFeatures, withApplication, withSecurity, withUpgradePolicy } from '../epoch/features.ts';
 import { featureVersionOf } from '../epoch/old-rules.ts';
 import { formatOf, nextFormat, raisesFormat } from '../epoch/format.ts';
 import { withIdentity } from '../epoch/identity.ts';
@@ -60,6 +61,8 @@ export interface MigrationTarget {
   readonly security?: SecuritySettings;
   /** @internal Records to merge into those of the cluster. */
   readonly credentials?: Epoch['credentials'];
+  /** @internal Replaces the record of the application. Every member must be ready for it. */
+  readonly application?: Epoch['application'];
 }
 
 export const MIGRATION_TARGET: OptionRules<MigrationTarget> = {
@@ -76,6 +79,7 @@ export const MIGRATION_TARGET: OptionRules<MigrationTarget> = {
   unattended: 'object|null?',
   security: 'object?',
   credentials: 'array?',
+  application: 'object?',
 };
 
 /** The result of a dry run: what a migration would do and what prevents it. */
@@ -108,6 +112,8 @@ export interface Mechanisms {
   readonly defaultsOf: (mechanism: string) => Epoch['config'];
   /** The public keys in this node's configuration, for members that have none when a mechanism first needs them. */
   readonly configuredKeys?: ReadonlyMap<NodeId, string> | undefined;
+  /** This node's state machine, which a raise of the feature version records. */
+  readonly machine?: StateMachine;
 }
 
 type ConnectionProblem = (member: NodeId) => string | null;
@@ -132,7 +138,7 @@ export function targetSettings(changes: SettingChanges): Pick<MigrationTarget, '
 export function requestEpoch(
   genesis: Pick<Genesis, 'epoch' | 'ledger'>,
   target: MigrationTarget,
-  { descriptorOf, defaultsOf, configuredKeys }: Mechanisms,
+  { descriptorOf, defaultsOf, configuredKeys, machine }: Mechanisms,
 ): Epoch {
   const current = genesis.epoch;
   const { mechanism } = target;
@@ -150,7 +156,8 @@ export function requestEpoch(
   const plain = { number: current.number + 1, mechanism, ...settings, members, ...features, ...format };
   const governed = withGovernance(withIdentity(plain, current), descriptor, genesis, target.governance);
   const secured = withSecurity(withUpgradePolicy(governed, current, target.unattended), current, target.security);
-  return withCredentials(secured, current, target.credentials);
+  const application = current.application ?? (machine === undefined ? null : applicationOf(current, machine));
+  return withApplication(withCredentials(secured, current, target.credentials), application, target.application);
 }
 
 /**
@@ -228,6 +235,8 @@ function findObstacle(
     return `${reasons}. Every member must confirm that it supports feature version ${featureVersionOf(to)}`;
   if (raisesFormat(current, to) && notReady.length > 0)
     return `${reasons}. Every member must confirm that its build of ${to.mechanism} supports format ${formatOf(to)}`;
+  if ((to.application?.version ?? 1) > (current.application?.version ?? 1) && notReady.length > 0)
+    return `${reasons}. Every member must confirm that it has the application's new code`;
   const isNew = (id: NodeId): boolean => lost.includes(id) || !current.members.some((member) => member.id === id);
   const unknown = notReady.filter(([id]) => isNew(id));
   if (unknown.length > 0)

@@ -81,6 +81,7 @@ export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChang
     member: () => epochs.member,
     addressOf: (member) => (member === deps.self ? deps.reporting?.address : peerOf(member)?.address),
     configuredKeys: deps.configuredKeys,
+    machine: deps.machine,
     ended: () => epochs.ended,
     behind: () => epochs.behind,
     agreement: () => epochs.agreement,

@@ -1,3 +1,4 @@
+import { isUint8Array } from 'node:util/types';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { MemoryPlan } from '@hypersync/base/memory-plan';
 import { checkOptions, kindOf, type OptionRules } from '@hypersync/base/options';
@@ -150,7 +151,8 @@ export class Node {
       certifier: new DecisionCertifier(this),
       lostWrites: new LostWrites((id, epoch) => this.#changes.continuation.frontierOf(id, epoch)),
       member: () => this.#runningMember(),
-      delay: () => this.#epochs.delay,
+      delay: (what) => this.#epochs.delay ?? this.integrity.safeguard.refusalOf(what),
+      confirm: (member, decision) => this.integrity.safeguard.confirm(member, decision),
       admitWrite: () => this.#epochs.health.requireWorkingDisk(),
       congestion: () => this.#epochs.links.congestion,
       hasEnded: () => this.ended !== null,
@@ -193,6 +195,7 @@ export class Node {
         // An interrupted upgrade waits for ready members, so it must not hold up the end of an old epoch.
         if (!this.isInOldEpoch) this.upgrades?.requireIdle();
         await this.epochChecks.run(epoch, coordinator);
+        await this.integrity.safeguard.requireOneState(epoch);
         await this.#epochs.preflight(epoch);
       },
     });
@@ -391,8 +394,9 @@ export class Node {
   }
 
   /**
-   * Resolves to the report (HS-1010) if the mechanism or the store breaks an invariant. The node then refuses all
-   * requests and cannot be restarted. Call `stop` and end the process.
+   * Resolves to the error if the application's state machine keeps failing (HS-2064) or does not fit the cluster
+   * (HS-2065), or if the mechanism or the store breaks an invariant (HS-1010). The node then refuses all requests and
+   * cannot be restarted. Call `stop` and end the process.
    */
   get fatalError(): Promise<HyperSyncError> {
     return this.#epochs.failures.whenFatal;
@@ -415,6 +419,7 @@ export class Node {
       checkOptions('The proposal', proposal, KEYED_VALUE);
     else if (typeof proposal === 'object' && 'key' in proposal && proposal.key !== undefined)
       checkKeyIsText('node.propose', proposal.key);
+    proposal = withOwnBytes(proposal);
     if (this.isInOldEpoch) await this.untilRaised(options);
     const large = this.store.proposeIfLarge(proposal, options);
     if (large !== null) return large;
@@ -608,6 +613,13 @@ export class Node {
     if (fault === null || this.#autoRestart) return member;
     throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.id}" is not running: ${fault.message}`);
   }
+}
+
+/** Copies the bytes of a proposal, because the caller may use its buffer again before the last attempt is made. */
+function withOwnBytes(proposal: Proposal): Proposal {
+  if (isUint8Array(proposal)) return Buffer.from(proposal);
+  if (proposal instanceof CommandOp || typeof proposal !== 'object' || !('value' in proposal)) return proposal;
+  return isUint8Array(proposal.value) ? ({ ...proposal, value: Buffer.from(proposal.value) } as Proposal) : proposal;
 }
 
 function checkKeyIsText(call: string, key: unknown): void {

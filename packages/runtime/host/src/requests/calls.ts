@@ -17,7 +17,9 @@ import {
 import { assertValidKey, type Sibling } from '@hypersync/kv-model';
 import { withDeadline } from '@hypersync/network';
 import {
+  Application,
   encodeCommand,
+  encodePlainCommand,
   isCommand,
   KeyValue,
   readable,
@@ -36,7 +38,7 @@ import {
 } from '@hypersync/state';
 import type { OutcomeListener } from '../driver/outcome-listener.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
-import { inlineQuotaOf, storeSettingsOf } from '../epoch/features.ts';
+import { inlineQuotaOf, namesApplication, requireApplicationRecords, storeSettingsOf } from '../epoch/features.ts';
 import { CheckpointSnapshots } from '../member/checkpoint-snapshots.ts';
 import { isKeyed } from '../plugins/requests.ts';
 import type { NodeStats } from '../telemetry/node-stats.ts';
@@ -148,6 +150,8 @@ export interface CallContext extends RequestTarget {
   readonly certifier: Pick<DecisionCertifier, 'certify'>;
   readonly capacities: () => LowestCapacities;
   readonly stateMemory: StateMemory;
+  /** Returns what an answer must wait for, if the node's state is in doubt. `decision` is null for a read. */
+  readonly confirm?: (member: EpochMember, decision: number | null) => Promise<void> | null;
 }
 
 /** The outcome when the client has seen a later epoch. It is retryable because this node will catch up. */
@@ -256,7 +260,9 @@ export class ProposeCall implements RetryableRequest {
   /** Converts the proposal to an operation of the mechanism. Throws if it is invalid, or exceeds the state's quota. */
   #checkedOp(member: EpochMember, bound: MemberCapacity): Op {
     const hasStore = member.state.machine instanceof Store;
-    const op = toOp(member.descriptor, this.#proposal, hasStore ? LIMITS.storeKeyBytes : LIMITS.keyBytes);
+    const isOwn = member.kind.hasLog && member.state.machine instanceof Application;
+    const proposal = isOwn ? asApplicationCommand(member, this.#proposal) : this.#proposal;
+    const op = toOp(member.descriptor, proposal, hasStore ? LIMITS.storeKeyBytes : LIMITS.keyBytes);
     if (hasStore && op.kind === 'append' && isCommand(op.value) && !(op instanceof CommandOp))
       throw new HyperSyncError(codes.invalidStoreRequest, 'The value starts with the bytes that mark a store command.');
     // A refusal would be wrong if the write may already have taken effect.
@@ -294,11 +300,14 @@ export class ProposeCall implements RetryableRequest {
     const committed = { position, node: member.self, attempts, answer, certificate };
     const key = answer?.[0] === UNCHANGED[0] ? comparedKey(this.#proposal) : null;
     const result = key === null ? committed : { ...committed, current: member.state.machine.read(key)[0] ?? null };
-    if (this.#toCertify === null || certificate.length > 0) return this.#caller.resolve(result);
-    this.#withCertificate(result, this.#toCertify).then(
-      (certified) => this.#caller.resolve(certified),
-      (error: unknown) => this.#caller.reject(error),
-    );
+    const toCertify = certificate.length > 0 ? null : this.#toCertify;
+    const confirmed = isOrdered ? (this.#context.confirm?.(member, position.index) ?? null) : null;
+    if (toCertify === null && confirmed === null) return this.#caller.resolve(result);
+    const certified = async (): Promise<Committed> => {
+      await confirmed;
+      return toCertify === null ? result : this.#withCertificate(result, toCertify);
+    };
+    settle(this.#caller, certified());
   }
 
   async #withCertificate(result: Committed, value: Uint8Array): Promise<Committed> {
@@ -357,6 +366,12 @@ export class ReadCall implements RetryableRequest {
     const values = isOrdered ? this.#readState(member) : readable(member.descriptor, outcome.values);
     this.#context.record.wasRead(this.#began);
     const answer = { node: member.self, position, values };
+    const confirmed = isOrdered ? (this.#context.confirm?.(member, null) ?? null) : null;
+    if (confirmed !== null)
+      return settle(
+        this.#caller,
+        confirmed.then(() => answer),
+      );
     if (isOrdered || !needsTranslation(member, outcome.values, values)) return this.#caller.resolve(answer);
     this.#answerWithTypes(member, answer);
   }
@@ -384,16 +399,28 @@ export class ReadCall implements RetryableRequest {
   }
 
   #readState({ state }: EpochMember): readonly Uint8Array[] {
-    const values = this.#options.isBarrier === true ? [] : state.machine.read(this.#key);
-    if (Array.isArray(values) && values.every(isUint8Array)) return values;
-    throw new HyperSyncError(
-      codes.invalidArgument,
-      "The state machine's read() did not return an array of Uint8Array.",
-      {
-        hint: 'Return the values as bytes, and not as a promise. Return [] for no value.',
-      },
-    );
+    return this.#options.isBarrier === true ? [] : state.machine.read(this.#key);
   }
+}
+
+/**
+ * Returns a proposal in the form in which an application's state machine can have it.
+ *
+ * @throws HS-2019 for a delete or a conditional write, and for a keyed write in an epoch that cannot pass on its key.
+ */
+function asApplicationCommand({ genesis: { epoch } }: EpochMember, proposal: Proposal): Proposal {
+  const isPlain = isUint8Array(proposal);
+  if (isPlain || (typeof proposal === 'object' && 'kind' in proposal && proposal.kind === 'append'))
+    return namesApplication(epoch) ? encodePlainCommand(isPlain ? proposal : proposal.value) : proposal;
+  if (typeof proposal !== 'object' || 'kind' in proposal || !('key' in proposal)) return proposal;
+  if (proposal.value === null || proposal.expected !== undefined)
+    throw new HyperSyncError(
+      codes.unsupportedOperation,
+      'Deletes and conditional writes need the built-in store, and this cluster has its own state machine.',
+      { hint: 'Submit a command of that state machine instead.' },
+    );
+  requireApplicationRecords(epoch, "Keyed writes to an application's state machine");
+  return proposal;
 }
 
 /** Whether a read has returned a replicated data type that is small enough for a reply to hold it in both forms. */

@@ -82,7 +82,7 @@ export interface RequestTarget {
   /** Whether the node has been stopped or excluded. `member` then throws the reason. */
   readonly hasEnded: () => boolean;
   /** Returns why requests must wait, or null. */
-  readonly delay?: () => string | null;
+  readonly delay?: (what: RetryableRequest['what']) => string | null;
   /** Throws if the node takes no new write. */
   readonly admitWrite?: () => void;
   readonly window?: ProposalWindow;
@@ -189,7 +189,7 @@ class RetryLoop {
       const after = this.#causalSessionIn(member);
       if (after !== undefined) this.#target.lostWrites?.checkKnown(member, after);
       attempt = new Attempt(this, member, began, isRepeatable ? Math.min(this.#target.attemptMs, left) : left);
-      const delay = this.#target.delay?.() ?? null;
+      const delay = this.#target.delay?.(request.what) ?? null;
       if (delay === null) request.submit(member, attempt);
       else attempt.resolve(postponed(delay));
       if (request.isCostlyToRepeat === true) attempt.term = member.driver.lastStatus?.term;

@@ -13,6 +13,10 @@ import { POLL_MS } from '../transfer/part-requests.ts';
 const onReadFailed = bestEffortErrorHandler('Reading a blob for a peer');
 
 const LIST_INTERVAL_MS = 25;
+/** How many of a peer's checkpoints are remembered, so that a slower member can still compare its own. */
+const REMEMBERED = 64;
+/** How many of the newest checkpoints a fetch tries in place of the one that it wants. A peer keeps this many. */
+const ALTERNATIVES = 4;
 
 /** The epoch for which a checkpoint is fetched. */
 export interface TransferEpoch extends FaultModel {
@@ -52,7 +56,7 @@ export class CheckpointTransfer {
     };
   }
 
-  /** The checkpoints that each peer has last listed. */
+  /** The checkpoints that each peer has last listed, after those that it has listed earlier. */
   get listed(): ReadonlyMap<NodeId, readonly Checkpoint[]> {
     return this.#listed;
   }
@@ -66,7 +70,7 @@ export class CheckpointTransfer {
       case 'want-checkpoints':
         return void this.#peers.send(from, { t: 'checkpoints', checkpoints: this.#log.recent });
       case 'checkpoints':
-        this.#listed.set(from, message.checkpoints);
+        this.#listed.set(from, extendList(this.#listed.get(from) ?? [], message.checkpoints));
     }
   }
 
@@ -79,11 +83,18 @@ export class CheckpointTransfer {
     const abort = (): void => this.#notifier.notify();
     signal.addEventListener('abort', abort);
     try {
+      const tried: Checkpoint[] = [];
       for (let target = wanted; ;) {
         if (await this.#fetchAll(target, signal)) return target;
         epoch.onUnavailable(target);
+        tried.push(target);
         await this.#collectLists(signal);
-        target = this.#laterThan(target, epoch) ?? target;
+        // A peer withholds its newest checkpoints until they are confirmed, so earlier ones get their turn too.
+        const untried = trustedCheckpoints(this.#listed, wanted, epoch)
+          .slice(0, ALTERNATIVES)
+          .find((one) => !tried.some((other) => isSameCheckpoint(one, other)));
+        if (untried === undefined) tried.length = 0;
+        target = untried ?? wanted;
       }
     } finally {
       this.#needed.delete(signal);
@@ -122,30 +133,6 @@ export class CheckpointTransfer {
     }
   }
 
-  /**
-   * Returns the newest other checkpoint of the epoch that is not before the target, and that at least one honest member
-   * has listed. If several such checkpoints have one position, only one that more members list than any other counts,
-   * so that this node does not copy a diverged state.
-   */
-  #laterThan(target: Checkpoint, epoch: TransferEpoch): Checkpoint | undefined {
-    const listers = (checkpoint: Checkpoint): NodeId[] =>
-      epoch.members.flatMap(({ id }) =>
-        this.#listed.get(id)?.some((one) => isSameCheckpoint(one, checkpoint)) ? id : [],
-      );
-    const candidates = [...this.#listed.values()]
-      .flat()
-      .filter((one) => one.epoch === epoch.number && (target.epoch < one.epoch || target.index <= one.index));
-    const isTrusted = (checkpoint: Checkpoint): boolean => {
-      const own = listers(checkpoint);
-      const rivals = candidates.filter((one) => one.index === checkpoint.index && !isSameCheckpoint(one, checkpoint));
-      const isOutvoted = (rival: Checkpoint): boolean =>
-        !isVouchedFor(listers(rival)) || listers(rival).length < own.length;
-      return isVouchedFor(own) && rivals.every(isOutvoted);
-    };
-    const isVouchedFor = (ids: readonly NodeId[]): boolean => includesHonestMember(epoch, ({ id }) => ids.includes(id));
-    return candidates.sort((a, b) => b.index - a.index).find((one) => !isSameCheckpoint(one, target) && isTrusted(one));
-  }
-
   /** Returns false if some blob is not available from any peer. */
   async #fetchAll(checkpoint: Checkpoint, signal: AbortSignal): Promise<boolean> {
     const attempt: Attempt = { head: checkpoint.head.hash, signal, unreliable: new Set() };
@@ -175,4 +162,42 @@ export class CheckpointTransfer {
     }
     return new Uint8Array();
   }
+}
+
+/** Continues a peer's list of checkpoints. An empty list shows that the peer has discarded its state. */
+function extendList(earlier: readonly Checkpoint[], listed: readonly Checkpoint[]): readonly Checkpoint[] {
+  const [first] = listed;
+  const kept = earlier.filter(({ epoch, index }) => epoch === first?.epoch && index < first.index);
+  return [...kept, ...listed].slice(-REMEMBERED);
+}
+
+/**
+ * Returns the checkpoints of the epoch that are not before `wanted` and that at least one honest member has listed,
+ * newest first. If several such checkpoints have one position, only one that more members list than any other counts,
+ * so that this node does not copy a diverged state.
+ */
+function trustedCheckpoints(
+  listed: ReadonlyMap<NodeId, readonly Checkpoint[]>,
+  wanted: Checkpoint,
+  epoch: TransferEpoch,
+): readonly Checkpoint[] {
+  const listers = new Map<string, { readonly checkpoint: Checkpoint; readonly ids: Set<NodeId> }>();
+  for (const { id } of epoch.members)
+    for (const checkpoint of listed.get(id) ?? []) {
+      const key = `${checkpoint.epoch} ${checkpoint.index} ${checkpoint.head.hash}`;
+      listers.set(key, { checkpoint, ids: (listers.get(key)?.ids ?? new Set<NodeId>()).add(id) });
+    }
+  const vouched = [...listers.values()]
+    .filter(
+      ({ checkpoint: one }) => one.epoch === epoch.number && (wanted.epoch < one.epoch || wanted.index <= one.index),
+    )
+    .filter(({ ids }) => includesHonestMember(epoch, ({ id }) => ids.has(id)));
+  return vouched
+    .filter((one) =>
+      vouched.every(
+        (rival) => rival === one || rival.checkpoint.index !== one.checkpoint.index || rival.ids.size < one.ids.size,
+      ),
+    )
+    .map(({ checkpoint }) => checkpoint)
+    .sort((a, b) => b.index - a.index);
 }

@@ -1,6 +1,7 @@
 import type { HyperSyncError, Random } from '@hypersync/base';
 import type { MemoryPlan } from '@hypersync/base/memory-plan';
 import type { NodeId, Sealed } from '@hypersync/interface';
+import type { LogPosition } from '@hypersync/kv-model';
 import type { Transport, TransportHandlers } from '@hypersync/network';
 import type { Realm } from '@hypersync/sandbox';
 import type { Checkpoint, Damage, Geometry, StateMachine } from '@hypersync/state';
@@ -86,10 +87,14 @@ export interface StateObserver {
   /** Called when a majority has started this epoch from another state than this node. */
   onGenesisDiffers(): void;
   onEntryApplied(): void;
-  /** Called when a checkpoint is durable. Resolves when its descriptor may go to the mechanism. */
-  onCheckpoint(checkpoint: Checkpoint): Promise<void>;
+  /** Called with a durable checkpoint, or an inline snapshot's position. Resolves when the mechanism may have it. */
+  onCheckpoint(checkpoint: Checkpoint | LogPosition): Promise<void>;
   /** Whether peers may have this blob. The head of a checkpoint that may be diverged is held back. */
   mayServe(hash: string): boolean;
+  /** Whether the state is known to differ from that of other members, so that nobody may copy it. */
+  isInDoubt(): boolean;
+  /** Why the node serves no requests because of its state, as a clause; otherwise null. */
+  absence(): string | null;
   /** Called when a peer has listed its checkpoints. */
   onCheckpointsListed(): void;
 }

@@ -118,6 +118,7 @@ export class EpochManager {
     this.failures = new Failures(deps, events, {
       runner: this.#runner,
       supervisor: this.#supervisor,
+      state: this.state,
       current: () => this.#member,
       previous: () => this.#previous.member,
     });
@@ -259,6 +260,7 @@ export class EpochManager {
 
   /** Returns the encoded genesis of this node's epoch if it has this digest. */
   genesisOf(digest: string): Uint8Array | null {
+    if (this.#events.observer?.isInDoubt() === true) return null;
     return this.lifecycle.epoch?.digest === digest && !awaitsAdmission(this.lifecycle) ? this.#genesis : null;
   }
 
@@ -278,11 +280,6 @@ export class EpochManager {
   /** Shortens the backoff of a failed mechanism. Call it when the damage that caused the failure has been repaired. */
   resetRestarts(): void {
     this.#supervisor.resetRestarts();
-  }
-
-  /** Stops serving a state that differs from that of the majority, until the node restarts or enters another epoch. */
-  halt(error: HyperSyncError): void {
-    this.#runner.dispatch({ kind: 'diverged', error });
   }
 
   /** Offers an epoch that has been decided without this member's mechanism. */
@@ -334,6 +331,7 @@ export class EpochManager {
       now: () => deps.time.monotonic() / 1000,
       send: (to, message, lane) => this.send(to, message, lane),
       emit: this.#events.emit,
+      stateProblem: () => this.#events.observer?.absence() ?? null,
       isCongested: () => this.links.congestion.isActive,
       onAbsenceChanged: () => this.#runner.dispatch({ kind: 'mechanism-changed' }),
       onArrivalChanged: () => this.#runner.dispatch({ kind: 'tick' }),
@@ -479,6 +477,7 @@ export class EpochManager {
     let entered: EpochMember;
     try {
       this.#deps.checkPlugin?.(genesis.epoch);
+      this.state.requireFit(genesis.epoch);
       if (keepsFiles) await this.#keepFiles(genesis.epoch.number);
       await this.#deps.storage.begin(entry);
       this.#runner.dispatch({ kind: 'stored' });

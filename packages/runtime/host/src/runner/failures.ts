@@ -1,11 +1,16 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { isApplicationFault } from '@hypersync/state';
 import { isLogLost } from '../datadir/recovery-steps.ts';
 import { canReadmit } from '../datadir/set-aside.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import type { LifecycleRunner } from './lifecycle-runner.ts';
+import type { NodeState } from './node-state.ts';
 import type { Supervisor } from './supervisor.ts';
+
+/** How often the application's code may fail at one position before the node stops. */
+const APPLICATION_ATTEMPTS = 3;
 
 /** The part of a node that has broken an invariant. */
 type FaultSource = 'mechanism' | 'store' | 'lifecycle';
@@ -13,13 +18,15 @@ type FaultSource = 'mechanism' | 'store' | 'lifecycle';
 interface FailingNode {
   readonly runner: Pick<LifecycleRunner, 'dispatch'>;
   readonly supervisor: Supervisor;
+  readonly state: Pick<NodeState, 'invalidate'>;
   readonly current: () => EpochMember | null;
   readonly previous: () => EpochMember | null;
 }
 
 /**
  * Reports a node's failures and decides what follows. A failed mechanism restarts. A broken invariant stops the node
- * until its process ends, because a restart would hide a bug that can lose or corrupt data.
+ * until its process ends, because a restart would hide a bug that can lose or corrupt data. So does an application's
+ * state machine that does not fit the cluster, or that fails again after its state has been restored.
  */
 export class Failures {
   readonly #deps: NodeDeps;
@@ -27,6 +34,7 @@ export class Failures {
   readonly #node: FailingNode;
   readonly #stopped = Promise.withResolvers<HyperSyncError>();
   #fatal: HyperSyncError | null = null;
+  #applicationFaults = { position: '', count: 0 };
 
   constructor(deps: NodeDeps, events: EpochManagerEvents, node: FailingNode) {
     this.#deps = deps;
@@ -34,7 +42,7 @@ export class Failures {
     this.#node = node;
   }
 
-  /** The operator's report of a broken invariant; null if there is none. */
+  /** Why the node has stopped until its process ends; null if it has not. */
   get fatal(): HyperSyncError | null {
     return this.#fatal;
   }
@@ -61,7 +69,7 @@ export class Failures {
   /** Handles a failure outside a running mechanism. */
   readonly report = (thrown: unknown): void => {
     const error = errorFrom(thrown);
-    if (error.code === codes.invariantBroken) this.#stop(this.#node.current(), error);
+    if (this.#countAsFatal(error)) this.#stop(this.#node.current(), error);
     else this.#emit(error);
   };
 
@@ -73,8 +81,9 @@ export class Failures {
   /** Handles a failure that has ended a member's mechanism. */
   onMemberFailed(member: EpochMember, thrown: unknown): void {
     const error = errorFrom(thrown);
-    if (error.code === codes.invariantBroken) return this.#stop(member, error);
+    if (this.#countAsFatal(error)) return this.#stop(member, error);
     if (member !== this.#node.current()) return;
+    if (isApplicationFault(error)) this.#node.state.invalidate();
     this.#emit(error);
     this.#node.runner.dispatch({ kind: 'mechanism-changed' });
     if (this.mustRejoinAfter(error, member.genesis.epoch)) this.#node.runner.dispatch({ kind: 'votes-lost' });
@@ -86,15 +95,30 @@ export class Failures {
     return this.#deps.identity?.rejoins === true && canReadmit(epoch) && isLogLost(thrown);
   }
 
+  /** Counts a failure, and returns whether another attempt is pointless or harmful. */
+  #countAsFatal(error: HyperSyncError): boolean {
+    if (error.code !== codes.applicationFailed)
+      return error.code === codes.invariantBroken || error.code === codes.applicationMismatch;
+    const member = this.#node.current();
+    const position = `${member?.genesis.epoch.number} ${member?.state.applied}`;
+    const count = position === this.#applicationFaults.position ? this.#applicationFaults.count + 1 : 1;
+    this.#applicationFaults = { position, count };
+    return count >= APPLICATION_ATTEMPTS;
+  }
+
   #stop(failed: EpochMember | null, cause: HyperSyncError, source = sourceOf(cause)): void {
     if (this.#fatal !== null) return;
     const { supervisor, current, previous, runner } = this.#node;
-    const fatal = this.#describe(failed, cause, source);
+    const isOfApplication = cause.code === codes.applicationFailed || cause.code === codes.applicationMismatch;
+    const fatal = isOfApplication ? cause : this.#describe(failed, cause, source);
     this.#fatal = fatal;
     void supervisor.stop();
     for (const member of [current(), previous()]) member?.retire(fatal).catch(this.report);
     // Clients get a code that makes them try another member.
-    const error = new HyperSyncError(codes.nodeNotRunning, `Node "${this.#deps.self}" has stopped with ${fatal.code}.`);
+    const stopped = `Node "${this.#deps.self}" has stopped with ${fatal.code}.`;
+    const error = isOfApplication
+      ? new HyperSyncError(codes.nodeNotRunning, `${stopped} ${fatal.message}`, { hint: fatal.hint, cause: fatal })
+      : new HyperSyncError(codes.nodeNotRunning, stopped);
     runner.dispatch({ kind: 'failed', error });
     this.#emit(fatal);
     runner.dispatch({ kind: 'mechanism-changed' });

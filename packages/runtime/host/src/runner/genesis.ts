@@ -7,6 +7,7 @@ import type { EpochMember } from '../member/epoch-member.ts';
 import { faultModelOf, votingMembers } from '../epoch/fault-model.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
+import { isOldEpoch } from '../epoch/old-rules.ts';
 import { threatOf } from '../epoch/threat.ts';
 import type { LoadedEpoch } from '../lifecycle/state.ts';
 import { membersEver } from './addresses.ts';
@@ -21,12 +22,13 @@ export function describeEpoch({ self, genesis, descriptor, recordsAtStart }: Epo
   // The history can be long, and is rarely needed.
   let allMembers: ReadonlySet<NodeId> | undefined;
   const bytes = encodeGenesis(genesis);
+  const { kind } = genesis.transferred;
   const epoch = {
     record: genesis.epoch,
     descriptor,
     recordDigest: sha512Hex(encodeEpoch(genesis.epoch)),
     digest: sha512Hex(bytes),
-    hasCheckpoint: genesis.transferred.kind === 'checkpoint',
+    hasCheckpoint: kind === 'checkpoint' || (kind === 'application' && !isOldEpoch(genesis.epoch)),
     logEpoch: logEpochOf(genesis, self),
     hasRecords: recordsAtStart > 0,
     hasBeenMember: (id: NodeId) => (allMembers ??= membersEver(genesis)).has(id),

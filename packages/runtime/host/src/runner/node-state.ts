@@ -1,25 +1,31 @@
+import { isDeepStrictEqual } from 'node:util';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { Descriptor, NodeId } from '@hypersync/interface';
+import type { LogPosition } from '@hypersync/kv-model';
 import {
+  Application,
+  applicationPersistence,
+  captureApplication,
   CheckpointLog,
   GEOMETRY,
   isSameCheckpoint,
-  isStreaming,
   KeyValue,
   ReplicatedState,
+  requireApplication,
   Store,
-  streamedPersistence,
   unrepairableError,
+  type ApplicationRules,
   type Checkpoint,
   type Damage,
   type Persistence,
-  type StateMachine,
+  type Machine,
 } from '@hypersync/state';
 import { CheckpointSnapshots } from '../member/checkpoint-snapshots.ts';
 import type { Epoch, Genesis, TransferredState } from '../epoch/epoch.ts';
 import type { EpochMember, MemberDeps } from '../member/epoch-member.ts';
+import { applicationOf, namesApplication } from '../epoch/features.ts';
 import { faultModelOf } from '../epoch/fault-model.ts';
-import { featureVersionOf, hasCheckpoints, hasPackedEntries } from '../epoch/old-rules.ts';
+import { featureVersionOf, hasCheckpoints, hasPackedEntries, isOldEpoch } from '../epoch/old-rules.ts';
 import { InlineSnapshots } from '../member/inline-snapshots.ts';
 import { storeRulesOf } from '../epoch/store-rules.ts';
 import type { TransferMessage } from '../epoch/transfer-messages.ts';
@@ -41,7 +47,7 @@ export interface NodeStateEvents {
 
 /** A state machine together with its checkpoints. */
 export interface Checkpointed {
-  readonly machine: StateMachine;
+  readonly machine: Machine;
   readonly persistence: Persistence;
   readonly log: CheckpointLog;
   readonly transfer: CheckpointTransfer;
@@ -54,6 +60,8 @@ export class NodeState {
   readonly #deps: NodeDeps;
   readonly #peers: TransferPeers;
   readonly #events: NodeStateEvents;
+  /** The state machine that the node was given. A `KeyValue` stands for the built-in state. */
+  readonly #given: KeyValue | Application;
   /** Null until an epoch needs checkpoints. */
   #checkpointed: Checkpointed | null = null;
   /**
@@ -65,6 +73,8 @@ export class NodeState {
   #isInvalid = false;
   /** Whether the checkpoints are diverged and have not been discarded yet. */
   #isDiverged = false;
+  /** The checkpoint of the other members that replaces a discarded state; null to replay the log instead. */
+  #replacement: Checkpoint | null = null;
   #isEntering = false;
   #isUnused = true;
   #opening: Promise<Checkpointed> | null = null;
@@ -79,6 +89,7 @@ export class NodeState {
     this.#deps = deps;
     this.#peers = peers;
     this.#events = events;
+    this.#given = deps.machine instanceof KeyValue ? deps.machine : new Application(deps.machine);
   }
 
   get checkpoints(): readonly Checkpoint[] {
@@ -93,6 +104,7 @@ export class NodeState {
   /** Whether the state must be loaded again before the mechanism restarts, as after a command that failed halfway. */
   get needsReload(): boolean {
     const machine = this.#checkpointed?.machine;
+    if (this.#given instanceof Application && this.#given.isBroken) return true;
     return this.#isInvalid || (machine instanceof Store && !machine.isUsable && !machine.isLoading);
   }
 
@@ -117,11 +129,18 @@ export class NodeState {
    * Like `invalidate`, but the checkpoints are wrong too, and no peer gets them any more. Watches end with the
    * `reason`, because the revisions that they have reached may be wrong.
    */
-  async discard(reason?: HyperSyncError): Promise<void> {
+  async discard(reason?: HyperSyncError, replacement: Checkpoint | null = this.#replacement): Promise<void> {
     this.invalidate(reason);
+    this.#replacement = replacement;
     this.#isDiverged = true;
     await this.#checkpointed?.log.discard();
     this.#isDiverged = false;
+  }
+
+  /** @throws HS-2065 if this node's state machine cannot run the epoch. */
+  requireFit(epoch: Epoch): void {
+    const { machine } = this.#deps;
+    requireApplication(applicationOf(epoch, machine), machine);
   }
 
   /** Returns the state with which a member starts or resumes an epoch. No other member may be applying decisions. */
@@ -132,29 +151,28 @@ export class NodeState {
     const { epoch } = genesis;
     const { loading, observer } = this.#events;
     const applied = (): void => observer?.onEntryApplied();
+    this.requireFit(epoch);
     await this.#endPrefetch();
     if (this.#isDiverged) await this.discard();
     if (this.needsReload) {
       this.invalidate();
       this.#final = null;
     }
+    if (this.#given instanceof Application) await this.#given.enter(this.#rulesOf(epoch));
     if (!this.#usesCheckpoints(epoch, descriptor)) {
-      this.#isInvalid = false;
-      const state = inlineStateAt(genesis, this.#deps.machine);
-      return { state, snapshots: (member) => new InlineSnapshots(member, applied) };
+      const state = await this.#enterWith(() => inlineStateAt(genesis, this.#given));
+      const taken = async (position: LogPosition): Promise<void> => observer?.onCheckpoint(position);
+      return { state, snapshots: (member) => new InlineSnapshots(member, { applied, taken }) };
     }
     const checkpointed = await this.#open();
     const { machine, persistence, log, transfer } = checkpointed;
     if (machine instanceof Store) {
       machine.rules = storeRulesOf(epoch, descriptor);
       machine.revisionFloor = genesis.revision ?? 0;
-      if (this.#deps.machine instanceof KeyValue) this.#deps.machine.clear();
+      if (this.#given instanceof KeyValue) this.#given.clear();
     }
     const state = new ReplicatedState(machine);
-    this.#isInvalid = false;
-    this.#isEntering = true;
-    const positioned = this.#position(state, genesis, checkpointed).finally(() => (this.#isEntering = false));
-    const start = await cleanUpOnError(positioned, async () => this.invalidate());
+    const start = await this.#enterWith(() => this.#position(state, genesis, checkpointed));
     const onUnavailable = (checkpoint: Checkpoint): void => {
       // The only member of an epoch may still be waiting for the state of the members that it has replaced.
       const isOwn = checkpoint.epoch === epoch.number || log.damaged.size > 0;
@@ -180,6 +198,7 @@ export class NodeState {
   async handOver(member: EpochMember, next: Epoch, descriptor: Descriptor): Promise<TransferredState> {
     const { snapshots, state } = member;
     if (!this.#usesCheckpoints(next, descriptor)) return { kind: 'application', snapshot: state.snapshot() };
+    if (this.#changesSnapshots(next)) return { kind: 'checkpoint', checkpoint: await this.#stageFor(next, member) };
     const checkpoint = await (snapshots instanceof CheckpointSnapshots
       ? snapshots.final()
       : this.#convert(member, next, descriptor));
@@ -206,8 +225,41 @@ export class NodeState {
   }
 
   #usesCheckpoints(epoch: Epoch, descriptor: Descriptor): boolean {
-    const { machine } = this.#deps;
-    return hasCheckpoints(epoch) && kindOf(descriptor).hasLog && (machine instanceof KeyValue || isStreaming(machine));
+    const isInline = this.#given instanceof Application && !namesApplication(epoch) && !this.#rulesOf(epoch).streams;
+    return hasCheckpoints(epoch) && kindOf(descriptor).hasLog && !isInline;
+  }
+
+  /** Returns how an epoch uses the application's state machine. */
+  #rulesOf(epoch: Epoch): ApplicationRules {
+    const { version = 1, streams = false } = applicationOf(epoch, this.#deps.machine) ?? {};
+    return { version, streams, hasKeys: namesApplication(epoch) };
+  }
+
+  /** Whether the application's snapshots have another form in the next epoch. */
+  #changesSnapshots(next: Epoch): boolean {
+    if (!(this.#given instanceof Application)) return false;
+    const { rules } = this.#given;
+    return !isDeepStrictEqual({ ...this.#rulesOf(next), hasKeys: rules.hasKeys }, rules);
+  }
+
+  /**
+   * Stores the application's final state in the form of the next epoch, which then restores it. No later code needs the
+   * old rules or their snapshots. The checkpoint does not become the latest, because a restart may still end up in the
+   * old epoch.
+   */
+  async #stageFor(next: Epoch, { state, genesis }: EpochMember): Promise<Checkpoint> {
+    this.requireFit(next);
+    const { log } = await this.#open();
+    const capture = captureApplication(this.#given as Application, this.#rulesOf(next));
+    return log.stage({ epoch: genesis.epoch.number, index: state.logIndex }, state.encodeDedupTable(), capture);
+  }
+
+  /** Runs the work that brings the state to the start of a member. If it fails, the state stays out of use. */
+  #enterWith<T>(position: () => Promise<T>): Promise<T> {
+    this.#isInvalid = false;
+    this.#isEntering = true;
+    const positioned = position().finally(() => (this.#isEntering = false));
+    return cleanUpOnError(positioned, async () => this.invalidate());
   }
 
   #endPrefetch(): Promise<void> {
@@ -237,18 +289,20 @@ export class NodeState {
   }
 
   async #create(): Promise<Checkpointed> {
-    const { machine: own, storage, plan, time, geometry = GEOMETRY, keepsRecentValues } = this.#deps;
+    const own = this.#given;
+    const { storage, plan, time, geometry = GEOMETRY, keepsRecentValues } = this.#deps;
     const { blobs } = storage;
     blobs.onDamage = this.#onDamage;
     const log = await CheckpointLog.open(blobs);
+    if (this.#deps.reporting !== undefined) log.awaitConfirmation();
     const common = { log, transfer: new CheckpointTransfer(log, this.#peers, plan.parallelBlobs) };
-    if (isStreaming(own)) {
-      const persistence = streamedPersistence(own, blobs);
+    if (own instanceof Application) {
+      const persistence = applicationPersistence(own, blobs);
       const interval =
         geometry === GEOMETRY ? persistence.interval : { decisions: geometry.records, bytes: geometry.bytes };
       return (this.#checkpointed = { ...common, machine: own, persistence: { ...persistence, interval } });
     }
-    const recent = keepsRecentValues === true && own instanceof KeyValue ? own.recentValues : undefined;
+    const recent = keepsRecentValues === true ? own.recentValues : undefined;
     const store = new Store({ blobs, geometry, plan, now: () => time.monotonic() / 1000 }, recent);
     store.onCommand = this.#events.storeChanged;
     log.heldBlobs = () => store.heldBlobs();
@@ -258,7 +312,14 @@ export class NodeState {
   /** Brings the machine to the latest point of the epoch that is on disk. Returns the checkpoint there, if any. */
   async #position(state: ReplicatedState, genesis: Genesis, checkpointed: Checkpointed): Promise<Checkpoint | null> {
     const { epoch, transferred } = genesis;
-    const { machine, log } = checkpointed;
+    const { machine, persistence, log } = checkpointed;
+    if (transferred.kind === 'application' && !isOldEpoch(epoch))
+      throw new HyperSyncError(
+        codes.applicationMismatch,
+        "The cluster's snapshots are those of another state machine.",
+      );
+    const replacement = this.#replacement?.epoch === epoch.number ? this.#replacement : null;
+    this.#replacement = null;
     const first = transferred.kind === 'checkpoint' ? transferred.checkpoint : null;
     state.enter(epoch.number, hasPackedEntries(epoch), featureVersionOf(epoch));
     if (first !== null && isSameCheckpoint(this.#final, first)) {
@@ -269,16 +330,28 @@ export class NodeState {
     const { latest } = log;
     state.resume(0, EMPTY_DEDUP_TABLE);
     if (transferred.kind === 'awaited') state.awaitOffer();
+    if (replacement !== null) {
+      state.awaitCheckpoint();
+      return replacement;
+    }
     if (latest !== null && (latest.epoch === epoch.number || isSameCheckpoint(first, latest))) {
       const dedup = await this.#restore(latest, epoch, checkpointed);
       if (dedup === null) state.awaitCheckpoint();
       else state.resume(latest.epoch === epoch.number ? latest.index : 0, dedup);
       return latest;
     }
-    if (first !== null) state.awaitCheckpoint();
-    else if (transferred.kind === 'keyed') machine.load?.(transferred.entries);
+    if (first !== null) {
+      state.awaitCheckpoint();
+      return first;
+    }
+    if (machine instanceof Application) await machine.reset();
+    if (transferred.kind === 'keyed') machine.load?.(transferred.entries);
     else if (machine instanceof Store) machine.load([]);
-    return first;
+    if (!(machine instanceof Application) || !state.complete || !namesApplication(epoch)) return null;
+    // Later code may start with another state, so every replay begins with this one.
+    const { durable, settled } = log.write({ epoch: epoch.number, index: 0 }, EMPTY_DEDUP_TABLE, persistence.capture());
+    await settled;
+    return durable;
   }
 
   /**
@@ -309,7 +382,7 @@ export class NodeState {
    */
   async #convert({ state, genesis }: EpochMember, next: Epoch, descriptor: Descriptor): Promise<Checkpoint> {
     const { machine, persistence, log } = await this.#open();
-    const { machine: old } = this.#deps;
+    const old = this.#given;
     if (machine instanceof Store && old instanceof KeyValue) {
       machine.rules = storeRulesOf(next, descriptor);
       machine.load(old.eachEntry());
@@ -324,13 +397,13 @@ export class NodeState {
 }
 
 /** Returns the state at the start of an epoch that does not use checkpoints. */
-function inlineStateAt({ epoch, transferred }: Genesis, machine: StateMachine): ReplicatedState {
+async function inlineStateAt({ epoch, transferred }: Genesis, machine: Machine): Promise<ReplicatedState> {
   if (transferred.kind === 'checkpoint')
     throw new HyperSyncError(
-      codes.dataDirectoryMismatch,
-      'The cluster streams its snapshots, but the state machine of this node lacks snapshotChunks() or restoreChunks().',
-      { hint: 'Register the same state machine on every member.' },
+      codes.applicationMismatch,
+      'The cluster keeps its state in checkpoints, but the state machine of this node lacks snapshotChunks() and restoreChunks().',
     );
+  if (machine instanceof Application && transferred.kind !== 'application') await machine.reset();
   const state = new ReplicatedState(machine);
   state.enter(epoch.number, hasPackedEntries(epoch), featureVersionOf(epoch));
   if (transferred.kind === 'application') state.restore(0, transferred.snapshot);

@@ -1,8 +1,10 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import { requireApplication } from '@hypersync/state';
 import { hasMatchingKey } from '../driver/key-ring.ts';
 import { largestSize } from '../epoch/epoch-history.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
+import { applicationOf } from '../epoch/features.ts';
 import { canContinueWith } from '../epoch/lineage.ts';
 import { buildOf, pendingDefaults } from '../epoch/settings.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
@@ -30,6 +32,7 @@ export async function preflight(
   const { descriptor } = plugin;
   const next = successorOf(epoch, descriptor);
   admit(epoch, largestSize(current?.genesis ?? { epoch }));
+  requireApplication(applicationOf(epoch, machine), machine);
   if (current !== null && current.descriptor.id !== plugin.id) requireKnownSettings(plugin, epoch);
   const method = current?.kind.methodNeededFor(next.kind) ?? null;
   if (method !== null && !(method in machine))

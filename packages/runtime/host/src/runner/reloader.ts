@@ -1,4 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import { Application } from '@hypersync/state';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import { CheckpointSnapshots } from '../member/checkpoint-snapshots.ts';
 import { encodeGenesis, type Genesis } from '../epoch/epoch.ts';
@@ -23,8 +24,9 @@ export class Reloader {
     this.#deps = deps;
   }
 
-  isNeededFor({ snapshots }: EpochMember): boolean {
-    return this.#deps.state.needsReload && snapshots instanceof CheckpointSnapshots;
+  isNeededFor({ snapshots, state, kind }: EpochMember): boolean {
+    const canReload = snapshots instanceof CheckpointSnapshots || (kind.hasLog && state.machine instanceof Application);
+    return this.#deps.state.needsReload && canReload;
   }
 
   /**

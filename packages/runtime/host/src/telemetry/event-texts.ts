@@ -1,4 +1,5 @@
-import { codes } from '@hypersync/base';
+import { isNativeError } from 'node:util/types';
+import { codes, redact } from '@hypersync/base';
 import { describeConviction } from '../epoch/convictions.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { isConnectionRefused } from '../primitives/link-problems.ts';
@@ -132,14 +133,25 @@ function describeCertificate({ certificate }: Extract<NodeEvent, { type: 'certif
   return { id: 'epoch.certified', level: 'info', text, facts: certificate as unknown as EventDescription['facts'] };
 }
 
+const MAX_STACK_LENGTH = 2000;
+/** The failures whose line in the log says what to do. */
+const WITH_STEPS: ReadonlySet<string> = new Set([
+  codes.storageCorrupt,
+  codes.invariantBroken,
+  codes.applicationFailed,
+  codes.applicationMismatch,
+]);
+
 function describeFailure({
-  error: { code, message, hint, details },
+  error: { code, message, hint, details, cause },
 }: Extract<NodeEvent, { type: 'node-failed' }>): EventDescription {
   // A planned removal has the same ID, because programs recognize it by that and the code.
   if (code === codes.nodeNotInCluster && details['planned'] === true)
     return { id: 'node.failed', level: 'info', text: `${code}: ${message} It can now be stopped.`, facts: { code } };
-  const steps = code === codes.storageCorrupt || code === codes.invariantBroken ? ` ${hint}` : '';
-  return { id: 'node.failed', level: 'error', text: `${code}: ${message}${steps}`, facts: { code } };
+  const steps = WITH_STEPS.has(code) ? ` ${hint}` : '';
+  const stack = code === codes.applicationFailed && isNativeError(cause) ? cause.stack : undefined;
+  const facts = { code, ...(stack !== undefined && { stack: redact(stack.slice(0, MAX_STACK_LENGTH)) }) };
+  return { id: 'node.failed', level: 'error', text: `${code}: ${message}${steps}`, facts };
 }
 
 function describeDamage({

@@ -7,7 +7,7 @@ import {
   ReplicatedState,
   unpackWrites,
   type PackedWrite,
-  type StateMachine,
+  type Machine,
 } from '@hypersync/state';
 import { WritePacker } from '../../src/driver/write-packer.ts';
 
@@ -93,7 +93,7 @@ describe('the packer', () => {
 });
 
 describe('the numbering of decisions', () => {
-  function stage(machine: StateMachine = new KeyValue(), epoch = 1) {
+  function stage(machine: Machine = new KeyValue(), epoch = 1) {
     const state = new ReplicatedState(machine);
     state.enter(epoch, true);
     const decided: (readonly [session: number, index: number, applied: boolean])[] = [];

@@ -1,4 +1,4 @@
-import { codes, errorFrom } from '@hypersync/base';
+import { codes, errorFrom, toUtf8 } from '@hypersync/base';
 import type { LogPosition } from '@hypersync/kv-model';
 import { readVerified, refOf, type BlobRef, type BlobStore } from './blob-store.ts';
 import {
@@ -25,6 +25,10 @@ const PIN_CHECKPOINTS = 1024;
 /** The last use of a blob that was found at the start, and that no known checkpoint names. */
 const UNKNOWN = -1;
 
+/** The blob whose presence says that the latest checkpoint may be wrong. */
+const DOUBT = toUtf8('The members have not confirmed the latest checkpoint.\n');
+const DOUBT_HASH = refOf(DOUBT).hash;
+
 /**
  * A node's checkpoints. They are written one at a time, in order, and blobs that no recent checkpoint needs are
  * deleted. The root changes only after all blobs are durable, so a crash at any point leaves a complete checkpoint.
@@ -46,6 +50,9 @@ export class CheckpointLog {
   /** The content of the head that was last written or read. */
   #head: { readonly hash: string; readonly bytes: Uint8Array } | null = null;
   #sequence = 0;
+  /** The sequence number from which all checkpoints keep their blobs, however many follow. */
+  #keptFrom = Number.POSITIVE_INFINITY;
+  #isDoubted = false;
   #queue: Promise<unknown> = Promise.resolve();
   #backlog = 0;
 
@@ -57,6 +64,7 @@ export class CheckpointLog {
     const log = new CheckpointLog(blobs);
     // Blobs of no known checkpoint stay for now, because they may belong to an interrupted transfer.
     for (const hash of await blobs.list()) log.#lastUse.set(hash, UNKNOWN);
+    log.#isDoubted = log.#lastUse.delete(DOUBT_HASH);
     const root = await blobs.readRoot();
     try {
       if (root !== null) log.#recent = [decodeCheckpoint(root)];
@@ -89,6 +97,36 @@ export class CheckpointLog {
 
   get damaged(): ReadonlySet<string> {
     return this.#damaged;
+  }
+
+  /** Whether the latest checkpoint may be wrong, as this or an earlier process has recorded with `setDoubted`. */
+  get isDoubted(): boolean {
+    return this.#isDoubted;
+  }
+
+  /** Records durably whether the latest checkpoint may be wrong. */
+  async setDoubted(isDoubted: boolean): Promise<void> {
+    if (isDoubted === this.#isDoubted) return;
+    this.#isDoubted = isDoubted;
+    await this.#enqueue(() => (isDoubted ? this.blobs.write(DOUBT_HASH, DOUBT) : this.blobs.remove(DOUBT_HASH)));
+  }
+
+  /** Keeps every blob until `confirm`, because the log may continue from any earlier checkpoint. */
+  awaitConfirmation(): void {
+    this.#keptFrom = UNKNOWN;
+  }
+
+  /** Keeps a checkpoint that the members agree on until they agree on a later one, and allows deleting earlier ones. */
+  confirm({ head }: Checkpoint): void {
+    this.#keptFrom = Math.max(this.#keptFrom, this.#lastUse.get(head.hash) ?? UNKNOWN);
+  }
+
+  /** Makes the next start ignore the latest checkpoint, and replay from the one that the mechanism knows. */
+  forgetLatest(): Promise<void> {
+    return this.#enqueue(async () => {
+      await this.blobs.removeRoot();
+      this.#recent = [];
+    });
   }
 
   /** The number of checkpoints whose work has not finished. */
@@ -296,7 +334,7 @@ export class CheckpointLog {
   async #collectGarbage(retained: number): Promise<void> {
     for (const [sequence, at] of this.#pins)
       if (performance.now() - at > PIN_MS || this.#sequence - sequence > PIN_CHECKPOINTS) this.#pins.delete(sequence);
-    const oldest = Math.min(this.#sequence - retained + 1, ...this.#pins.keys());
+    const oldest = Math.min(this.#sequence - retained + 1, this.#keptFrom, ...this.#pins.keys());
     const held = this.heldBlobs();
     for (const [hash, sequence] of this.#lastUse) if (sequence < oldest && !held.has(hash)) await this.#remove(hash);
   }

@@ -1,5 +1,5 @@
 import { endOfTurn } from '@hypersync/base/event-loop';
-import type { StreamingStateMachine } from '../machine/state-machine.ts';
+import type { Application, ApplicationRules } from '../machine/application.ts';
 import { readVerified, refOf, type BlobRef, type BlobStore } from './blob-store.ts';
 
 /** Stores a blob durably, unless it exists. */
@@ -28,37 +28,36 @@ export interface Persistence {
   open(meta: Uint8Array, blobs: readonly BlobRef[]): Promise<void>;
 }
 
-const CHUNK_BYTES = 4 * 1024 * 1024;
-
-/** Returns the persistence of an application's state machine that streams its snapshots. Each chunk is one blob. */
-export function streamedPersistence(machine: StreamingStateMachine, blobs: BlobStore): Persistence {
+/** Returns the persistence of an application's state machine. Each chunk is one blob. */
+export function applicationPersistence(application: Application, blobs: BlobStore): Persistence {
   return {
     interval: { decisions: 65_536, bytes: 32 * 1024 * 1024 },
     isCheckpointDue: false,
-    capture() {
-      let unread: ReturnType<typeof machine.snapshotChunks> | null = machine.snapshotChunks();
-      const persist = async (write: WriteBlob): Promise<readonly BlobRef[]> => {
-        const chunks = unread ?? machine.snapshotChunks();
-        unread = null;
-        const refs: BlobRef[] = [];
-        for await (const chunk of chunks) {
-          if (!(chunk instanceof Uint8Array) || chunk.length === 0 || chunk.length > CHUNK_BYTES)
-            throw new RangeError(`snapshotChunks() must yield Uint8Arrays of 1 to ${CHUNK_BYTES} bytes`);
-          const ref = refOf(chunk);
-          await write(ref, chunk);
-          refs.push(ref);
-        }
-        return refs;
-      };
-      return { meta: new Uint8Array(), persist, settle: async () => {} };
-    },
-    open: (_meta, refs) => machine.restoreChunks(chunksOf(blobs, refs)),
+    capture: () => captureApplication(application),
+    open: (_meta, refs) => application.open(chunksOf(blobs, refs)),
   };
+}
+
+/** Captures an application's state, in the form that it has under the given rules. */
+export function captureApplication(application: Application, rules: ApplicationRules = application.rules): Capture {
+  let unread: ReturnType<Application['chunks']> | null = application.chunks(rules);
+  const persist = async (write: WriteBlob): Promise<readonly BlobRef[]> => {
+    const chunks = unread ?? application.chunks(rules);
+    unread = null;
+    const refs: BlobRef[] = [];
+    for await (const chunk of chunks) {
+      const ref = refOf(chunk);
+      await write(ref, chunk);
+      refs.push(ref);
+    }
+    return refs;
+  };
+  return { meta: new Uint8Array(), persist, settle: async () => {} };
 }
 
 async function* chunksOf(blobs: BlobStore, refs: readonly BlobRef[]): AsyncGenerator<Uint8Array> {
   for (const ref of refs) {
-    yield Uint8Array.from(readVerified(blobs, ref));
+    yield new Uint8Array(readVerified(blobs, ref));
     // Let the node answer its peers between chunks.
     await endOfTurn();
   }

@@ -1,7 +1,7 @@
 import { AbiReader, AbiWriter, type KeyedValues } from '@hypersync/interface';
 import { decodeWrite, type KeyWrite } from '@hypersync/kv-model';
 import { pack, RECENT_BYTES, RecentValues, unpack, type Packed } from './recent-values.ts';
-import type { StateMachine } from './state-machine.ts';
+import type { Machine } from './state-machine.ts';
 
 /** Upper bound on the bytes that the lengths of a key and a value take in a snapshot. */
 const LENGTHS = 16;
@@ -15,8 +15,7 @@ const sizeOf = (key: string, value: { readonly length: number } | null | undefin
   value == null ? 0 : 3 * key.length + value.length + LENGTHS;
 
 /** The built-in state machine of feature version 1: a map in memory, and the most recently decided values. */
-export class KeyValue implements StateMachine {
-  readonly borrows = true;
+export class KeyValue implements Machine {
   readonly recentValues = new RecentValues();
   #map = new Map<string, Packed>();
   #mapBytes = 0;

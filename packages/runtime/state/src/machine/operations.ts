@@ -1,4 +1,6 @@
+import { isUint8Array } from 'node:util/types';
 import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
+import { kindOf } from '@hypersync/base/options';
 import {
   AbiReader,
   AbiWriter,
@@ -9,6 +11,7 @@ import {
   type ReadLevel,
 } from '@hypersync/interface';
 import { assertValidKey, decodeWrite, encodeWrite, type KeyWrite } from '@hypersync/kv-model';
+import { escapedCommandIn } from './application-commands.ts';
 
 /**
  * Something to propose: a value, a value under a key, a point, or an operation of the mechanism interface. Strings are
@@ -80,7 +83,9 @@ export function proposed(
 ): { key: string; value: Uint8Array | null } {
   if (position.class === 'total-order') {
     const write = decodeWrite(value);
-    return write === null ? { key: '', value } : { key: write.key, value: write.value };
+    return write === null
+      ? { key: '', value: escapedCommandIn(value) ?? value }
+      : { key: write.key, value: write.value };
   }
   if (change === 'delete') return { key, value: null };
   if (position.class === 'approximate') return { key: '', value: readable(descriptor, [value])[0]! };
@@ -210,7 +215,11 @@ function readRegisterSet(mutation: Uint8Array): Uint8Array | null {
 }
 
 function bytesOf(value: string | Uint8Array): Uint8Array {
-  return typeof value === 'string' ? toUtf8(value) : value;
+  if (typeof value === 'string') return toUtf8(value);
+  if (isUint8Array(value)) return value;
+  throw new HyperSyncError(codes.invalidArgument, `A value must be a string or a Uint8Array, not ${kindOf(value)}.`, {
+    hint: 'Encode the value, for example with JSON.stringify.',
+  });
 }
 
 const NO_CONDITIONS = 'Write without a condition, or migrate to a mechanism with total order.';

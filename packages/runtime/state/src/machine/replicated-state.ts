@@ -1,11 +1,13 @@
 import { invariant } from '@hypersync/base';
 import { AbiReader, AbiWriter, type Decision, type NodeId } from '@hypersync/interface';
 import { FEATURES, hasFeature } from '@hypersync/kv-model';
+import { Application } from './application.ts';
 import { isOffer, OfferCollector } from './state-offers.ts';
 import { DedupTable, type OperationResult } from './dedup-table.ts';
 import { UNCHANGED } from './key-value.ts';
 import type { PackedWrite } from './packed-entry.ts';
-import { BuiltInMachine, isResult, type StateMachine } from './state-machine.ts';
+import { ResultDigests } from './result-digests.ts';
+import { BuiltInMachine, isResult, type Machine } from './state-machine.ts';
 import { complete, type Work } from './work.ts';
 
 /** Limit on the remembered results of a state that is saved in checkpoints, each of which includes them all. */
@@ -34,7 +36,9 @@ export interface LogEntry {
  */
 export class ReplicatedState {
   /** The state machine. It is replaced only when a raised feature version converts the built-in state. */
-  machine: StateMachine;
+  machine: Machine;
+  /** Null for a built-in machine, whose whole state is cheap to compare. */
+  results: ResultDigests | null = null;
   #epoch = 0;
   #isPacking = false;
   #featureVersion = 1;
@@ -56,7 +60,7 @@ export class ReplicatedState {
   #expectsOffers = false;
   #isLoading = false;
 
-  constructor(machine: StateMachine) {
+  constructor(machine: Machine) {
     this.machine = machine;
   }
 
@@ -88,6 +92,7 @@ export class ReplicatedState {
     this.#epoch = epoch;
     this.#isPacking = isPacking;
     this.#applied = this.#logIndex = 0;
+    this.#restartResults();
   }
 
   /**
@@ -181,13 +186,17 @@ export class ReplicatedState {
         this.#entryOffset++;
         continue;
       }
-      let applied = false;
+      let result: OperationResult | undefined;
       if (this.#offers !== null) this.#collectOffer(this.#offers, session, value);
       else if (!(this.#expectsOffers && isOffer(value)) && this.#dedup.find(session, sequence) === undefined) {
-        const begun = machine instanceof BuiltInMachine ? machine.begin(value, proposer) : undefined;
-        if (begun === undefined) applied = this.#record(write, this.#applyOwn(value), now);
-        else applied = this.#record(write, isResult(begun) ? begun : yield* begun, now);
+        const begun =
+          machine instanceof BuiltInMachine
+            ? machine.begin(value, proposer)
+            : machine.apply(value, { epoch: this.#epoch, index: this.#applied + 1 });
+        result = isResult(begun) ? begun : yield* begun;
       }
+      const applied = result !== undefined && this.#record(write, result, now);
+      this.results?.add(value, result);
       this.#applied++;
       if (this.#isPacking) this.#dedup.setIndex(session, sequence, this.#applied);
       // Advance only now. If the state machine threw, the entry is delivered again after the restart.
@@ -195,16 +204,6 @@ export class ReplicatedState {
       decided(write, applied);
     }
     yield* finish?.() ?? [];
-  }
-
-  /** Applies a command to an application's own state machine. */
-  #applyOwn(value: Uint8Array): OperationResult {
-    // Copy into a buffer of its own. A view would keep the plugin's whole reply alive, and a pooled Buffer would keep
-    // its pool alive.
-    const command = this.machine.borrows === true ? value : Buffer.from(new Uint8Array(value).buffer);
-    const result = this.machine.apply(command, { epoch: this.#epoch, index: this.#applied + 1 }) ?? null;
-    if (result === null || result instanceof Uint8Array) return result;
-    throw new TypeError("the state machine's apply() returned neither a Uint8Array nor null");
   }
 
   /** Remembers a result, and returns whether its write took effect. */
@@ -231,8 +230,6 @@ export class ReplicatedState {
 
   snapshot(): Uint8Array {
     const state = this.machine.snapshot();
-    if (!(state instanceof Uint8Array))
-      throw new TypeError("the state machine's snapshot() did not return a Uint8Array");
     const head = new AbiWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
     this.#dedup.write(head);
     head.uint(state.length);
@@ -277,6 +274,11 @@ export class ReplicatedState {
     this.#entryOffset = 0;
     this.#entry = null;
     this.#offers = null;
+    this.#restartResults();
+  }
+
+  #restartResults(): void {
+    if (this.machine instanceof Application) this.results = new ResultDigests(this.#applied);
   }
 
   #collectOffer(offers: OfferCollector, session: number, value: Uint8Array): void {

@@ -2,29 +2,51 @@ import type { KeyedValues, NodeId } from '@hypersync/interface';
 import type { LogPosition } from '@hypersync/kv-model';
 import { complete, type Work } from './work.ts';
 
+/** The rules under which a method of a state machine is called. */
+export interface RulesContext {
+  /** The version of the application's rules that the cluster uses, which is one of `ruleVersions`. */
+  readonly version: number;
+}
+
+/** What a state machine is told about a command. */
+export interface CommandContext extends LogPosition, RulesContext {
+  /** The key of a keyed write, whose value is the command; otherwise null. */
+  readonly key: string | null;
+}
+
 /**
  * An application's replicated state machine, driven by a total-order mechanism. It must be deterministic: the same
  * commands in the same order must give the same state and results on every node. It must therefore use no clock,
- * randomness or other input. If it throws, the node stops before it can diverge.
+ * randomness or other input. After an exception in `apply`, the node restores a snapshot before it uses the object
+ * again. The node copies the bytes that the methods return.
  */
 export interface StateMachine {
+  /**
+   * The name that the cluster records, so that it refuses the state machine of another application. The default is the
+   * name of the object's base class.
+   */
+  readonly applicationName?: string;
+  /**
+   * The versions of the rules that this code can apply. The cluster switches to the newest that all members have.
+   *
+   * @default [1]
+   */
+  readonly ruleVersions?: readonly number[];
   /** Applies a command and returns the result for the proposer, or null. The state machine may retain `command`. */
-  apply(command: Uint8Array, position: LogPosition): Uint8Array | null;
-  /** Declares that `apply` never modifies or retains `command`, even in its result. The host then skips copying it. */
+  apply(command: Uint8Array, context: CommandContext): Uint8Array | null;
+  /** Declares that `apply` never modifies or retains `command`. The host then skips copying it. */
   readonly borrows?: true;
   /**
    * Whether the command would grow the snapshot beyond about `bytes`. If so, it is rejected with HS-2060 instead of
    * being proposed. Without this method there is no quota.
    */
   outgrows?(command: Uint8Array, bytes: number): boolean;
-  /** Answers a query, which is a key for the built-in state. Returns an empty list if there is no result. */
-  read(query: string): readonly Uint8Array[];
-  /** Serializes the state. Equal states must give equal bytes. */
-  snapshot(): Uint8Array;
-  /**
-   * Replaces the state with a snapshot. On malformed input it must throw a RangeError and leave the state unchanged.
-   */
-  restore(snapshot: Uint8Array): void;
+  /** Answers a query without changing the state. Returns an empty list if there is no result. */
+  read(query: string, context: RulesContext): readonly Uint8Array[];
+  /** Serializes the state. Equal states must give equal bytes in all code that has the given version. */
+  snapshot(context: RulesContext): Uint8Array;
+  /** Replaces the whole state with a snapshot that was taken under the given version. It throws on malformed input. */
+  restore(snapshot: Uint8Array, context: RulesContext): void;
   /**
    * Exports the state as key-value entries. Without this method, a migration to a mechanism without total order is
    * refused.
@@ -36,22 +58,27 @@ export interface StateMachine {
    */
   load?(entries: readonly KeyedValues[]): void;
   /**
-   * Opts in to streamed snapshots, together with `restoreChunks`. From feature version 2 on, they replace `snapshot`
-   * and `restore`, and the state never passes through the mechanism. The chunks must describe the state at the time of
-   * this call, although later commands are applied while they are read. So do not implement it as a generator, whose
-   * body runs only then. Equal states must give equal chunks, of 1 byte to 4 MiB each. A chunk that has not changed is
-   * neither written nor sent again.
+   * Opts in to streamed snapshots, together with `restoreChunks`. They replace `snapshot` and `restore`. The chunks
+   * must describe the state at the time of this call, although later commands are applied while they are read. Equal
+   * states must give equal chunks, of 1 byte to 4 MiB each. A chunk that has not changed is neither written nor sent
+   * again.
    */
-  snapshotChunks?(): Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+  snapshotChunks?(context: RulesContext): Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
   /** Replaces the state with verified chunks. No other method is called until it has finished. */
-  restoreChunks?(chunks: AsyncIterable<Uint8Array>): Promise<void>;
+  restoreChunks?(chunks: AsyncIterable<Uint8Array>, context: RulesContext): Promise<void>;
 }
 
-/** A state machine that has opted in to streamed snapshots. */
-export type StreamingStateMachine = StateMachine & Required<Pick<StateMachine, 'snapshotChunks' | 'restoreChunks'>>;
+/** A state machine as the node calls it: a built-in one, or the `Application` that guards a `StateMachine`. */
+export interface Machine extends Pick<StateMachine, 'outgrows' | 'entries' | 'load'> {
+  /** Applies a decided value, which it must neither modify nor retain. */
+  apply(value: Uint8Array, position: LogPosition): Uint8Array | null;
+  read(query: string): readonly Uint8Array[];
+  snapshot(): Uint8Array;
+  restore(snapshot: Uint8Array): void;
+}
 
 /** Whether a state machine implements both methods for streamed snapshots. */
-export function isStreaming(machine: StateMachine): machine is StreamingStateMachine {
+export function isStreaming(machine: StateMachine): boolean {
   return machine.snapshotChunks !== undefined && machine.restoreChunks !== undefined;
 }
 
@@ -61,9 +88,7 @@ export function isResult(begun: ReturnType<BuiltInMachine['begin']>): begun is U
 }
 
 /** The built-in store, as far as the replicated state knows it. It is told each command's proposer. */
-export abstract class BuiltInMachine implements StateMachine {
-  readonly borrows = true;
-
+export abstract class BuiltInMachine implements Machine {
   /** Whether a checkpoint must follow the current log entry, whatever the number of decisions since the last one. */
   abstract readonly isCheckpointDue: boolean;
 

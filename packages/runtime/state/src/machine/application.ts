@@ -1,0 +1,241 @@
+import { inspect } from 'node:util';
+import { isNativeError, isPromise, isUint8Array } from 'node:util/types';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { kindOf } from '@hypersync/base/options';
+import type { KeyedValues } from '@hypersync/interface';
+import type { LogPosition } from '@hypersync/kv-model';
+import { decodeApplicationCommand, isCheckpointRequest } from './application-commands.ts';
+import { isStreaming, type Machine, type StateMachine } from './state-machine.ts';
+
+const CHUNK_BYTES = 4 * 1024 * 1024;
+/** This much of a streamed snapshot is copied at once, so that later commands cannot change it. */
+const COPIED_BYTES = 16 * 1024 * 1024;
+
+/** How an epoch uses an application's state machine. */
+export interface ApplicationRules {
+  readonly version: number;
+  /** Whether checkpoints come from `snapshotChunks`, instead of being cut from the result of `snapshot`. */
+  readonly streams: boolean;
+  /** Whether the log has the format of application-commands.ts. Otherwise each value is a plain command. */
+  readonly hasKeys: boolean;
+}
+
+type Chunks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+
+/** The state that each object had before any node used it. */
+const firstSnapshots = new WeakMap<StateMachine, { readonly rules: ApplicationRules; readonly chunks: Uint8Array[] }>();
+
+/**
+ * Guards an application's state machine, which is the least tested code of a member. It checks and copies what the
+ * methods return, and reports their exceptions as the application's (HS-2064). After a change has failed halfway, it
+ * refuses every call until a snapshot has been restored.
+ */
+export class Application implements Machine {
+  readonly own: StateMachine;
+  readonly outgrows?: NonNullable<Machine['outgrows']>;
+  readonly entries?: NonNullable<Machine['entries']>;
+  readonly load?: NonNullable<Machine['load']>;
+  #rules: ApplicationRules;
+  #condition: 'usable' | 'restoring' | 'broken' = 'usable';
+
+  constructor(own: StateMachine) {
+    this.own = own;
+    this.#rules = { version: 1, streams: isStreaming(own), hasKeys: false };
+    if (own.outgrows !== undefined)
+      this.outgrows = (value, bytes) => this.#query('outgrows', () => own.outgrows!(this.#decode(value).value, bytes));
+    if (own.entries !== undefined) this.entries = () => this.#query('entries', () => own.entries!().map(copyEntry));
+    if (own.load !== undefined) this.load = (entries) => this.#replace('load', () => own.load!(entries.map(copyEntry)));
+  }
+
+  get rules(): ApplicationRules {
+    return this.#rules;
+  }
+
+  /** Whether a change has failed halfway. */
+  get isBroken(): boolean {
+    return this.#condition === 'broken';
+  }
+
+  /** Adopts the rules of an epoch. The first call for an object saves its state, to which `reset` returns. */
+  async enter(rules: ApplicationRules): Promise<void> {
+    this.#rules = rules;
+    if (firstSnapshots.has(this.own)) return;
+    firstSnapshots.set(this.own, { rules, chunks: await Array.fromAsync(this.chunks()) });
+  }
+
+  /** Restores the state from before the first command. */
+  reset(): Promise<void> {
+    const { rules, chunks } = firstSnapshots.get(this.own)!;
+    return this.open(chunks, rules);
+  }
+
+  apply(value: Uint8Array, { epoch, index }: LogPosition): Uint8Array | null {
+    if (this.asksForCheckpoint(value)) return null;
+    this.#requireUsable();
+    const { key, value: lent } = this.#decode(value);
+    const command = this.own.borrows === true ? lent : copyOf(lent);
+    try {
+      const result = this.own.apply(command, { epoch, index, key, version: this.#rules.version }) ?? null;
+      return result === null ? null : copyResult(result);
+    } catch (cause) {
+      this.#condition = 'broken';
+      throw failure(`apply() failed on command ${index} of epoch ${epoch}`, cause, APPLY_HINT);
+    }
+  }
+
+  /** Whether a decided value makes the members take a checkpoint. */
+  asksForCheckpoint(value: Uint8Array): boolean {
+    return this.#rules.hasKeys && isCheckpointRequest(value);
+  }
+
+  read(query: string): readonly Uint8Array[] {
+    return this.#query('read', () => {
+      const values = awaitless(this.own.read(query, { version: this.#rules.version }));
+      if (!Array.isArray(values)) throw new TypeError(`it returned ${kindOf(values)} instead of an array`);
+      return values.map(copyResult);
+    });
+  }
+
+  snapshot({ version }: ApplicationRules = this.#rules): Uint8Array {
+    return this.#query('snapshot', () => copyOf(bytesOf(this.own.snapshot({ version }))));
+  }
+
+  restore(snapshot: Uint8Array, { version }: ApplicationRules = this.#rules): void {
+    this.#replace('restore', () => this.own.restore(copyOf(snapshot), { version }));
+  }
+
+  /** Returns the present state in chunks that belong to the caller, and that later commands do not change. */
+  chunks(rules: ApplicationRules = this.#rules): Chunks {
+    if (!rules.streams) {
+      const snapshot = this.snapshot(rules);
+      const length = Math.ceil(snapshot.length / CHUNK_BYTES);
+      return Array.from({ length }, (_, i) => snapshot.subarray(i * CHUNK_BYTES, (i + 1) * CHUNK_BYTES));
+    }
+    return this.#query('snapshotChunks', () => {
+      const chunks = awaitless(this.own.snapshotChunks!({ version: rules.version }));
+      if (!(Symbol.iterator in chunks)) return copyChunks([], chunks);
+      const rest = Iterator.from(chunks);
+      const copied: Uint8Array[] = [];
+      for (let bytes = 0; bytes < COPIED_BYTES; bytes += copied.at(-1)!.length) {
+        const next = rest.next();
+        if (next.done === true) return copied;
+        copied.push(copyChunk(next.value));
+      }
+      return copyChunks(copied, rest);
+    });
+  }
+
+  /** Replaces the state with what `chunks` has returned under these rules. Errors of the source pass unchanged. */
+  async open(chunks: Chunks, rules: ApplicationRules = this.#rules): Promise<void> {
+    this.#condition = 'restoring';
+    let unread: unknown = null;
+    const lend = async function* (): AsyncGenerator<Uint8Array> {
+      try {
+        for await (const chunk of chunks) yield new Uint8Array(chunk);
+      } catch (thrown) {
+        throw (unread = thrown);
+      }
+    };
+    try {
+      if (!rules.streams) return this.restore(Buffer.concat(await Array.fromAsync(chunks)), rules);
+      await this.own.restoreChunks!(lend(), { version: rules.version });
+      // The application may have caught the error, and gone on with part of the state.
+      if (unread !== null) throw unread;
+      this.#condition = 'usable';
+    } catch (cause) {
+      throw unread ?? (rules.streams ? failure('restoreChunks() failed', cause) : cause);
+    }
+  }
+
+  #decode(value: Uint8Array): ReturnType<typeof decodeApplicationCommand> {
+    return this.#rules.hasKeys ? decodeApplicationCommand(value) : { key: null, value };
+  }
+
+  /** Calls a method that does not change the state. */
+  #query<T>(method: keyof StateMachine, call: () => T): T {
+    this.#requireUsable();
+    try {
+      return awaitless(call());
+    } catch (cause) {
+      throw failure(`${method}() failed`, cause);
+    }
+  }
+
+  /** Calls a method that replaces the whole state. */
+  #replace(method: keyof StateMachine, call: () => unknown): void {
+    this.#condition = 'broken';
+    try {
+      awaitless(call());
+    } catch (cause) {
+      throw failure(`${method}() failed`, cause);
+    }
+    this.#condition = 'usable';
+  }
+
+  #requireUsable(): void {
+    if (this.#condition !== 'usable')
+      throw new HyperSyncError(codes.nodeNotRunning, "The application's state machine is being restored.");
+  }
+}
+
+/** Whether an error is the application's own. */
+export function isApplicationFault(thrown: unknown): thrown is HyperSyncError {
+  return isHyperSyncError(thrown) && thrown.code === codes.applicationFailed;
+}
+
+const MAX_REASON_LENGTH = 300;
+const APPLY_HINT =
+  'Change apply() so that it returns a result for this command, and start the member with that code. The command is in the log, and nothing is lost.';
+
+function failure(what: string, cause: unknown, hint?: string): HyperSyncError {
+  const reason = (isNativeError(cause) ? `${cause.name}: ${cause.message}` : inspect(cause))
+    .slice(0, MAX_REASON_LENGTH)
+    .replace(/\.$/, '');
+  return new HyperSyncError(codes.applicationFailed, `The application's ${what}: ${reason}.`, {
+    cause,
+    ...(hint !== undefined && { hint }),
+  });
+}
+
+function awaitless<T>(result: T): T {
+  if (!isPromise(result)) return result;
+  // The error below reports the mistake, so a later rejection must not end the process as well.
+  result.catch(() => {});
+  throw new TypeError('it returned a promise, but must be synchronous');
+}
+
+function bytesOf(result: unknown): Uint8Array {
+  if (isUint8Array(result)) return result;
+  throw new TypeError(`it returned ${kindOf(awaitless(result))} instead of a Uint8Array`);
+}
+
+/** Copies into memory of its own. A view or a pooled Buffer would keep a larger buffer alive. */
+function copyOf(bytes: Uint8Array): Buffer {
+  const copy = Buffer.alloc(bytes.length);
+  copy.set(bytes);
+  return copy;
+}
+
+/** Copies bytes that go back to the application's callers, who may rely on their class. */
+function copyResult(result: unknown): Uint8Array {
+  return Buffer.isBuffer(result) ? copyOf(result) : new Uint8Array(bytesOf(result));
+}
+
+function copyEntry({ key, values }: KeyedValues): KeyedValues {
+  return { key, values: values.map(copyResult) };
+}
+
+function copyChunk(chunk: unknown): Uint8Array {
+  const bytes = bytesOf(chunk);
+  if (bytes.length > 0 && bytes.length <= CHUNK_BYTES) return copyOf(bytes);
+  throw new RangeError(`a chunk has ${bytes.length} bytes instead of 1 to ${CHUNK_BYTES}`);
+}
+
+async function* copyChunks(copied: readonly Uint8Array[], rest: Chunks): AsyncGenerator<Uint8Array> {
+  yield* copied;
+  try {
+    for await (const chunk of rest) yield copyChunk(chunk);
+  } catch (cause) {
+    throw failure('snapshotChunks() failed', cause);
+  }
+}
