@@ -19,6 +19,11 @@ export class Oracle {
     this.#allowedFailures.push('HS-2020', 'HS-2024');
   }
 
+  /** Lets nodes also fail because of their application's state machine. */
+  allowApplicationFaults(): void {
+    this.#allowedFailures.push('HS-2064', 'HS-2065');
+  }
+
   saw(event: NodeEvent): void {
     if (event.type === 'node-failed' && !this.#allowedFailures.includes(event.error.code))
       throw new Error(`${event.node} fails: ${event.error.message}`, { cause: event.error });

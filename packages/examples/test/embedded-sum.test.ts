@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createNode, type NewNode, type Node } from '@hypersync/host';
+import { createNode, type NewNode, type Node, type StateMachine } from '@hypersync/host';
 import { afterAll, expect, it } from 'vitest';
 import { fixtureHost } from '../../runtime/host/test/fixture-host.ts';
 import { realMechanism } from '../../runtime/host/test/real-mechanism.ts';
@@ -19,7 +19,7 @@ it('three nodes with a custom state machine agree on the sum, also after a resta
   const peers = await Promise.all(
     ['n1', 'n2', 'n3'].map(async (id) => ({ id, address: `127.0.0.1:${await freePort()}` })),
   );
-  const make = ({ id, address }: (typeof peers)[number], joins = false): NewNode => {
+  const make = ({ id, address }: (typeof peers)[number], joins = false, machine: StateMachine = new Sum()): NewNode => {
     const dataDir = join(folder, id);
     const made = createNode({
       host,
@@ -31,7 +31,7 @@ it('three nodes with a custom state machine agree on the sum, also after a resta
       credentials: null,
       joins,
     });
-    made.registerStateMachine(new Sum());
+    made.registerStateMachine(machine);
     return made;
   };
   const start = (peer: (typeof peers)[number]): Promise<Node> => make(peer).start();
@@ -39,8 +39,25 @@ it('three nodes with a custom state machine agree on the sum, also after a resta
   expect(text((await nodes[0]!.propose('5')).answer)).toBe('5');
   expect(text((await nodes[1]!.propose('7')).answer)).toBe('12');
   await nodes[2]!.stop();
-  nodes[2] = await start(peers[2]!);
-  expect(text((await nodes[2].read('')).values[0])).toBe('12');
+  const used = new Sum();
+  class Other {
+    apply = () => null;
+    read = () => [];
+    snapshot = () => new Uint8Array();
+    restore = () => {};
+  }
+  await expect(make(peers[2]!, false, new Other()).start()).rejects.toMatchObject({ code: 'HS-2065' });
+  await nodes[0]!.propose('-4');
+  nodes[2] = await make(peers[2]!, false, used).start();
+  expect(text(used.snapshot()), 'the state when start() resolves').toBe('8');
+  await expect(make({ id: 'n4', address: '127.0.0.1:0' }, true, used).start()).rejects.toThrow('another node');
+  await nodes[2].stop();
+  await nodes[0]!.propose('4');
+  const restarted = make(peers[2]!, false, used);
+  const starting = restarted.start();
+  expect(() => restarted.registerStateMachine(new Sum())).toThrow('already started');
+  nodes[2] = await starting;
+  expect(text(used.snapshot()), 'an object that is used again').toBe('12');
   await expect(make(peers[2]!).recover()).rejects.toMatchObject({ code: 'HS-2026' });
   await Promise.all(nodes.map((node) => node.stop({ drainMs: 0 })));
 

@@ -185,7 +185,9 @@ export class Client implements AsyncDisposable {
    * result, if any.
    */
   async submit(command: Writable, options: CommandOptions = {}): Promise<Value | null> {
-    const { result } = await this.#dispatcher.write({ value: bytesOf(command) }, checkCallOptions('submit', options));
+    // The caller may use its buffer again before the last attempt is sent.
+    const value = new Uint8Array(bytesOf(command));
+    const { result } = await this.#dispatcher.write({ value }, checkCallOptions('submit', options));
     return result === null ? null : new Value(result);
   }
 

@@ -9,7 +9,8 @@ const DISK_WAIT_MS = 2000;
 const secondsOf = (ms: number | null): number | null => (ms === null ? null : ms / 1000);
 
 /** Returns a node's metrics about its files, and about the damage that it has found and repaired. */
-export async function integrityMetrics({ integrity, stateTransfer }: Node): Promise<readonly Family[]> {
+export async function integrityMetrics(node: Node): Promise<readonly Family[]> {
+  const { integrity, stateTransfer } = node;
   const { found, repaired, agreedAt, scrubbedAt, scrubbedBytes } = integrity.report;
   const { bytes = 0, totalBytes = 0 } = stateTransfer ?? {};
   return [
@@ -54,6 +55,12 @@ export async function integrityMetrics({ integrity, stateTransfer }: Node): Prom
       'hypersync_state_agreed_timestamp_seconds',
       'When a majority of the members last had the same state as this node.',
       secondsOf(agreedAt),
+    ),
+    single(
+      'gauge',
+      'hypersync_application_rules_version',
+      "Version of the rules that the application's own state machine applies.",
+      (node.isMember ? node.epoch.application?.version : null) ?? null,
     ),
     single(
       'gauge',

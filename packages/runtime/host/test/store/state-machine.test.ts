@@ -5,11 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HyperSyncError, seededRandom, toUtf8 } from '@hypersync/base';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { encodeWrite } from '@hypersync/kv-model';
-import { KeyValue, ReplicatedState, UNCHANGED } from '@hypersync/state';
+import { encodeWrite, OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
+import { Application, KeyValue, ReplicatedState, UNCHANGED } from '@hypersync/state';
 import { EventStream } from '../../src/primitives/event-stream.ts';
 import { SessionPool } from '@hypersync/network';
-import { FEATURE_VERSION } from '../../src/epoch/epoch.ts';
 import { DedupTable, UNTRACKED } from '../../../state/src/machine/dedup-table.ts';
 import { CHANGED } from '../../../state/src/machine/key-value.ts';
 import { fixtureHost, SEQUENCER } from '../fixture-host.ts';
@@ -40,11 +39,6 @@ describe('the replicated state', () => {
     expect(copy.applied).toBe(1000);
     expect(words(machine.read('k9'))).toEqual(['v999']);
     expect(copy.snapshot()).toEqual(state.snapshot());
-  });
-
-  it('rejects a snapshot that is a string, which would be stored as zeros', () => {
-    const machine = Object.assign(new KeyValue(), { snapshot: () => '{}' as never });
-    expect(() => new ReplicatedState(machine).snapshot()).toThrow(TypeError);
   });
 
   it('rejects a malformed snapshot and keeps its state', () => {
@@ -155,8 +149,8 @@ describe('the built-in state machine', () => {
 });
 
 describe('an inline snapshot that the mechanism installs', () => {
-  const source = new ReplicatedState(new CommandLog());
-  source.enter(1, true, FEATURE_VERSION);
+  const source = new ReplicatedState(new Application(new CommandLog()));
+  source.enter(1, true, OLDEST_SERVED_VERSION);
   for (let i = 1; i <= 10; i++) source.apply(...at(i, toUtf8(`v${i}`)));
   const snapshot = `Uint8Array.of(${source.snapshot().join()})`;
   const start = async (install: string) => {
@@ -170,7 +164,12 @@ describe('an inline snapshot that the mechanism installs', () => {
     const dataDir = mkdtempSync(join(tmpdir(), 'hypersync-install-'));
     const host = await fixtureHost([{ ...SEQUENCER, source: plugin }]);
     const signingKey = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
-    const created = await singleNode(host, dataDir, { mechanism: 'sequencer', clusterFile: null, signingKey });
+    const created = await singleNode(host, dataDir, {
+      mechanism: 'sequencer',
+      clusterFile: null,
+      signingKey,
+      featureVersion: OLDEST_SERVED_VERSION,
+    });
     const [machine, failures] = [new CommandLog(), [] as string[]];
     created.registerStateMachine(machine);
     const node = await created.start();
