@@ -6,7 +6,7 @@ import type { DeleteFlags, RestoreFlags, SourceFlags } from '../commands/backups
 import type { AddGroup } from './add.ts';
 import { viaApi } from './cluster.ts';
 import { withCredentials } from './credentials.ts';
-import { allowWeakerOption, securityOption } from './snapshot.ts';
+import { allowWeakerOption, partialOption, securityOption } from './snapshot.ts';
 
 const commands = () => import('../commands/backups/index.ts');
 const CONFIG = 'configuration file of the local node';
@@ -84,6 +84,7 @@ function addRestore(add: ReturnType<AddGroup>): void {
     .option('--exact', 'replace all keys and leases with the saved ones, instead of merging')
     .addOption(securityOption())
     .addOption(allowWeakerOption())
+    .addOption(partialOption())
     .option('--force', 'also restore a backup without keys, or one that a later cluster has superseded')
     .option('--passphrase-file <file>', 'passphrase of the key backup (default: that of the schedule)')
     .option('--keys-from <folder>', 'folder of the key backup (default: that of the schedule, or else the source)')

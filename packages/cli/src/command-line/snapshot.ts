@@ -6,7 +6,7 @@ import { viaApi } from './cluster.ts';
 
 /** Registers the commands that back up and restore the state. */
 export function addSnapshot(addGroup: AddGroup): void {
-  const add = addGroup('snapshot', 'save, verify and restore a backup of all keys and values');
+  const add = addGroup('snapshot', "save, verify and restore a backup of the cluster's state");
   const action = (name: SnapshotAction, summary: string): Command =>
     add<SnapshotFlags>(`${name} <file>`, summary, async (context, flags, [file]) =>
       (await import('../commands/online.ts')).snapshot(context, flags, name, file!),
@@ -30,6 +30,7 @@ export function addSnapshot(addGroup: AddGroup): void {
       .addOption(securityOption())
       .addOption(allowWeakerOption())
       .option('--force', 'also restore a snapshot without keys')
+      .addOption(partialOption())
       .option('--clients <list>', 'comma-separated host:port of client services'),
   ).addHelpText('after', RESTORE);
 }
@@ -46,6 +47,11 @@ Examples:
 export function securityOption(): Option {
   const description = 'take the saved security settings or not (default: take them if the cluster has no policy)';
   return new Option('--security <settings>', description).choices(['restore', 'keep']);
+}
+
+/** The flag with which each of the members that must be asked gets the restore from its own host. */
+export function partialOption(): Option {
+  return new Option('--partial', "for an application's state: ask only this member, and run the command on others too");
 }
 
 /** The flag that accepts a restore that does not give back everything. */

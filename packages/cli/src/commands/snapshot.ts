@@ -2,12 +2,20 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { requireWholeState, type SnapshotHead } from '@hypersync/host';
 import { absolute, exitAfter, usageError, type Context } from '../context.ts';
 import { remoteOf, withClient } from '../remote/endpoints.ts';
-import { keysText, verifyFile, type SnapshotResult } from '../snapshot/file.ts';
+import { contentText, keysText, verifyFile, type SnapshotResult } from '../snapshot/file.ts';
 import { withInput, type SnapshotInput } from '../snapshot/input.ts';
 import { detectStream, streamSnapshot } from '../snapshot/output.ts';
 import { refuseEmpty } from '../snapshot/losses.ts';
 import { reportMovedLeases } from '../snapshot/moved-leases.ts';
-import { checkTarget, prepareRestore, rehearseRestore, restoreSnapshot } from '../snapshot/restore.ts';
+import {
+  checkTarget,
+  prepareRestore,
+  rehearseRestore,
+  restoreAskersOf,
+  restoreSnapshot,
+  type Restorable,
+} from '../snapshot/restore.ts';
+import { restoreApplication } from '../snapshot/restore-application.ts';
 import { restoreRevocations } from '../snapshot/restore-revocations.ts';
 import { restoreSecurity, type SecurityFlags } from '../snapshot/restore-security.ts';
 import { saveSnapshot, type SaveFlags } from '../snapshot/save.ts';
@@ -18,6 +26,7 @@ export type SnapshotAction = 'save' | 'verify' | 'restore';
 export interface SnapshotFlags extends SecurityFlags, SaveFlags {
   readonly exact?: boolean;
   readonly skipUnfit?: boolean;
+  readonly partial?: boolean;
 }
 
 /** A scheduled backup, whose data keys are stored beside it. */
@@ -43,7 +52,7 @@ export async function snapshot(
   const { head, entries, outcome, fields, shortfall } = await (action === 'save'
     ? save(context, flags, file)
     : read(context, flags, action, file, backup));
-  const { mechanism, position, at, revision, localMember } = head;
+  const { mechanism, position, at, revision, localMember, application } = head;
   if (localMember !== undefined) context.report.warn(localWarning(head));
   context.report.result(
     {
@@ -57,9 +66,10 @@ export async function snapshot(
       at,
       revision,
       localMember,
+      application,
       ...fields,
     },
-    `${backup === undefined ? file : `Backup ${backup.name}`} ${outcome}: ${keysText(entries)} as of ${at}.`,
+    `${backup === undefined ? file : `Backup ${backup.name}`} ${outcome}: ${contentText(head, entries)} as of ${at}.`,
   );
   return exitAfter(context, shortfall);
 }
@@ -72,6 +82,8 @@ function localWarning({ localMember, position }: SnapshotHead): string {
 }
 
 const ONLY_ETCD = '--skip-unfit applies only to snapshot restore of a snapshot of etcd.';
+
+const ONLY_APPLICATION = "--partial applies only to the restore of an application's state.";
 
 async function save(context: Context, flags: SnapshotFlags, path: string): Promise<SnapshotResult> {
   const kind = await detectStream(context, path);
@@ -107,14 +119,28 @@ async function restore(
   backup: StoredBackup | undefined,
 ): Promise<SnapshotResult> {
   if (input.kind === 'etcd') {
+    if (flags.partial === true) throw usageError(ONLY_APPLICATION);
     const { importEtcdSnapshot } = await import('../snapshot/etcd/import.ts');
     return withClient(context, flags, (client) => importEtcdSnapshot(context, client, input, flags));
   }
   if (flags.skipUnfit === true && input.kind === 'snapshot') throw usageError(ONLY_ETCD);
-  const { exact = false, allowWeaker = false } = flags;
   const source = await prepareRestore(context, input);
-  if (exact) requireWholeState(source.head);
+  if (flags.exact === true) requireWholeState(source.head);
   refuseEmpty(input, source.entries, flags);
+  const words = backup === undefined ? ['snapshot', 'restore', input.name] : ['backups', 'restore', backup.name];
+  if (source.head.application !== undefined || (await withClient(context, flags, restoreAskersOf)) !== null)
+    return restoreApplication(context, flags, source, words);
+  if (flags.partial === true) throw usageError(ONLY_APPLICATION);
+  return restoreKeys(context, flags, source, backup);
+}
+
+async function restoreKeys(
+  context: Context,
+  flags: SnapshotFlags,
+  source: Restorable,
+  backup: StoredBackup | undefined,
+): Promise<SnapshotResult> {
+  const { exact = false, allowWeaker = false } = flags;
   if (source.survey.personalValues > 0 && flags.clients !== undefined && flags.api === undefined && !allowWeaker)
     throw usageError(
       'The file holds personal values, and only the REST API can tell whether the cluster has their data keys.',

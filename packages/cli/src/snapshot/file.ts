@@ -2,6 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { SnapshotReader, type SnapshotEntry, type SnapshotHead } from '@hypersync/host';
 import type { Context } from '../context.ts';
 import { linesOf } from '../remote/read-stream.ts';
+import { plain } from '../report.ts';
 import { notASnapshot, readFailure, type SnapshotInput } from './input.ts';
 
 /** What a complete snapshot file contains. */
@@ -43,7 +44,7 @@ export async function verifyFile(
   inspect: (entry: SnapshotEntry) => void = () => {},
 ): Promise<SnapshotSummary> {
   const reader = new SnapshotReader(input.name);
-  const progress = progressOf(context, 'Verified');
+  const progress = progressOf(context, 'Verified', () => reader.head);
   try {
     for await (const line of linesIn(context, input)) {
       const entry = reader.read(line);
@@ -76,7 +77,7 @@ export async function* entriesIn(
   verified: SnapshotSummary,
 ): AsyncGenerator<SnapshotEntry> {
   const reader = new SnapshotReader(input.name);
-  const progress = progressOf(context, 'Sent', verified.entries);
+  const progress = progressOf(context, 'Sent', () => verified.head, verified.entries);
   for await (const line of linesIn(context, input)) {
     const entry = reader.read(line);
     if (entry !== null) yield entry;
@@ -101,14 +102,26 @@ export function leaseOwnersIn({ leaseOwners = {} }: SnapshotHead): ReadonlyMap<n
 /** Formats a number of keys, such as `1 key` or `2 keys`. */
 export const keysText = (count: number): string => (count === 1 ? '1 key' : `${count} keys`);
 
+/** Describes what a file holds, such as `2 keys`. */
+export function contentText({ application }: SnapshotHead, entries: number): string {
+  if (application === undefined) return keysText(entries);
+  return `the state of ${application.name === undefined ? 'an application' : plain(application.name)} at version ${application.version}`;
+}
+
 const PROGRESS_MS = 5000;
 
 /** Returns a function to call with the number of keys done so far. It prints that number every few seconds. */
-export function progressOf({ report }: Context, verb: string, total?: number): (done: number) => void {
+export function progressOf(
+  { report }: Context,
+  verb: string,
+  head: () => SnapshotHead | null = () => null,
+  total?: number,
+): (done: number) => void {
   let dueAt = performance.now() + PROGRESS_MS;
   return (done) => {
     if (performance.now() < dueAt) return;
     dueAt = performance.now() + PROGRESS_MS;
-    report.note(total === undefined ? `${verb} ${keysText(done)}.` : `${verb} ${done} of ${keysText(total)}.`);
+    const all = head()?.application === undefined ? keysText(total ?? done) : `${total ?? done} chunks`;
+    report.note(total === undefined ? `${verb} ${all}.` : `${verb} ${done} of ${all}.`);
   };
 }

@@ -73,8 +73,9 @@ async function upload(
   }
 }
 
-async function* partsOf(context: Context, { input, entries, sha256 }: Source): AsyncGenerator<Uint8Array> {
-  const progress = progressOf(context, 'Sent', entries);
+/** Yields a verified file in the parts that a node takes. */
+export async function* partsOf(context: Context, { input, head, entries, sha256 }: Source): AsyncGenerator<Uint8Array> {
+  const progress = progressOf(context, 'Sent', () => head, entries);
   let buffered = '';
   let lastLine = '';
   let lines = 0;

@@ -55,7 +55,7 @@ export async function streamSnapshot(
   using sink = await writing(path, () => openSink(context, kind, path));
   const remote = connect();
   const reader = new SavingReader(remote.address);
-  const progress = progressOf(context, 'Saved');
+  const progress = progressOf(context, 'Saved', () => reader.head);
   let buffered = '';
   for await (const line of requestSnapshot(remote, flags)) {
     reader.read(line);

@@ -111,15 +111,28 @@ export interface RestoreChoices extends ConsentFlags {
 }
 
 /**
+ * Returns how many members must each receive a restore into an application's cluster. Returns null for any other
+ * cluster, and if this client may not ask. No key is then written either, unless the node has judged the file.
+ */
+export async function restoreAskersOf(client: Client): Promise<number | null> {
+  return ((await statusOf(client)) as { readonly restoreAskers?: number } | null)?.restoreAskers ?? null;
+}
+
+/** Returns null if this client may not ask. */
+function statusOf(client: Client): Promise<unknown> {
+  return client.status().catch((thrown: unknown) => {
+    if (errorFrom(thrown).code !== codes.clientForbidden) throw thrown;
+    return null;
+  });
+}
+
+/**
  * Refuses a restore that the cluster's mechanism or quota rules out, before even its security settings change.
  * Returns false if this client may not ask the cluster about them.
  */
 export async function checkTarget(client: Client, source: Restorable, flags: ConsentFlags): Promise<boolean> {
   const { head, survey, input } = source;
-  const report = await client.status().catch((thrown: unknown) => {
-    if (errorFrom(thrown).code !== codes.clientForbidden) throw thrown;
-    return null;
-  });
+  const report = await statusOf(client);
   if (report === null) return false;
   const { mechanism, state } = report as Pick<NodeReport, 'mechanism' | 'state'>;
   const store = mechanism.guarantee === 'total-order';

@@ -165,7 +165,7 @@ async function append(
 ): Promise<SavedSnapshot> {
   await using out: FileHandle = await writing(partial, () => open(partial, 'a', 0o600));
   await writing(partial, () => out.truncate(length));
-  const progress = progressOf(context, 'Saved');
+  const progress = progressOf(context, 'Saved', () => reader.head);
   let buffered = '';
   const writeBuffered = async (): Promise<void> => {
     const text = buffered;

@@ -100,6 +100,7 @@ export { restoreFor } from './service/restore-for.ts';
 export { executeFor } from './service/execute-for.ts';
 export { IdempotentOperation } from './requests/client-operation.ts';
 export { holdRevision, type HeldRevision, resumeBackup, securityToSave, startBackup } from './service/backup.ts';
+export { runningApplication, startApplicationBackup } from './service/application-backup.ts';
 export { localEntries } from './service/local-backup.ts';
 export { requireWholeState } from './mechanism-state/backup.ts';
 export { readEntry } from './service/local-store.ts';

@@ -57,6 +57,10 @@ export interface SnapshotReceipt {
   readonly offset: number;
   /** Present after the last part. */
   readonly summary?: RestoreSummary;
+  /** @internal Over REST, the file on the node that holds the application's state which was replaced. */
+  readonly savedTo?: string;
+  /** @internal Over REST, the members of an application's cluster that were unreachable. */
+  readonly unchecked?: readonly string[];
 }
 
 const ADD = 0x01;

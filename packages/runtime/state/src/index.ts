@@ -1,10 +1,19 @@
 /** @file The replicated state of a node: the state machine, its checkpoints and the key-value store. */
-export { memoryBlobs, refOf, type BlobRef, type BlobStore } from './checkpoint/blob-store.ts';
+export { memoryBlobs, readVerified, refOf, type BlobRef, type BlobStore } from './checkpoint/blob-store.ts';
 export { CheckpointLog } from './checkpoint/checkpoint-log.ts';
-export { decodeCheckpoint, encodeCheckpoint, isSameCheckpoint, type Checkpoint } from './checkpoint/checkpoint.ts';
+export {
+  decodeCheckpoint,
+  decodeHead,
+  encodeCheckpoint,
+  encodeHead,
+  isSameCheckpoint,
+  MAX_BLOB_BYTES,
+  type Checkpoint,
+  type Head,
+} from './checkpoint/checkpoint.ts';
 export { damagedBlob, isUnrepairable, unrepairableError, type Damage } from './checkpoint/damage.ts';
 export { DirectoryBlobs } from './checkpoint/directory-blobs.ts';
-export { applicationPersistence, captureApplication, type Persistence } from './checkpoint/persistence.ts';
+export { applicationPersistence, captureApplication, chunksOf, type Persistence } from './checkpoint/persistence.ts';
 export { digestOfCommand, PART_BYTES } from './kv/commands/command-parts.ts';
 export { decodeCommand, encodeCommand, isCommand, isSlice, MAX_RENEWALS, type Command } from './kv/commands/command.ts';
 export { decodePlainPut } from './kv/commands/put-result.ts';
@@ -35,13 +44,17 @@ export type { RecordBatch, WatcherOptions } from './kv/watches/watchers.ts';
 export { CHECKPOINT_REQUEST, encodePlainCommand } from './machine/application-commands.ts';
 export {
   applicationBuildOf,
+  describeApplication,
   firstApplicationRecord,
   isApplicationBuild,
   isApplicationRecord,
+  isNameOf,
   requireApplication,
+  requireRestorable,
   sharedApplicationRecord,
   type ApplicationBuild,
   type ApplicationRecord,
+  type RestoredBackup,
 } from './machine/application-record.ts';
 export { Application, isApplicationFault, type ApplicationRules } from './machine/application.ts';
 export { boundSequence, SEQUENCES_PER_SESSION } from './machine/dedup/bound-sequence.ts';
@@ -67,6 +80,7 @@ export {
 } from './machine/packed-entry.ts';
 export { ReplicatedState, type LogEntry } from './machine/replicated-state.ts';
 export {
+  applicationLines,
   snapshotLines,
   SnapshotReader,
   SnapshotWriter,

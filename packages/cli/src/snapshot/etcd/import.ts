@@ -212,7 +212,7 @@ async function* encoded(
 ): AsyncGenerator<Uint8Array> {
   for (const { id, ttlSeconds, wideId, keys } of survey.leases.values())
     if (exact || keys > 0) yield encodeSavedLease(id, ttlSeconds, '', wideId);
-  const progress = progressOf(context, 'Sent', survey.entries);
+  const progress = progressOf(context, 'Sent', () => null, survey.entries);
   let sent = 0;
   for await (const key of file.sortedKeys()) {
     const entry = survey.convert(key);

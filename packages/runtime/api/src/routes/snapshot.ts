@@ -2,7 +2,16 @@
 import { Readable } from 'node:stream';
 import { LIMITS } from '@hypersync/base';
 import { endOfTurn } from '@hypersync/base/event-loop';
-import { localEntries, resumeBackup, securityToSave, snapshotLines, startBackup, type Node } from '@hypersync/host';
+import {
+  localEntries,
+  resumeBackup,
+  runningApplication,
+  securityToSave,
+  snapshotLines,
+  startApplicationBackup,
+  startBackup,
+  type Node,
+} from '@hypersync/host';
 import type { Handler } from '../call.ts';
 import { RawResponse } from '../raw-response.ts';
 import type { Requests } from '../rest.ts';
@@ -29,7 +38,7 @@ export const getSnapshot: Handler = async ({ caller, parameters, memory }, { nod
     event: 'snapshot.taken',
     facts: { ...facts, ...(query.local === true && { local: true }) },
   });
-  return new RawResponse('application/x-ndjson', Readable.from(text));
+  return new RawResponse('application/x-ndjson', Readable.from(text, { highWaterMark: 1 }));
 };
 
 async function backupOf(
@@ -46,6 +55,10 @@ async function backupOf(
   if (node.store.isAvailable) {
     const { head, text } = await startBackup(node, at, local ? 'member' : 'cluster');
     return { facts: { epoch: head.position.epoch, revision: head.revision! }, text };
+  }
+  if (runningApplication(node) !== null) {
+    const { head, text } = await startApplicationBackup(node, at, local ? 'member' : 'cluster');
+    return { facts: { epoch: head.position.epoch }, text };
   }
   const state = await (local ? localEntries(node) : node.entries());
   return {

@@ -20,6 +20,8 @@ import { isAboutToVote } from '../lifecycle/founding.ts';
 import { clusterIdOf } from '../lifecycle/knowledge.ts';
 import type { NodeDeps } from '../runner/deps.ts';
 import { EpochManager } from '../runner/epoch-manager.ts';
+import type { HeldBackups } from '../runner/held-backups.ts';
+import { backupToRestore } from '../runner/restore-epoch.ts';
 import type { StateUsage } from '../epoch-kinds/epoch-kind.ts';
 import type { TransferProgress } from '../transfer/progress.ts';
 import { MechanismState } from '../mechanism-state/mechanism-state.ts';
@@ -195,7 +197,9 @@ export class Node {
         // An interrupted upgrade waits for ready members, so it must not hold up the end of an old epoch.
         if (!this.isInOldEpoch) this.upgrades?.requireIdle();
         await this.epochChecks.run(epoch, coordinator);
-        await this.integrity.safeguard.requireOneState(epoch);
+        // A restore gives all members one state, whatever they have now.
+        if (!this.isMember || backupToRestore(this.epoch, epoch) === null)
+          await this.integrity.safeguard.requireOneState(epoch);
         await this.#epochs.preflight(epoch);
       },
     });
@@ -321,6 +325,11 @@ export class Node {
   /** @internal The checkpoints that this node holds, oldest first. */
   get checkpoints(): readonly Checkpoint[] {
     return this.#epochs.state.checkpoints;
+  }
+
+  /** @internal Null unless the node has opened the checkpoints of an application. */
+  get heldBackups(): HeldBackups | null {
+    return this.#epochs.state.checkpointed?.backups ?? null;
   }
 
   /** The descriptor of the current mechanism. */

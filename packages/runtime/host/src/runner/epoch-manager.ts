@@ -312,7 +312,7 @@ export class EpochManager {
     this.#runner.stopTicking();
     this.#download.cancel();
     this.health.stop();
-    await this.#supervisor.stop();
+    await Promise.all([this.#supervisor.stop(), this.state.checkpointed?.backups?.close()]);
     // The last changes may have come while a save was in progress.
     await this.#runner.save();
     await Promise.all([this.#member?.end(reason), this.#previous.member?.end(reason), this.#preloader.close(reason)]);

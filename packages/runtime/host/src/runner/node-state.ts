@@ -36,6 +36,7 @@ import { CopyFetcher } from '../transfer/copy-fetcher.ts';
 import { Prefetcher } from '../transfer/prefetcher.ts';
 import { CheckpointTransfer } from './checkpoint-transfer.ts';
 import type { NodeDeps, StateObserver } from './deps.ts';
+import { HeldBackups } from './held-backups.ts';
 
 export interface NodeStateEvents {
   /** Called when the state starts or stops waiting for a checkpoint. */
@@ -51,6 +52,8 @@ export interface Checkpointed {
   readonly persistence: Persistence;
   readonly log: CheckpointLog;
   readonly transfer: CheckpointTransfer;
+  /** Null for the built-in store, which restores through its log. */
+  readonly backups: HeldBackups | null;
 }
 
 const EMPTY_DEDUP_TABLE = Uint8Array.of(0);
@@ -166,6 +169,7 @@ export class NodeState {
     }
     const checkpointed = await this.#open();
     const { machine, persistence, log, transfer } = checkpointed;
+    checkpointed.backups?.enter(epoch.number);
     if (machine instanceof Store) {
       machine.rules = storeRulesOf(epoch, descriptor);
       machine.revisionFloor = genesis.revision ?? 0;
@@ -300,13 +304,14 @@ export class NodeState {
       const persistence = applicationPersistence(own, blobs);
       const interval =
         geometry === GEOMETRY ? persistence.interval : { decisions: geometry.records, bytes: geometry.bytes };
-      return (this.#checkpointed = { ...common, machine: own, persistence: { ...persistence, interval } });
+      const backups = new HeldBackups(log, common.transfer);
+      return (this.#checkpointed = { ...common, backups, machine: own, persistence: { ...persistence, interval } });
     }
     const recent = keepsRecentValues === true ? own.recentValues : undefined;
     const store = new Store({ blobs, geometry, plan, now: () => time.monotonic() / 1000 }, recent);
     store.onCommand = this.#events.storeChanged;
     log.heldBlobs = () => store.heldBlobs();
-    return (this.#checkpointed = { ...common, machine: store, persistence: store });
+    return (this.#checkpointed = { ...common, backups: null, machine: store, persistence: store });
   }
 
   /** Brings the machine to the latest point of the epoch that is on disk. Returns the checkpoint there, if any. */

@@ -1,5 +1,5 @@
 import type { Descriptor, Sealed } from '@hypersync/interface';
-import { Store } from '@hypersync/state';
+import { Store, type RestoredBackup } from '@hypersync/state';
 import { endingFor, genesisAfter } from '../continuation/continued-genesis.ts';
 import type { Convicted } from '../epoch/convictions.ts';
 import { decodeEpoch, type Epoch, type EpochEntry, type Genesis } from '../epoch/epoch.ts';
@@ -18,6 +18,7 @@ import { countLosses } from '../migration/data/losses.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import type { NodeState } from './node-state.ts';
 import type { Preloader } from './preload.ts';
+import { backupToRestore, tryBackup } from './restore-epoch.ts';
 
 /**
  * Builds the entry into the next epoch from the record in the stop sign and this member's final state. Writes since the
@@ -29,6 +30,8 @@ export async function nextEpochEntry(member: EpochMember, end: Sealed, deps: Ent
   const { node, events } = deps;
   const wanted = decodeEpoch(end.sign.metadata, "The migration's stop sign");
   if (keepsLogs(end.sign)) return { genesis: genesisAfter(member.genesis, endingFor(member, wanted, {})), offer: null };
+  const backup = backupToRestore(member.genesis.epoch, wanted);
+  if (backup !== null) return restoredEntry(member, end, wanted, backup, deps);
   const entry =
     (await requestedEntry(member, end, wanted, deps)) ??
     (await buildEntry(
@@ -55,8 +58,45 @@ export async function nextEpochEntry(member: EpochMember, end: Sealed, deps: Ent
 interface EntryDeps {
   readonly node: Pick<NodeDeps, 'plugin' | 'storage' | 'onWeightsCalculated'>;
   readonly preloader: Pick<Preloader, 'canImport'>;
-  readonly state: Pick<NodeState, 'handOver'>;
-  readonly events: Pick<EpochManagerEvents, 'emit' | 'servedSecurity'>;
+  readonly state: Pick<NodeState, 'handOver'> & Partial<Pick<NodeState, 'checkpointed'>>;
+  readonly events: Pick<EpochManagerEvents, 'emit' | 'servedSecurity' | 'observer'>;
+}
+
+/**
+ * Returns the entry into an epoch that starts from a backup, and saves the state that it replaces to a file. If the
+ * application rejects the backup, the epoch is an unchanged one.
+ */
+async function restoredEntry(
+  member: EpochMember,
+  end: Sealed,
+  wanted: Epoch,
+  restored: RestoredBackup,
+  deps: EntryDeps,
+): Promise<EpochEntry> {
+  const { node, events } = deps;
+  const { genesis, self, descriptor, state } = member;
+  const outcome = await tryBackup(member, { ...wanted.application!, restored }, deps.state.checkpointed!);
+  const { isRestored, checkpoint } = outcome;
+  if (isRestored) {
+    const { number: epoch, mechanism, security } = genesis.epoch;
+    const lines = outcome.replaced({
+      mechanism,
+      position: { class: 'total-order', epoch, index: state.applied },
+      at: new Date().toISOString(),
+      cluster: wanted.clusterId,
+      security: securityForBackup(security, events.servedSecurity?.()),
+      ...(events.observer?.isInDoubt() === true && { localMember: self }),
+    });
+    const file = await node.storage.saveDropped?.(epoch, lines);
+    if (file !== undefined) events.emit({ type: 'data-saved', node: self, epoch, file });
+  }
+  const next = isRestored
+    ? successorOf(wanted, node.plugin(wanted.mechanism).descriptor)
+    : successorOf(unchangedEpoch(genesis, wanted.number), descriptor);
+  return buildEntry(member, end, next, {
+    ...deps,
+    state: { handOver: async () => ({ kind: 'checkpoint', checkpoint }) },
+  });
 }
 
 /** Returns the entry into the requested epoch, or null if the final state does not allow it. */

@@ -26,7 +26,7 @@ import { executeFor } from './execute-for.ts';
 import { migrateFor } from './migrate-for.ts';
 import { ReadinessWatchdog } from './readiness-watchdog.ts';
 import { withoutReserved } from './reserved-decisions.ts';
-import { restoreFor } from './restore-for.ts';
+import { restoreAskersOf, restoreFor } from './restore-for.ts';
 import { SessionBinder } from './session-binder.ts';
 import { watchNode } from './watch.ts';
 
@@ -109,7 +109,8 @@ export function clientHandler(
       const isWrite = request.operation === 'put' || request.operation === 'delete';
       return (isWrite ? personalWatchdog : watchdog).guard(source.perform(request, { name, guard, audit }));
     },
-    status: async () => plain({ ...(await reportOf(node)), forwardsTo: forwardsTo(node) }),
+    status: async () =>
+      plain({ ...(await reportOf(node)), forwardsTo: forwardsTo(node), restoreAskers: restoreAskersOf(node) }),
     admin: (command, body, { name: by }) => administer(node, command, body, { by, audit }),
     isReady: () => node.isReady,
   };

@@ -248,7 +248,7 @@ function describePeer({ peer, isFounding = false }: Extract<NodeEvent, { type: '
 }
 
 function describeSavedData({ epoch, file }: Extract<NodeEvent, { type: 'data-saved' }>): EventDescription {
-  const text = `The data that the migration drops or changes is saved in ${file}`;
+  const text = `The data that the new epoch drops or changes is saved in ${file}`;
   return { id: 'migration.saved', level: 'warn', text, facts: { epoch, file } };
 }
 

@@ -37,6 +37,8 @@ export class CheckpointLog {
   readonly blobs: BlobStore;
   /** Returns the blobs that are being read, and so must stay even if no checkpoint needs them. */
   heldBlobs: () => ReadonlySet<string> = () => new Set();
+  /** Returns the blobs of backups that are about to be restored. They stay even if the state is discarded. */
+  incomingBlobs: () => ReadonlySet<string> = () => new Set();
   /** For each stored blob, the sequence number of the last checkpoint that needs it. */
   readonly #lastUse = new Map<string, number>();
   /** The blobs that failed a check. They count as absent until they are written again. */
@@ -280,6 +282,7 @@ export class CheckpointLog {
     return this.#enqueue(async () => {
       const kept = new Set(this.#inUse.keys());
       if (this.latest !== null) kept.delete(this.latest.head.hash);
+      for (const hash of this.incomingBlobs()) kept.add(hash);
       for (const hash of this.#lastUse.keys()) if (!kept.has(hash)) await this.#remove(hash);
       await this.blobs.removeRoot();
       this.#recent = [];
@@ -335,7 +338,7 @@ export class CheckpointLog {
     for (const [sequence, at] of this.#pins)
       if (performance.now() - at > PIN_MS || this.#sequence - sequence > PIN_CHECKPOINTS) this.#pins.delete(sequence);
     const oldest = Math.min(this.#sequence - retained + 1, this.#keptFrom, ...this.#pins.keys());
-    const held = this.heldBlobs();
+    const held = new Set([...this.heldBlobs(), ...this.incomingBlobs()]);
     for (const [hash, sequence] of this.#lastUse) if (sequence < oldest && !held.has(hash)) await this.#remove(hash);
   }
 

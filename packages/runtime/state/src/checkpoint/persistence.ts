@@ -55,7 +55,8 @@ export function captureApplication(application: Application, rules: ApplicationR
   return { meta: new Uint8Array(), persist, settle: async () => {} };
 }
 
-async function* chunksOf(blobs: BlobStore, refs: readonly BlobRef[]): AsyncGenerator<Uint8Array> {
+/** Reads and verifies stored chunks. */
+export async function* chunksOf(blobs: BlobStore, refs: readonly BlobRef[]): AsyncGenerator<Uint8Array> {
   for (const ref of refs) {
     yield new Uint8Array(readVerified(blobs, ref));
     // Let the node answer its peers between chunks.

@@ -15,6 +15,18 @@ export interface ApplicationRecord {
   readonly version: number;
   /** Present if its checkpoints come from `snapshotChunks`. */
   readonly streams?: true;
+  /** @internal The last backup that the cluster has restored. */
+  readonly restored?: RestoredBackup;
+}
+
+/** Names a backup that the members hold in the form of a checkpoint, by the hash and the size of its head. */
+export interface RestoredBackup {
+  readonly hash: string;
+  readonly size: number;
+  /** The number of the restore. The epoch in which it rises starts from the backup. */
+  readonly count: number;
+  /** Present if the backup has keys for `load`, instead of a snapshot. */
+  readonly hasEntries?: true;
 }
 
 /** What one member's code offers. */
@@ -33,6 +45,14 @@ const COMMON = { name: optional(isName), streams: optional((value): value is tru
 export const isApplicationRecord: (value: unknown) => value is ApplicationRecord = record<ApplicationRecord>({
   ...COMMON,
   version: isVersion,
+  restored: optional(
+    record<RestoredBackup>({
+      hash: (value): value is string => typeof value === 'string' && /^[0-9a-f]{64}$/.test(value),
+      size: isVersion,
+      count: isVersion,
+      hasEntries: COMMON.streams,
+    }),
+  ),
 });
 
 const hasBuildFields = record<ApplicationBuild>({ ...COMMON, versions: list(isVersion) });
@@ -88,8 +108,8 @@ export function requireApplication(wanted: ApplicationRecord | null, machine: St
       'The cluster uses the built-in store, but this node has a state machine of its own.',
       'Check that the peers are those of your application, and that all of them call registerStateMachine().',
     );
-  const { name, versions, streams } = applicationBuildOf(machine);
-  if (wanted.name !== undefined && name !== wanted.name && !classNamesOf(machine).includes(wanted.name))
+  const { versions, streams } = applicationBuildOf(machine);
+  if (wanted.name !== undefined && !isNameOf(wanted.name, machine))
     throw refusal(
       `The cluster belongs to ${describeApplication(wanted)}, but this node runs ${describeApplication(firstApplicationRecord(machine)!)}.`,
       `Check dataDir and peers. If the application is the same and only its class was renamed, set applicationName to ${JSON.stringify(wanted.name)}.`,
@@ -110,7 +130,38 @@ export function requireApplication(wanted: ApplicationRecord | null, machine: St
     );
 }
 
-function describeApplication({ name }: Pick<ApplicationRecord, 'name'>): string {
+/**
+ * Checks that a state machine can read a backup.
+ *
+ * @param saved Null for a backup that has the result of `entries`.
+ * @throws HS-2065 if it cannot.
+ */
+export function requireRestorable(saved: ApplicationRecord | null, machine: StateMachine): void {
+  const refusal = (problem: string, remedy: string): HyperSyncError =>
+    new HyperSyncError(codes.applicationMismatch, `${problem} Nothing was restored.`, {
+      hint: `Deploy code that has ${remedy} to every member, and restore again.`,
+    });
+  const { versions, streams } = applicationBuildOf(machine);
+  if (saved === null && machine.load === undefined)
+    throw refusal(
+      'The backup has keys and values, as entries() returns them, but the state machine lacks load().',
+      'a method load(entries), which replaces the state with them,',
+    );
+  if (saved !== null && !versions.includes(saved.version))
+    throw refusal(
+      `The backup has version ${saved.version} of the application's rules, but this node's code has only ${versions.join(', ')}.`,
+      `${saved.version} in ruleVersions`,
+    );
+  if (saved?.streams === true && streams !== true)
+    throw refusal('The backup is a streamed snapshot.', 'snapshotChunks() and restoreChunks()');
+}
+
+/** Whether a state machine is that of the application with this name. */
+export function isNameOf(name: string, machine: StateMachine): boolean {
+  return machine.applicationName === name || classNamesOf(machine).includes(name);
+}
+
+export function describeApplication({ name }: Pick<ApplicationRecord, 'name'>): string {
   return name === undefined ? 'an application without a name' : `the application ${JSON.stringify(name)}`;
 }
 

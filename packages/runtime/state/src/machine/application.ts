@@ -7,7 +7,7 @@ import type { LogPosition } from '@hypersync/kv-model';
 import { decodeApplicationCommand, isCheckpointRequest } from './application-commands.ts';
 import { isStreaming, type Machine, type StateMachine } from './state-machine.ts';
 
-const CHUNK_BYTES = 4 * 1024 * 1024;
+export const CHUNK_BYTES: number = 4 * 1024 * 1024;
 /** This much of a streamed snapshot is copied at once, so that later commands cannot change it. */
 const COPIED_BYTES = 16 * 1024 * 1024;
 
@@ -35,6 +35,8 @@ export class Application implements Machine {
   readonly outgrows?: NonNullable<Machine['outgrows']>;
   readonly entries?: NonNullable<Machine['entries']>;
   readonly load?: NonNullable<Machine['load']>;
+  /** Counts how often the state has been replaced. Chunks that are read across such a change may be mixed. */
+  generation = 0;
   #rules: ApplicationRules;
   #condition: 'usable' | 'restoring' | 'broken' = 'usable';
 
@@ -54,6 +56,11 @@ export class Application implements Machine {
   /** Whether a change has failed halfway. */
   get isBroken(): boolean {
     return this.#condition === 'broken';
+  }
+
+  /** Refuses every call until a snapshot has been restored. */
+  invalidate(): void {
+    this.#condition = 'broken';
   }
 
   /** Adopts the rules of an epoch. The first call for an object saves its state, to which `reset` returns. */
@@ -128,6 +135,7 @@ export class Application implements Machine {
   /** Replaces the state with what `chunks` has returned under these rules. Errors of the source pass unchanged. */
   async open(chunks: Chunks, rules: ApplicationRules = this.#rules): Promise<void> {
     this.#condition = 'restoring';
+    this.generation++;
     let unread: unknown = null;
     const lend = async function* (): AsyncGenerator<Uint8Array> {
       try {
@@ -164,6 +172,7 @@ export class Application implements Machine {
   /** Calls a method that replaces the whole state. */
   #replace(method: keyof StateMachine, call: () => unknown): void {
     this.#condition = 'broken';
+    this.generation++;
     try {
       awaitless(call());
     } catch (cause) {

@@ -1,6 +1,6 @@
 import { NO_SESSION_ID, type AbiReader, type AbiWriter } from '@hypersync/interface';
 import { hasFeature } from '@hypersync/kv-model';
-import type { Retention } from './dedup/retention.ts';
+import { RESULT_DROPPED, type Retention } from './dedup/retention.ts';
 import type { OperationResult, Session } from './dedup/session.ts';
 import { SessionList } from './dedup/session-list.ts';
 import { SessionRetention } from './dedup/session-retention.ts';
@@ -70,6 +70,17 @@ export class DedupTable {
     this.#isTracking = true;
     this.#hasUntracked ||= session === NO_SESSION_ID;
     if (session !== NO_SESSION_ID) this.#retention.record(session, sequence, answer, now);
+  }
+
+  /** Adds the operations of another table that this one lacks, and drops all results. The table is then only written. */
+  reduceToOperations(other: DedupTable | null): void {
+    if (other !== null)
+      other.#sessions.forEach((session) =>
+        session.forEach((sequence) => {
+          if (this.find(session.id, sequence) === undefined) this.record(session.id, sequence, null);
+        }),
+      );
+    this.#sessions.forEach((session) => session.forEach((sequence) => session.setAnswer(sequence, RESULT_DROPPED)));
   }
 
   /** Encodes the table for a snapshot. */

@@ -134,6 +134,25 @@ export class ReplicatedState {
   }
 
   /**
+   * Encodes the deduplication table for a backup or a restore. It has no results, so it is the same on members whose
+   * states differ.
+   *
+   * @param saved The table of another cluster's backup, to which this one is added.
+   * @throws RangeError if `saved` is malformed.
+   */
+  encodeOperations(saved: Uint8Array | null = null): Uint8Array {
+    const table = DedupTable.read(
+      new AbiReader(saved ?? this.encodeDedupTable(), true),
+      undefined,
+      this.#featureVersion,
+    );
+    table.reduceToOperations(saved === null ? null : this.#dedup);
+    const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
+    table.write(writer);
+    return writer.written();
+  }
+
+  /**
    * Applies the next log entry, which holds one write. Returns false if it changed nothing, as with a duplicate or a
    * failed comparison.
    *

@@ -3,6 +3,8 @@ import { createHash, type Hash } from 'node:crypto';
 import { codes, HyperSyncError, isHyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
 import type { KeyedValues, Position } from '@hypersync/interface';
 import { isWideIdOf, type KeyEntry, type SavedEntry, type WideLeaseId } from '@hypersync/kv-model';
+import { isApplicationRecord, type ApplicationRecord } from './application-record.ts';
+import { CHUNK_BYTES } from './application.ts';
 
 /** A key with its values as an application reads them. The other lists have one item for each value. */
 export interface SavedValues extends KeyedValues {
@@ -31,6 +33,10 @@ export interface SnapshotHead extends Omit<SavedState, 'entries'> {
   readonly at: string;
   /** The ID of the cluster. It is absent if the cluster had none, or the node ran a release before 0.6.0. */
   readonly cluster?: string | undefined;
+  /** Present if the file has the snapshot of this application. Each entry is then a chunk, as its only value. */
+  readonly application?: ApplicationRecord;
+  /** The recent operations that an application's snapshot includes, as a deduplication table in base64. */
+  readonly operations?: string;
   /** The revision of the built-in store. Absent, like the fields below, if the cluster had no revisions. */
   readonly revision?: number;
   /** The lease that kept the revision from being compacted during the backup. */
@@ -68,6 +74,20 @@ export class SnapshotWriter {
 
   header(head: SnapshotHead): string {
     return this.#line({ schemaVersion: 1, kind: 'snapshot', ...head });
+  }
+
+  applicationHeader(
+    head: SnapshotHead,
+    { restored: _, ...application }: ApplicationRecord,
+    operations: Uint8Array,
+  ): string {
+    return this.header({ application, ...head, operations: toBase64(operations) });
+  }
+
+  /** The line has no key, so that earlier releases refuse the file instead of taking its chunks for keys. */
+  chunk(bytes: Uint8Array): string {
+    this.#entries++;
+    return this.#line({ chunk: toBase64(bytes) });
   }
 
   entry({ key, values, types, saved }: SavedValues, fields: object = {}): string {
@@ -110,6 +130,19 @@ export function* snapshotLines(
   const writer = new SnapshotWriter();
   yield writer.header({ mechanism, position, at, cluster, security, credentials, typed, localMember });
   for (const entry of entries) yield writer.entry(entry);
+  yield writer.trailer();
+}
+
+/** Encodes the snapshot of an application whose chunks are at hand. */
+export function* applicationLines(
+  head: SnapshotHead,
+  application: ApplicationRecord,
+  operations: Uint8Array,
+  chunks: Iterable<Uint8Array>,
+): Generator<string> {
+  const writer = new SnapshotWriter();
+  yield writer.applicationHeader(head, application, operations);
+  for (const chunk of chunks) yield writer.chunk(chunk);
   yield writer.trailer();
 }
 
@@ -170,7 +203,7 @@ export class SnapshotReader {
       this.#head = value as unknown as SnapshotHead;
       return null;
     }
-    const entry = entryOf(value, this.#head);
+    const entry = this.#head.application === undefined ? entryOf(value, this.#head) : chunkOf(value);
     if (entry === null) throw this.#corrupt(`has an invalid entry in line ${this.#entries + 2}`);
     this.#entries++;
     return entry;
@@ -203,6 +236,8 @@ const isCount = (value: unknown): value is number => Number.isSafeInteger(value)
 
 function isHeader(fields: Fields): boolean {
   const { kind, schemaVersion, revision = 0, hold = 0, leases = {}, leaseOwners = {}, wideLeases = {} } = fields;
+  const { application, operations = '' } = fields;
+  if ((application !== undefined && !isApplicationRecord(application)) || typeof operations !== 'string') return false;
   if (typeof wideLeases !== 'object' || wideLeases === null) return false;
   if (!Object.entries(wideLeases).every(([id, wideId]) => isWideIdOf(wideId, Number(id)))) return false;
   const isLease = ([id, ttlSeconds]: [string, unknown]): boolean => isCount(Number(id)) && isCount(ttlSeconds);
@@ -235,6 +270,13 @@ function entryOf(fields: Fields, { leases }: SnapshotHead): SnapshotEntry | null
     lease,
     ttlSeconds,
   };
+}
+
+function chunkOf({ chunk }: Fields): SnapshotEntry | null {
+  const bytes = fromBase64(typeof chunk === 'string' ? chunk : '');
+  if (bytes.length === 0 || bytes.length > CHUNK_BYTES) return null;
+  const numbers = { createRevision: 0, modRevision: 0, version: 0, lease: 0, ttlSeconds: 0 };
+  return { key: '', keyBytes: new Uint8Array(), values: [bytes], ...numbers };
 }
 
 function isTextList(list: unknown, length: number): list is readonly (string | null)[] {

@@ -53,14 +53,16 @@ export const MECHANISM_STATE_SCHEMAS: Readonly<Record<string, Schema>> = {
     {
       offset: count('The offset of the next part.'),
       summary: object('After the last part, what the restore has done.', {
-        restored: count('Keys that were written.'),
+        restored: count("Keys that were written, or chunks of an application's snapshot."),
         deleted: count('Keys that were deleted.'),
         untyped: count('Keys whose typed values became text or JSON, because another mechanism saved them.'),
         flattened: count('Keys of which only the last value was restored.'),
         kept: count('Keys that keep their current typed value, because the file does not record types.'),
         skipped: count('Reserved keys, which were left out.'),
       }),
+      savedTo: text("The file on this node that holds the application's state which was replaced."),
+      unchecked: list(text('Node ID.'), "The members of an application's cluster that were unreachable."),
     },
-    ['summary'],
+    ['summary', 'savedTo', 'unchecked'],
   ),
 };

@@ -1,0 +1,158 @@
+/**
+ * @file Starts an epoch from an application's backup. The stop sign names the backup by its hash, and each member
+ * derives the same initial state from it, whatever state it has had before.
+ */
+import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
+import { count, decode, record, text } from '@hypersync/base/shape';
+import { AbiReader, readEntries, type NodeId } from '@hypersync/interface';
+import {
+  Application,
+  applicationLines,
+  captureApplication,
+  chunksOf,
+  isApplicationFault,
+  readVerified,
+  requireRestorable,
+  type ApplicationRecord,
+  type BlobRef,
+  type Checkpoint,
+  type RestoredBackup,
+  type SnapshotHead,
+  type StateMachine,
+} from '@hypersync/state';
+import type { Epoch } from '../epoch/epoch.ts';
+import { canAuthorize, faultModelOf } from '../epoch/fault-model.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
+import type { Checkpointed } from './node-state.ts';
+
+/** The call that has a member fetch a backup. It carries the `BlobRef` of the head, and is answered with a `Fetched`. */
+export const FETCH_BACKUP_TOPIC = 'fetch-backup';
+/** It is below the timeout of calls between members. */
+const FETCH_REPLY_MS = 2000;
+
+/** `pending` asks for another call. */
+export type Fetched = 'done' | 'pending' | 'unavailable';
+
+const isBlobRef = record<BlobRef>({ hash: text, size: count });
+
+interface RestoringNode {
+  readonly member: EpochMember;
+  readonly state: { readonly checkpointed: Checkpointed | null };
+}
+
+/** Returns the backup from which the next epoch starts, or null if it continues the present state. */
+export function backupToRestore(current: Epoch, next: Epoch): RestoredBackup | null {
+  const restored = next.application?.restored;
+  return restored !== undefined && restored.count > (current.application?.restored?.count ?? 0) ? restored : null;
+}
+
+/**
+ * Whether a member hands its backup to the others before it ends the epoch, so that they need not rely on it. Where one
+ * member cannot ask for an epoch, it may not fill the others' disks either. Enough members then have the backup from the
+ * operator, and the rest fetch it after the stop sign.
+ */
+export function spreadsBackup({ descriptor, genesis }: EpochMember, asker: NodeId): boolean {
+  return canAuthorize(faultModelOf(descriptor, genesis.epoch), [asker]);
+}
+
+/** Answers a call of `FETCH_BACKUP_TOPIC`. */
+export async function fetchBackupFor(
+  from: NodeId,
+  request: Uint8Array,
+  { member, state: { checkpointed } }: RestoringNode,
+): Promise<Uint8Array> {
+  const head = decode(request, isBlobRef);
+  if (
+    head === null ||
+    !/^[0-9a-f]{64}$/.test(head.hash) ||
+    checkpointed?.backups == null ||
+    !spreadsBackup(member, from)
+  )
+    return toUtf8('unavailable' satisfies Fetched);
+  const { promise, resolve } = Promise.withResolvers<Fetched>();
+  const timer = setTimeout(resolve, FETCH_REPLY_MS, 'pending').unref();
+  const fetched = checkpointed.backups.fetch(head).then((isDone): Fetched => (isDone ? 'done' : 'unavailable'));
+  return toUtf8(await Promise.race([fetched, promise]).finally(() => clearTimeout(timer)));
+}
+
+/** A preflight check. Throws if the next epoch starts from a backup, and this member could not. */
+export async function checkRestore(
+  next: Epoch,
+  coordinator: NodeId,
+  { member, state: { checkpointed } }: RestoringNode,
+  machine: StateMachine,
+): Promise<void> {
+  const backup = next.number === member.genesis.epoch.number + 1 ? backupToRestore(member.genesis.epoch, next) : null;
+  if (backup === null) return;
+  if (backup.hasEntries === true) requireRestorable(null, machine);
+  if (checkpointed?.backups == null || !member.kind.hasLog)
+    throw new HyperSyncError(codes.restoreFailed, 'It keeps no state of an application.');
+  if (coordinator === member.self || spreadsBackup(member, coordinator))
+    await checkpointed.backups.promise(backup, member.genesis.epoch.number);
+}
+
+/** The initial state of the epoch after a request to restore. */
+export interface RestoreOutcome {
+  /** False if the application has rejected the backup. The checkpoint then holds the former state. */
+  readonly isRestored: boolean;
+  readonly checkpoint: Checkpoint;
+  /** Returns the lines of a backup of the former state. */
+  replaced(head: Omit<SnapshotHead, 'application' | 'operations'>): Iterable<string>;
+}
+
+/** The final state of each member whose state machine has been given a backup, for a repeated attempt. */
+const finalStates = new WeakMap<EpochMember, Checkpoint>();
+
+/**
+ * Has a sealed member's application try a backup. A node has only one object of the state machine, so the trial cannot
+ * come earlier. That object is unusable afterwards, until the next epoch has loaded its state.
+ *
+ * @throws HS-2020 if no peer provides the backup. The member tries again, or learns the outcome from the others.
+ */
+export async function tryBackup(
+  member: EpochMember,
+  next: ApplicationRecord & { readonly restored: RestoredBackup },
+  { log, backups }: Checkpointed,
+): Promise<RestoreOutcome> {
+  const { state, genesis, self } = member;
+  const { machine } = state;
+  const { restored } = next;
+  if (!(machine instanceof Application) || backups === null || !(await backups.fetch(restored)))
+    throw new HyperSyncError(codes.nodeNotRunning, `Node "${self}" waits for the backup that the cluster restores.`, {
+      hint: 'If the other members do not serve either, start the members that were given the backup.',
+    });
+  const position = { epoch: genesis.epoch.number, index: state.logIndex };
+  const former =
+    finalStates.get(member) ?? (await log.stage(position, state.encodeDedupTable(), captureApplication(machine)));
+  finalStates.set(member, former);
+  const replaced: RestoreOutcome['replaced'] = (head) => {
+    const chunks = log
+      .headOf(former)
+      .blobs.values()
+      .map((ref) => readVerified(log.blobs, ref));
+    return applicationLines(head, genesis.epoch.application!, state.encodeOperations(), chunks);
+  };
+
+  const { dedup, blobs } = backups.headOf(restored);
+  const rules = { version: next.version, streams: next.streams === true, hasKeys: true };
+  const operations = state.encodeOperations(dedup.length === 0 ? null : dedup);
+  try {
+    if (restored.hasEntries === true) {
+      if (machine.load === undefined)
+        throw new HyperSyncError(codes.applicationFailed, 'The application has no load().');
+      machine.load(blobs.flatMap((ref) => readEntries(new AbiReader(readVerified(log.blobs, ref), true))));
+      const checkpoint = await log.stage(position, operations, captureApplication(machine, rules));
+      return { isRestored: true, checkpoint, replaced };
+    }
+    await machine.open(chunksOf(log.blobs, blobs), rules);
+    // The backup's own chunks are the same on all members, even if the application's snapshots are not.
+    const capture = { meta: new Uint8Array(), persist: async () => blobs, settle: async () => {} };
+    return { isRestored: true, checkpoint: await log.stage(position, operations, capture), replaced };
+  } catch (thrown) {
+    if (!isApplicationFault(thrown)) throw thrown;
+    backups.rejections.set(restored.hash, thrown);
+    return { isRestored: false, checkpoint: former, replaced };
+  } finally {
+    machine.invalidate();
+  }
+}

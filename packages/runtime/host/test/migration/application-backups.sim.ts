@@ -1,0 +1,293 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fromUtf8, toUtf8 } from '@hypersync/base';
+import type { KeyedValues } from '@hypersync/interface';
+import { snapshotLines, type RulesContext, type StateMachine } from '@hypersync/state';
+import { expect, it } from 'vitest';
+import { eventually } from '../../../../../test/world/member.ts';
+import {
+  FOUR_NODES,
+  inServedCluster,
+  type ServedCluster,
+  type ServedOptions,
+  type SimulatedMember,
+} from '../../../../../test/world/served-cluster.ts';
+
+const PATIENT = { timeoutMs: 60_000 };
+const MIB = 1024 * 1024;
+
+/** Adds up its commands. Its snapshot names the version, and cannot be restored under another one. */
+class Sum implements StateMachine {
+  readonly applicationName: string;
+  readonly ruleVersions: readonly number[];
+  readonly padding: number;
+  sum = 0;
+
+  constructor({ name = 'sum', versions = [1], padding = 0 } = {}) {
+    this.applicationName = name;
+    this.ruleVersions = versions;
+    this.padding = padding;
+  }
+
+  apply(command: Uint8Array): Uint8Array {
+    this.sum += Number(fromUtf8(command));
+    return toUtf8(String(this.sum));
+  }
+
+  read(): readonly Uint8Array[] {
+    return [toUtf8(String(this.sum))];
+  }
+
+  snapshot({ version }: RulesContext): Uint8Array {
+    return toUtf8(`${' '.repeat(this.padding)}${version} ${this.sum}`);
+  }
+
+  restore(snapshot: Uint8Array, { version }: RulesContext): void {
+    const [saved, sum] = fromUtf8(snapshot).trim().split(' ').map(Number);
+    this.sum = sum!;
+    if (saved !== version) throw new Error(`a snapshot of version ${saved}`);
+  }
+}
+
+class StreamingSum extends Sum {
+  *snapshotChunks(context: RulesContext): Generator<Uint8Array> {
+    const bytes = this.snapshot(context);
+    for (let at = 0; at < bytes.length; at += MIB) yield bytes.subarray(at, at + MIB);
+  }
+
+  async restoreChunks(chunks: AsyncIterable<Uint8Array>, context: RulesContext): Promise<void> {
+    this.restore(Buffer.concat(await Array.fromAsync(chunks)), context);
+  }
+}
+
+class LoadingSum extends Sum {
+  load(entries: readonly KeyedValues[]): void {
+    this.sum = entries.reduce((sum, { values }) => sum + Number(fromUtf8(values[0]!)), 0);
+  }
+}
+
+function inCluster<T>(options: Partial<ServedOptions>, scenario: (cluster: ServedCluster) => Promise<T>): Promise<T> {
+  return inServedCluster({ mechanisms: ['raft'], machine: () => new Sum(), ...options }, scenario);
+}
+
+const add = ({ node }: SimulatedMember, amount: number): Promise<unknown> => node.propose(String(amount), PATIENT);
+const fileIn = ({ folder }: ServedCluster, name: string): string => readFileSync(join(folder, name), 'utf8');
+
+async function expectSum(members: readonly SimulatedMember[], sum: number): Promise<void> {
+  for (const member of members)
+    expect(fromUtf8((await eventually(() => member.node.read('', PATIENT))).values[0]!)).toBe(String(sum));
+}
+
+/** Returns the backup of a cluster of one member, whose sum is 100. */
+function backupOf(options: Partial<ServedOptions>): Promise<string> {
+  return inCluster({ nodes: ['n1'], seed: 99, ...options }, async (cluster) => {
+    await add(cluster.members[0], 100);
+    await cluster.members[0].cli('snapshot save saved');
+    return fileIn(cluster, 'saved');
+  });
+}
+
+/** Returns a file as release 0.5.0 has saved it from `entries`. */
+function savedEntries(amounts: readonly number[]): string {
+  const entries = amounts.map((amount, i) => ({ key: `k${i}`, values: [toUtf8(String(amount))] }));
+  const position = { class: 'total-order', epoch: 1, index: 3 } as const;
+  return [...snapshotLines({ mechanism: 'raft', position, entries }, '2026-01-01T00:00:00.000Z')].join('');
+}
+
+it.each([
+  ['raft', 'whole', Sum],
+  ['raft', 'streamed', StreamingSum],
+  ['pbft', 'whole', Sum],
+])('under %s, a large %s snapshot reaches members that are down, restarted or added later', (mechanism, _, Machine) => {
+  const machine = (): StateMachine => new Machine({ padding: 5 * MIB });
+  return inCluster({ mechanisms: [mechanism], nodes: FOUR_NODES, joiners: ['n5'], machine }, async (cluster) => {
+    const [n1, n2, n3] = cluster.members;
+    const [n4, n5] = [cluster.member('n4'), cluster.member('n5')];
+    await add(n1, 100);
+    expect(await n2.cli('snapshot save saved')).toMatchObject({ application: { name: 'sum', version: 1 } });
+    await add(n1, -60);
+    await n4.kill();
+    expect(await n1.cli('snapshot restore saved')).toMatchObject({ atomic: true, savedTo: 'dropped/1' });
+    await expectSum([n1, n2, n3], 100);
+    await add(n3, 1);
+    for (const member of [n1, n2, n3]) await member.kill();
+    for (const member of [n1, n2, n3, n4, n5]) await member.start();
+    await expectSum([n1, n2, n3, n4], 101);
+    await n1.cli(...cluster.addCommand('n5'));
+    await expectSum([n5], 101);
+
+    await n1.cli('snapshot', 'restore', cluster.write('replaced', cluster.world.droppedAt('n2').get(1)!.join('')));
+    await expectSum(cluster.members, 40);
+  });
+});
+
+it('a Byzantine cluster restores only if enough members are asked', () =>
+  inCluster({ mechanisms: ['pbft'], nodes: FOUR_NODES }, async ({ members }) => {
+    const [n1, n2] = members;
+    await n1.cli('snapshot save saved');
+    await add(n1, 5);
+    await expect(n1.cli(`snapshot restore saved --api ${n1.api}`)).rejects.toThrow('--partial');
+    await expect(n1.cli(`snapshot restore saved --clients ${n1.clientAddress}`)).rejects.toThrow('2 members must');
+    await expect(n1.cli('snapshot restore saved --partial')).rejects.toThrow('at least 2 members');
+    await expectSum(members, 5);
+    await Promise.all([n1, n2].map((member) => member.cli('snapshot restore saved --partial')));
+    await expectSum(members, 0);
+  }));
+
+it('a restore survives a power cut of all members after the stop sign', () =>
+  inCluster({}, async ({ members, world }) => {
+    await add(members[0], 100);
+    await members[0].cli('snapshot save saved');
+    await add(members[0], 1);
+    world.onEvent = ({ type }) => {
+      if (type === 'sealed') for (const { id } of members) world.kill(id);
+    };
+    const restoring = members[0].run('snapshot restore saved');
+    await world.waitFor(() => world.isDead('n1'), 60_000, 'no stop sign was decided');
+    world.onEvent = () => {};
+    for (const member of members) await member.kill();
+    await restoring;
+    for (const member of members.slice(1)) await member.start();
+    await expectSum(members.slice(1), 100);
+  }));
+
+it('writes go on during a restore, and none takes effect twice', () =>
+  inCluster({ audited: true }, async ({ members, folder }) => {
+    const [n1, n2] = members;
+    const retry = (): Promise<unknown> => n2.node.propose('7', { ...PATIENT, session: { id: 5, sequence: 1 } });
+    await retry();
+    await n1.cli('snapshot save saved');
+    let isRestoring = true;
+    const restoring = n1
+      .cli(`snapshot restore saved --clients ${n1.clientAddress}`)
+      .finally(() => (isRestoring = false));
+    while (isRestoring) await Promise.all(members.flatMap((member) => [add(member, 0), member.node.read('', PATIENT)]));
+    await restoring;
+    await expect(retry()).rejects.toMatchObject({ code: 'HS-2058' });
+    await expectSum(members, 7);
+    const audit = join(folder, 'cluster/n1/data/audit');
+    const logged = (): string =>
+      readdirSync(audit)
+        .flatMap((name) => readFileSync(join(audit, name), 'utf8'))
+        .join('');
+    await eventually(() => expect(logged()).toMatch(/snapshot\.taken[^]*restore\.asked[^]*restore\.done/));
+  }));
+
+it('a new cluster does not repeat a write that the backup includes', async () => {
+  const write = ({ node }: SimulatedMember): Promise<unknown> => node.propose('7', { session: { id: 5, sequence: 1 } });
+  const saved = await inCluster({ nodes: ['n1'], seed: 99 }, async (cluster) => {
+    await write(cluster.members[0]);
+    await cluster.members[0].cli('snapshot save saved');
+    return fileIn(cluster, 'saved');
+  });
+  await inCluster({}, async (cluster) => {
+    await cluster.members[0].cli('snapshot', 'restore', cluster.write('saved', saved));
+    await expect(write(cluster.members[1])).rejects.toMatchObject({ code: 'HS-2058' });
+    await expectSum(cluster.members, 7);
+  });
+});
+
+it("a restore starts with the backup's version, if every member has it, and the cluster rises again", async () => {
+  const saved = await backupOf({});
+  const versions: Record<string, number[]> = { n1: [1, 2], n2: [1, 2], n3: [2] };
+  await inCluster({ machine: (id) => new StreamingSum({ versions: versions[id]! }) }, async (cluster) => {
+    const [n1, , n3] = cluster.members;
+    cluster.write('saved', saved);
+    await expect(n1.cli('snapshot restore saved')).rejects.toThrow(/Node \\"n3\\"[^]*in ruleVersions/);
+    await expect(n3.cli('snapshot restore saved')).rejects.toThrow('has 1 in ruleVersions');
+    await expectSum(cluster.members, 0);
+    versions['n3'] = [1, 2];
+    await n3.kill();
+    await n3.start();
+    await n3.untilConnected();
+    for (let restores = 0; restores < 2; restores++) {
+      await n1.cli('snapshot restore saved');
+      expect(n1.node.epoch.application).toMatchObject({ version: 1 });
+      await eventually(() => expect(n1.node.epoch.application).toMatchObject({ version: 2, streams: true }));
+      await expectSum(cluster.members, 100);
+      await add(n1, 1);
+    }
+  });
+});
+
+it('a file that does not fit is refused, and the cluster keeps its state', async () => {
+  const own = await backupOf({});
+  const unreadable = class extends Sum {
+    override snapshot = (): Uint8Array => toUtf8('9 666');
+    override restore = (): void => {};
+  };
+  const store = await inServedCluster({ mechanisms: ['raft'], nodes: ['n1'] }, async (cluster) => {
+    const [n1] = cluster.members;
+    await n1.cli('propose color blue');
+    await n1.cli('snapshot save saved');
+    await expect(n1.cli('snapshot', 'restore', cluster.write('own', own))).rejects.toThrow('this cluster holds keys');
+    expect(await n1.keys()).toEqual(['color']);
+    return fileIn(cluster, 'saved');
+  });
+  const files = [
+    [await backupOf({ machine: () => new Sum({ name: 'other' }) }), 'HS-2065', /of the application \\"other/],
+    [await backupOf({ machine: () => new StreamingSum() }), 'HS-2065', /restoreChunks/],
+    [store, 'HS-2065', /of the built-in store/],
+    [savedEntries([1]), 'HS-2065', /a method load/],
+    [own.slice(0, own.lastIndexOf('{')), 'HS-2029', /truncated/],
+    [own.replace('"chunk":"M', '"chunk":"N'), 'HS-2029', /checksum/],
+    [await backupOf({ machine: () => new unreadable() }), 'HS-2064', /version 9. The cluster has kept its state/],
+  ] as const;
+  await inCluster({}, async (cluster) => {
+    const [n1] = cluster.members;
+    for (const [i, [data, code, message]] of files.entries()) {
+      const refusal = { code, message: expect.stringMatching(message) };
+      await expect(n1.cli('snapshot', 'restore', cluster.write('file', data))).rejects.toMatchObject(refusal);
+      await expect(n1.rest('POST', '/v1/snapshot/restore', { data })).rejects.toMatchObject({ code });
+      await add(n1, 1);
+      await expectSum(cluster.members, i + 1);
+    }
+  });
+});
+
+it('a file from entries() is restored through load()', () =>
+  inCluster({ machine: () => new LoadingSum() }, async (cluster) => {
+    await add(cluster.members[0], 5);
+    await cluster.members[0].cli('snapshot', 'restore', cluster.write('old', savedEntries([1, 20, 300])));
+    await expectSum(cluster.members, 321);
+  }));
+
+it('members whose states differ save no backup, and a restore brings them together', () => {
+  const machines = new Map<string, Sum>();
+  return inCluster({ machine: (id) => machines.set(id, new Sum()).get(id)! }, async ({ members }) => {
+    const [n1] = members;
+    await add(n1, 100);
+    await n1.cli('snapshot save saved');
+    for (const [i, machine] of [...machines.values()].entries()) machine.sum += i;
+    await add(n1, 1);
+    await expect(n1.cli('snapshot save later')).rejects.toMatchObject({ code: 'HS-2059' });
+    for (const { node } of members) await eventually(() => expect(node.integrity.report.damage).not.toEqual([]));
+    await n1.cli('snapshot restore saved');
+    await expectSum(members, 100);
+    await add(n1, 1);
+    await expectSum(members, 101);
+  });
+});
+
+it('at feature version 5, a backup is saved, and restored only once the version has been raised', () =>
+  inCluster({ featureVersion: 5 }, async ({ members }) => {
+    const [n1] = members;
+    await add(n1, 100);
+    await n1.cli('snapshot save saved');
+    await add(n1, 1);
+    await expect(n1.cli('snapshot restore saved')).rejects.toThrow('feature-version raise');
+    await n1.node.migration.start({ mechanism: 'raft', featureVersion: 6 });
+    await n1.cli('snapshot restore saved');
+    await expectSum(members, 100);
+  }));
+
+it("--local saves a Byzantine member's own snapshot", () =>
+  inCluster({ mechanisms: ['pbft'], nodes: FOUR_NODES }, async ({ members: [n1, ...others] }) => {
+    await add(n1, 100);
+    for (const member of others) await member.kill();
+    expect(await n1.cli('snapshot save saved --local')).toMatchObject({ localMember: 'n1' });
+    for (const member of others) await member.start();
+    await add(n1, 1);
+    await n1.cli('snapshot restore saved');
+    await expectSum(others, 100);
+  }));
