@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { systemClock } from '@hypersync/base';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { ownCheckout } from '../../packages/delivery/publisher/src/own-checkout.ts';
 import { replaceIn } from '../../packages/delivery/publisher/test/mechanism-folder.ts';
 import { serveCluster } from '../../packages/runtime/client/test/served-cluster.ts';
@@ -172,4 +172,72 @@ it('an application talks to a cluster with the client package, without the runti
   await succeedIn(folder, process.execPath, TSC, '--strict', '--module', 'nodenext', '--noEmit', 'main.ts');
   await using cluster = await serveCluster('raft', 3);
   expect(await succeedIn(folder, process.execPath, 'main.ts', ...cluster.addresses)).toBe('blue true\n');
+});
+
+const COMMONJS_TEST = `
+import testing = require('@hypersync/testing');
+
+async function main(): Promise<void> {
+  const cluster: testing.TestCluster = await testing.startTestCluster();
+  // @ts-expect-error The members are names, which shows that the types are not any.
+  const wrong: readonly number[] = cluster.members;
+  await cluster.connect().kv.put('color', 'blue');
+  await cluster.stop();
+  console.log(process.getActiveResourcesInfo().filter((name) => /TCP|Worker|Port/.test(name)));
+}
+void main();
+`;
+
+describe('the test package', () => {
+  let folder = '';
+  beforeAll(async () => {
+    folder = vendor.path('tested');
+    mkdirSync(folder);
+    writeFileSync(join(folder, 'package.json'), '{}');
+    const flags = ['--save-dev', '--ignore-scripts', `--@hypersync:registry=${registry}`];
+    await succeedIn(folder, 'npm', 'install', '@hypersync/testing', ...flags);
+  });
+
+  it('runs the tests of the guide without a license or an installation', async () => {
+    expect(installedIn(folder)).toEqual(['runtime', 'testing']);
+    const guide = readFileSync(join(ownCheckout(), 'packages/docs/applications/testing.md'), 'utf8');
+    for (const [, name = '', code = ''] of guide.matchAll(/```js\n\/\/ (\S+)\n([^]*?)```/g))
+      writeFileSync(join(folder, name), code);
+    const output = await succeedIn(folder, process.execPath, '--test', '--test-reporter=tap', '--test-concurrency=1');
+    expect(output).toContain('# pass 3');
+  });
+
+  it('works from CommonJS with its types, and leaves no handle open', async () => {
+    writeFileSync(join(folder, 'main.cts'), COMMONJS_TEST);
+    await succeedIn(
+      folder,
+      process.execPath,
+      TSC,
+      '--strict',
+      '--module',
+      'node16',
+      '--types',
+      'node',
+      ...NODE_TYPES,
+      'main.cts',
+    );
+    expect(await succeedIn(folder, process.execPath, 'main.cjs')).toBe('[]\n');
+  });
+
+  it.each([
+    ['@hypersync/mechanism-simple-bft/plugin.mjs', 'HS-2003'],
+    ['@hypersync/runtime/worker.mjs', 'HS-2003'],
+    ['@hypersync/mechanism-simple-bft/bundle', 'HS-12'],
+    ['policy.json', 'HS-12'],
+  ])('refuses its release if %s was modified', async (name, code) => {
+    const path = join(folder, 'node_modules/@hypersync/testing/release.json');
+    const original = readFileSync(path, 'utf8');
+    onTestFinished(() => writeFileSync(path, original));
+    const release = JSON.parse(original) as { files: Record<string, string> };
+    release.files[name] = btoa(`${atob(release.files[name]!)} `);
+    writeFileSync(path, JSON.stringify(release));
+    const program =
+      "require('@hypersync/testing').startTestCluster().then((one) => one.stop(), (e) => console.log(e.code))";
+    expect(await succeedIn(folder, process.execPath, '-e', program)).toContain(code);
+  });
 });

@@ -8,7 +8,8 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /** The tests in these folders start their nodes through systemd, a kubelet, or the commands of a tutorial. */
 const CLUSTER_FOLDERS = /^test\/(hosts|containers|tutorials)\//;
 /** Matches code that starts a node, in this process or in another. `serve --tree` starts a registry. */
-const STARTS_NODE = /\b(createNode|new Node|startCluster)\(|\bhypersync serve\b|'serve',(?!\s*'--tree')|'demo',/;
+const STARTS_NODE =
+  /\b(createNode|new Node|startCluster|startTestCluster)\(|\bhypersync serve\b|'serve',(?!\s*'--tree')|'demo',/;
 /** These packages cannot start a node. Their tests only mention the command, or start a registry. */
 const WITHOUT_NODES = /^(installer|registry|packages\/(base|delivery|docs)|test\/(harness|runner|tidy|world))\//;
 const TEST_CODE = /(^|\/)test\//;

@@ -61,6 +61,13 @@ export const STATE_ERRORS = {
     exit: 75,
     http: 409,
   },
+  'HS-2450': {
+    title: 'A state machine has failed its check',
+    cause: '`checkStateMachine` found that members with this state machine would differ, or would stop.',
+    hint: 'Correct the state machine at the command that the message names.',
+    exit: 65,
+    http: 400,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -73,4 +80,5 @@ export const STATE_CODES = {
   restoreFailed: 'HS-2405',
   invalidArgument: 'HS-2406',
   lockBusy: 'HS-2407',
+  stateMachineCheckFailed: 'HS-2450',
 } as const satisfies Record<string, keyof typeof STATE_ERRORS>;

@@ -26,16 +26,16 @@ export function unixSocketAddress(directory: string, name: string): SocketAddres
 }
 
 /**
- * Reserves a name among the processes of this machine until this one ends. Returns false if another process has it.
- * The reservation is an abstract socket, so it always succeeds outside Linux.
+ * Reserves a name among the processes of this machine until this one ends or `signal` aborts. Returns false if another
+ * process has it. The reservation is an abstract socket, so it always succeeds outside Linux.
  */
-export async function reserveName(name: string): Promise<boolean> {
+export async function reserveName(name: string, signal?: AbortSignal): Promise<boolean> {
   if (!IS_LINUX) return true;
   const { createServer } = await import('node:net');
   return new Promise((resolve) => {
     createServer((socket) => socket.destroy())
       .once('error', ({ code }: NodeJS.ErrnoException) => resolve(code !== 'EADDRINUSE'))
-      .listen(`\0${name}`, () => resolve(true))
+      .listen({ path: `\0${name}`, signal }, () => resolve(true))
       .unref();
   });
 }

@@ -114,6 +114,8 @@ export interface CreateNodeOptions extends BootstrapOptions {
   readonly random?: Random;
   /** @internal Exports request spans to an OpenTelemetry collector. */
   readonly traces?: Traces;
+  /** @internal The relays with which a test cluster partitions its members. */
+  readonly relayTo?: (peer: string) => string | undefined;
 }
 
 /** A node that has not started yet. Register the application's state machine before calling `start`. */
@@ -188,6 +190,7 @@ export const CREATE_NODE_OPTIONS: OptionRules<CreateNodeOptions> = {
   witness: 'function?',
   random: 'object?',
   traces: 'object?',
+  relayTo: 'function?',
   nodeId: 'string',
   weight: 'number?',
   signingKey: 'any',
@@ -408,6 +411,7 @@ function networkOf(
       handlers,
       check: options.check,
       plan: options.plan,
+      relayTo: options.relayTo,
       ...(source === undefined ? {} : { discovery: { source, failed } }),
       ...(credentials === null ? { insecure: true } : { credentials }),
       ...(heartbeatIntervalMs === undefined ? {} : { heartbeatInterval: heartbeatIntervalMs }),

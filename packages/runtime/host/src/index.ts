@@ -4,6 +4,8 @@
  */
 export type { TrustAnchor } from '@hypersync/trust';
 export { openHost, type Host, type InstalledMechanism } from './plugins/host.ts';
+export { openCarriedRelease } from './plugins/carried-release.ts';
+export { checkStateMachine } from './embedded/check-machine.ts';
 export { startCluster, type ClusterOptions } from './embedded/start-cluster.ts';
 export { CREATE_NODE_OPTIONS, createNode, type CreateNodeOptions, type NewNode } from './create-node.ts';
 export type { BootstrapOptions, PeerOptions } from './node/bootstrap.ts';
@@ -37,8 +39,8 @@ export type { NodeStats, NumberedEvent, Traffic } from './telemetry/node-stats.t
 export type { ActivitySample } from './telemetry/activity.ts';
 export { describeEvent, type EventDescription } from './telemetry/event-texts.ts';
 export { LOG_LEVELS, logEvents, openLog, type Log, type LogLevel } from './telemetry/log.ts';
-export { requirePublicKeys } from './driver/key-ring.ts';
-export { validateMechanismConfig } from './plugins/config.ts';
+export { publicKeyOf, requirePublicKeys } from './driver/key-ring.ts';
+export { requireValidConfig, validateMechanismConfig } from './plugins/config.ts';
 export { licenseWarning, type LicenseWarning } from './plugins/license-warning.ts';
 export { checkNodes, type NodeLimits } from './plugins/node-limits.ts';
 export { Metrics, type MetricsOptions } from './metrics/metrics.ts';

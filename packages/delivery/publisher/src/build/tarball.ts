@@ -58,9 +58,14 @@ function gzip(bytes: Uint8Array): Uint8Array {
 
 /** Returns the `plugin.mjs` of a plugin's tarball, which is empty if there is none. */
 export function pluginModuleIn(tarball: Uint8Array): Buffer {
+  return fileIn(tarball, 'plugin.mjs');
+}
+
+/** Returns a file of a package's tarball, which is empty if there is none. */
+export function fileIn(tarball: Uint8Array, name: string): Buffer {
   const chunks: Buffer[] = [];
   const parser = new Parser({
-    filter: (path) => path === 'package/plugin.mjs',
+    filter: (path) => path === `package/${name}`,
     onReadEntry: (entry) => entry.on('data', (chunk) => chunks.push(chunk)),
   });
   parser.on('error', () => (chunks.length = 0));

@@ -7,7 +7,7 @@ import { readSourcePackage } from '../build/bundle.ts';
 import { withCheckout } from '../build/checkout.ts';
 import { packTarball } from '../build/tarball.ts';
 import { changeCatalog, type ChangeOptions, type ChangeResult } from '../publication/change-catalog.ts';
-import { requirePublished } from '../publication/publish.ts';
+import { requirePublished } from '../tree/tuf-author.ts';
 import { currentAnchor } from '../vendor-installer.ts';
 import type { Workspace } from '../workspace.ts';
 import { buildDownloads, defaultPlatforms, type Downloads } from './downloads.ts';

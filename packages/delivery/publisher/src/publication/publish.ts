@@ -21,7 +21,7 @@ import {
   type Stage,
 } from '../tree/catalog-state.ts';
 import { tierContents } from '../tree/tier-contents.ts';
-import type { TufHeads } from '../tree/tuf-author.ts';
+import { requirePublished } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import { catalogEntries } from './catalog-entries.ts';
 import { changeCatalog, type ChangeOptions, type ChangeResult } from './change-catalog.ts';
@@ -30,6 +30,7 @@ import { selectBuilds, requirePublishedVersion } from './package-names.ts';
 import { checkBuilds, withCheckedUpgrades } from './publish-checks.ts';
 import { withNamedRelease } from './publish-named.ts';
 import { checkFileNames, signVersion, unsignedVersion } from './sign-build.ts';
+import { publishTestPackage } from './test-package.ts';
 
 /** The options of {@link publish}. */
 export interface PublishOptions extends ChangeOptions {
@@ -79,7 +80,7 @@ export async function publish(
   checkOptions(options);
   const stored = listBuilds(workspace);
   const note = (detail: string): void => workspace.onProgress({ step: 'note', detail });
-  return changeCatalog(workspace, passphrase, options, async (before, { draft: start, keyring, now, dryRun }) => {
+  return changeReleases(workspace, passphrase, options, async (before, { draft: start, keyring, now, dryRun }) => {
     checkChannel(before, channel);
     const hasBase =
       (only.length > 0 || options.withSettings === true) &&
@@ -129,6 +130,13 @@ export async function publish(
     return { ...draft, catalog, isRoutine: true };
   });
 }
+
+/** Makes a change that may release a runtime, and then publishes the test package, which carries the signed release. */
+const changeReleases: typeof changeCatalog = async (workspace, passphrase, options, change) => {
+  const result = await changeCatalog(workspace, passphrase, options, change);
+  const added = await publishTestPackage(workspace, passphrase, options);
+  return added === null ? result : { ...result, written: true, files: result.files + added.files };
+};
 
 function checkOptions({ only = [], stage, channel, name, notes, from, required, withSettings }: PublishOptions): void {
   if (stage === 'candidate' && ((channel ?? name ?? notes ?? from) !== undefined || required === true))
@@ -200,14 +208,6 @@ export async function renew(
   });
 }
 
-/** Throws HS-1711 before the first publication. */
-export function requirePublished({ timestamp }: TufHeads): void {
-  if (timestamp !== null) return;
-  throw new HyperSyncError(codes.packageNotFound, 'Nothing has been published from this workspace yet.', {
-    hint: 'Run hyper-publish build and hyper-publish publish first.',
-  });
-}
-
 /**
  * Releases the given versions to `stable`, each with its own catalog entry. If none is given, it takes all candidates
  * that are not pre-releases and have never been in a channel.
@@ -219,7 +219,7 @@ export async function promote(
   what: { readonly packages: readonly string[]; readonly dropFixes?: boolean | undefined },
   options: ChangeOptions = {},
 ): Promise<ChangeResult> {
-  return changeCatalog(workspace, passphrase, options, async (before, { draft }) => {
+  return changeReleases(workspace, passphrase, options, async (before, { draft }) => {
     const wanted =
       what.packages.length === 0
         ? artifactsIn(before).filter(isStaged)

@@ -22,11 +22,10 @@ import {
 import { additionalBundlesOf, bundlesIn } from '../additional-evidence/bundle-files.ts';
 import { readBounded } from '../durable-files.ts';
 import { packagePath } from '../tree/npm-metadata.ts';
-import { requirePublished } from './publish.ts';
 import { anchorFrom } from './self-check.ts';
 import { lockTree } from '../tree/tree-lock.ts';
 import { isInterrupted } from '../tree/tree-transaction.ts';
-import { readHeads } from '../tree/tuf-author.ts';
+import { readHeads, requirePublished } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 
 const RENEW_FIRST = 'Run hyper-publish publish --renew, then make the bundle again.';

@@ -13,13 +13,12 @@ import {
   type ChangeOptions,
   type ChangeResult,
 } from '../publication/change-catalog.ts';
-import { requirePublished } from '../publication/publish.ts';
 import { reSign } from '../publication/re-sign.ts';
 import type { Draft } from '../releases/draft.ts';
 import { withReplacedSignatures } from '../releases/re-signed.ts';
 import { readSigstore } from '../sigstore/settings.ts';
 import type { TreeFile } from '../tree/tree-transaction.ts';
-import { needsRenewal, rootDocument, signDocument } from '../tree/tuf-author.ts';
+import { needsRenewal, requirePublished, rootDocument, signDocument } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import { checkDemands, newestEvidence } from './evidence.ts';
 import { signingRootKeys, TOP_LEVEL_ROLES } from './needed-keys.ts';

@@ -6,7 +6,7 @@ import {
   type ChangeOptions,
   type ChangeResult,
 } from '../publication/change-catalog.ts';
-import { requirePublished } from '../publication/publish.ts';
+import { requirePublished } from '../tree/tuf-author.ts';
 import type { CatalogState } from '../tree/catalog-state.ts';
 import type { Workspace } from '../workspace.ts';
 

@@ -251,3 +251,11 @@ function expiry(lifetime: string, now: number): string {
 export function isoSeconds(time: number): string {
   return new Date(time).toISOString().replace(/\.\d+Z$/, 'Z');
 }
+
+/** Throws HS-1711 before the first publication. */
+export function requirePublished({ timestamp }: TufHeads): void {
+  if (timestamp !== null) return;
+  throw new HyperSyncError(codes.packageNotFound, 'Nothing has been published from this workspace yet.', {
+    hint: 'Run hyper-publish build and hyper-publish publish first.',
+  });
+}

@@ -36,14 +36,22 @@ export async function checkConfig(
   config: PlainConfig,
   nodes: number,
 ): Promise<void> {
-  const problems = await configProblems(realm, config, nodes);
+  refuseProblems(plugin.id, await configProblems(realm, config, nodes));
+}
+
+/** Like {@link validateMechanismConfig}, but throws HS-2015 if there is a problem. */
+export async function requireValidConfig(...request: Parameters<typeof validateMechanismConfig>): Promise<void> {
+  refuseProblems(request[1], await validateMechanismConfig(...request));
+}
+
+function refuseProblems(mechanism: string, problems: readonly ConfigProblem[]): void {
   if (problems.length === 0) return;
   const lines = problems.map(({ key, allowed, reason }) => `${key}: expected ${allowed} (${reason})`);
   throw new HyperSyncError(
     codes.invalidMechanismConfig,
-    `Mechanism "${plugin.id}" rejects its configuration: ${lines.join('; ')}.`,
+    `Mechanism "${mechanism}" rejects its configuration: ${lines.join('; ')}.`,
     {
-      details: { mechanism: plugin.id, problems },
+      details: { mechanism, problems },
     },
   );
 }

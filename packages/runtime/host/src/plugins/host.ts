@@ -16,7 +16,7 @@ import { followLicense } from './follow-license.ts';
 import { readNodeLimits, type NodeLimits } from './node-limits.ts';
 import { Quarantines } from './quarantines.ts';
 
-const SANDBOX_FILES = { worker: 'worker.mjs', prelude: 'prelude.mjs' } as const;
+export const SANDBOX_FILES = { worker: 'worker.mjs', prelude: 'prelude.mjs' } as const;
 
 /** A verified generation of an installation, with all its plugins ready to load. */
 export interface Host {
@@ -191,7 +191,10 @@ export async function admitGeneration(
 }
 
 /** Takes the worker and the prelude from the verified bytes, so that the code that runs is the code that was hashed. */
-function sandboxCodeOf({ runtimeFiles, manifest }: VerifiedGeneration): SandboxCode {
+export function sandboxCodeOf({
+  runtimeFiles,
+  manifest,
+}: Pick<VerifiedGeneration, 'runtimeFiles' | 'manifest'>): SandboxCode {
   const text = (path: string): string => {
     const bytes = runtimeFiles.get(path);
     if (bytes === undefined) {

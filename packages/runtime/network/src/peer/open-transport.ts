@@ -61,6 +61,8 @@ export interface TransportOptions {
   readonly handlers: TransportHandlers;
   /** Finds members that changed address, or that were passed to `connect` with an empty address. */
   readonly discovery?: TransportDiscovery;
+  /** Returns the address of a relay through which to dial a peer, wherever the peer says that it listens. */
+  readonly relayTo?: ((peer: NodeId) => string | undefined) | undefined;
   /** Interval between heartbeats, in ms. @default 1000 */
   readonly heartbeatInterval?: number;
   /**
@@ -156,6 +158,7 @@ class MemberTransport implements GrpcTransport {
   readonly #refusals = new Refusals();
   readonly #addressBook: AddressBook;
   readonly #ownAddress: string;
+  readonly #relayTo: TransportOptions['relayTo'];
   readonly #identities: PeerIdentities;
   readonly #check: CertificateCheck;
   readonly #certificates: LinkCertificates;
@@ -176,6 +179,7 @@ class MemberTransport implements GrpcTransport {
     this.self = self;
     this.#cluster = encodeURIComponent(cluster);
     this.#ownAddress = options.advertisedAddress ?? options.listen;
+    this.#relayTo = options.relayTo;
     this.#identities = new PeerIdentities({ id: self, address: this.#ownAddress });
     const { peerQueueBytes: queueBytes, messageBytes, connections, handshakeMs } = LIMITS;
     const links = this.#links;
@@ -310,7 +314,7 @@ class MemberTransport implements GrpcTransport {
     this.#discovery?.miss();
     const address = movedTo ?? this.#addressBook.nextAddress(peer);
     const dialled = dial({
-      address,
+      address: this.#relayTo?.(id) ?? address,
       tls: this.#tls,
       path: METHOD,
       frameBytes: FRAME_BYTES,

@@ -10,15 +10,16 @@ const given = new Set<number>();
 
 /**
  * Returns a free loopback port, for programs that need their address before they start. Never returns the same port
- * twice.
+ * twice, until `signal` aborts.
  */
-export async function freePort(): Promise<number> {
+export async function freePort(signal?: AbortSignal): Promise<number> {
   for (;;) {
     const port = randomInt(RANGE.first, RANGE.end);
     if (given.has(port)) continue;
     given.add(port);
+    signal?.addEventListener('abort', () => given.delete(port));
     // The reservation keeps other processes from choosing the port while its owner starts or restarts.
-    if ((await reserveName(`hypersync-port-${port}`)) && (await isFree(port))) return port;
+    if ((await reserveName(`hypersync-port-${port}`, signal)) && (await isFree(port))) return port;
   }
 }
 
