@@ -21,6 +21,17 @@ const streams = (machine: Totals): object => ({
 it.each<[string, (machine: Totals) => object]>([
   ['whole snapshots', () => ({})],
   ['streamed snapshots', streams],
+  [
+    'a buffer that is used again, which a node copies',
+    () => {
+      const state = new Uint8Array(1);
+      return {
+        apply: () => (state[0]!++, state),
+        snapshot: () => state,
+        restore: (bytes: Uint8Array) => state.set(bytes),
+      };
+    },
+  ],
   ['rules that depend on the version', () => ({ ruleVersions: [1, 2], ...bonus((version) => version) })],
   ['a clock that does not reach the state', () => bonus(() => (new Date() instanceof Date ? 1 : Date.now()))],
 ])('a correct state machine passes: %s', async (_, changes) => {
@@ -77,24 +88,6 @@ it.each<[string, (machine: Totals) => object, number, string]>([
     'answered no queries',
   ],
   [
-    'a result buffer that is used again',
-    () => {
-      const reused = new Uint8Array(1);
-      return { apply: (command: Uint8Array) => reused.fill(command[0]!) };
-    },
-    2,
-    'a buffer that apply returned at command 1 ("1") has been modified',
-  ],
-  [
-    'a snapshot that is the state itself',
-    () => {
-      const state = new Uint8Array(1);
-      return { apply: () => (state[0]!++, null), snapshot: () => state };
-    },
-    1,
-    'a buffer that snapshot returned before the first command',
-  ],
-  [
     'a borrowed command that is kept',
     () => {
       let last: Uint8Array = new Uint8Array();
@@ -103,9 +96,14 @@ it.each<[string, (machine: Totals) => object, number, string]>([
     1,
     'a second member has another snapshot',
   ],
-  ['a promise', () => ({ apply: () => Promise.reject(new Error('late')) }), 1, 'apply returned a promise'],
-  ['a string', () => ({ apply: () => 'done' }), 1, 'apply returned a string'],
-  ['an exception', () => bonus(() => JSON.parse('bonus') as number), 3, 'apply threw SyntaxError'],
+  ['a promise', () => ({ apply: () => Promise.reject(new Error('late')) }), 1, 'it returned a promise'],
+  ['a string', () => ({ apply: () => 'done' }), 1, 'it returned a string'],
+  [
+    'an exception',
+    () => bonus(() => JSON.parse('bonus') as number),
+    3,
+    'apply() failed on command 3 of epoch 1: SyntaxError',
+  ],
   [
     'chunks that are made when they are read',
     (machine) => ({
@@ -119,7 +117,7 @@ it.each<[string, (machine: Totals) => object, number, string]>([
     'an empty chunk',
     (machine) => ({ ...streams(machine), snapshotChunks: () => [Buffer.of()] }),
     0,
-    'chunk of 0 bytes',
+    'chunk has 0 bytes',
   ],
   [
     'chunks that are not restored',
@@ -143,7 +141,7 @@ it.each<[string, (machine: Totals) => object, number, string]>([
       },
     }),
     0,
-    'under version 2: snapshot threw RangeError',
+    'under version 2: snapshot() failed: RangeError',
   ],
 ])('the check names the first command that shows %s', async (_, changes, command, message) => {
   await expect(check(changes)).rejects.toMatchObject({

@@ -63,6 +63,9 @@ export { reportRefusals } from './telemetry/refusal-reports.ts';
 export { readTraceSettings } from './telemetry/otel-environment.ts';
 export { Traces } from './telemetry/traces.ts';
 export {
+  Application,
+  encodePlainCommand,
+  isApplicationFault,
   snapshotLines,
   SnapshotReader,
   type SavedState,

@@ -82,13 +82,13 @@ describe('a buffer that is used again', () => {
 });
 
 describe('mistakes', () => {
-  const rejecting = () => Promise.reject(new Error('later'));
+  const rejecting = (): Promise<never> => Promise.reject(new Error('later'));
   it.each([
     ['apply', rejecting, 'returned a promise'],
-    ['apply', () => 'text', 'instead of a Uint8Array'],
+    ['apply', (): string => 'text', 'instead of a Uint8Array'],
     ['read', rejecting, 'returned a promise'],
     ['read', () => Buffer.from('x'), 'instead of an array'],
-    ['snapshot', () => '{}', 'instead of a Uint8Array'],
+    ['snapshot', (): string => '{}', 'instead of a Uint8Array'],
     ['restore', rejecting, 'returned a promise'],
   ] as const)('a wrong result of %s is the fault of the application', async (method, replacement, reason) => {
     const { own, application } = await guard(new Counter());

@@ -2,7 +2,7 @@
 import { isUint8Array } from 'node:util/types';
 import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import { checkStateMachine, type StateMachine } from '@hypersync/host';
-import { Probe, show, type Command, type Snapshot } from './probe.ts';
+import { Probe, show, within, type Command, type Snapshot } from './probe.ts';
 
 /** A command without a key, or the key and the value of a keyed write. A string stands for its UTF-8 bytes. */
 export type SampleCommand = string | Uint8Array | { readonly key?: string; readonly value: string | Uint8Array };
@@ -118,7 +118,6 @@ class Comparison {
     const first = await this.#open(-CLOCK_SHIFT_MS, 0);
     this.#expected.push(await this.#observe(first, null));
     for (const command of commands) this.#expected.push(await this.#observe(first, first.apply(command)));
-    first.checkBuffers();
 
     await this.#follow(await this.#open(), TRIALS.repeated, 0, commands.length);
     await this.#checkUnobserved();
@@ -176,7 +175,6 @@ class Comparison {
   async #observe(probe: Probe, result: Uint8Array | null): Promise<Step> {
     const snapshot = await probe.startSnapshot()();
     const answers = this.#run.queries.map((query) => probe.read(query));
-    probe.checkBuffers(2 * (1 + snapshot.chunks.length + answers.flat().length));
     return { result, snapshot, answers };
   }
 
@@ -205,7 +203,8 @@ class Comparison {
 
   #probe(clockShift = CLOCK_SHIFT_MS, firstRandom = 1 - Number.EPSILON): Probe {
     const { create, version, globals } = this.#run;
-    return new Probe(create, version, { globals, clockShift, firstRandom });
+    const surroundings = { globals, clockShift, firstRandom };
+    return new Probe(within(surroundings, create), version, surroundings);
   }
 }
 

@@ -30,7 +30,7 @@ export function reserveMachine(machine: StateMachine): () => void {
  * Waits until a node has applied everything that was committed before, and has compared its state. It gives up when no
  * quorum appears, because the application may be waiting for this call before it starts the next member.
  *
- * @param hasHistory Whether the node has been a member before. If not, it waits for no peer that it has failed to reach.
+ * @param hasHistory Whether the node has been a member before. If not, it waits for no unreachable peer.
  * @throws HS-2064 or HS-2065 if the node stops because of its state machine.
  */
 export async function untilCurrent(node: Node, hasHistory: boolean): Promise<void> {

@@ -40,9 +40,9 @@ export class Application implements Machine {
   #rules: ApplicationRules;
   #condition: 'usable' | 'restoring' | 'broken' = 'usable';
 
-  constructor(own: StateMachine) {
+  constructor(own: StateMachine, rules: Partial<ApplicationRules> = {}) {
     this.own = own;
-    this.#rules = { version: 1, streams: isStreaming(own), hasKeys: false };
+    this.#rules = { version: 1, streams: isStreaming(own), hasKeys: false, ...rules };
     if (own.outgrows !== undefined)
       this.outgrows = (value, bytes) => this.#query('outgrows', () => own.outgrows!(this.#decode(value).value, bytes));
     if (own.entries !== undefined) this.entries = () => this.#query('entries', () => own.entries!().map(copyEntry));
@@ -112,7 +112,7 @@ export class Application implements Machine {
   }
 
   /** Returns the present state in chunks that belong to the caller, and that later commands do not change. */
-  chunks(rules: ApplicationRules = this.#rules): Chunks {
+  chunks(rules: ApplicationRules = this.#rules, copiedBytes: number = COPIED_BYTES): Chunks {
     if (!rules.streams) {
       const snapshot = this.snapshot(rules);
       const length = Math.ceil(snapshot.length / CHUNK_BYTES);
@@ -123,7 +123,7 @@ export class Application implements Machine {
       if (!(Symbol.iterator in chunks)) return copyChunks([], chunks);
       const rest = Iterator.from(chunks);
       const copied: Uint8Array[] = [];
-      for (let bytes = 0; bytes < COPIED_BYTES; bytes += copied.at(-1)!.length) {
+      for (let bytes = 0; bytes < copiedBytes; bytes += copied.at(-1)!.length) {
         const next = rest.next();
         if (next.done === true) return copied;
         copied.push(copyChunk(next.value));
