@@ -3,7 +3,9 @@ import { mayHaveTakenEffect } from '@hypersync/client';
 import type { Prng } from '@hypersync/consensus-kit';
 import { extended, NEW_SESSION } from '@hypersync/interface';
 import { DEFAULT_KEY } from '@hypersync/state';
+import type { Committed } from '../../packages/runtime/host/src/requests/calls.ts';
 import type { Node } from '../../packages/runtime/host/src/node/node.ts';
+import { applicationAt, proposalFor } from './application/machine.ts';
 import { READINGS } from './judge/decisions.ts';
 import { textsOf, type Judge } from './judge/judge.ts';
 import { BY_PLAN, isLinearizable, type Write } from './judge/ledger.ts';
@@ -74,9 +76,10 @@ export class Clients {
     const write = ledger.begin(name, node.descriptor.operations.includes('publish'), isLarge);
     this.#directories.set(write, this.#site.world.host(name).directory);
     const wasCovered = this.#judge.covers(name);
-    const proposal = write.isEvent ? write.value : { key: write.key, value: write.value };
     this.#noteDefaultKey(write, node.epoch.number);
-    const result = await this.#call('write', name, () => node.propose(proposal, timeout));
+    const result = write.isEvent
+      ? await this.#call('write', name, () => node.propose(write.value, timeout))
+      : await this.#put('write', name, write, timeout);
     this.#publishing.delete(write);
     // An event that is retried in the next epoch becomes a plain value there.
     const isAstray = result.kind === 'ok' && write.isEvent && node.descriptor.id !== 'gossip';
@@ -101,7 +104,7 @@ export class Clients {
     if (result.kind === 'refused' && result.code === codes.sessionLost && write.expected === 'present')
       this.#site.fail('durability', `${name} calls the session of key "${write.key}" lost`);
     if (result.kind !== 'ok') return;
-    const [{ position }, values] = [result.value, textsOf(result.value.values)];
+    const [{ position }, values] = [result.value, this.#judge.reference.answered(name, textsOf(result.value.values))];
     const followsWrite = 'after' in session && position.class === 'causal' && write.expected === 'present';
     // A node may still be in a linearizable epoch when another has acknowledged a write in the next one.
     const isCurrent = isLinearizable(position) && position.epoch >= (written?.epoch ?? 0);
@@ -156,25 +159,46 @@ export class Clients {
     if (write.hasDelete === true || !this.#judge.covers(name) || !key.startsWith('k')) return;
     write.hasDelete = true;
     ledger.expect(write, 'undecided');
-    const result = await this.#call('delete', name, () => node.propose({ key, value: null }));
+    const result = await this.#put('delete', name, { key, value: null });
     const isCovered = ledger.isUndecided(write) && this.#judge.covers(name) && result.kind !== 'unknown';
     if (!isCovered) ledger.expect(write, 'excused');
     else ledger.expect(write, result.kind === 'ok' ? 'deleted' : 'present');
   }
 
   async #useRegister(name: string, node: Node): Promise<void> {
-    const { register, ledger } = this.#judge;
+    const { register, ledger, reference } = this.#judge;
     if (ledger.isRestoring) return;
     const wasCovered = this.#judge.covers(name);
     const operation = register.begin(name, this.#random.pick(['read', 'write'] as const));
     const { key, kind, values } = operation;
-    const result = await this.#call(`register ${kind}`, name, async () =>
-      kind === 'read' ? node.read(key) : { ...(await node.propose({ key, value: values[0]! })), values: null },
-    );
+    const result = await (kind === 'read'
+      ? this.#call('register read', name, () => node.read(key))
+      : this.#put('register write', name, { key, value: values[0]! }));
     if (!wasCovered || !this.#judge.covers(name)) return;
     if (result.kind === 'refused') register.finish(operation, 'failed');
     if (result.kind !== 'ok' || !isLinearizable(result.value.position)) return;
-    register.finish(operation, 'ok', result.value.values === null ? values : textsOf(result.value.values));
+    const found = 'values' in result.value ? reference.answered(name, textsOf(result.value.values)) : values;
+    register.finish(operation, 'ok', found);
+  }
+
+  /** Writes or deletes a key at a node that is running. */
+  async #put(
+    what: string,
+    name: string,
+    { key, value }: { readonly key: string; readonly value: string | null },
+    options: { readonly timeoutMs?: number } = {},
+  ): Promise<Result<Committed>> {
+    const node = this.#site.nodeOf(name)!;
+    const proposal = proposalFor(node, key, value);
+    const result = await this.#call(what, name, () => node.propose(proposal, options));
+    if (result.kind !== 'ok' || applicationAt(node) === null) return result;
+    const { position, answer } = result.value;
+    // A command that is retried under a mechanism without a log becomes a plain value there.
+    if (position.class !== 'total-order')
+      return proposal instanceof Uint8Array ? { kind: 'unknown', code: 'astray' } : result;
+    if (answer !== null && this.#judge.covers(name))
+      this.#judge.reference.committed(name, value ?? '', position, textsOf([answer])[0]!);
+    return result;
   }
 
   async #call<T>(what: string, name: string, request: () => Promise<T>): Promise<Result<T>> {

@@ -7,7 +7,7 @@ import { EPISODES, type Restrictions } from './draw.ts';
 import { knownFaultOf } from './known-faults.ts';
 import { describeMisses, replay, type Life } from './life.ts';
 import { formatScript, integerOf, oneOf, parseScript, STATE_KINDS, VERBS } from './script.ts';
-import { allPairs, crashPoints, randomLives, rounds, STORMS, WIPES, type Search } from './searches.ts';
+import { allPairs, APPLICATIONS, crashPoints, randomLives, rounds, STORMS, WIPES, type Search } from './searches.ts';
 import { shrink } from './shrink.ts';
 import { checkStep, STEP_HELP } from './steps.ts';
 import { Tally } from './tally.ts';
@@ -34,6 +34,7 @@ Simulates the lives of clusters, and checks what the manual promises.
 Narrower searches:
   --storms N       N lives with rival migrations, crashes, partitions and bad disks
   --wipes N        N lives in which members lose their data during changes of epoch
+  --apps N         N lives with an application that throws, differs and changes its version
   --rounds N       migrate back and forth N times while members crash
   --pairs          migrate between every ordered pair of mechanisms
   --crashes        crash a member at every step of a migration
@@ -48,7 +49,7 @@ type Say = (line: string) => void;
 
 function parse(args: readonly string[]) {
   const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
-  const numbers = { seed: text, seeds: text, storms: text, wipes: text, rounds: text };
+  const numbers = { seed: text, seeds: text, storms: text, wipes: text, apps: text, rounds: text };
   const texts = { between: { ...text, multiple: true } as const, episodes: text, state: text, at: text, save: text };
   const flags = { story: flag, trace: flag, shrink: flag, pairs: flag, crashes: flag, help: flag };
   const options = { ...numbers, ...texts, ...flags };
@@ -68,7 +69,9 @@ const isDirected = ({ pairs, crashes, rounds: times }: Flags): boolean =>
 
 /** Throws if a flag would have no effect. */
 function checkCombination(flags: Flags, files: readonly string[]): void {
-  const searches = (['seeds', 'storms', 'wipes', 'rounds', 'pairs', 'crashes'] as const).filter((name) => flags[name]);
+  const searches = (['seeds', 'storms', 'wipes', 'apps', 'rounds', 'pairs', 'crashes'] as const).filter(
+    (name) => flags[name],
+  );
   const drawing = Object.keys(flags).find((name) => !['story', 'trace', 'shrink'].includes(name));
   if (flags.at !== undefined && flags.crashes !== true) throw new Error('--at needs --crashes.');
   if (files.length > 0 && drawing !== undefined) throw new Error(`--${drawing} does not apply to a file.`);
@@ -109,12 +112,12 @@ function searchFor(
     if (flags.crashes === true) return { search: crashPoints(between, at, variant), shared };
     return { search: rounds(between, countOf('rounds', flags.rounds), variant), shared };
   }
-  const name = (['storms', 'wipes'] as const).find((one) => flags[one] !== undefined) ?? 'seeds';
+  const name = (['storms', 'wipes', 'apps'] as const).find((one) => flags[one] !== undefined) ?? 'seeds';
   const episodes = flags.episodes
     ?.split(',')
     .map((one) => EPISODES[EPISODE_NAMES.indexOf(oneOf('kind of episode', EPISODE_NAMES, kebab(one)))]!);
   const only: Restrictions = {
-    ...{ storms: STORMS, wipes: WIPES, seeds: {} }[name],
+    ...{ storms: STORMS, wipes: WIPES, apps: APPLICATIONS, seeds: {} }[name],
     ...(between.length > 0 && { mechanisms: between.flat() }),
     ...(episodes !== undefined && { episodes }),
     ...(state !== undefined && { state }),
@@ -162,6 +165,7 @@ async function run(flags: Flags, search: Search, shared: string, say: Say): Prom
     const known = isUnmet ? null : knownFaultOf(life);
     tally.add(life.tally);
     for (const mechanism of new Set(life.mechanisms)) tally.count('mechanism', mechanism);
+    tally.count('state', life.script.setup.state);
     tally.count('life', violation === null && !isUnmet ? 'passed' : (known ?? 'FAILED'));
     if (written !== undefined) {
       isDrawn = false;

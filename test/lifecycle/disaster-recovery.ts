@@ -5,6 +5,8 @@ import type { Epoch } from '../../packages/runtime/host/src/epoch/epoch.ts';
 import { quorumOf } from '../../packages/runtime/host/src/epoch/quorum.ts';
 import type { Node } from '../../packages/runtime/host/src/node/node.ts';
 import { isKeyed } from '../../packages/runtime/host/src/plugins/requests.ts';
+import { proposalFor, WRONG_KEY } from './application/machine.ts';
+import type { Deployment } from './application/deployment.ts';
 import type { Outcome } from './faults.ts';
 import { textsOf, type Judge } from './judge/judge.ts';
 import { BY_RESTORE, isLinearizable } from './judge/ledger.ts';
@@ -18,11 +20,13 @@ export class DisasterRecovery {
   readonly #site: Site;
   readonly #judge: Judge;
   readonly #operator: Operator;
+  readonly #deployment: Deployment;
   #backup: SavedState | null = null;
   #restores = 0;
   #restoresRunning = 0;
 
-  constructor(site: Site, judge: Judge, operator: Operator) {
+  constructor(site: Site, judge: Judge, operator: Operator, deployment: Deployment) {
+    this.#deployment = deployment;
     this.#site = site;
     this.#judge = judge;
     this.#operator = operator;
@@ -40,11 +44,12 @@ export class DisasterRecovery {
       const calledAt = this.#site.now;
       const saved = await node.entries(TIMEOUT);
       if (this.#site.nodeOf(via) !== node || !this.#judge.covers(via)) return;
-      const values = saved.entries.flatMap((entry) => textsOf(entry.values));
+      const texts = saved.entries.flatMap((entry) => textsOf(entry.values));
+      const values = this.#judge.reference.answered(via, texts);
       const written = ledger.writes.filter(({ position }) => (position?.epoch ?? 0) <= saved.position.epoch);
       if (isLinearizable(saved.position))
         for (const write of written) ledger.check(write, values, calledAt, `the backup at ${via}`);
-      this.#backup = { ...saved, entries: saved.entries.filter(({ key }) => !/^r\d/.test(key)) };
+      this.#backup = { ...saved, entries: saved.entries.filter(({ key }) => !/^r\d/.test(key) && key !== WRONG_KEY) };
     });
   }
 
@@ -104,6 +109,7 @@ export class DisasterRecovery {
     const { membership, ledger } = this.#judge;
     const { members: peers, latest } = membership;
     const { mechanism } = latest;
+    this.#deployment.align(peers);
     const first = world.firstEpoch({ id: peers[0]!, peers, mechanism, joins: false }).epoch;
     const on = peers.filter((name) => site.isOn(name));
     const hasMajority = 2 * on.length > peers.length && quorumOf(site.descriptorOf(mechanism), first).isMetBy(on);
@@ -163,7 +169,9 @@ async function restoreInto(node: Node, backup: SavedState, id: number): Promise<
   }
   const entries = backup.entries.flatMap(({ key, values }) => values.slice(-1).map((value) => ({ key, value })));
   if (!node.store.isAvailable) {
-    await Promise.all(entries.map((entry) => node.propose(entry, TIMEOUT)));
+    await Promise.all(
+      entries.map(({ key, value }) => node.propose(proposalFor(node, key, textsOf([value])[0]!), TIMEOUT)),
+    );
     return false;
   }
   const fields = { createRevision: 1, modRevision: 1, version: 1, lease: 0, ttlSeconds: 0 };

@@ -1,5 +1,9 @@
 /** @file Draws a life from a seed. Each life has only some kinds of episode, so that those occur often and combine. */
 import { Prng } from '@hypersync/consensus-kit';
+import { OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
+import { namesApplication } from '../../packages/runtime/host/src/epoch/features.ts';
+import { ORDERED } from '../world/mechanisms.ts';
+import { DIFFERENCES } from './application/machine.ts';
 import type { LifeParts } from './judge/verdict.ts';
 import { install, live, type Life } from './life.ts';
 import { HOST_NAMES, type LifeEvent, type Setup, type Verb } from './script.ts';
@@ -18,6 +22,8 @@ const FAMILIES = [
   ['crdt', 'merkle-tree', 'vector-clock', 'gossip'],
 ];
 
+const STATES = ['store', 'store', 'store', 'store', 'inline', 'streamed'] as const;
+
 /** No episode begins after this time. Many short lives find more than a few long ones. */
 const LIFE_MS = 20_000;
 
@@ -25,6 +31,8 @@ const LIFE_MS = 20_000;
 export interface Restrictions extends Partial<Pick<Setup, 'size' | 'state'>> {
   readonly mechanisms?: readonly string[];
   readonly episodes?: readonly Episode[];
+  /** Draws only an application's state machine, and mostly clusters in which it can differ. */
+  readonly isAboutApplication?: true;
 }
 
 export async function liveAtRandom(
@@ -37,19 +45,36 @@ export async function liveAtRandom(
   const {
     episodes = [...random.sample(OUTAGES, random.between(1, 2)), ...random.sample(CHANGES, random.between(1, 3))],
   } = only;
+  const { isAboutApplication = false } = only;
   const drawMechanism = (): string => random.pick(only.mechanisms ?? random.pick(FAMILIES));
-  const mechanism = drawMechanism();
+  const prefersLog = isAboutApplication && only.mechanisms === undefined && random.chance(7, 8);
+  const mechanism = prefersLog ? random.pick(['raft', 'raft', 'raft', 'paxos', ...ORDERED]) : drawMechanism();
   const { entry, descriptor } = host.plugin(mechanism);
   const setup: Setup = {
     seed,
     mechanism,
-    size: only.size ?? Math.max(entry.profile.minNodes, random.pick([1, 1, 2, 3, 3, 3, 4, 5])),
-    state: only.state ?? random.pick(['store', 'store', 'store', 'store', 'inline', 'streamed'] as const),
+    size:
+      only.size ??
+      Math.max(
+        entry.profile.minNodes,
+        random.pick(isAboutApplication ? [1, 2, 3, 3, 3, 3, 3, 3, 4, 5] : [1, 1, 2, 3, 3, 3, 4, 5]),
+      ),
+    state: only.state ?? random.pick(STATES.slice(isAboutApplication ? -2 : 0)),
     weight: descriptor.capabilities.weights ? random.pick([1, 2, 100, 100]) : 1,
     latencyMs: random.pick([0, 0, 80]),
   };
   const targets = only.mechanisms ?? [drawMechanism(), drawMechanism(), mechanism];
-  return live(setup, (parts) => new Author(parts, random, targets).write(episodes), onTrace);
+  if (setup.state === 'store')
+    return live(setup, (parts) => new Author(parts, random, targets).write(episodes), onTrace);
+
+  const isOld = random.chance(1, 5);
+  const own = only.episodes === undefined ? random.sample(OF_APPLICATION, random.between(1, 3)) : [];
+  const all = [...episodes, ...own, ...own, ...(isOld ? (['raise'] as const) : [])];
+  return live(
+    { ...setup, ...(isOld && { featureVersion: OLDEST_SERVED_VERSION }) },
+    (parts) => new Author(parts, random, targets).write(all),
+    onTrace,
+  );
 }
 
 type Events = Generator<LifeEvent, void>;
@@ -73,7 +98,9 @@ const CHANGES = [
   'disaster',
 ] as const;
 
-export const EPISODES = [...OUTAGES, ...CHANGES] as const;
+const OF_APPLICATION = ['exception', 'divergence', 'divergence', 'deploy', 'reuse'] as const;
+
+export const EPISODES = [...OUTAGES, ...CHANGES, ...new Set(OF_APPLICATION), 'raise'] as const;
 
 export type Episode = (typeof EPISODES)[number];
 
@@ -269,6 +296,95 @@ class Author implements Record<Episode, () => Events> {
     yield kind === 'lose-all-but' ? this.#soon(kind, this.#member()) : this.#soon(kind);
     yield this.#soon('follow-steps');
     if (this.#parts.recovery.hasBackup) yield* this.#command(this.#now('restore', this.#via()));
+  }
+
+  *exception(): Events {
+    const [victim, often] = [this.#leaderOrMember(), this.#random.pick(['once', 'always'])];
+    yield this.#soon('throw', victim, often);
+    yield this.#now('write', this.#via(), '1');
+    if (this.#random.chance(1, 4)) yield this.#soon('reuse', victim);
+    yield* this.#meanwhile();
+    if (often === 'always' && this.#random.chance(3, 4)) yield this.#soon('fix', victim);
+  }
+
+  /** A member differs, perhaps while another is down, and perhaps just before the epoch ends. */
+  *divergence(): Events {
+    const random = this.#random;
+    const victim = this.#leaderOrMember();
+    if (!this.#parts.judge.reference.mayDiffer(victim)) yield this.#now('await-ready', ...this.#members);
+    const others = this.#members.filter((name) => name !== victim);
+    const down = random.sample(others, Math.min(others.length, random.pick([0, 0, 1])));
+    if (down.length > 0) yield this.#soon('crash', ...down);
+    yield this.#soon('differ', victim, random.pick(DIFFERENCES), random.pick(['once', 'always']));
+    if (random.chance(3, 4)) yield this.#now('write', this.#via(), random.pick(['1', '1', '48']));
+    const next = random.pick(['change', 'change', 'quiet', 'restart', 'other'] as const);
+    if (next === 'change') yield* this.#command(random.pick(this.#changesAt(this.#via())));
+    if (next === 'quiet') yield { ...this.#now('write', victim, '1'), afterMs: 10_500 };
+    if (next === 'restart') yield* [this.#soon('crash', victim), this.#soon('start', victim)];
+    if (next === 'other') yield* this.#meanwhile();
+    if (down.length > 0) yield this.#soon('start', ...down);
+  }
+
+  /** Rolls out new rules, and may take them back. After the switch, old code may return, or the old rules may go. */
+  *deploy(): Events {
+    const random = this.#random;
+    const { judge, site } = this.#parts;
+    if (!judge.membership.isFounded) yield this.#now('await-ready', ...this.#members);
+    const old = judge.reference.version;
+    const [before, both, after] = [`${old}`, `${old},${old + 1}`, `${old + 1}`];
+    const order = random.shuffle(this.#members);
+    const isRolledBack = random.chance(1, 4);
+    const hosts = isRolledBack ? order.slice(0, random.between(1, order.length)) : order;
+    yield* this.#rollOut(hosts, both);
+    if (isRolledBack) return yield* this.#rollOut(hosts, before);
+    if (!namesApplication(judge.membership.latest)) yield* this.raise();
+    if (random.chance(1, 3)) {
+      const victim = this.#member();
+      yield { afterMs: 2000, verb: 'crash', args: [victim], step: `change #${random.between(1, 60)}` };
+      yield this.#soon('start', victim);
+    }
+    for (let left = 4; left > 0 && judge.reference.version === old; left--)
+      yield { ...this.#now('wait'), afterMs: 900 };
+    if (judge.reference.version === old) return;
+    if (random.chance(1, 2)) {
+      const victim = this.#member();
+      yield this.#soon('deploy', victim, before);
+      yield this.#soon('write', victim, '1');
+      if (random.chance(3, 4)) yield this.#soon('deploy', victim, both);
+    }
+    const present = order.filter((name) => site.names.includes(name));
+    if (random.chance(1, 2)) yield* this.#rollOut(present, after);
+  }
+
+  *reuse(): Events {
+    for (const name of this.#some()) yield this.#soon('reuse', name);
+  }
+
+  *raise(): Events {
+    yield* this.#command(this.#soon('raise', this.#via()));
+  }
+
+  *#rollOut(hosts: readonly string[], versions: string): Events {
+    for (const name of hosts) {
+      yield this.#soon('deploy', name, versions);
+      if (this.#depth === 0 && this.#random.chance(1, 2)) yield this.#now('await-ready', name);
+      if (this.#random.chance(1, 6)) yield* this.#meanwhile();
+    }
+  }
+
+  #changesAt(via: string): readonly LifeEvent[] {
+    return [
+      this.#now('migrate', via, this.#random.pick(this.#mechanisms)),
+      this.#now('migrate', via, this.#random.pick(this.#mechanisms)),
+      this.#now('add', via, this.#newName()),
+      this.#now('remove', via, this.#member()),
+      this.#now('replace', via, this.#member(), this.#newName()),
+      this.#now('configure', via),
+    ];
+  }
+
+  #leaderOrMember(): string {
+    return (this.#random.chance(1, 3) ? this.#parts.site.leader : undefined) ?? this.#member();
   }
 
   /** What happens while a fault lasts: other episodes, a check of `status`, or nothing. */

@@ -1,4 +1,5 @@
 /** @file Carries out each kind of event. README.md says what they mean. */
+import type { Mistake } from './application/machine.ts';
 import { BEYOND_MODEL, type Outcome } from './faults.ts';
 import { probe, recover, type LifeParts } from './judge/verdict.ts';
 import { HOST_KINDS, kindOf, type LifeEvent, type Verb } from './script.ts';
@@ -68,6 +69,12 @@ const ACTIONS: Readonly<Record<Verb, Action>> = {
   retire: ({ operator }, name) => operator.retire(name),
   migrate: ({ operator }, via, mechanism) => operator.migrate(via, { mechanism }),
   configure: ({ operator }, via) => operator.configure(via),
+  raise: ({ operator }, via) => operator.raise(via),
+  throw: ({ deployment }, name, often) => deployment.spoil(name, 'throw', often === 'always'),
+  differ: ({ deployment }, name, part, often) => deployment.spoil(name, part as Mistake, often === 'always'),
+  fix: ({ deployment }, name) => deployment.deploy(name),
+  deploy: ({ deployment }, name, versions) => deployment.deploy(name, versions.split(',').map(Number)),
+  reuse: ({ deployment }, name) => deployment.reuse(name),
   backup: ({ recovery }, via) => recovery.backUp(via),
   restore: ({ recovery }, via) => recovery.restore(via),
   recover: ({ recovery }, ...survivors) => recovery.recover(survivors),
@@ -118,6 +125,7 @@ export async function perform(parts: LifeParts, { verb, args }: LifeEvent): Prom
 export async function endFaults(parts: LifeParts): Promise<void> {
   const { site } = parts;
   site.heal();
+  parts.deployment.endFaults();
   for (const name of site.names) {
     site.world.host(name).directory.mend();
     if (!site.isOn(name)) site.tell(`  ${name} starts`);

@@ -37,7 +37,9 @@ export class DataFaults {
   /** Takes a snapshot of every host. */
   async copy(label: string): Promise<Outcome> {
     const { world, names, now } = this.#site;
-    const copies = await Promise.all(names.map(async (name) => [name, await copyFiles(world.host(name))] as const));
+    // An old copy of a wrong state would be a second fault.
+    const right = names.filter((name) => !this.#judge.membership.differing.has(name));
+    const copies = await Promise.all(right.map(async (name) => [name, await copyFiles(world.host(name))] as const));
     this.#snapshots.set(label, { at: now, rebuilds: this.#judge.membership.rebuilds, hosts: new Map(copies) });
     return 'done';
   }

@@ -1,11 +1,10 @@
 /** @file Runs one life of a cluster, from its founding to the last check. */
 import { Prng } from '@hypersync/consensus-kit';
-import { KeyValue } from '@hypersync/state';
 import { MECHANISMS, mechanismsAt, type Installed } from '../world/mechanisms.ts';
 import { Simulation } from '../world/simulation.ts';
 import { World, type WorldOptions } from '../world/world.ts';
-import { Application, StreamingApplication } from './application.ts';
 import { Clients } from './clients.ts';
+import { Deployment } from './application/deployment.ts';
 import { DisasterRecovery } from './disaster-recovery.ts';
 import { endFaults, perform } from './events.ts';
 import { DataFaults, type Outcome } from './faults.ts';
@@ -19,7 +18,6 @@ import { watchSteps } from './steps.ts';
 import { Tally } from './tally.ts';
 
 const POLL_MS = 100;
-const MACHINES = { store: KeyValue, inline: Application, streamed: StreamingApplication };
 
 /** Yields the events of a life. It may look at the cluster, but must change nothing, or its list would not repeat. */
 export type EventSource = (parts: LifeParts) => Iterable<LifeEvent>;
@@ -54,11 +52,12 @@ export function install(): Promise<Installed> {
   return (installing ??= mechanismsAt(MECHANISMS, { realDurations: true, shortLogs: true, smallParts: true }));
 }
 
-function optionsOf({ mechanism, size, state, weight }: Setup): WorldOptions {
+function optionsOf({ mechanism, size, featureVersion, weight }: Setup, deployment: Deployment): WorldOptions {
   return {
     mechanisms: [mechanism],
     nodes: HOST_NAMES.slice(0, size),
-    machine: () => new MACHINES[state](),
+    machine: (host) => deployment.machineFor(host),
+    ...(featureVersion !== undefined && { featureVersion }),
     member: (id) => ({ publicKey: id, weight: id === HOST_NAMES[size - 1] ? weight : 1 }),
     geometry: { bytes: 16_384, records: 16 },
     realDurations: true,
@@ -80,9 +79,10 @@ export async function live(setup: Setup, source: EventSource, onTrace?: (line: s
   let parts = null as LifeParts | null;
   const [result] = await Promise.allSettled([
     Simulation.run(conditions, async (simulation) => {
-      const world = new World(simulation, installed, optionsOf(setup));
+      const deployment = new Deployment(setup.state);
+      const world = new World(simulation, installed, optionsOf(setup, deployment));
       world.network.latencyMs = setup.latencyMs;
-      parts = assemble(world, setup.seed);
+      parts = assemble(world, deployment, setup.seed);
       for (const event of source(parts)) {
         events.push(event);
         outcomes.push(await happen(parts, event, misses));
@@ -123,9 +123,10 @@ function violationOf(thrown: unknown): Violation {
   return violation;
 }
 
-function assemble(world: World, seed: number): LifeParts {
+function assemble(world: World, deployment: Deployment, seed: number): LifeParts {
   const site = new Site(world);
-  const judge = new Judge(site, world.firstEpoch(world.hosts[0]!.file).epoch);
+  const judge = new Judge(site, world.firstEpoch(world.hosts[0]!.file).epoch, deployment.hasApplication);
+  deployment.attach(site, judge);
   const operator = new Operator(site, judge);
   const poll = (): void => {
     judge.poll();
@@ -137,8 +138,9 @@ function assemble(world: World, seed: number): LifeParts {
     site,
     judge,
     operator,
+    deployment,
     faults: new DataFaults(site, judge),
-    recovery: new DisasterRecovery(site, judge, operator),
+    recovery: new DisasterRecovery(site, judge, operator, deployment),
     clients: new Clients(site, judge, new Prng(seed, 3)),
   };
 }
@@ -177,7 +179,7 @@ async function happen(parts: LifeParts, event: LifeEvent, misses: Miss[]): Promi
 }
 
 async function conclude(parts: LifeParts): Promise<void> {
-  const { site, judge, clients, operator, recovery } = parts;
+  const { site, judge, clients, operator, recovery, deployment } = parts;
   site.tell('all faults end');
   await endFaults(parts);
   clients.stop();
@@ -188,12 +190,15 @@ async function conclude(parts: LifeParts): Promise<void> {
   }
   await site.until(() => clients.isIdle && operator.isIdle, 60_000);
   await endFaults(parts);
+  await deployment.checkSwitch();
+  await endFaults(parts);
   const { members, latest } = judge.membership;
   site.checked('recovery', `all members (${members.join(' ')}) are ready in epoch ${latest.number}`);
   site.checked('no-false-removal', 'no member has stayed stopped');
   site.checked('no-silent-split', 'no other host has served beside the cluster without an alarm');
   await probe(parts, 0);
   await checkData(parts);
+  await judge.reference.checkMembers();
   await checkEpochs(parts);
   judge.register.close();
   operator.checkRefusals();

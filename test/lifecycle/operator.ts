@@ -1,5 +1,5 @@
 import { errorFrom } from '@hypersync/base';
-import { type Epoch } from '../../packages/runtime/host/src/epoch/epoch.ts';
+import { FEATURE_VERSION, type Epoch } from '../../packages/runtime/host/src/epoch/epoch.ts';
 import { requiredAuthorizers } from '../../packages/runtime/host/src/migration/compatibility.ts';
 import type { MigrationTarget } from '../../packages/runtime/host/src/migration/coordinator.ts';
 import type { Node } from '../../packages/runtime/host/src/node/node.ts';
@@ -85,6 +85,13 @@ export class Operator {
   migrate(via: string, target: MigrationTarget): Outcome {
     if (this.#judge.membership.isStray(via)) return 'skipped: the node has strayed';
     return this.#change(`migrate ${target.mechanism}`, via, () => target);
+  }
+
+  raise(via: string): Outcome {
+    if (this.#judge.membership.isStray(via)) return 'skipped: the node has strayed';
+    return this.#change('raise', via, ({ mechanism, featureVersion }) =>
+      featureVersion === FEATURE_VERSION ? null : { mechanism, featureVersion: FEATURE_VERSION },
+    );
   }
 
   /** Gives a setting a value that it has never had. A provisioning script does that on any host. */
@@ -177,10 +184,11 @@ export class Operator {
 }
 
 function meets(epoch: Epoch, from: Epoch, target: MigrationTarget): boolean {
-  const { mechanism, members, config = {}, replaces = [] } = target;
+  const { mechanism, members, config = {}, replaces = [], featureVersion = epoch.featureVersion } = target;
   const ids = (some: Epoch['members']): string => some.map(({ id }) => id).join();
   return (
     epoch.mechanism === mechanism &&
+    epoch.featureVersion === featureVersion &&
     (members === undefined || ids(members) === ids(epoch.members)) &&
     replaces.every((id) => epoch.incarnations?.[id] !== from.incarnations?.[id]) &&
     Object.entries(config).every(([key, value]) => epoch.config[key] === value)

@@ -1,3 +1,4 @@
+import type { Deployment } from './application/deployment.ts';
 import type { DisasterRecovery } from './disaster-recovery.ts';
 import type { DataFaults } from './faults.ts';
 import type { Judge } from './judge/judge.ts';
@@ -11,6 +12,7 @@ export interface StepParts {
   readonly faults: DataFaults;
   readonly operator: Operator;
   readonly recovery: DisasterRecovery;
+  readonly deployment: Deployment;
 }
 
 /** A step that a node prints, and what the operator does about it. `take` returns false if the step does not apply. */
@@ -51,6 +53,16 @@ const listsOnly = (peers: readonly string[], members: readonly string[]): boolea
 
 /** The steps that lose data come last, and are taken only after a disaster. */
 const STEPS: readonly Step[] = [
+  {
+    name: 'fix the code',
+    text: /Change apply\(\) so that it returns a result/,
+    take: ({ deployment }, host) => deployment.deploy(host) === 'done',
+  },
+  {
+    name: 'deploy the missing version',
+    text: /Deploy the newer code|Keep \d+ in ruleVersions/,
+    take: ({ deployment }, host) => deployment.deployAllVersions(host) === 'done',
+  },
   {
     name: 'keep this cluster',
     text: /delete the file "excluded"/,

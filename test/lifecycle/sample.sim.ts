@@ -5,7 +5,7 @@ import { MECHANISMS, ORDERED } from '../world/mechanisms.ts';
 import { liveAtRandom } from './draw.ts';
 import { expectNoNewFault } from './expect-life.ts';
 import { STATE_KINDS } from './script.ts';
-import { STORMS, WIPES } from './searches.ts';
+import { APPLICATIONS, STORMS, WIPES } from './searches.ts';
 
 it.each(MECHANISMS)('a random life under %s finds no new fault', async (mechanism) => {
   expectNoNewFault(await liveAtRandom(SEED + MECHANISMS.indexOf(mechanism), { mechanisms: [mechanism] }));
@@ -17,4 +17,8 @@ it.each(ORDERED)('%s keeps every promise while members lose their data during ch
 
 it.each(STATE_KINDS)('migrations under crashes and partitions find no new fault with the %s state', async (state) => {
   expectNoNewFault(await liveAtRandom(SEED + STATE_KINDS.indexOf(state), { ...STORMS, state }));
+});
+
+it.each(['exception', 'divergence', 'deploy'] as const)("an application's %s finds no new fault", async (episode) => {
+  expectNoNewFault(await liveAtRandom(SEED, { ...APPLICATIONS, episodes: [episode, 'crash'] }));
 });

@@ -1,6 +1,8 @@
 /** @file The text form of a life: a cluster's setup and a list of events. README.md describes the format. */
+import { OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
 import { FEATURE_VERSION } from '../../packages/runtime/host/src/epoch/epoch.ts';
 import { MECHANISMS } from '../world/mechanisms.ts';
+import { DIFFERENCES } from './application/machine.ts';
 import { cloneOf } from './judge/membership.ts';
 import { PROMISES, type Promised } from './judge/violation.ts';
 import { checkStep, isStepOfAnyHost } from './steps.ts';
@@ -15,6 +17,8 @@ export interface Setup {
   /** The number of founders. Their names are the first letters of the alphabet. */
   readonly size: number;
   readonly state: (typeof STATE_KINDS)[number];
+  /** The feature version at which the cluster is founded. The default is the newest. */
+  readonly featureVersion?: number;
   /** The weight of the last founder. All other members have weight 1. */
   readonly weight: number;
   /** The one-way delay between any two hosts. */
@@ -52,6 +56,12 @@ const USAGES = {
   retire: 'HOST',
   migrate: 'VIA MECHANISM',
   configure: 'VIA',
+  raise: 'VIA',
+  throw: 'HOST OFTEN',
+  differ: 'HOST PART OFTEN',
+  fix: 'HOST',
+  deploy: 'HOST VERSIONS',
+  reuse: 'HOST',
   backup: 'VIA',
   restore: 'VIA',
   recover: 'HOST [HOST]',
@@ -109,6 +119,7 @@ export function formatScript({ setup, events, breaks }: Script): string {
     `seed ${setup.seed}`,
     `mechanism ${setup.mechanism}`,
     `size ${setup.size}`,
+    ...(setup.featureVersion === undefined ? [] : [`feature-version ${setup.featureVersion}`]),
     ...(setup.state === 'store' ? [] : [`state ${setup.state}`]),
     ...(setup.weight === 1 ? [] : [`weight ${setup.weight}`]),
     ...(setup.latencyMs === 0 ? [] : [`latency ${setup.latencyMs}`]),
@@ -168,7 +179,9 @@ export function parseScript(text: string, source: string): Script {
     if (!settings.has(name)) throw new Error(`${source}: The line "${name} N" is missing, with N from 1 to ${most}.`);
     return integer(name, 1, most)!;
   };
+  const featureVersion = integer('feature-version', OLDEST_SERVED_VERSION, FEATURE_VERSION);
   const setup = {
+    ...(featureVersion !== undefined && { featureVersion }),
     seed: integer('seed', 1) ?? 1,
     mechanism: setting('mechanism', (value) => oneOf('mechanism', MECHANISMS, value)) ?? 'raft',
     size: required('size', MAX_MEMBERS),
@@ -176,8 +189,6 @@ export function parseScript(text: string, source: string): Script {
     weight: integer('weight', 1) ?? 1,
     latencyMs: integer('latency', 0, 1000) ?? 0,
   };
-  // Every life runs at the newest feature version, which a file may state.
-  integer('feature-version', FEATURE_VERSION, FEATURE_VERSION);
   const breaks = setting('breaks', (value) => oneOf('promise', PROMISES, value));
   const names = { hosts: new Set([...HOST_NAMES.slice(0, setup.size), LEADER]), labels: new Set<string>() };
   const events = lines
@@ -225,6 +236,12 @@ function checkArgument(kind: string, text: string, { hosts, labels }: Names): un
       return integerOf(kind, text, 1, 10_000);
     case 'MECHANISM':
       return oneOf('mechanism', MECHANISMS, text);
+    case 'PART':
+      return oneOf('part that differs', DIFFERENCES, text);
+    case 'OFTEN':
+      return oneOf('frequency', ['once', 'always'], text);
+    case 'VERSIONS':
+      return text.split(',').map((version) => integerOf(kind, version, 1, 64));
     case 'LABEL':
       return oneOf('earlier copy with the label', [...labels], text);
     case 'NAME':

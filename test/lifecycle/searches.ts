@@ -29,6 +29,9 @@ export const WIPES: Restrictions = {
   size: 4,
 };
 
+/** Every life has an application, and most run mechanisms that call its state machine. */
+export const APPLICATIONS: Restrictions = { isAboutApplication: true };
+
 /** An epoch of crdt ends with all members and one state, and one of quorum with a quorum and differing states. */
 const CRASH_PAIRS = ['raft,paxos', 'paxos,raft', 'raft,pbft', 'crdt,raft', 'quorum,raft'].map((pair) =>
   pair.split(','),

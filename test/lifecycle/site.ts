@@ -17,6 +17,7 @@ export class Site {
   readonly story: string[] = [];
   /** The error with which each host's process has last failed to start, until it starts. */
   readonly startErrors = new Map<string, HyperSyncError>();
+  onStartFailed: (name: string, error: HyperSyncError) => void = () => {};
   /** The hosts whose service is enabled. */
   readonly #enabled = new Set<string>();
   /** The hosts that have been given up. */
@@ -168,9 +169,11 @@ export class Site {
       () => this.startErrors.delete(name),
       async (thrown: unknown) => {
         const [error, { nodeRun }] = [errorFrom(thrown), host];
-        if (!['HS-2024', 'HS-2027'].includes(error.code)) return this.world.simulation.fail(thrown);
+        if (!['HS-2024', 'HS-2027', 'HS-2064', 'HS-2065'].includes(error.code))
+          return this.world.simulation.fail(thrown);
         if (!this.startErrors.has(name)) this.tell(`  ${name} fails to start: ${error.code}: ${error.message}`);
         this.startErrors.set(name, error);
+        this.onStartFailed(name, error);
         await this.pass(RESTART_MS);
         if (this.#enabled.has(name) && host.nodeRun === nodeRun) this.#launch(name);
       },

@@ -7,6 +7,11 @@ export class Tally {
     this.#counts.set(subject, outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + times));
   }
 
+  /** Counts an outcome once, however often it occurs. */
+  mark(subject: string, outcome: string): void {
+    if (this.get(subject, outcome) === 0) this.count(subject, outcome);
+  }
+
   get(subject: string, outcome: string): number {
     return this.#counts.get(subject)?.get(outcome) ?? 0;
   }

@@ -1,4 +1,5 @@
 import type { Decision, Position } from '@hypersync/interface';
+import type { LogPosition } from '@hypersync/kv-model';
 import { proposed } from '@hypersync/state';
 import type { Site } from '../site.ts';
 
@@ -33,6 +34,11 @@ export class Decisions {
     const { value } = proposed(this.#site.descriptorOf(mechanism), decision);
     const text = Buffer.from(value ?? []).toString();
     if (position.class === 'approximate') return this.#agreed(host, mechanism, position, JSON.parse(text) as number[]);
+    // A command of the application has its key on a second line.
+    this.tookEffect(host, text.split('\n')[0]!, position);
+  }
+
+  tookEffect(host: string, text: string, position: LogPosition): void {
     if (!/^<w\d+>/.test(text) || this.#repeatable.has(text)) return;
     const place = `position ${position.index} of epoch ${position.epoch}`;
     const first = this.#places.get(text) ?? place;

@@ -7,10 +7,11 @@ import { Decisions } from './decisions.ts';
 import { BY_PLAN, Ledger, type Write } from './ledger.ts';
 import { cloneOf, Membership } from './membership.ts';
 import { Plans } from './plans.ts';
+import { Reference } from './reference.ts';
 import { Register } from './register.ts';
 
 /** The events of a node that appear in the story. */
-const TOLD: readonly NodeEvent['type'][] = ['identity', 'forgetful', 'stranger', 'node-failed'];
+const TOLD: readonly NodeEvent['type'][] = ['identity', 'forgetful', 'stranger', 'node-failed', 'state-damaged'];
 
 export const textsOf = (values: readonly Uint8Array[]): readonly string[] =>
   values.map((value) => Buffer.from(value).toString());
@@ -22,6 +23,7 @@ export class Judge {
   readonly plans: Plans;
   readonly register: Register;
   readonly decisions: Decisions;
+  readonly reference: Reference;
   /** The last time at which a host was down or the network was impaired. */
   disturbedAt = 0;
   /** The members whose clones have signed conflicting messages. */
@@ -33,15 +35,17 @@ export class Judge {
   readonly #abandoned = new Set<string>();
   readonly #lastTold = new Map<string, string>();
 
-  constructor(site: Site, first: Epoch) {
+  constructor(site: Site, first: Epoch, hasApplication: boolean) {
     this.#site = site;
     this.membership = new Membership(site, first);
-    this.ledger = new Ledger(site);
+    this.ledger = new Ledger(site, hasApplication);
     this.plans = new Plans(site, this.ledger);
     this.register = new Register(site);
     this.decisions = new Decisions(site);
+    this.reference = new Reference(site, this.membership, this.decisions);
     this.membership.onEpoch = (next, previous) => this.#onEpoch(next, previous);
     this.membership.onReady = (name) => site.spawn(this.#checkCaughtUp(name));
+    site.onStartFailed = (name, error) => this.reference.failed(name, error);
     const { world } = site;
     world.oracle.allowDamage();
     world.isJudged = (name) => !this.membership.isStray(name);
@@ -58,6 +62,7 @@ export class Judge {
     const isWhole = world.network.isWhole && this.membership.members.every((name) => this.#site.isReady(name));
     if (!isWhole) this.disturbedAt = this.#site.now;
     this.membership.poll();
+    this.reference.poll();
   }
 
   /** Call just before a member's data directory is replaced. Without a quorum, the writes that only it has go too. */
@@ -91,6 +96,7 @@ export class Judge {
   historyBreaks(): void {
     this.register.close();
     this.decisions.forget();
+    this.reference.forget();
     this.#losses.clear();
   }
 
@@ -102,7 +108,8 @@ export class Judge {
       // The disk may have been lost just now.
       if (epoch?.number !== event.epoch) return;
       const members = epoch.members.map(({ id }) => id).join(' ');
-      this.#tell(name, `is in epoch ${epoch.number}: ${epoch.mechanism} on ${members}`);
+      const rules = (epoch.application?.version ?? 1) > 1 ? `, with version ${epoch.application!.version}` : '';
+      this.#tell(name, `is in epoch ${epoch.number}: ${epoch.mechanism} on ${members}${rules}`);
       membership.entered(name, epoch);
     } else if (event.type === 'sealed') {
       this.#tell(name, `ends epoch ${event.end.position.epoch}`);
@@ -120,6 +127,7 @@ export class Judge {
       const what = event.type === 'identity' ? event.identity.kind : event.type;
       site.tally.count('node event', event.type === 'node-failed' ? event.error.code : what);
       this.#tell(name, `logs: ${describeEvent(event).text}`);
+      if (event.type === 'node-failed') this.reference.failed(name, event.error);
     }
   }
 
@@ -136,6 +144,7 @@ export class Judge {
     // The plan of such a change says that it drops the history of events.
     if (from.id !== to.id) ledger.excuse(BY_PLAN, ({ isEvent }) => isEvent);
     this.plans.onEpoch(next, previous);
+    this.reference.onEpoch(next, previous);
     if (to.guarantee === 'approximate') {
       ledger.droppedThrough = next.number - 1;
       ledger.excuse(BY_PLAN);

@@ -1,4 +1,5 @@
 import type { Position } from '@hypersync/interface';
+import { DEFAULT_KEY } from '@hypersync/state';
 import type { Site } from '../site.ts';
 
 /**
@@ -53,10 +54,12 @@ export class Ledger {
   readonly #site: Site;
   /** The groups of writes whose excuse is still open. */
   readonly #doubts = new Set<ReadonlySet<Write>>();
-  readonly #oddKeys = [...ODD_KEYS];
+  readonly #oddKeys: string[];
 
-  constructor(site: Site) {
+  constructor(site: Site, hasApplication: boolean) {
     this.#site = site;
+    // A command of the application that is retried under a mechanism without a log overwrites the default key.
+    this.#oddKeys = ODD_KEYS.filter((key) => !hasApplication || key !== DEFAULT_KEY);
   }
 
   begin(host: string, isEvent: boolean, isLarge: boolean): Write {

@@ -28,12 +28,15 @@ export class Membership {
   /** The epochs that operators have asked for, and that may still begin. */
   #requested: Epoch[] = [];
   #clusterId: string | null = null;
+  #haveAllBeenReady = false;
   /** The latest epoch that any member has entered. */
   latest: Epoch;
   /** How often the cluster has been rebuilt. */
   rebuilds = 0;
   /** Whether more was lost than the cluster tolerates, so that a forced recovery or a rebuild is in order. */
   isDisaster = false;
+  /** The members that have been made to differ, and have not been repaired yet. */
+  readonly differing = new Set<string>();
   onEpoch: (next: Epoch, previous: Epoch) => void = () => {};
   /** Called when a member is ready for the first time since it was added or lost data. */
   onReady: (name: string) => void = () => {};
@@ -57,12 +60,18 @@ export class Membership {
     return commitsLocally(this.#site.descriptorOf(this.latest.mechanism));
   }
 
+  /** Whether every founder has been ready. */
+  get isFounded(): boolean {
+    return this.#clusterId !== null && !this.isDisaster && this.#haveAllBeenReady;
+  }
+
   isStray(name: string): boolean {
     return this.#strays.has(name);
   }
 
-  /** Whether a member has its data, and no clone. */
+  /** Whether a member has its data, the right state and no clone. */
   isIntact(name: string): boolean {
+    if (this.differing.has(name)) return false;
     return !this.#withoutData.has(name) && !this.#strays.has(name) && !this.#site.names.includes(cloneOf(name));
   }
 
@@ -128,6 +137,7 @@ export class Membership {
     this.#holders.clear();
     this.#requested = [];
     this.#clusterId = null;
+    this.#haveAllBeenReady = false;
     this.rebuilds++;
     this.isDisaster = true;
     this.latest = first;
@@ -148,8 +158,11 @@ export class Membership {
   /** Checks that an epoch which a host has entered has one record. */
   entered(name: string, epoch: Epoch): void {
     if (this.#strays.has(name)) return;
-    this.holds(name, `the record of epoch ${epoch.number}`, encodeEpoch(epoch));
     const known = this.#epochs.get(epoch.number) ?? epoch;
+    // A blank founder begins with the newest rules of its own code. It must apply no command under those.
+    const hasOwnRules = epoch.number === 1 && known.application?.version !== epoch.application?.version;
+    if (hasOwnRules && this.#withoutData.has(name)) return;
+    this.holds(name, `the record of epoch ${epoch.number}`, encodeEpoch(epoch));
     if (textOf(known) !== textOf(epoch))
       this.#site.fail(
         'one-record',
@@ -201,7 +214,9 @@ export class Membership {
     // A founder that needs no quorum is ready before it knows the ID.
     for (const name of this.members)
       if (this.isIntact(name)) this.#clusterId ??= this.#site.nodeOf(name)?.clusterId ?? null;
-    if (this.members.every((name) => this.isIntact(name))) this.isDisaster = false;
+    if (!this.members.every((name) => this.isIntact(name))) return;
+    this.isDisaster = false;
+    this.#haveAllBeenReady = true;
   }
 
   #hasReturned(name: string, { epoch }: Stray): boolean {

@@ -2,6 +2,7 @@
 import { sha512Hex } from '@hypersync/base';
 import { DEFAULT_KEY } from '@hypersync/state';
 import { encodeGenesis } from '../../../packages/runtime/host/src/epoch/epoch.ts';
+import { WRONG_KEY } from '../application/machine.ts';
 import type { Clients } from '../clients.ts';
 import { followPrintedSteps, type StepParts } from '../printed-steps.ts';
 import type { Site } from '../site.ts';
@@ -158,6 +159,8 @@ export async function checkData({ site, judge, clients }: LifeParts): Promise<vo
     const calledAt = site.now;
     const saved = await Promise.all(members.map((name) => site.nodeOf(name)!.entries(PATIENT)));
     const states = saved.map(({ entries }) => new Map(entries.map(({ key, values }) => [key, textsOf(values)])));
+    const wrong = members.find((_, i) => states[i]!.has(WRONG_KEY));
+    if (wrong !== undefined) throw new Violation('right-state', `${wrong} ends with a wrong state`);
     const valuesOf = (key: string): readonly string[] =>
       states.map((state) => state.get(key)?.toSorted().join() ?? 'none');
     const differing = states.flatMap((state) => [...state.keys()]).find((key) => new Set(valuesOf(key)).size > 1);

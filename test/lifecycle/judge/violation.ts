@@ -7,6 +7,8 @@ export const PROMISES = [
   'no-false-removal',
   'true-status',
   'true-result',
+  'right-state',
+  'one-version',
   'recovery',
   'invariant',
 ] as const;
