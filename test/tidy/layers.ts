@@ -138,7 +138,12 @@ export const PACKAGES: readonly PackageRules[] = [
     'base interface consensus-kit governance network manifest trust entitlement registry-client store',
     'vitest fast-check tar @tufjs/models @sigstore/sign',
   ),
-  rules(8, 'packages/examples', 'agents client host consensus-kit governance mechanism-crdt mechanism-pbft', 'yaml'),
+  rules(
+    8,
+    'packages/examples',
+    'agents client host consensus-kit governance mechanism-crdt mechanism-pbft',
+    'yaml @hypersync/runtime',
+  ),
   rules(
     8,
     'packages/benchmark',
