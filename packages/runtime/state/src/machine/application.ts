@@ -1,6 +1,7 @@
 import { inspect } from 'node:util';
 import { isNativeError, isPromise, isUint8Array } from 'node:util/types';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { chunkEnd, MAX_CHUNK_FACTOR } from '@hypersync/base/content-chunks';
 import { kindOf } from '@hypersync/base/options';
 import type { KeyedValues } from '@hypersync/interface';
 import type { LogPosition } from '@hypersync/kv-model';
@@ -113,11 +114,7 @@ export class Application implements Machine {
 
   /** Returns the present state in chunks that belong to the caller, and that later commands do not change. */
   chunks(rules: ApplicationRules = this.#rules, copiedBytes: number = COPIED_BYTES): Chunks {
-    if (!rules.streams) {
-      const snapshot = this.snapshot(rules);
-      const length = Math.ceil(snapshot.length / CHUNK_BYTES);
-      return Array.from({ length }, (_, i) => snapshot.subarray(i * CHUNK_BYTES, (i + 1) * CHUNK_BYTES));
-    }
+    if (!rules.streams) return cut(this.snapshot(rules));
     return this.#query('snapshotChunks', () => {
       const chunks = awaitless(this.own.snapshotChunks!({ version: rules.version }));
       if (!(Symbol.iterator in chunks)) return copyChunks([], chunks);
@@ -232,6 +229,17 @@ function copyResult(result: unknown): Uint8Array {
 
 function copyEntry({ key, values }: KeyedValues): KeyedValues {
   return { key, values: values.map(copyResult) };
+}
+
+/**
+ * Cuts a snapshot by its content into a few dozen chunks, or more if they would be too large. The next checkpoint then
+ * writes and sends only those that have changed.
+ */
+function* cut(snapshot: Uint8Array): Generator<Uint8Array> {
+  const share = 2 ** Math.floor(Math.log2(snapshot.length / 64));
+  const minBytes = Math.min(Math.max(share, 2048), CHUNK_BYTES / MAX_CHUNK_FACTOR);
+  for (let start = 0; start < snapshot.length;)
+    yield snapshot.subarray(start, (start = chunkEnd(snapshot, start, minBytes)));
 }
 
 function copyChunk(chunk: unknown): Uint8Array {
