@@ -24,6 +24,7 @@ const GROUPS: Readonly<Record<string, () => Promise<readonly BenchmarkRow[]>>> =
   storage: async () => (await import('./storage.ts')).storageRows(),
   'sandbox-overhead': async () => (await import('./sandbox.ts')).sandboxRows(),
   record: async () => (await import('./sandbox.ts')).recordRows(),
+  embedded: async () => (await import('./sandbox.ts')).embeddedRows(),
   cluster: async () => (await import('./cluster/cluster.ts')).clusterRows(),
   applications: async () => (await import('./applications/applications.ts')).applicationRows(),
   migration: async () => (await import('./cluster/migration.ts')).migrationRows(),

@@ -34,11 +34,11 @@ export async function sandboxRows(): Promise<readonly BenchmarkRow[]> {
   return rows;
 }
 
-type RecordingCost = (...load: Parameters<SandboxCost>) => Promise<readonly [readonly number[], readonly number[]]>;
+type PairedCost = (...load: Parameters<SandboxCost>) => Promise<readonly [readonly number[], readonly number[]]>;
 
 /** Measures the end-to-end CPU overhead of recording for `hypersync replay`. */
 export async function recordRows(): Promise<readonly BenchmarkRow[]> {
-  const { recordingCost } = (await import(COSTS.href)) as { recordingCost: RecordingCost };
+  const { recordingCost } = (await import(COSTS.href)) as { recordingCost: PairedCost };
   const rows: BenchmarkRow[] = [];
   for (const [mechanism, nodes] of CLUSTERS) {
     const [recorded, plain] = await recordingCost(mechanism, { nodes, inFlight: IN_FLIGHT, rounds: ROUNDS });
@@ -49,6 +49,25 @@ export async function recordRows(): Promise<readonly BenchmarkRow[]> {
       ours: median(recorded),
       peer: { name: 'without recording', value: median(plain), ratio: pairedRatio(recorded, plain) },
       budget: null,
+    });
+  }
+  return rows;
+}
+
+/** Measures the CPU time of a write to a trivial state machine of an application, beside the built-in store. */
+export async function embeddedRows(): Promise<readonly BenchmarkRow[]> {
+  const { applicationCost } = (await import(COSTS.href)) as { applicationCost: PairedCost };
+  const rows: BenchmarkRow[] = [];
+  for (const inFlight of [IN_FLIGHT, 1]) {
+    const [own, builtIn] = await applicationCost('raft', { nodes: 3, inFlight, rounds: ROUNDS });
+    const ratio = pairedRatio(own, builtIn);
+    rows.push({
+      group: 'embedded',
+      what: `CPU time per write, raft, 3 nodes with a trivial state machine, ${inFlight} in flight`,
+      unit: 'µs',
+      ours: median(own),
+      peer: { name: 'the built-in store', value: median(builtIn), ratio },
+      budget: { words: 'at most 1', met: ratio <= 1 },
     });
   }
   return rows;

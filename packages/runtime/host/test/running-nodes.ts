@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { freePort } from '@hypersync/network';
 import type { Host } from '../src/plugins/host.ts';
 import { publicKeyOf } from '../src/driver/key-ring.ts';
+import type { StateMachine } from '@hypersync/state';
 import { createNode, type CreateNodeOptions } from '../src/create-node.ts';
 import type { Node } from '../src/node/node.ts';
 
@@ -22,6 +23,7 @@ export async function startNodes(options: {
   readonly nodes: number;
   readonly weights?: Readonly<Record<string, number>>;
   readonly each?: (id: string) => Partial<CreateNodeOptions>;
+  readonly machine?: (() => StateMachine) | undefined;
 }): Promise<RunningNodes> {
   const { host, mechanism, each } = options;
   const folder = mkdtempSync(join(tmpdir(), 'hypersync nodes '));
@@ -37,8 +39,8 @@ export async function startNodes(options: {
       };
     }),
   );
-  const start = ({ peer, signingKey }: (typeof members)[number]): Promise<Node> =>
-    createNode({
+  const start = ({ peer, signingKey }: (typeof members)[number]): Promise<Node> => {
+    const prepared = createNode({
       host,
       nodeId: peer.id,
       weight: peer.weight,
@@ -50,7 +52,10 @@ export async function startNodes(options: {
       signingKey,
       heartbeatIntervalMs: 200,
       ...each?.(peer.id),
-    }).start();
+    });
+    if (options.machine !== undefined) prepared.registerStateMachine(options.machine());
+    return prepared.start();
+  };
   const nodes = await Promise.all(members.map(start));
   const hasMetAll = (node: Node) => (): boolean => node.peers.every(({ connected }) => connected);
   await Promise.all(nodes.map((node) => node.until(hasMetAll(node), 20_000)));

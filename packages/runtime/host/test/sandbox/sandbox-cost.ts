@@ -1,4 +1,5 @@
 import { issueCertificates } from '@hypersync/network';
+import type { StateMachine } from '@hypersync/state';
 import type { CreateNodeOptions } from '../../src/create-node.ts';
 import type { Node } from '../../src/node/node.ts';
 import { bundledMechanism, sandboxedHost } from '../sandboxed-host.ts';
@@ -18,7 +19,7 @@ interface Load {
   readonly inFlight: number;
   readonly rounds: number;
 }
-type Variant = Pick<CreateNodeOptions, 'host' | 'record'>;
+type Variant = Pick<CreateNodeOptions, 'host' | 'record'> & { readonly machine?: () => StateMachine };
 type Costs = readonly [first: readonly number[], second: readonly number[]];
 
 const VALUE = new Uint8Array(256);
@@ -40,6 +41,22 @@ export async function recordingCost(mechanism: string, load: Load): Promise<Cost
   return costsInTurn({ host, record: true }, { host }, mechanism, load);
 }
 
+/** Measures an application's state machine that only counts its commands, and the built-in store, in the same way. */
+export async function applicationCost(mechanism: string, load: Load): Promise<Costs> {
+  const host = await sandboxedHost([await bundledMechanism(mechanism)]);
+  const machine = (): StateMachine => {
+    let count = 0;
+    const snapshot = () => Buffer.from(String(count));
+    return {
+      apply: () => (count++, null),
+      read: () => [snapshot()],
+      snapshot,
+      restore: (bytes) => void (count = Number(Buffer.from(bytes).toString())),
+    };
+  };
+  return costsInTurn({ host, machine }, { host }, mechanism, load);
+}
+
 async function costsInTurn(
   first: Variant,
   second: Variant,
@@ -48,9 +65,9 @@ async function costsInTurn(
 ): Promise<Costs> {
   const ids = Array.from({ length: nodes }, (_, i) => ({ id: `n${i + 1}`, hosts: ['127.0.0.1'] }));
   const { authority, nodes: keys } = issueCertificates({ nodes: ids });
-  const start = (variant: Variant): Promise<RunningNodes> => {
+  const start = ({ machine, ...variant }: Variant): Promise<RunningNodes> => {
     const each = (id: string) => ({ ...variant, credentials: { ca: authority.certificate, ...keys.get(id)! } });
-    return startNodes({ host: variant.host, mechanism, nodes, each });
+    return startNodes({ host: variant.host, mechanism, nodes, each, machine });
   };
   await using one = await start(first);
   await using other = await start(second);
