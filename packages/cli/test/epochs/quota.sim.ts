@@ -8,7 +8,7 @@ const ALONE = { mechanisms: ['raft'], nodes: ['n1'] };
 it('has no feature version to raise, and changes the quota', () =>
   inServedCluster(ALONE, async ({ members: [a] }) => {
     await a.cli(`propose big ${'x'.repeat(70_000)}`);
-    expect(await a.cli('feature-version raise --yes')).toMatchObject({ featureVersion: 5, changed: false });
+    expect(await a.cli('feature-version raise --yes')).toMatchObject({ featureVersion: 6, changed: false });
 
     expect(await a.cli('quota')).toMatchObject({ bytes: 70_019, quotaBytes: 2 ** 31, historyRevisions: 100_000 });
     expect((await a.run('quota 64KiB')).stderr).toMatch(/HS-2053[^]*exceeds the new quota of 64 KiB/);
@@ -16,7 +16,7 @@ it('has no feature version to raise, and changes the quota', () =>
     expect(await a.cli('quota 80KiB')).toMatchObject({ quotaBytes: 81_920 });
     expect(await a.cli('quota --history 5')).toMatchObject({ quotaBytes: 81_920, historyRevisions: 5 });
     expect((await a.run('status --wait 30')).stdout).toContain('85% of its quota of 80 KiB. Delete keys');
-    expect(await a.cli('status')).toMatchObject({ running: { featureVersion: 5, state: { bytes: 70_019 } } });
+    expect(await a.cli('status')).toMatchObject({ running: { featureVersion: 6, state: { bytes: 70_019 } } });
   }));
 
 it('restores a value above 1 MiB and a TTL above ten years', () =>

@@ -3,6 +3,7 @@ import { encodeWrite } from '@hypersync/kv-model';
 import { collectGarbage } from '@hypersync/testkit';
 import { expect, it } from 'vitest';
 import { KeyValue } from '../src/machine/key-value.ts';
+import { Application } from '../src/machine/application.ts';
 import { ReplicatedState } from '../src/machine/replicated-state.ts';
 
 function held(): number {
@@ -34,7 +35,9 @@ it('a long-lived key retains only its own bytes', () => {
 it('each command passed to a custom state machine has its own buffer', () => {
   const kept: Uint8Array[] = [];
   const apply = (command: Uint8Array): null => (kept.push(command), null);
-  const state = new ReplicatedState({ apply, read: () => [], snapshot: () => new Uint8Array(), restore: () => {} });
+  const state = new ReplicatedState(
+    new Application({ apply, read: () => [], snapshot: () => new Uint8Array(), restore: () => {} }),
+  );
   state.apply(1, { session: 0, sequence: 0, value: new Uint8Array(1000).subarray(10, 110) });
   expect(kept.map(({ buffer }) => buffer.byteLength)).toEqual([100]);
 });

@@ -23,24 +23,24 @@ function refuseSecondEpoch(world: World, isFull: () => boolean): void {
   };
 }
 
-it('a leader transfers leadership before it takes a large snapshot', async () => {
+it('at feature version 5, a leader transfers leadership before it takes a large snapshot', async () => {
   const snapshot = (): Uint8Array => new Uint8Array(9_000_000);
-  const machine = () => Object.assign(new CommandLog(), { snapshot });
-  await withThree({ mechanisms: ['raft'], machine }, async (nodes) => {
+  const machine = () => Object.assign(new CommandLog(), { snapshot, restore: () => {} });
+  await withThree({ mechanisms: ['raft'], machine, featureVersion: 5 }, async (nodes) => {
     const value = new Uint8Array(900_000);
-    await nodes[0].propose({ key: 'color', value }, { timeoutMs: 20_000 });
+    await nodes[0].propose(value, { timeoutMs: 20_000 });
     const leader = nodes.find(({ id }) => id === nodes[0].leader)!;
     const leads = (): boolean => leader.leader === leader.id;
-    for (let i = 0; i < 60 && leads(); i++) await leader.propose({ key: 'color', value }, { timeoutMs: 20_000 });
+    for (let i = 0; i < 60 && leads(); i++) await leader.propose(value, { timeoutMs: 20_000 });
     expect(leads()).toBe(false);
   });
 });
 
-it('the snapshot threshold after a migration accounts for the size of the transferred state', async () => {
+it('at feature version 5, the snapshot threshold after a migration accounts for the size of the transferred state', async () => {
   let snapshots = 0;
   const snapshot = (): Uint8Array => (snapshots++, new Uint8Array(2_000_000));
   const machine = () => Object.assign(new CommandLog(), { snapshot, restore: () => {} });
-  await withThree({ mechanisms: ['raft'], machine }, async (nodes) => {
+  await withThree({ mechanisms: ['raft'], machine, featureVersion: 5 }, async (nodes) => {
     await nodes[0].migration.start({ mechanism: 'raft' });
     for (const node of nodes) expect(await node.until(() => node.epoch.number === 2, 20_000)).toBe(true);
     const write = async (times: number): Promise<number> => {
