@@ -37,6 +37,7 @@ export function addSnapshot(addGroup: AddGroup): void {
 
 const RESTORE = `
 The whole snapshot is verified before the first write. One from a pipe therefore needs room in TMPDIR (default: /var/tmp).
+The state of an application's own state machine is always replaced as a whole, as with --exact.
 
 Examples:
   hypersync snapshot restore monday.snapshot

@@ -19,6 +19,7 @@ import {
 } from '@hypersync/server';
 import { readNodeConfiguration, type NodeConfiguration } from '@hypersync/settings';
 import { catalogOfHost } from '../catalog.ts';
+import { backupPathsOf } from '../commands/backups/paths.ts';
 import { offerOf, settingSources } from '../configuration.ts';
 import { offer } from '../offer.ts';
 
@@ -94,7 +95,8 @@ export async function serveNode(
       { hint: 'Pass the same file to createNode() and serveNode().' },
     );
   const configured = embeddedServeOptions(configuration, options.configFile, options);
-  return serveEmbeddedNode(node, { ...configured, ...withoutUndefined(options) }, catalog);
+  const backupStatusFile = backupPathsOf(options.configFile).status;
+  return serveEmbeddedNode(node, { ...configured, backupStatusFile, ...withoutUndefined(options) }, catalog);
 }
 
 function hasFile<Options>(options: Options | WithConfigFile<Options>): options is WithConfigFile<Options> {

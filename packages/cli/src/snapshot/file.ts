@@ -105,7 +105,8 @@ export const keysText = (count: number): string => (count === 1 ? '1 key' : `${c
 /** Describes what a file holds, such as `2 keys`. */
 export function contentText({ application }: SnapshotHead, entries: number): string {
   if (application === undefined) return keysText(entries);
-  return `the state of ${application.name === undefined ? 'an application' : plain(application.name)} at version ${application.version}`;
+  const { name = 'an application', version } = application;
+  return `the state of ${plain(name)} at version ${version}`;
 }
 
 const PROGRESS_MS = 5000;

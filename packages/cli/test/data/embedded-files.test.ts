@@ -110,6 +110,45 @@ it('serveNode opens the API if the file says so, and refuses the file of another
   await expect(serveNode(node, { host, configFile: other })).rejects.toThrow('configures node "n2"');
 });
 
+it("an application's scheduled backup is taken, shown in the metrics and restored through its file", async () => {
+  const configFile = join(await certs(['n1'], '--open-api'), 'n1', 'node.yaml');
+  const [api, clients] = await freeAddresses(['api', 'clients']);
+  const text = readFileSync(configFile, 'utf8')
+    .replace(/api_address: .*/, `api_address: "${api!.address}"`)
+    .replace(/client_address: .*/, `client_address: "${clients!.address}"`);
+  writeFileSync(configFile, text);
+  let state: Uint8Array = Buffer.from('first');
+  const prepared = createNode({ host, configFile });
+  prepared.registerStateMachine({
+    applicationName: 'register',
+    apply: (command) => (state = command),
+    read: () => [state],
+    snapshot: () => state,
+    restore: (snapshot) => void (state = snapshot),
+  });
+  const node = await prepared.start();
+  onTestFinished(() => node.stop({ drainMs: 0 }));
+  const services = await serveNode(node, { host, configFile });
+  onTestFinished(() => services.close());
+  const run = async (...argv: readonly string[]): Promise<string> => {
+    const { code, out, err } = await programWith({ clock: systemClock }, null, ...argv, '--config', configFile);
+    expect(code, err).toBe(0);
+    return out;
+  };
+
+  await node.propose('saved', PATIENT);
+  await run('backups', 'schedule', '--every', '1h');
+  expect(await run('backups', 'run', '--if-due')).toContain('verified: the state of register at version 1');
+  expect(await run('backups', 'run', '--if-due')).not.toContain('saved');
+  expect(await (await fetch(`${services.apiUrl}/metrics`)).text()).toMatch(
+    /^hypersync_backup_interval_seconds.* 3600$/m,
+  );
+  await node.propose('later', PATIENT);
+  expect(await run('backups', 'verify', 'latest')).toContain('is intact');
+  expect(await run('backups', 'restore', 'latest')).toContain('was restored');
+  expect((await node.read('', PATIENT)).values.map(String)).toEqual(['saved']);
+});
+
 it('createNode refuses a file that it cannot honor', async () => {
   const folder = await certs(['n1', 'n2']);
   const fileOf = (id: string): string => join(folder, id, 'node.yaml');

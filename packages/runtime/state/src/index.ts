@@ -13,7 +13,13 @@ export {
 } from './checkpoint/checkpoint.ts';
 export { damagedBlob, isUnrepairable, unrepairableError, type Damage } from './checkpoint/damage.ts';
 export { DirectoryBlobs } from './checkpoint/directory-blobs.ts';
-export { applicationPersistence, captureApplication, chunksOf, type Persistence } from './checkpoint/persistence.ts';
+export {
+  applicationPersistence,
+  captureApplication,
+  chunksOf,
+  type Capture,
+  type Persistence,
+} from './checkpoint/persistence.ts';
 export { digestOfCommand, PART_BYTES } from './kv/commands/command-parts.ts';
 export { decodeCommand, encodeCommand, isCommand, isSlice, MAX_RENEWALS, type Command } from './kv/commands/command.ts';
 export { decodePlainPut } from './kv/commands/put-result.ts';

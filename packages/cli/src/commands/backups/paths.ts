@@ -21,8 +21,12 @@ export interface BackupPaths {
 /** Returns the paths that belong to the node of this host; null if it has no configuration file. */
 export function findBackupPaths(context: Context, flags: { readonly config?: string }): BackupPaths | null {
   const found = findConfiguration(context, flags);
-  if (found === null) return null;
-  const configuration = resolve(found);
+  return found === null ? null : backupPathsOf(found);
+}
+
+/** Returns the paths that belong to the node with this configuration file. */
+export function backupPathsOf(file: string): BackupPaths {
+  const configuration = resolve(file);
   const folder = dirname(configuration);
   const below = relative(SYSTEM_CONFIGURATION, folder);
   const home = below.startsWith('..') ? join(folder, 'backups') : join(SYSTEM_BACKUPS, below || 'node');

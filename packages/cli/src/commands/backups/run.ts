@@ -4,7 +4,6 @@ import { readBackupStatus, type BackupStatus } from '@hypersync/server/configura
 import { timeoutFlag, type Context } from '../../context.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';
-import { keysText } from '../../snapshot/file.ts';
 import { expiredAmong, inOrder, nameOf, type Backup } from './backup.ts';
 import { readServiceVariables } from './credentials.ts';
 import { needsRenewal, saveDataKeys } from './data-keys.ts';
@@ -25,10 +24,11 @@ export interface RunFlags extends NodeFlags {
 interface Outcome {
   /** Null if none was due. */
   readonly backup: Backup | null;
+  readonly content: string;
   readonly deleted: readonly Backup[];
 }
 
-const NOT_DUE: Outcome = { backup: null, deleted: [] };
+const NOT_DUE: Outcome = { backup: null, content: '', deleted: [] };
 
 /** Takes a backup, deletes those that retention no longer keeps, and records the outcome. */
 export async function runBackup(context: Context, flags: RunFlags): Promise<number> {
@@ -124,7 +124,8 @@ async function attempt(given: Context, flags: RunFlags, paths: BackupPaths, wait
   }
 
   const number = (earlier.at(-1)?.number ?? 0) + 1;
-  const { backup, needsDataKeys, displaced } = await takeBackup(context, remote, destination, { ...series, number });
+  const taken = await takeBackup(context, remote, destination, { ...series, number });
+  const { backup, content, needsDataKeys, displaced } = taken;
   // The keys are saved after the values, so that they cover all of them. A failure keeps the older backups.
   await recordStored(Date.parse(backup.at), needsDataKeys).catch((thrown: unknown) => {
     context.report.note(`Backup ${nameOf(backup)} was saved and verified.`);
@@ -141,7 +142,7 @@ async function attempt(given: Context, flags: RunFlags, paths: BackupPaths, wait
     context.report.note(
       `A lock still protects ${refusals.length} of the expired backups. The first run after its end deletes them.`,
     );
-  return { backup, deleted: [...displaced, ...deleted] };
+  return { backup, content, deleted: [...displaced, ...deleted] };
 }
 
 /**
@@ -162,11 +163,10 @@ async function recordFailure({ report }: Context, paths: BackupPaths, thrown: un
   }
 }
 
-function outcomeText({ backup, deleted }: Outcome, destination: string): string {
+function outcomeText({ backup, content, deleted }: Outcome, destination: string): string {
   if (backup === null) return '';
-  const content = `${keysText(backup.entries)}, ${formatSize(backup.bytes)}`;
   return [
-    `Backup ${nameOf(backup)} was saved in ${plain(destination)} and verified: ${content}.`,
+    `Backup ${nameOf(backup)} was saved in ${plain(destination)} and verified: ${content}, ${formatSize(backup.bytes)}.`,
     ...deleted.map((one) => `Backup ${nameOf(one)} was deleted.`),
   ].join('\n');
 }

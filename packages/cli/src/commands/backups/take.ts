@@ -4,7 +4,7 @@ import { isHyperSyncError } from '@hypersync/base';
 import { PERSONAL_VALUES, rangeContains } from '@hypersync/kv-model';
 import type { Context } from '../../context.ts';
 import type { Remote } from '../../remote/remote.ts';
-import { verifyFile } from '../../snapshot/file.ts';
+import { contentText, verifyFile } from '../../snapshot/file.ts';
 import { fileInput } from '../../snapshot/input.ts';
 import { downloadSnapshot } from '../../snapshot/save.ts';
 import type { Backup, Series } from './backup.ts';
@@ -17,6 +17,8 @@ const CHECK_BYTES = 1024 * 1024;
 
 export interface Taken {
   readonly backup: Backup;
+  /** What it holds, such as `2 keys`. */
+  readonly content: string;
   /** Whether the backup has personal values, which it holds only as ciphertext. */
   readonly needsDataKeys: boolean;
 }
@@ -60,7 +62,7 @@ async function save(
     const at = new Date(head.at).toISOString().replace(/\.\d+Z$/, 'Z');
     const backup = { ...next, at, entries, bytes: (await stat(file)).size };
     await destination.store(file, backup);
-    return { backup, needsDataKeys };
+    return { backup, content: contentText(head, entries), needsDataKeys };
   } finally {
     await rm(file, { force: true });
   }

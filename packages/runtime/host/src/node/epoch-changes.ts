@@ -15,7 +15,7 @@ import type { NodeDeps } from '../runner/deps.ts';
 import { Migration, type MigrationDeps, type Presence } from '../migration/coordinator.ts';
 import { plainConfig } from '../plugins/config.ts';
 import { Readmitter } from '../runner/readmitter.ts';
-import { checkRestore, FETCH_BACKUP_TOPIC, fetchBackupFor } from '../runner/restore-epoch.ts';
+import { serveRestores } from '../runner/restore-epoch.ts';
 import { offerState, servePrefetch, type JoiningParts } from './joining.ts';
 
 type NodeParts = JoiningParts & Pick<MigrationDeps, 'notifier' | 'assess' | 'preflight'>;
@@ -64,7 +64,7 @@ export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChang
     return !isBehind(peer) && !common.isInactive(peer);
   };
   servePrefetch(parts);
-  parts.calls.serve(FETCH_BACKUP_TOPIC, (request, from) => fetchBackupFor(from, request, epochs));
+  serveRestores(parts.calls, epochs);
   const migration = new Migration({
     ...common,
     ...offerState(deps, parts),
@@ -76,7 +76,6 @@ export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChang
       await parts.notifier.until(() => statusOf(epochs.lifecycle) !== 'founding', FOUNDING_MS);
       await checkKeyOfNewcomer(epoch, deps, epochs);
       await parts.preflight(epoch, coordinator);
-      if (epochs.isMember) await checkRestore(epoch, coordinator, epochs, deps.machine);
     },
     isWithoutData: (member) => isWithoutData(knownPeer(epochs.lifecycle, member).report?.status),
     maySwitch: (member) => (knownPeer(epochs.lifecycle, member).report?.phase ?? 'switching') === 'switching',

@@ -21,7 +21,7 @@ import { clusterIdOf } from '../lifecycle/knowledge.ts';
 import type { NodeDeps } from '../runner/deps.ts';
 import { EpochManager } from '../runner/epoch-manager.ts';
 import type { HeldBackups } from '../runner/held-backups.ts';
-import { backupToRestore } from '../runner/restore-epoch.ts';
+import { backupToRestore, checkRestore } from '../runner/restore-epoch.ts';
 import type { StateUsage } from '../epoch-kinds/epoch-kind.ts';
 import type { TransferProgress } from '../transfer/progress.ts';
 import { MechanismState } from '../mechanism-state/mechanism-state.ts';
@@ -185,6 +185,7 @@ export class Node {
       peerMessage: (from, message) => this.migration.receive(from, message),
       settleSeal: (member, end, conclude) => this.#changes.seals.settle(member, end, conclude),
       readmit: (member, readmission) => this.#changes.readmitter.request(member, readmission),
+      calls: this.peerCalls,
       peerCall: (from, message) => this.peerCalls.receive(from, message),
     });
     this.#changes = createEpochChanges(deps, {
@@ -193,17 +194,21 @@ export class Node {
       propose: (command, options) => this.propose(command, options),
       notifier,
       assess: ({ to, lost }) => this.personalData.assess(to, deps.plugin(to.mechanism).descriptor, lost),
-      preflight: async (epoch, coordinator) => {
-        // An interrupted upgrade waits for ready members, so it must not hold up the end of an old epoch.
-        if (!this.isInOldEpoch) this.upgrades?.requireIdle();
-        await this.epochChecks.run(epoch, coordinator);
-        // A restore gives all members one state, whatever they have now.
-        if (!this.isMember || backupToRestore(this.epoch, epoch) === null)
-          await this.integrity.safeguard.requireOneState(epoch);
-        await this.#epochs.preflight(epoch);
-      },
+      preflight: (epoch, coordinator) => this.#preflight(epoch, coordinator, deps),
     });
     this.migration = this.#changes.migration;
+  }
+
+  /** Throws if this node could not enter an epoch. */
+  async #preflight(epoch: Epoch, coordinator: NodeId, { machine }: NodeDeps): Promise<void> {
+    // An interrupted upgrade waits for ready members, so it must not hold up the end of an old epoch.
+    if (!this.isInOldEpoch) this.upgrades?.requireIdle();
+    await this.epochChecks.run(epoch, coordinator);
+    // A restore gives all members one state, whatever they have now.
+    if (!this.isMember || backupToRestore(this.epoch, epoch) === null)
+      await this.integrity.safeguard.requireOneState(epoch);
+    await this.#epochs.preflight(epoch);
+    if (this.isMember) await checkRestore(epoch, coordinator, this.#epochs, machine);
   }
 
   /** @internal Loads the mechanism and connects to peers. The node can receive messages from then on. */

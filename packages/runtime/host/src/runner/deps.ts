@@ -8,6 +8,7 @@ import type { Checkpoint, Damage, Geometry, StateMachine } from '@hypersync/stat
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import type { KeyRing } from '../driver/key-ring.ts';
 import type { CallMessage } from '../epoch/messages/calls.ts';
+import type { PeerCalls } from '../requests/peer-calls.ts';
 import type { ClusterMember, Epoch, Genesis } from '../epoch/epoch.ts';
 import type { EpochMember, RealmRecorder } from '../member/epoch-member.ts';
 import type { Readmission } from '../epoch/identity.ts';
@@ -113,5 +114,6 @@ export interface EpochManagerEvents {
   /** Has the members agree on the end of an epoch that a mechanism has sealed. Calls `conclude` with the agreed end. */
   readonly settleSeal: (member: EpochMember, end: Sealed, conclude: (agreed: Sealed) => void) => void;
   readonly readmit?: (member: EpochMember, readmission: Readmission) => void;
+  readonly calls: Pick<PeerCalls, 'call'>;
   readonly peerCall?: (from: NodeId, message: CallMessage) => void;
 }

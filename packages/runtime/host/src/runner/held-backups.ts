@@ -33,7 +33,7 @@ export class HeldBackups {
   readonly #fetching = new Map<string, Promise<boolean>>();
   #promised: readonly Promised[];
   #marking: Promise<void> = Promise.resolve();
-  /** Why the application has rejected a backup on this node, by the hash of its head. */
+  /** Why the cluster has rejected a backup, by the hash of its head. */
   readonly rejections: Map<string, HyperSyncError> = new Map();
 
   constructor(log: CheckpointLog, transfer: CheckpointTransfer) {
@@ -42,6 +42,11 @@ export class HeldBackups {
     this.#promised = log.has({ hash: MARK }) ? (decode(log.blobs.read(MARK, 0, MAX_MARK_BYTES), isMark) ?? []) : [];
     for (const head of this.#promised) this.#holdKnown(head);
     log.incomingBlobs = () => this.#heldBlobs();
+  }
+
+  /** Aborts when the node stops. */
+  get signal(): AbortSignal {
+    return this.#closing.signal;
   }
 
   /** Stores one blob of an upload. */
@@ -101,7 +106,7 @@ export class HeldBackups {
   }
 
   async #fetch(head: BlobRef): Promise<boolean> {
-    const { signal } = this.#closing;
+    const { signal } = this;
     if (this.has(head)) return true;
     if (!(await this.#transfer.repair(head, signal))) return false;
     this.#holdKnown(head);

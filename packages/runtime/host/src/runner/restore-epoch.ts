@@ -15,6 +15,8 @@ import {
   requireRestorable,
   type ApplicationRecord,
   type BlobRef,
+  type BlobStore,
+  type Capture,
   type Checkpoint,
   type RestoredBackup,
   type SnapshotHead,
@@ -23,9 +25,11 @@ import {
 import type { Epoch } from '../epoch/epoch.ts';
 import { canAuthorize, faultModelOf } from '../epoch/fault-model.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
+import type { PeerCalls } from '../requests/peer-calls.ts';
 import type { Checkpointed } from './node-state.ts';
+import { agreeOnVerdict, VERDICT_TOPIC, verdictFor } from './restore-verdict.ts';
 
-/** The call that has a member fetch a backup. It carries the `BlobRef` of the head, and is answered with a `Fetched`. */
+/** The call that has a member fetch a backup. It carries the head's `BlobRef`, and is answered with a `Fetched`. */
 export const FETCH_BACKUP_TOPIC = 'fetch-backup';
 /** It is below the timeout of calls between members. */
 const FETCH_REPLY_MS = 2000;
@@ -48,15 +52,20 @@ export function backupToRestore(current: Epoch, next: Epoch): RestoredBackup | n
 
 /**
  * Whether a member hands its backup to the others before it ends the epoch, so that they need not rely on it. Where one
- * member cannot ask for an epoch, it may not fill the others' disks either. Enough members then have the backup from the
- * operator, and the rest fetch it after the stop sign.
+ * member cannot ask for an epoch, it may not fill the others' disks either. Enough members then have the backup from
+ * the operator, and the rest fetch it after the stop sign.
  */
 export function spreadsBackup({ descriptor, genesis }: EpochMember, asker: NodeId): boolean {
   return canAuthorize(faultModelOf(descriptor, genesis.epoch), [asker]);
 }
 
-/** Answers a call of `FETCH_BACKUP_TOPIC`. */
-export async function fetchBackupFor(
+/** Answers the calls that members make during a restore. */
+export function serveRestores(calls: PeerCalls, node: RestoringNode): void {
+  calls.serve(FETCH_BACKUP_TOPIC, (request, from) => fetchBackupFor(from, request, node));
+  calls.serve(VERDICT_TOPIC, async (request) => verdictFor(request, node.member));
+}
+
+async function fetchBackupFor(
   from: NodeId,
   request: Uint8Array,
   { member, state: { checkpointed } }: RestoringNode,
@@ -93,7 +102,7 @@ export async function checkRestore(
 
 /** The initial state of the epoch after a request to restore. */
 export interface RestoreOutcome {
-  /** False if the application has rejected the backup. The checkpoint then holds the former state. */
+  /** False if a quorum has rejected the backup. The checkpoint then holds the former state. */
   readonly isRestored: boolean;
   readonly checkpoint: Checkpoint;
   /** Returns the lines of a backup of the former state. */
@@ -103,24 +112,33 @@ export interface RestoreOutcome {
 /** The final state of each member whose state machine has been given a backup, for a repeated attempt. */
 const finalStates = new WeakMap<EpochMember, Checkpoint>();
 
+type RestoringRecord = ApplicationRecord & { readonly restored: RestoredBackup };
+
 /**
- * Has a sealed member's application try a backup. A node has only one object of the state machine, so the trial cannot
- * come earlier. That object is unusable afterwards, until the next epoch has loaded its state.
+ * Has a sealed member's application try a backup, and follows the verdict of a quorum. A node has only one object of
+ * the state machine, so the trial cannot come earlier. That object is unusable until the next epoch has loaded.
  *
- * @throws HS-2020 if no peer provides the backup. The member tries again, or learns the outcome from the others.
+ * @throws HS-2020 if no peer provides the backup, or no quorum agrees. The member tries again, or learns the outcome
+ * from the others.
+ * @throws HS-2064 if a quorum restores a backup that this member's application rejects.
  */
 export async function tryBackup(
   member: EpochMember,
-  next: ApplicationRecord & { readonly restored: RestoredBackup },
-  { log, backups }: Checkpointed,
+  next: RestoringRecord,
+  checkpointed: Checkpointed,
+  calls: Pick<PeerCalls, 'call'>,
 ): Promise<RestoreOutcome> {
+  const { log, backups } = checkpointed;
   const { state, genesis, self } = member;
   const { machine } = state;
   const { restored } = next;
+  const waiting = (what: string, hint: string): HyperSyncError =>
+    new HyperSyncError(codes.nodeNotRunning, `Node "${self}" waits for ${what}.`, { hint });
   if (!(machine instanceof Application) || backups === null || !(await backups.fetch(restored)))
-    throw new HyperSyncError(codes.nodeNotRunning, `Node "${self}" waits for the backup that the cluster restores.`, {
-      hint: 'If the other members do not serve either, start the members that were given the backup.',
-    });
+    throw waiting(
+      'the backup that the cluster restores',
+      'If the other members do not serve either, start the members that were given the backup.',
+    );
   const position = { epoch: genesis.epoch.number, index: state.logIndex };
   const former =
     finalStates.get(member) ?? (await log.stage(position, state.encodeDedupTable(), captureApplication(machine)));
@@ -134,25 +152,43 @@ export async function tryBackup(
   };
 
   const { dedup, blobs } = backups.headOf(restored);
-  const rules = { version: next.version, streams: next.streams === true, hasKeys: true };
-  const operations = state.encodeOperations(dedup.length === 0 ? null : dedup);
-  try {
-    if (restored.hasEntries === true) {
-      if (machine.load === undefined)
-        throw new HyperSyncError(codes.applicationFailed, 'The application has no load().');
-      machine.load(blobs.flatMap((ref) => readEntries(new AbiReader(readVerified(log.blobs, ref), true))));
-      const checkpoint = await log.stage(position, operations, captureApplication(machine, rules));
-      return { isRestored: true, checkpoint, replaced };
-    }
-    await machine.open(chunksOf(log.blobs, blobs), rules);
-    // The backup's own chunks are the same on all members, even if the application's snapshots are not.
-    const capture = { meta: new Uint8Array(), persist: async () => blobs, settle: async () => {} };
-    return { isRestored: true, checkpoint: await log.stage(position, operations, capture), replaced };
-  } catch (thrown) {
-    if (!isApplicationFault(thrown)) throw thrown;
-    backups.rejections.set(restored.hash, thrown);
+  const trial = await loadBackup(machine, next, log.blobs, blobs)
+    .then((capture) => log.stage(position, state.encodeOperations(dedup.length === 0 ? null : dedup), capture))
+    .catch((thrown: unknown) => (isApplicationFault(thrown) ? thrown : Promise.reject(thrown)))
+    .finally(() => machine.invalidate());
+  const own = isApplicationFault(trial) ? 'rejected' : 'restored';
+  const verdict = await agreeOnVerdict(member, { verdict: own, count: restored.count }, calls, backups.signal);
+  if (verdict === null)
+    throw waiting(
+      `a quorum to agree on whether the application can read the backup, which it has ${own} here`,
+      'Start the members that are down, and deploy the same code to all members.',
+    );
+  if (verdict === 'rejected') {
+    const elsewhere = new HyperSyncError(
+      codes.applicationFailed,
+      'The application has failed to read the backup on other members.',
+    );
+    backups.rejections.set(restored.hash, isApplicationFault(trial) ? trial : elsewhere);
     return { isRestored: false, checkpoint: former, replaced };
-  } finally {
-    machine.invalidate();
   }
+  if (isApplicationFault(trial)) throw trial;
+  return { isRestored: true, checkpoint: trial, replaced };
+}
+
+/** Gives a backup to the state machine, and returns the state that results. */
+async function loadBackup(
+  machine: Application,
+  { version, streams, restored }: RestoringRecord,
+  store: BlobStore,
+  blobs: readonly BlobRef[],
+): Promise<Capture> {
+  const rules = { version, streams: streams === true, hasKeys: true };
+  if (restored.hasEntries !== true) {
+    await machine.open(chunksOf(store, blobs), rules);
+    // The backup's own chunks are the same on all members, even if the application's snapshots are not.
+    return { meta: new Uint8Array(), persist: async () => blobs, settle: async () => {} };
+  }
+  if (machine.load === undefined) throw new HyperSyncError(codes.applicationFailed, 'The application has no load().');
+  machine.load(blobs.flatMap((ref) => readEntries(new AbiReader(readVerified(store, ref), true))));
+  return captureApplication(machine, rules);
 }

@@ -59,12 +59,12 @@ interface EntryDeps {
   readonly node: Pick<NodeDeps, 'plugin' | 'storage' | 'onWeightsCalculated'>;
   readonly preloader: Pick<Preloader, 'canImport'>;
   readonly state: Pick<NodeState, 'handOver'> & Partial<Pick<NodeState, 'checkpointed'>>;
-  readonly events: Pick<EpochManagerEvents, 'emit' | 'servedSecurity' | 'observer'>;
+  readonly events: Pick<EpochManagerEvents, 'emit' | 'servedSecurity' | 'observer' | 'calls'>;
 }
 
 /**
  * Returns the entry into an epoch that starts from a backup, and saves the state that it replaces to a file. If the
- * application rejects the backup, the epoch is an unchanged one.
+ * application rejects the backup on a quorum, the epoch is an unchanged one.
  */
 async function restoredEntry(
   member: EpochMember,
@@ -75,7 +75,7 @@ async function restoredEntry(
 ): Promise<EpochEntry> {
   const { node, events } = deps;
   const { genesis, self, descriptor, state } = member;
-  const outcome = await tryBackup(member, { ...wanted.application!, restored }, deps.state.checkpointed!);
+  const outcome = await tryBackup(member, { ...wanted.application!, restored }, deps.state.checkpointed!, events.calls);
   const { isRestored, checkpoint } = outcome;
   if (isRestored) {
     const { number: epoch, mechanism, security } = genesis.epoch;

@@ -4,7 +4,7 @@ import { codes, errorFrom, fromUtf8, HyperSyncError } from '@hypersync/base';
 import { encode } from '@hypersync/base/shape';
 import type { NodeId } from '@hypersync/interface';
 import type { SnapshotPart, SnapshotReceipt } from '@hypersync/kv-model';
-import type { Application, BlobRef, SnapshotHead } from '@hypersync/state';
+import { isApplicationFault, type Application, type BlobRef, type SnapshotHead } from '@hypersync/state';
 import { requireApplicationRecords } from '../epoch/features.ts';
 import { SWITCH_MS } from '../lifecycle/timeouts.ts';
 import { offsetError } from '../mechanism-state/snapshot-upload.ts';
@@ -24,7 +24,7 @@ const uploads = new WeakMap<Node, { readonly owner: string; readonly file: Appli
 /**
  * Takes a part of a file, as `SnapshotUploads.receive` does. An error ends the upload.
  *
- * @throws HS-2019 below feature version 6, HS-2065 for the backup of another application, and HS-2029 for a damaged one.
+ * @throws HS-2019 below feature version 6, HS-2065 for another application's backup, and HS-2029 for a damaged one.
  */
 export async function receiveBackup(
   node: Node,
@@ -84,7 +84,7 @@ export async function restoreBackup(node: Node, backup: UploadedBackup): Promise
     } catch (thrown) {
       // A large state takes longer than a migration may, and the rules may have risen again since.
       await untilLoaded(node);
-      if (isRestored(node, backup)) break;
+      if (isRestored(node, backup) || node.ended !== null) break;
       const [rejection, error] = [rejections.get(backup.restored.hash), errorFrom(thrown)];
       if (rejection !== undefined)
         throw new HyperSyncError(rejection.code, `${rejection.message} The cluster has kept its state.`, {
@@ -96,13 +96,21 @@ export async function restoreBackup(node: Node, backup: UploadedBackup): Promise
     }
   }
   await untilLoaded(node);
-  if (node.ended !== null) throw node.ended;
+  if (node.ended !== null) throw errorAfterEnd(node.ended);
   const unchecked = Object.entries(plan?.members ?? {}).flatMap(([id, problem]) => (problem === '' ? [] : id));
   return {
     summary: { restored: backup.entries, deleted: 0, untyped: 0, flattened: 0, kept: 0, skipped: 0 },
     ...(plan?.savedTo !== undefined && { savedTo: plan.savedTo }),
     ...(unchecked.length > 0 && { unchecked }),
   };
+}
+
+/** A member stops if its application cannot read a backup that a quorum restores. */
+function errorAfterEnd(ended: HyperSyncError): HyperSyncError {
+  const { cause } = ended;
+  if (!isApplicationFault(cause)) return ended;
+  const message = `${ended.message} The other members may have restored the backup.`;
+  return new HyperSyncError(cause.code, message, { hint: 'Read the state from another member.', cause });
 }
 
 function backupsOf({ heldBackups, id }: Node): HeldBackups {
@@ -148,7 +156,7 @@ function untilLoaded(node: Node): Promise<boolean> {
 
 function refusalFor(problem: string): HyperSyncError {
   const hint = problem.includes(codes.applicationMismatch)
-    ? "Deploy code that has the backup's version in ruleVersions to every member, and restore again."
+    ? "Deploy code that has the backup's version of the rules to every member, and restore again."
     : 'Run hypersync status, correct what it shows for these members, and restore again.';
   return new HyperSyncError(codes.migrationNotPossible, `${problem} Nothing was restored.`, { hint });
 }

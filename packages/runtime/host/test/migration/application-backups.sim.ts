@@ -66,6 +66,12 @@ class LoadingSum extends Sum {
   }
 }
 
+/** Saves backups that `Sum` rejects. */
+class UnreadableSum extends Sum {
+  override snapshot = (): Uint8Array => toUtf8('9 666');
+  override restore = (): void => {};
+}
+
 function inCluster<T>(options: Partial<ServedOptions>, scenario: (cluster: ServedCluster) => Promise<T>): Promise<T> {
   return inServedCluster({ mechanisms: ['raft'], machine: () => new Sum(), ...options }, scenario);
 }
@@ -157,11 +163,12 @@ it('writes go on during a restore, and none takes effect twice', () =>
     const retry = (): Promise<unknown> => n2.node.propose('7', { ...PATIENT, session: { id: 5, sequence: 1 } });
     await retry();
     await n1.cli('snapshot save saved');
-    let isRestoring = true;
+    const restore = { isOver: false };
     const restoring = n1
       .cli(`snapshot restore saved --clients ${n1.clientAddress}`)
-      .finally(() => (isRestoring = false));
-    while (isRestoring) await Promise.all(members.flatMap((member) => [add(member, 0), member.node.read('', PATIENT)]));
+      .finally(() => (restore.isOver = true));
+    while (!restore.isOver)
+      await Promise.all(members.flatMap((member) => [add(member, 0), member.node.read('', PATIENT)]));
     await restoring;
     await expect(retry()).rejects.toMatchObject({ code: 'HS-2058' });
     await expectSum(members, 7);
@@ -193,7 +200,7 @@ it("a restore starts with the backup's version, if every member has it, and the 
   await inCluster({ machine: (id) => new StreamingSum({ versions: versions[id]! }) }, async (cluster) => {
     const [n1, , n3] = cluster.members;
     cluster.write('saved', saved);
-    await expect(n1.cli('snapshot restore saved')).rejects.toThrow(/Node \\"n3\\"[^]*in ruleVersions/);
+    await expect(n1.cli('snapshot restore saved')).rejects.toThrow(/Node \\"n3\\"[^]*version of the rules/);
     await expect(n3.cli('snapshot restore saved')).rejects.toThrow('has 1 in ruleVersions');
     await expectSum(cluster.members, 0);
     versions['n3'] = [1, 2];
@@ -212,10 +219,6 @@ it("a restore starts with the backup's version, if every member has it, and the 
 
 it('a file that does not fit is refused, and the cluster keeps its state', async () => {
   const own = await backupOf({});
-  const unreadable = class extends Sum {
-    override snapshot = (): Uint8Array => toUtf8('9 666');
-    override restore = (): void => {};
-  };
   const store = await inServedCluster({ mechanisms: ['raft'], nodes: ['n1'] }, async (cluster) => {
     const [n1] = cluster.members;
     await n1.cli('propose color blue');
@@ -231,7 +234,7 @@ it('a file that does not fit is refused, and the cluster keeps its state', async
     [savedEntries([1]), 'HS-2065', /a method load/],
     [own.slice(0, own.lastIndexOf('{')), 'HS-2029', /truncated/],
     [own.replace('"chunk":"M', '"chunk":"N'), 'HS-2029', /checksum/],
-    [await backupOf({ machine: () => new unreadable() }), 'HS-2064', /version 9. The cluster has kept its state/],
+    [await backupOf({ machine: () => new UnreadableSum() }), 'HS-2064', /version 9. The cluster has kept its state/],
   ] as const;
   await inCluster({}, async (cluster) => {
     const [n1] = cluster.members;
@@ -291,3 +294,78 @@ it("--local saves a Byzantine member's own snapshot", () =>
     await n1.cli('snapshot restore saved');
     await expectSum(others, 100);
   }));
+
+/** Has the listed members fail to restore the sum 100, saves that sum, and then adds 1. */
+function withWeakMembers(weak: Set<string>, scenario: (cluster: ServedCluster) => Promise<void>): Promise<void> {
+  class WeakSum extends Sum {
+    override restore(snapshot: Uint8Array, context: RulesContext): void {
+      super.restore(snapshot, context);
+      if (this.sum === 100) throw new Error('out of memory');
+    }
+  }
+  return inCluster({ machine: (id) => (weak.has(id) ? new WeakSum() : new Sum()) }, async (cluster) => {
+    const [n1] = cluster.members;
+    cluster.world.oracle.allowApplicationFaults();
+    await add(n1, 100);
+    await n1.cli('snapshot save saved');
+    await add(n1, 1);
+    await scenario(cluster);
+  });
+}
+
+it('a backup that only the asked member can read is refused, and all members keep their state', () =>
+  withWeakMembers(new Set(['n2', 'n3']), async ({ members }) => {
+    await expect(members[0].cli('snapshot restore saved')).rejects.toThrow('other members. The cluster has kept');
+    await add(members[0], 1);
+    await expectSum(members, 102);
+  }));
+
+it.each(['n1', 'n2'])('if only %s cannot read a backup, it stops, and takes the restored state with new code', (id) => {
+  const weak = new Set([id]);
+  return withWeakMembers(weak, async (cluster) => {
+    const member = cluster.member(id);
+    const restoring = cluster.members[0].cli('snapshot restore saved');
+    if (id === 'n1') await expect(restoring).rejects.toThrow('The other members may have restored the backup');
+    else await restoring;
+    expect(await member.node.fatalError).toMatchObject({ code: 'HS-2064' });
+    await expectSum([cluster.member('n3')], 100);
+    weak.clear();
+    await member.kill();
+    await member.start();
+    await expectSum(cluster.members, 100);
+  });
+});
+
+it('members that disagree about a backup wait for the member that is down', () =>
+  withWeakMembers(new Set(['n2', 'n3']), async ({ members, world }) => {
+    const [n1, , n3] = members;
+    world.oracle.allowDamage();
+    let waits = 0;
+    world.onEvent = (event) => {
+      if (event.type === 'sealed' && !world.isDead('n3') && waits === 0) world.kill('n3');
+      if (event.type === 'node-failed' && event.error.message.includes('a quorum to agree')) waits++;
+    };
+    const restoring = n1.run('snapshot restore saved');
+    await world.waitFor(() => waits > 0, 60_000, 'no member has waited');
+    await n3.kill();
+    await n3.start();
+    await restoring;
+    await expectSum(members, 101);
+  }));
+
+it('a dispute outlasts a rejected backup, and ends with a good one', async () => {
+  const machines = new Map<string, Sum>();
+  const bad = await backupOf({ machine: () => new UnreadableSum() });
+  return inCluster({ machine: (id) => machines.set(id, new Sum()).get(id)! }, async (cluster) => {
+    const { members } = cluster;
+    const [n1] = members;
+    await add(n1, 100);
+    await n1.cli('snapshot save saved');
+    for (const [i, machine] of [...machines.values()].entries()) machine.sum += i;
+    for (const { node } of members) await eventually(() => expect(node.integrity.report.damage).not.toEqual([]));
+    await expect(n1.cli('snapshot', 'restore', cluster.write('bad', bad))).rejects.toMatchObject({ code: 'HS-2064' });
+    await expect(n1.node.read('')).rejects.toThrow('no majority says which is right');
+    await n1.cli('snapshot restore saved');
+    await expectSum(members, 100);
+  });
+});

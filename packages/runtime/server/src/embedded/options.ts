@@ -34,6 +34,8 @@ export interface ServeOptions {
 export interface EmbeddedServeOptions extends ServeOptions {
   /** Whether the REST API serves callers without credentials although the node has TLS. */
   readonly isApiOpen?: boolean;
+  /** The file in which `hypersync backups` records its outcome, for the metrics. */
+  readonly backupStatusFile?: string;
 }
 
 /** The listeners that `serveNode` has opened. */

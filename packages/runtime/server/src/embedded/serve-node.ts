@@ -2,6 +2,7 @@ import { followClusterKeys, openAuditLog, type Node } from '@hypersync/host';
 import type { Catalog } from '@hypersync/manifest';
 import { tlsOptions, type Credentials } from '@hypersync/network';
 import { ClientMemory } from '@hypersync/network/server';
+import { readBackupStatus } from '../configuration/backup-status.ts';
 import { createListenerCheck } from '../security/listener-check.ts';
 import { openServer, type ServerConfiguration } from '../server.ts';
 import { applicationLog } from './application-log.ts';
@@ -14,7 +15,7 @@ export async function serveEmbeddedNode(
   options: EmbeddedServeOptions,
   catalog: Catalog,
 ): Promise<NodeServices> {
-  const { host, clientAddress, apiAddress, credentials, auditDir } = options;
+  const { host, clientAddress, apiAddress, credentials, auditDir, backupStatusFile } = options;
   const log = applicationLog(options.log);
   const tokens = options.tokens ?? (credentials === null ? null : []);
 
@@ -35,11 +36,12 @@ export async function serveEmbeddedNode(
   check.setTokens(tokens ?? []);
   opened.defer(followClusterKeys(node, check));
 
+  const backups = () => (backupStatusFile === undefined ? null : readBackupStatus(backupStatusFile));
   const configuration: ServerConfiguration = {
     host,
     catalog,
     memory: new ClientMemory(node.plan),
-    api: apiAddress === undefined ? null : { listen: apiAddress, isGuarded: !isApiOpen },
+    api: apiAddress === undefined ? null : { listen: apiAddress, isGuarded: !isApiOpen, backups },
     clients: clientAddress === undefined ? null : { listen: clientAddress },
     etcd: null,
     access: { credentials: credentials ?? null, tokens, check },

@@ -72,7 +72,7 @@ export class DedupTable {
     if (session !== NO_SESSION_ID) this.#retention.record(session, sequence, answer, now);
   }
 
-  /** Adds the operations of another table that this one lacks, and drops all results. The table is then only written. */
+  /** Adds the operations of another table that this one lacks, and drops all results. Only `write` may follow. */
   reduceToOperations(other: DedupTable | null): void {
     if (other !== null)
       other.#sessions.forEach((session) =>

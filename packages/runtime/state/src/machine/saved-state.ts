@@ -76,11 +76,8 @@ export class SnapshotWriter {
     return this.#line({ schemaVersion: 1, kind: 'snapshot', ...head });
   }
 
-  applicationHeader(
-    head: SnapshotHead,
-    { restored: _, ...application }: ApplicationRecord,
-    operations: Uint8Array,
-  ): string {
+  applicationHeader(head: SnapshotHead, record: ApplicationRecord, operations: Uint8Array): string {
+    const { restored: _, ...application } = record;
     return this.header({ application, ...head, operations: toBase64(operations) });
   }
 
