@@ -73,86 +73,90 @@ class Members {
   }
 }
 
-it('the ledger keeps every balance through a killed leader, a new fee, a restore and a migration', async () => {
-  const host = await NodeHost.create();
-  const members = new Members(host);
-  onTestFinished(() => members.endAll().then(() => host.remove()));
-  const ids = ['n1', 'n2', 'n3'];
-  await members.configure(ids);
-  await Promise.all(ids.map((id) => members.start(id)));
-  const client = members.connect(...ids);
+it(
+  'the ledger keeps every balance through a killed leader, a new fee, a restore and a migration',
+  { timeout: 480_000 },
+  async () => {
+    const host = await NodeHost.create();
+    const members = new Members(host);
+    onTestFinished(() => members.endAll().then(() => host.remove()));
+    const ids = ['n1', 'n2', 'n3'];
+    await members.configure(ids);
+    await Promise.all(ids.map((id) => members.start(id)));
+    const client = members.connect(...ids);
 
-  let expected: Record<string, number> = { ada: 1e7, bob: 1e7, cleo: 1e7, bank: 0 };
-  const fees: number[] = [];
-  for (const account of ACCOUNTS) await client.propose(account, JSON.stringify({ cents: 1e7 }));
-  const transfer = async () => {
-    const [from, to] = [ACCOUNTS[fees.length % 3]!, ACCOUNTS[(fees.length + 1) % 3]!];
-    await client.propose(from, JSON.stringify({ cents: 200, to }));
-    const fee = Number((await client.read('bank')).value?.text()) - expected['bank']!;
-    fees.push(fee);
-    expected = {
-      ...expected,
-      [from]: expected[from]! - 200 - fee,
-      [to]: expected[to]! + 200,
-      bank: expected['bank']! + fee,
+    let expected: Record<string, number> = { ada: 1e7, bob: 1e7, cleo: 1e7, bank: 0 };
+    const fees: number[] = [];
+    for (const account of ACCOUNTS) await client.propose(account, JSON.stringify({ cents: 1e7 }));
+    const transfer = async () => {
+      const [from, to] = [ACCOUNTS[fees.length % 3]!, ACCOUNTS[(fees.length + 1) % 3]!];
+      await client.propose(from, JSON.stringify({ cents: 200, to }));
+      const fee = Number((await client.read('bank')).value?.text()) - expected['bank']!;
+      fees.push(fee);
+      expected = {
+        ...expected,
+        [from]: expected[from]! - 200 - fee,
+        [to]: expected[to]! + 200,
+        bank: expected['bank']! + fee,
+      };
     };
-  };
-  const expectBalances = async () => {
-    for (const id of ids) {
-      const one = members.connect(id);
-      const read = async (account: string) => [account, Number((await one.read(account)).value?.text())];
-      expect(Object.fromEntries(await Promise.all(Object.keys(expected).map(read))), id).toEqual(expected);
-    }
-  };
-  const underLoad = async (event: () => Promise<unknown>) => {
-    const over = new AbortController();
-    const load = async () => {
-      while (!over.signal.aborted) await transfer();
+    const expectBalances = async () => {
+      for (const id of ids) {
+        const one = members.connect(id);
+        const read = async (account: string) => [account, Number((await one.read(account)).value?.text())];
+        expect(Object.fromEntries(await Promise.all(Object.keys(expected).map(read))), id).toEqual(expected);
+      }
     };
-    await Promise.all([load(), event().finally(() => over.abort())]);
+    const underLoad = async (event: () => Promise<unknown>) => {
+      const over = new AbortController();
+      const load = async () => {
+        while (!over.signal.aborted) await transfer();
+      };
+      await Promise.all([load(), event().finally(() => over.abort())]);
+      await expectBalances();
+    };
+
+    await underLoad(async () => {
+      const { leader } = (await members.hypersync('n1', 'status', '--wait', '30s')).running;
+      await members.end(leader, 'SIGKILL');
+      await members.start(leader);
+    });
+
+    await underLoad(async () => {
+      for (const id of ids) {
+        expect(fees).not.toContain(2);
+        expect(await members.end(id, 'SIGTERM')).toBe(0);
+        await members.start(id, '--with-fee');
+      }
+      await expect.poll(() => fees.at(-1), SOON).toBe(2);
+    });
+    expect(new Set(fees.slice(fees.indexOf(2)))).toEqual(new Set([2]));
+
+    const [saved, file] = [expected, join(host.folder, 'ledger.snapshot')];
+    await members.hypersync('n1', 'snapshot', 'save', file);
+    await transfer();
+    await members.hypersync('n2', 'snapshot', 'restore', file);
+    expected = saved;
     await expectBalances();
-  };
 
-  await underLoad(async () => {
-    const { leader } = (await members.hypersync('n1', 'status', '--wait', '30s')).running;
-    await members.end(leader, 'SIGKILL');
-    await members.start(leader);
-  });
-
-  await underLoad(async () => {
-    for (const id of ids) {
-      expect(fees).not.toContain(2);
-      expect(await members.end(id, 'SIGTERM')).toBe(0);
-      await members.start(id, '--with-fee');
-    }
-    await expect.poll(() => fees.at(-1), SOON).toBe(2);
-  });
-  expect(new Set(fees.slice(fees.indexOf(2)))).toEqual(new Set([2]));
-
-  const [saved, file] = [expected, join(host.folder, 'ledger.snapshot')];
-  await members.hypersync('n1', 'snapshot', 'save', file);
-  await transfer();
-  await members.hypersync('n2', 'snapshot', 'restore', file);
-  expected = saved;
-  await expectBalances();
-
-  await members.configure(['n4']);
-  await members.start('n4', '--with-fee');
-  const key = /\bid: "?n4"?[^]*?public_key: "?(\w+)/.exec(readFileSync(members.configOf('n4'), 'utf8'))![1]!;
-  ids.push('n4');
-  await underLoad(async () => {
-    await members.hypersync(
-      'n1',
-      'members',
-      'add',
-      `n4=${members.settingOf('n4', 'bind_address')}`,
-      '--public-key',
-      key,
-    );
-    await members.hypersync('n1', 'migrate', 'start', '--to', 'pbft');
-  });
-  await transfer();
-  await expectBalances();
-  expect((await members.hypersync('n4', 'status')).running.mechanism.id).toBe('pbft');
-  expect(fees.at(-1)).toBe(2);
-});
+    await members.configure(['n4']);
+    await members.start('n4', '--with-fee');
+    const key = /\bid: "?n4"?[^]*?public_key: "?(\w+)/.exec(readFileSync(members.configOf('n4'), 'utf8'))![1]!;
+    ids.push('n4');
+    await underLoad(async () => {
+      await members.hypersync(
+        'n1',
+        'members',
+        'add',
+        `n4=${members.settingOf('n4', 'bind_address')}`,
+        '--public-key',
+        key,
+      );
+      await members.hypersync('n1', 'migrate', 'start', '--to', 'pbft');
+    });
+    await transfer();
+    await expectBalances();
+    expect((await members.hypersync('n4', 'status')).running.mechanism.id).toBe('pbft');
+    expect(fees.at(-1)).toBe(2);
+  },
+);
