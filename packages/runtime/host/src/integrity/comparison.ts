@@ -2,12 +2,14 @@ import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import type { NodeId } from '@hypersync/interface';
 import type { LogPosition } from '@hypersync/kv-model';
 import type { Checkpoint, CheckpointLog, ReplicatedState } from '@hypersync/state';
+import type { Genesis } from '../epoch/epoch.ts';
 import { isOldEpoch } from '../epoch/old-rules.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { intervalFor } from '../primitives/repeat-interval.ts';
 import { currentCheckpoints, currentMember, isStateLoaded, pause, type IntegrityContext } from './context.ts';
 import { DigestExchange, type Round } from './digest-exchange.ts';
 import { Doubt } from './doubt.ts';
+import { HandoverComparison } from './handover-comparison.ts';
 import { ResultComparison, type ResultDifference } from './result-comparison.ts';
 import type { StateDigests } from './state-digests.ts';
 import { isAtOrBefore, UnconfirmedCheckpoints } from './unconfirmed-checkpoints.ts';
@@ -38,6 +40,7 @@ export class Comparison {
   readonly #context: IntegrityContext;
   readonly #digests: StateDigests;
   readonly #exchange: DigestExchange;
+  readonly #handover: HandoverComparison;
   readonly #onDiverged: (problem: string) => void;
   readonly #unconfirmed = new UnconfirmedCheckpoints();
   readonly results: ResultComparison;
@@ -59,6 +62,7 @@ export class Comparison {
     this.#context = context;
     this.#digests = digests;
     this.#exchange = new DigestExchange(context, digests);
+    this.#handover = new HandoverComparison(context);
     this.#onDiverged = onDiverged;
     this.results = new ResultComparison(context);
     this.doubt = new Doubt(context.findings);
@@ -95,6 +99,19 @@ export class Comparison {
   async compareResults(member: EpochMember): Promise<void> {
     const difference = await this.results.compare(member);
     if (difference !== null) this.#object(difference.verdict, member, positionOf(member), difference);
+  }
+
+  /**
+   * Compares what a sealed member hands over, and resolves to whether it may go on to the next epoch with that. If not,
+   * it fetches the majority's genesis, as a member that is behind does. Returns null if no comparison is needed: the
+   * built-in store differs only through damage, which a next epoch with a log still finds and repairs.
+   */
+  compareHandover(member: EpochMember, next: Genesis): Promise<boolean> | null {
+    if (!this.#isCompared(member) || (member.state.results === null && next.transferred.kind !== 'keyed')) return null;
+    // Agreement confirms nothing about the present state, because the next epoch may start from a backup.
+    const object = (verdict: Objection): void =>
+      void this.#actOn(verdict, member, positionOf(member)).catch(this.#onFailed);
+    return this.#handover.compare(member, next, object);
   }
 
   /** Compares a new checkpoint with those of the peers. Resolves when the mechanism may have it. */

@@ -75,6 +75,7 @@ export class Integrity {
         this.safeguard.startProbation();
         this.#repair.discard(problem, null);
       },
+      compareHandover: (member, next) => (this.#isStarted ? this.#comparison.compareHandover(member, next) : null),
       isInDoubt: () => this.#comparison.doubt.kind !== null,
       absence: () => (this.#comparison.doubt.isSevere ? 'its state differs from that of the other members' : null),
       onEntryApplied: () => digests.onEntryApplied(),

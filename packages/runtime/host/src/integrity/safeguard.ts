@@ -4,6 +4,7 @@ import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import type { Comparison } from './comparison.ts';
 import { currentCheckpoints, currentMember, isStateLoaded, pause, type IntegrityContext } from './context.ts';
+import { carriesDispute } from './handover-comparison.ts';
 
 /** After its application has differed, a node has each answer confirmed until this many results have agreed. */
 const PROBATION_RESULTS = 1000;
@@ -77,11 +78,10 @@ export class Safeguard {
   }
 
   /** @throws HS-2053 if the next epoch would start from two states, of which its new members could copy either. */
-  async requireOneState({ members }: Epoch): Promise<void> {
+  async requireOneState(next: Epoch): Promise<void> {
     await this.compareApplication();
     const { doubt } = this.#comparison;
-    const stays = (id: string): boolean => members.some((member) => member.id === id);
-    if (!stays(this.#context.self) || !doubt.rivals.some(stays)) return;
+    if (!carriesDispute(next, this.#context.self, doubt.rivals)) return;
     throw new HyperSyncError(
       codes.migrationNotPossible,
       `${doubt.problem} Start the members that are down, or remove all members but those whose state you keep.`,

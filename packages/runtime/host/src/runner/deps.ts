@@ -87,6 +87,8 @@ export interface StateObserver {
   onDamage(damage: Damage): void;
   /** Called when a majority has started this epoch from another state than this node. */
   onGenesisDiffers(): void;
+  /** Resolves to whether a sealed member may use the genesis that it has built. Null means that it may at once. */
+  compareHandover(member: EpochMember, next: Genesis): Promise<boolean> | null;
   onEntryApplied(): void;
   /** Called with a durable checkpoint, or an inline snapshot's position. Resolves when the mechanism may have it. */
   onCheckpoint(checkpoint: Checkpoint | LogPosition): Promise<void>;

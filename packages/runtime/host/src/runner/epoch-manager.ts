@@ -576,7 +576,14 @@ export class EpochManager {
   #onSealed(member: EpochMember, end: Sealed): void {
     this.#reports.sealed(end);
     const deps = { node: this.#deps, preloader: this.#preloader, state: this.state, events: this.#events };
-    this.#offerEpoch(async () => (member === this.#member ? nextEpochEntry(member, end, deps) : null));
+    this.#offerEpoch(async () => {
+      if (member !== this.#member) return null;
+      const entry = await nextEpochEntry(member, end, deps);
+      const comparing = this.#events.observer?.compareHandover(member, entry.genesis) ?? null;
+      // The queue must stay free meanwhile, so that the node can enter the epoch with the genesis of its peers.
+      comparing?.then((mayEnter) => mayEnter && this.#offerEpoch(async () => entry)).catch(this.failures.report);
+      return comparing === null ? entry : null;
+    });
   }
 
   /**
