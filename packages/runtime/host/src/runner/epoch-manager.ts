@@ -591,8 +591,10 @@ export class EpochManager {
    * members learn of their removal in the previous epoch.
    */
   #dropPreviousSoon(): void {
-    const current = this.#member;
-    const isDue = (): boolean => current === this.#member && this.lifecycle.phase.kind !== 'stopped';
+    // A repair replaces the member within its epoch.
+    const epoch = this.#member?.genesis.epoch.number;
+    const isDue = (): boolean =>
+      epoch === this.#member?.genesis.epoch.number && this.lifecycle.phase.kind !== 'stopped';
     if (this.behind.length === 0) setTimeout(() => isDue() && this.#dropPrevious(), GRACE_MS).unref();
   }
 
