@@ -249,13 +249,13 @@ export class NodeState {
   /**
    * Stores the application's final state in the form of the next epoch, which then restores it. No later code needs the
    * old rules or their snapshots. The checkpoint does not become the latest, because a restart may still end up in the
-   * old epoch.
+   * old epoch. Its position is in the next epoch, so that a member that is behind never takes it for an old state.
    */
-  async #stageFor(next: Epoch, { state, genesis }: EpochMember): Promise<Checkpoint> {
+  async #stageFor(next: Epoch, { state }: EpochMember): Promise<Checkpoint> {
     this.requireFit(next);
     const { log } = await this.#open();
     const capture = captureApplication(this.#given as Application, this.#rulesOf(next));
-    return log.stage({ epoch: genesis.epoch.number, index: state.logIndex }, state.encodeDedupTable(), capture);
+    return log.stage({ epoch: next.number, index: 0 }, state.encodeDedupTable(), capture);
   }
 
   /** Runs the work that brings the state to the start of a member. If it fails, the state stays out of use. */

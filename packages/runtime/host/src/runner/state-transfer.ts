@@ -93,9 +93,11 @@ async function restoredEntry(
   const next = isRestored
     ? successorOf(wanted, node.plugin(wanted.mechanism).descriptor)
     : successorOf(unchangedEpoch(genesis, wanted.number), descriptor);
+  // A member that is behind must not take the backup for a state of the old epoch.
+  const first = { ...checkpoint, epoch: wanted.number, index: 0 };
   return buildEntry(member, end, next, {
     ...deps,
-    state: { handOver: async () => ({ kind: 'checkpoint', checkpoint }) },
+    state: { handOver: async () => ({ kind: 'checkpoint', checkpoint: first }) },
   });
 }
 
