@@ -41,6 +41,19 @@ it('a member whose state differs in silence stops serving within ten seconds, an
   });
 });
 
+it('a member that is behind takes no unconfirmed state from a leader that differs, and must not', async () => {
+  const events = ['+0 crash c', '+1000 differ leader state always', '+0 write leader 48', '+0 start c'];
+  const life = await lifeWith(...events);
+  expectPromisesKept(life);
+  expect(life.tally.get('lives with difference on', 'a leader')).toBe(1);
+
+  using _ = vi.spyOn(Comparison.prototype, 'onCheckpoint').mockResolvedValue();
+  expect((await lifeWith(...events)).violation).toMatchObject({
+    promise: 'right-state',
+    message: expect.stringMatching(/^c takes the wrong state of [ab]$/),
+  });
+});
+
 it('a rolling deploy switches the rules, and no member may use its newest before that', async () => {
   const events = ['a', 'b', 'c'].flatMap((name) => [`+0 deploy ${name} 1,2`, `+0 await-ready ${name}`, '+0 write a 2']);
   const life = await lifeWith(...events);
