@@ -8,7 +8,7 @@ import type { EpochMember } from '../member/epoch-member.ts';
  * - `agrees`: a majority has this node's state.
  * - `confirmed`: no majority is known, but members that can commit without the rest have this node's state.
  * - `differs`: a majority has one other state. `others` are its members.
- * - `contradicted`: a majority has other states, so this node's can never be confirmed, but none of those can yet.
+ * - `contradicted`: a majority or a quorum by weight has other states, but no majority is known to share one.
  * - `disputed`: `others` have another state, and the remaining members could decide either way.
  * - `undecided`: too few members have made a claim.
  */
@@ -25,7 +25,7 @@ export const isConsent = ({ kind }: Verdict): boolean => kind === 'agrees' || ki
 /** Whether no further claim can change a verdict. */
 export const isFinal = ({ kind }: Verdict): boolean => kind === 'agrees' || kind === 'differs';
 
-/** Judges a member's own claim. Only a majority can judge against it, so no single peer can stop a node. */
+/** Judges a member's own claim. Only a majority or a quorum can stop a node, and only a majority can repair it. */
 export function judge({ self, descriptor, genesis }: EpochMember, claims: ReadonlyMap<NodeId, string>): Verdict {
   const model = faultModelOf(descriptor, genesis.epoch);
   const own = claims.get(self);
@@ -38,9 +38,10 @@ export function judge({ self, descriptor, genesis }: EpochMember, claims: Readon
 
   const [same, others] = [claiming((claim) => claim === own), claiming((claim) => claim !== own)];
   const hasHonest = (ids: readonly NodeId[]): boolean => includesHonestMember(model, ({ id }) => ids.includes(id));
-  if (hasHonest(others))
-    return { kind: 2 * others.length > model.members.length ? 'contradicted' : 'disputed', others };
-  const isEnough = descriptor.faults.model === 'crash' ? quorumOf(descriptor, model).isMetBy(same) : hasHonest(same);
+  const quorum = quorumOf(descriptor, model);
+  const isOutvoted = 2 * others.length > model.members.length || quorum.isMetBy(others);
+  if (hasHonest(others)) return { kind: isOutvoted ? 'contradicted' : 'disputed', others };
+  const isEnough = descriptor.faults.model === 'crash' ? quorum.isMetBy(same) : hasHonest(same);
   return { kind: isEnough ? 'confirmed' : 'undecided' };
 }
 
