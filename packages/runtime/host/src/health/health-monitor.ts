@@ -53,6 +53,8 @@ export interface MonitorDeps
   readonly plugin: (mechanism: string) => AdmittedPlugin;
   /** Returns why the node does not serve its state, or null. */
   readonly stateProblem?: () => string | null;
+  /** Returns the dispute that keeps the node from answering writes, or null. */
+  readonly dispute?: () => string | null;
   /** Returns 32 random bits. */
   readonly random: () => number;
 }
@@ -177,7 +179,7 @@ export class HealthMonitor {
       isAsking,
       leaderHasQuorum,
       members,
-      oldEpoch: this.oldEpochProblem,
+      hindrance: this.oldEpochProblem ?? this.#deps.dispute?.() ?? null,
     });
   }
 

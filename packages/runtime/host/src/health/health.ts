@@ -102,8 +102,8 @@ export interface HealthFacts {
   readonly isLeaving?: boolean;
   /** Whether the node has restarted, and holds requests until its peers have announced their epochs. */
   readonly isAsking?: boolean;
-  /** Why the node takes no requests, if it is in an old epoch. */
-  readonly oldEpoch?: string | null;
+  /** Why the node holds back requests or their answers, although it takes part in its mechanism. */
+  readonly hindrance?: string | null;
   /** Whether another member leads and has recently reported that it reaches a quorum. */
   readonly leaderHasQuorum: boolean;
   readonly members: readonly MemberFacts[];
@@ -186,7 +186,7 @@ function cutOffAmong(members: readonly MemberFacts[], self: NodeId): ReadonlyMap
 }
 
 function reasonOf(
-  { self, ended, fault, status, descriptor, isLeaving, isAsking, oldEpoch = null }: HealthFacts,
+  { self, ended, fault, status, descriptor, isLeaving, isAsking, hindrance = null }: HealthFacts,
   members: readonly MemberHealth[],
   tolerance: number,
 ): Unreadiness | null {
@@ -203,7 +203,7 @@ function reasonOf(
     return { kind: 'waiting', message: `Node "${self}" is waiting for a majority to decide on its removal.` };
   if (isAsking === true)
     return { kind: 'waiting', message: `Node "${self}" has just started, and is asking the others for their epochs.` };
-  if (oldEpoch !== null) return { kind: 'waiting', message: oldEpoch };
+  if (hindrance !== null) return { kind: 'waiting', message: hindrance };
   if (status?.ready === true) return null;
   const refusal = status?.detail['refusal'];
   if (typeof refusal === 'string') return { kind: 'waiting', message: `Node "${self}" refuses writes. ${refusal}` };

@@ -6,7 +6,7 @@ import type { NodeEvent } from '../epoch/node-event.ts';
 import type { NodeDeps, StateObserver } from '../runner/deps.ts';
 import { ClusterChecker, type ClusterCheck } from './cluster-check.ts';
 import { Comparison } from './comparison.ts';
-import { currentCheckpoints, isStateLoaded, pause, type IntegrityContext } from './context.ts';
+import { currentCheckpoints, currentMember, isStateLoaded, pause, type IntegrityContext } from './context.ts';
 import { Findings, type FindingCounts } from './findings.ts';
 import { Repair } from './repair.ts';
 import { Safeguard } from './safeguard.ts';
@@ -78,6 +78,7 @@ export class Integrity {
       compareHandover: (member, next) => (this.#isStarted ? this.#comparison.compareHandover(member, next) : null),
       isInDoubt: () => this.#comparison.doubt.kind !== null,
       absence: () => (this.#comparison.doubt.isSevere ? 'its state differs from that of the other members' : null),
+      dispute: () => (currentMember(context)?.state.results == null ? null : this.#comparison.doubt.problem),
       onEntryApplied: () => digests.onEntryApplied(),
       onCheckpoint: async (checkpoint) => (this.#isStarted ? this.#comparison.onCheckpoint(checkpoint) : undefined),
       mayServe: (hash) => this.#comparison.mayServe(hash),

@@ -98,6 +98,8 @@ export interface StateObserver {
   isInDoubt(): boolean;
   /** Why the node serves no requests because of its state, as a clause; otherwise null. */
   absence(): string | null;
+  /** Describes a doubt about an application's state, during which a write may get no answer; otherwise null. */
+  dispute(): string | null;
   /** Called when a peer has listed its checkpoints. */
   onCheckpointsListed(): void;
 }

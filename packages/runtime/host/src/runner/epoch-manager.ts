@@ -332,6 +332,7 @@ export class EpochManager {
       send: (to, message, lane) => this.send(to, message, lane),
       emit: this.#events.emit,
       stateProblem: () => this.#events.observer?.absence() ?? null,
+      dispute: () => this.#events.observer?.dispute() ?? null,
       isCongested: () => this.links.congestion.isActive,
       onAbsenceChanged: () => this.#runner.dispatch({ kind: 'mechanism-changed' }),
       onArrivalChanged: () => this.#runner.dispatch({ kind: 'tick' }),
