@@ -113,6 +113,7 @@ export class Judge {
       membership.entered(name, epoch);
     } else if (event.type === 'sealed') {
       this.#tell(name, `ends epoch ${event.end.position.epoch}`);
+      this.reference.sealed(name, event.end.sign.metadata);
       membership.holds(name, `the stop sign of epoch ${event.end.position.epoch}`, event.end.sign.metadata);
     } else if (event.type === 'evidence' && event.report.provable) {
       this.#tell(name, `logs: ${describeEvent(event).text}`);

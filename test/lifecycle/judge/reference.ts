@@ -1,6 +1,6 @@
 import type { HyperSyncError } from '@hypersync/base';
 import type { LogPosition } from '@hypersync/kv-model';
-import type { Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
+import { decodeEpoch, type Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
 import { quorumOf } from '../../../packages/runtime/host/src/epoch/quorum.ts';
 import { applicationAt, MARK, type Applied, type Mistake } from '../application/machine.ts';
 import type { Site } from '../site.ts';
@@ -37,6 +37,8 @@ export class Reference {
   readonly #commands = new Map<string, Applied>();
   readonly #suspects = new Map<string, Suspect>();
   readonly #throwers = new Set<string>();
+  /** For each host, the epoch in the last stop sign that it has reached. Nobody may have entered it yet. */
+  readonly #decided = new Map<string, Epoch>();
   #last: Applied | null = null;
 
   constructor(site: Site, membership: Membership, decisions: Decisions) {
@@ -115,10 +117,14 @@ export class Reference {
       this.#site.fail('right-state', `${host} answers ${placeOf(position)} with ${result}, not ${command.after}`);
   }
 
+  sealed(host: string, metadata: Uint8Array): void {
+    this.#decided.set(host, decodeEpoch(metadata, 'A stop sign'));
+  }
+
   /** Checks that a node blames the application only by right. */
   failed(host: string, { code, message }: HyperSyncError): void {
     const stored = this.#site.world.host(host).directory.latest?.genesis.epoch;
-    const epochs = [...this.#membership.epochs, ...(stored === undefined ? [] : [stored])];
+    const epochs = [...this.#membership.epochs, stored, this.#decided.get(host)].filter((one) => one !== undefined);
     const isUnfit = epochs.some((epoch) => this.lacks(host, versionOf(epoch)));
     if (code === 'HS-2065') this.#site.tally.mark('lives with code', 'refused');
     if (this.#membership.isStray(host)) return;
