@@ -1,6 +1,7 @@
 import { canonicalJson, codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import { decodeValue, INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
 import { interfaceAccepts, type PluginEntry } from '@hypersync/manifest';
+import { FEATURES } from '@hypersync/kv-model';
 import { releasedPluginFeatureVersion } from '@hypersync/manifest/builds';
 import { readDescriptor } from '@hypersync/manifest/descriptor';
 import type { Realm } from '@hypersync/sandbox';
@@ -67,7 +68,9 @@ export function admitPlugin(verified: VerifiedPlugin, interfaceRange: string): A
 
 /** Returns the newest feature version at which a plugin can run, or infinity if it has no limit. */
 export function pluginFeatureVersion({ id, entry, descriptor }: AdmittedPlugin): number {
-  return descriptor.capabilities.maxFeatureVersion ?? releasedPluginFeatureVersion(id, entry);
+  const declared = descriptor.capabilities.maxFeatureVersion ?? releasedPluginFeatureVersion(id, entry);
+  // The version that records applications changes nothing for a mechanism.
+  return declared === FEATURES.applicationRecords - 1 ? FEATURES.applicationRecords : declared;
 }
 
 /**

@@ -8,7 +8,7 @@ import { bundledMechanism } from '../sandboxed-host.ts';
 import { startNodes } from '../running-nodes.ts';
 import { startCluster } from '../../src/embedded/start-cluster.ts';
 
-const TOO_OLD = 'mechanism-pbft 7.0.0 is too old for feature version 5';
+const TOO_OLD = 'mechanism-pbft 7.0.0 is too old for feature version 6';
 
 /** Returns PBFT as if it had been built with this number and this declaration. */
 async function pbftBuild(version: string, maxFeatureVersion: number): Promise<PluginFixture> {
@@ -35,7 +35,7 @@ describe('a plugin that declares an old feature version', () => {
     await expect(startNodes({ host: older, mechanism: 'pbft', nodes: 4 })).rejects.toThrow(TOO_OLD);
     await expect(startCluster({ host: older, mechanism: 'pbft', nodes: 4 })).rejects.toThrow(TOO_OLD);
     await using running = await startNodes({ host: older, mechanism: 'raft', nodes: 1 });
-    expect(running.nodes[0]?.epoch.featureVersion).toBe(5);
+    expect(running.nodes[0]?.epoch.featureVersion).toBe(6);
   });
 
   it('is refused like the sandbox of an old runtime', async () => {
