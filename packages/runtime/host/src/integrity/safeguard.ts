@@ -69,12 +69,14 @@ export class Safeguard {
 
   /** Compares an application's state now, as far as that is quick. */
   async compareApplication(): Promise<void> {
-    const member = currentMember(this.#context);
-    if (member?.state.results == null || !member.kind.hasLog || !isStateLoaded(this.#context)) return;
-    const comparison = this.#comparison;
     const compared = new AbortController();
-    const both = [comparison.compareResults(member), comparison.costMs < CHEAP_MS && comparison.compareDigests(member)];
-    await Promise.race([Promise.all(both), pause(COMPARE_MS, compared.signal)]).finally(() => compared.abort());
+    const comparing = this.#compare(this.#comparison.costMs < CHEAP_MS);
+    await Promise.race([comparing, pause(COMPARE_MS, compared.signal)]).finally(() => compared.abort());
+  }
+
+  /** Compares all of an application's state now, however long that takes. */
+  compareWholeApplication(): Promise<void> {
+    return this.#compare(true);
   }
 
   /** @throws HS-2053 if the next epoch would start from two states, of which its new members could copy either. */
@@ -86,6 +88,13 @@ export class Safeguard {
       codes.migrationNotPossible,
       `${doubt.problem} Start the members that are down, or remove all members but those whose state you keep.`,
     );
+  }
+
+  async #compare(withDigests: boolean): Promise<void> {
+    const member = currentMember(this.#context);
+    if (member?.state.results == null || !member.kind.hasLog || !isStateLoaded(this.#context)) return;
+    const comparison = this.#comparison;
+    await Promise.all([comparison.compareResults(member), withDigests && comparison.compareDigests(member)]);
   }
 
   async #confirmState(member: EpochMember): Promise<boolean> {

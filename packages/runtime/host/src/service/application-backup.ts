@@ -57,7 +57,7 @@ export async function startApplicationBackup(
       });
     if (machine.generation !== generation) throw replacedError(node);
   };
-  if (source === 'cluster') await safeguard.compareApplication();
+  if (source === 'cluster') await safeguard.compareWholeApplication();
   requireTrusted();
   async function* text(): AsyncGenerator<string> {
     yield header;
