@@ -37,7 +37,7 @@ class Members {
   async start(id: string, ...flags: string[]) {
     const { folder } = this.#host;
     const member = new BackgroundProcess(process.execPath, [
-      join(folder, 'member.ts'),
+      join(folder, 'main.ts'),
       join(folder, 'root'),
       this.configOf(id),
       ...flags,

@@ -282,7 +282,6 @@ async function start(
 ): Promise<Node> {
   const { host, nodeId: self, plan, random = systemRandom, check = new CertificateCheck() } = options;
   const isApplication = !(machine instanceof KeyValue);
-  const { witness = isApplication ? warnOfApplication : undefined } = options;
   const signingKey = signingKeyOf(options);
   const addresses = new Map(options.peers.map(({ id, address }) => [id, address]));
   const realms = realmSource(host.parts, options.limits ?? {}, 'per-node', plan.limit);
@@ -295,16 +294,13 @@ async function start(
   });
   // Prefer the stored epoch: the mechanism that the cluster was bootstrapped with may no longer be installed.
   const latest = await storage.latest();
+  const isJoining = latest === null && options.joins === true;
   const identity = await identitySettingsOf(options, latest === null);
-  // `admit` skips the minimum size of a cluster if it gets null, which stands for an epoch that has already started.
   const isFounding = latest === null && identity.clusterFile.found === null;
   const first = latest?.genesis ?? firstEpoch({ ...options, machine }, isFounding && options.joins !== true);
   const { epoch, ledger } = first;
-  // The configured peers of a joining node may include the member that it replaces, so only the node itself is checked
-  // here. The migration that adds the node checks the size of the cluster.
-  if (latest === null && options.joins === true)
-    admit({ ...epoch, members: epoch.members.filter(({ id }) => id === self) }, null);
-  else admit(epoch, isFounding ? epoch.members.length : null);
+  // `admit` skips the minimum size of a cluster if it gets null, which stands for an epoch that has already started.
+  admit(isJoining ? aloneIn(epoch, self) : epoch, isFounding && !isJoining ? epoch.members.length : null);
   await claimForMachine(options.dataDir, machine, { isNew: latest === null });
   const opened = new DisposableStack();
   opened.defer(release);
@@ -333,7 +329,7 @@ async function start(
       plan,
       time: timeWithin(options.clockErrorMs ?? 100),
       random,
-      ...(witness === undefined ? {} : { onEvent: witness }),
+      onEvent: options.witness ?? (isApplication ? warnOfApplication : () => {}),
       autoRestart: true,
       reporting: { runtimeVersion: host.runtimeVersion, address: options.advertisedAddress ?? options.bindAddress },
       ...(options.patience === undefined ? {} : { retryPolicy: options.patience }),
@@ -350,8 +346,16 @@ async function start(
     if (isApplication) opened.use(followApplication(node, machine));
     await node.start();
     // The caller of a node that joins may be the one who adds it.
-    if (isApplication && (latest !== null || options.joins !== true)) await untilCurrent(node, !isFounding);
+    if (isApplication && !isJoining) await untilCurrent(node, !isFounding);
   });
+}
+
+/**
+ * Returns the epoch by which a joining node is admitted. Its configured peers may include the member that it replaces,
+ * so the size of the cluster is left to the migration that adds it.
+ */
+function aloneIn(epoch: Epoch, self: string): Epoch {
+  return { ...epoch, members: epoch.members.filter(({ id }) => id === self) };
 }
 
 /** Starts a node, or stops it again if that fails. */

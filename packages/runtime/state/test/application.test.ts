@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { toUtf8 } from '@hypersync/base';
 import { encodeWrite } from '@hypersync/kv-model';
 import { describe, expect, it } from 'vitest';
@@ -169,4 +170,17 @@ it('members that started from different checkpoints have the same digest of the 
   for (const digests of [early, late, other]) digests.add(toUtf8('c'), digests === other ? new Uint8Array() : null);
   expect([early.of(2, 3), late.of(1, 3)]).toEqual([late.of(2, 3), null]);
   expect(other.of(2, 3)).not.toBe(late.of(2, 3));
+});
+
+it.each([200_000, 20_000_000])('an insertion into a snapshot of %d bytes changes few of its chunks', async (length) => {
+  let state = hash('shake256', 'state', { outputLength: length, outputEncoding: 'buffer' });
+  const { application } = await guard(Object.assign(new Counter(), { snapshot: () => state }));
+  const chunks = async () => {
+    const all = await Array.fromAsync(application.chunks());
+    expect(Buffer.concat(all).equals(state)).toBe(true);
+    return new Set(all.map((chunk) => hash('sha256', chunk)));
+  };
+  const before = await chunks();
+  state = Buffer.concat([Buffer.from('new'), state]);
+  expect([...(await chunks())].filter((chunk) => !before.has(chunk)).length).toBeLessThan(before.size / 8);
 });

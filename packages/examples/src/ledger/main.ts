@@ -1,4 +1,4 @@
-/** @file Runs one member of the ledger: `node member.ts ROOT CONFIG [--with-fee]`. */
+/** @file Runs one member of the ledger: `node main.ts ROOT CONFIG [--with-fee]`. */
 import { once } from 'node:events';
 import { parseArgs } from 'node:util';
 import { anchor, createNode, openHost, serveNode } from '@hypersync/runtime/host';
@@ -6,7 +6,8 @@ import { Ledger, LedgerWithFee } from './ledger.ts';
 
 const { values, positionals } = parseArgs({ options: { 'with-fee': { type: 'boolean' } }, allowPositionals: true });
 const [root, configFile] = positionals;
-if (root === undefined || configFile === undefined) throw new Error("Pass an installation and a member's node.yaml.");
+if (root === undefined || configFile === undefined)
+  throw new TypeError("Pass an installation and a member's node.yaml.");
 
 const host = await openHost({ root, anchor });
 const prepared = createNode({ host, configFile });
