@@ -1,6 +1,7 @@
 import { appendFileSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FEATURE_VERSION, type Host } from '@hypersync/host';
+import { OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
 import { afterAll, beforeAll, describe, expect, it, type TestContext } from 'vitest';
 import { bytes, TestClient, tlsChannel } from '../../packages/runtime/etcd-api/test/client.ts';
 import { freePort } from '../../packages/runtime/network/src/index.ts';
@@ -134,8 +135,10 @@ describe.for(RELEASES)('the data that $version stored', (release) => {
       );
       await awaitRaise(cluster);
       await expectStateHash(cluster, release, `migrated-v${version}`);
-      const epoch = version < FEATURE_VERSION ? 3 : 2;
+      const epoch = version < OLDEST_SERVED_VERSION ? 3 : 2;
       expect(await (await cluster.get('n1', '/v1/cluster/mechanism')).json()).toMatchObject({ epoch });
+      const raised = await hypersync('feature-version', 'raise', '--yes', ...flags);
+      expect(raised).toMatchObject({ featureVersion: FEATURE_VERSION });
       await cluster.expectEntries(cluster.ids, MIGRATED_ENTRIES);
       if (version >= 2) {
         const { kv } = await cluster.client(cluster.ids);
