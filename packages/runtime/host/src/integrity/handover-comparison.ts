@@ -46,7 +46,7 @@ export class HandoverComparison {
   }
 
   /**
-   * Resolves to whether the member may go on with its genesis. A dispute among members that stay holds it back for as
+   * Resolves to whether the member may go on with its genesis. A dispute that would carry over holds it back for as
    * long as an absent member could decide that dispute.
    */
   async compare(member: EpochMember, next: Genesis, object: (verdict: Objection) => void): Promise<boolean> {
@@ -64,9 +64,12 @@ export class HandoverComparison {
       await this.#changes.until(() => isSettled() || isOver(), RETRY_MS);
       if (isOver() || (!isSettled() && performance.now() < patientUntil)) continue;
       const found = verdict();
-      if (!isObjection(found) || !stays(next.epoch, member.self)) return true;
-      object(found);
-      if (isSettled() || !carriesDispute(next.epoch, member.self, found.others)) return found.kind !== 'differs';
+      if (!isObjection(found)) return true;
+      const isStaying = stays(next.epoch, member.self);
+      if (isStaying) object(found);
+      const absent = member.peers.filter((peer) => this.#claims.get(peer)?.epoch !== own.epoch);
+      if (isSettled() || !carriesDispute(next.epoch, member.self, found.others, absent))
+        return found.kind !== 'differs' || !isStaying;
     }
     return false;
   }
@@ -87,9 +90,15 @@ export class HandoverComparison {
   }
 }
 
-/** Whether a member and one of its rivals both stay, so that an epoch would start from two states. */
-export function carriesDispute(next: Epoch, self: NodeId, rivals: readonly NodeId[]): boolean {
-  return stays(next, self) && rivals.some((id) => stays(next, id));
+/** Whether an epoch may start from two states: both sides stay, or an absent member does, who may take either side. */
+export function carriesDispute(
+  next: Epoch,
+  self: NodeId,
+  rivals: readonly NodeId[],
+  absent: readonly NodeId[],
+): boolean {
+  const isKept = (id: NodeId): boolean => stays(next, id);
+  return rivals.length > 0 && ((isKept(self) && rivals.some(isKept)) || absent.some(isKept));
 }
 
 const stays = ({ members }: Epoch, id: NodeId): boolean => members.some((member) => member.id === id);

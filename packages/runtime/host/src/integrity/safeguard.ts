@@ -1,4 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
 import { GEOMETRY } from '@hypersync/state';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
@@ -83,7 +84,9 @@ export class Safeguard {
   async requireOneState(next: Epoch): Promise<void> {
     await this.compareApplication();
     const { doubt } = this.#comparison;
-    if (!carriesDispute(next, this.#context.self, doubt.rivals)) return;
+    const { self, epochs } = this.#context;
+    const isAbsent = (peer: NodeId): boolean => !epochs().peers.some(({ id, connected }) => id === peer && connected);
+    if (!carriesDispute(next, self, doubt.rivals, currentMember(this.#context)?.peers.filter(isAbsent) ?? [])) return;
     throw new HyperSyncError(
       codes.migrationNotPossible,
       `${doubt.problem} Start the members that are down, or remove all members but those whose state you keep.`,
