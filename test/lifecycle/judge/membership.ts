@@ -65,6 +65,11 @@ export class Membership {
     return this.#clusterId !== null && !this.isDisaster && this.#haveAllBeenReady;
   }
 
+  /** Whether a rebuilt cluster has no ID yet. Its founders may still find the former cluster, and return to that. */
+  get isRebuilding(): boolean {
+    return this.rebuilds > 0 && this.#clusterId === null;
+  }
+
   isStray(name: string): boolean {
     return this.#strays.has(name);
   }

@@ -135,7 +135,7 @@ export class Reference {
   onEpoch(next: Epoch, previous: Epoch): void {
     const { tally } = this.#site;
     const ids = ({ members }: Epoch): string => members.map(({ id }) => id).join();
-    if (versionOf(next) < versionOf(previous))
+    if (versionOf(next) < versionOf(previous) && !this.#membership.isRebuilding)
       this.#site.fail('one-version', `epoch ${next.number} goes back to version ${versionOf(next)}`);
     if (versionOf(next) > versionOf(previous)) tally.mark('lives with a switch', 'of rules');
     if (next.featureVersion !== previous.featureVersion) tally.mark('lives with a switch', 'of feature version');
