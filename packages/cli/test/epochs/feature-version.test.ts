@@ -38,7 +38,7 @@ it.each([
   [{ CONSENSUS_STATE_REQUEST_SIZE: '11MiB' }, /CONSENSUS_STATE_REQUEST_SIZE.*1 MiB to 10 MiB/],
   [{ CONSENSUS_STATE_QUOTA: '9GiB' }, /CONSENSUS_STATE_QUOTA.*64 KiB to 8 GiB/],
   [{ CONSENSUS_STATE_QUOTA: '2 gigs' }, /CONSENSUS_STATE_QUOTA.*not a size/],
-  [{ CONSENSUS_FEATURE_VERSION: '6' }, /CONSENSUS_FEATURE_VERSION/],
+  [{ CONSENSUS_FEATURE_VERSION: '7' }, /CONSENSUS_FEATURE_VERSION/],
 ])('refuses the settings %j', async (settings, message) => {
   const space = new Workspace(hostWith('raft'));
   await space.certify(['a'], 'raft');
