@@ -10,7 +10,7 @@ import { runtimeCapabilities } from '@hypersync/manifest/builds';
 import type { Epoch } from '../epoch/epoch.ts';
 import { featureVersionOf } from '../epoch/old-rules.ts';
 import { formatOf } from '../epoch/format.ts';
-import { pluginFeatureVersion } from '../plugins/admission.ts';
+import { pluginFeatureVersion, sandboxedUpTo } from '../plugins/admission.ts';
 import type { Host } from '../plugins/host.ts';
 
 /**
@@ -31,7 +31,7 @@ export function requireFeatureSupport(host: Host, epoch: Epoch): void {
       `Plugin ${name} ${version} is too old for ${what}. Run hyper-install upgrade on this node's host.`,
       { hint: 'Install a newer version of the plugin, and start the node again.' },
     );
-  if (needed > runtimeCapabilities(host.manifest.runtime).featureVersion)
+  if (needed > sandboxedUpTo(runtimeCapabilities(host.manifest.runtime).featureVersion))
     throw new HyperSyncError(
       codes.invalidConfiguration,
       `The installation's runtime ${host.runtimeVersion} is too old for feature version ${needed}.`,

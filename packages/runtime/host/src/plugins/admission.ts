@@ -68,8 +68,14 @@ export function admitPlugin(verified: VerifiedPlugin, interfaceRange: string): A
 
 /** Returns the newest feature version at which a plugin can run, or infinity if it has no limit. */
 export function pluginFeatureVersion({ id, entry, descriptor }: AdmittedPlugin): number {
-  const declared = descriptor.capabilities.maxFeatureVersion ?? releasedPluginFeatureVersion(id, entry);
-  // The version that records applications changes nothing for a mechanism.
+  return sandboxedUpTo(descriptor.capabilities.maxFeatureVersion ?? releasedPluginFeatureVersion(id, entry));
+}
+
+/**
+ * Returns the newest feature version for a plugin or a sandbox that declares this one. The version that records
+ * applications changes nothing for either.
+ */
+export function sandboxedUpTo(declared: number): number {
   return declared === FEATURES.applicationRecords - 1 ? FEATURES.applicationRecords : declared;
 }
 
