@@ -90,9 +90,10 @@ it(
     for (const account of ACCOUNTS) await client.propose(account, JSON.stringify({ cents: 1e7 }));
     const transfer = async () => {
       const [from, to] = [ACCOUNTS[fees.length % 3]!, ACCOUNTS[(fees.length + 1) % 3]!];
-      await client.propose(from, JSON.stringify({ cents: 200, to }));
+      const { result } = await client.propose(from, JSON.stringify({ cents: 200, to }));
       const fee = Number((await client.read('bank')).value?.text()) - expected['bank']!;
       fees.push(fee);
+      expect(Number(result?.text())).toBe(expected[from]! - 200 - fee);
       expected = {
         ...expected,
         [from]: expected[from]! - 200 - fee,

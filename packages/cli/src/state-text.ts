@@ -26,7 +26,12 @@ export function damageLines(damage: readonly Finding[], repairs: number, style: 
     );
   if (repairs === 0) return lines;
   const times = repairs === 1 ? 'once' : `${repairs} times`;
-  return [...lines, style.yellow(`The node has repaired its data ${times} since it started. Check its disk.`)];
+  return [
+    ...lines,
+    style.yellow(
+      `The node has repaired its data ${times} since it started. Its log says whether to check its disk or the application's code.`,
+    ),
+  ];
 }
 
 /** A node that is cut off cannot tell whether the others have a quorum. */

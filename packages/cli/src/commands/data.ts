@@ -23,7 +23,7 @@ export async function put(context: Context, flags: PutFlags, [key, value]: reado
   const lease = flags.lease === undefined ? undefined : leaseIdOf(flags.lease, '--lease');
   const timeout = timeoutOf(flags);
   const expected = flags.ifAbsent === true || flags.expected === '' ? null : flags.expected;
-  const body = await withClient(context, flags, async (client) => {
+  const { result: body, answer } = await withClient(context, flags, async (client) => {
     const wanted = value === '-' ? await allOf(stdin(), LIMITS.storeRequestBytes, 'Standard input') : value;
     const attempt = (condition: Pick<Write['options'], 'expected'>): Promise<Outcome> => {
       const write = { key, value: wanted, options: { ...timeout, ...condition } };
@@ -34,11 +34,12 @@ export async function put(context: Context, flags: PutFlags, [key, value]: reado
     // key with `put KEY '' --expected ''`, which must still succeed only once.
     if (flags.expected === '' && wanted.length > 0 && !outcome.isWritten && outcome.current?.bytes.length === 0)
       outcome = await attempt({ expected: '' });
-    if (outcome.isWritten) return outcome.result;
+    if (outcome.isWritten) return outcome;
     throw flags.ifAbsent === true ? keyExists(key, outcome.current) : comparisonFailed(key, outcome.current);
   });
   const shown = value === '-' ? '(standard input)' : valueInLine(Buffer.from(value));
-  context.report.result(body, `decided: ${keyInLine(key)} = ${shown}`);
+  const answered = answer === undefined ? '' : `\nresult: ${valueInLine(Buffer.from(answer.bytes))}`;
+  context.report.result(body, `decided: ${keyInLine(key)} = ${shown}${answered}`);
   return 0;
 }
 
@@ -52,7 +53,7 @@ interface Write {
 type Current = Value | null | undefined;
 
 type Outcome =
-  | { readonly isWritten: true; readonly result: Result }
+  | { readonly isWritten: true; readonly result: Result; readonly answer?: Value | undefined }
   | { readonly isWritten: false; readonly current: Current };
 
 async function writePlain(client: Client, { key, value, options }: Write): Promise<Outcome> {
@@ -60,7 +61,8 @@ async function writePlain(client: Client, { key, value, options }: Write): Promi
   const { success, position, node } = written;
   if (!success) return { isWritten: false, current: written.current };
   const certificate = Buffer.from(written.certificate).toString('base64');
-  return { isWritten: true, result: { schemaVersion: 1, kind: 'proposal', key, position, certificate, node } };
+  const result = { schemaVersion: 1, kind: 'proposal', key, position, certificate, node } as const;
+  return { isWritten: true, result, answer: written.result };
 }
 
 async function writeLeased(client: Client, { key, value, options }: Write, lease: number): Promise<Outcome> {

@@ -139,8 +139,9 @@ export class Client implements AsyncDisposable {
     const common = checkCallOptions('propose', options, WRITE);
     const request = putRequest(key, value, options);
     const answer = await this.#dispatcher.write(request, common);
-    const { position, certificate, node, current } = answer;
-    const written = { success: tookEffect(request, answer), value, position, certificate, node };
+    const { position, certificate, node, current, result } = answer;
+    const own = options.expected === undefined && result !== null && { result: new Value(result) };
+    const written = { success: tookEffect(request, answer), value, position, certificate, node, ...own };
     return current === undefined ? written : { ...written, current: current && new Value(current) };
   }
 

@@ -148,6 +148,10 @@ const ASK_OTHERS =
 function remedyFor({ kind }: Unreadiness, running: Running): string {
   if (kind === 'stalled')
     return `Use another member meanwhile, and check the disk and the network of this one. It recovers without a restart when they do. ${ASK_OTHERS}`;
+  if (running.damage.some(({ kind }) => kind === 'dispute'))
+    return 'Start the members that are down. If all run, correct the code and restart every member, or restore a backup.';
+  if (running.damage.some(({ kind }) => kind === 'divergence'))
+    return 'Use another member meanwhile. This one takes the state of the majority by itself.';
   if (kind === 'waiting' && running.featureVersion < OLDEST_SERVED_VERSION)
     return 'Run this release on every member, and they continue by themselves. See "Older versions" in the manual.';
   if (isInProgress(running.upgrade) && running.upgrade?.isStuck === false)

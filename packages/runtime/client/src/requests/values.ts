@@ -29,6 +29,8 @@ export interface Written<T> {
    * `faulty`, which does not trust a single node, and from a node of version 0.1.
    */
   readonly current?: Value | null;
+  /** What `apply` has returned, if the cluster runs an application's state machine. */
+  readonly result?: Value;
   readonly position: Position;
   /**
    * Transferable proof of the decision, verified with `isDecided` from the mechanism's package. Empty if the mechanism

@@ -24,7 +24,9 @@ export function appliedEntriesOf(node: StoreHost): SavedState {
       codes.unsupportedOperation,
       `A key-value snapshot is not available with mechanism "${descriptor.id}" and this state machine.`,
       {
-        hint: 'Migrate to a total-order mechanism first. A custom state machine must also implement entries().',
+        hint: kind.hasLog
+          ? "Query the application's state machine with read(), or give it a method entries()."
+          : 'Migrate to a total-order mechanism first.',
       },
     );
   const position = { class: 'total-order', epoch: genesis.epoch.number, index: state.applied } as const;
