@@ -103,10 +103,10 @@ export function leaseOwnersIn({ leaseOwners = {} }: SnapshotHead): ReadonlyMap<n
 export const keysText = (count: number): string => (count === 1 ? '1 key' : `${count} keys`);
 
 /** Describes what a file holds, such as `2 keys`. */
-export function contentText({ application }: SnapshotHead, entries: number): string {
+export function contentText({ application, isInitial }: SnapshotHead, entries: number): string {
   if (application === undefined) return keysText(entries);
   const { name = 'an application', version } = application;
-  return `the state of ${plain(name)} at version ${version}`;
+  return `the ${isInitial === true ? 'initial ' : ''}state of ${plain(name)} at version ${version}`;
 }
 
 const PROGRESS_MS = 5000;

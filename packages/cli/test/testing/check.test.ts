@@ -122,8 +122,8 @@ it.each<[string, (machine: Totals) => object, number, string]>([
   [
     'chunks that are not restored',
     (machine) => ({ ...streams(machine), restoreChunks: async () => {} }),
-    1,
-    'a new object',
+    0,
+    'has not restored a snapshot',
   ],
   [
     'a version that cannot read the snapshot of the one before',

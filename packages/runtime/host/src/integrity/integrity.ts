@@ -4,6 +4,7 @@ import type { Checkpoint } from '@hypersync/state';
 import type { Finding } from '../epoch/node-event.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { NodeDeps, StateObserver } from '../runner/deps.ts';
+import { CheckpointRequests } from './checkpoint-requests.ts';
 import { ClusterChecker, type ClusterCheck } from './cluster-check.ts';
 import { Comparison } from './comparison.ts';
 import { currentCheckpoints, currentMember, isStateLoaded, pause, type IntegrityContext } from './context.ts';
@@ -49,6 +50,8 @@ export class Integrity {
   readonly #comparison: Comparison;
   readonly #checker: ClusterChecker;
   #isStarted = false;
+  /** @internal */
+  readonly checkpointRequests: CheckpointRequests;
   readonly safeguard: Safeguard;
   readonly observer: StateObserver;
 
@@ -62,7 +65,8 @@ export class Integrity {
     };
     this.#node = node;
     this.#context = context;
-    this.#repair = new Repair(context, () => this.#comparison.onDiscarded());
+    this.checkpointRequests = new CheckpointRequests(context, () => this.observer.isInDoubt());
+    this.#repair = new Repair(context, this.checkpointRequests, () => this.#comparison.onDiscarded());
     this.#scrubber = new Scrubber(context, node.storage);
     this.#comparison = new Comparison(context, digests, onDiverged);
     this.safeguard = new Safeguard(context, this.#comparison);
@@ -116,6 +120,7 @@ export class Integrity {
     this.#isStarted = true;
     this.#scrubber.start();
     void this.#comparison.run();
+    void this.checkpointRequests.run();
     void this.#releaseWhenIdle();
   }
 

@@ -1,18 +1,11 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
-import {
-  Application,
-  CHECKPOINT_REQUEST,
-  Store,
-  unrepairableError,
-  type Checkpoint,
-  type Damage,
-} from '@hypersync/state';
-import { outcomeOf } from '../driver/outcome-listener.ts';
+import { Application, Store, unrepairableError, type Checkpoint, type Damage } from '@hypersync/state';
 import { faultModelOf, majorityClaim } from '../epoch/fault-model.ts';
 import type { Finding } from '../epoch/node-event.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import type { Checkpointed } from '../runner/node-state.ts';
+import type { CheckpointRequests } from './checkpoint-requests.ts';
 import { headsAt } from './comparison.ts';
 import { currentCheckpoints, currentMember, isStateLoaded, pause, type IntegrityContext } from './context.ts';
 
@@ -38,6 +31,7 @@ const INDEX_FILE = `${STATE_FOLDER}index.sqlite`;
 export class Repair {
   readonly #onFailed = backgroundErrorHandler('Repairing the state');
   readonly #context: IntegrityContext;
+  readonly #requests: CheckpointRequests;
   readonly #onDiscarded: () => void;
   #running: Promise<void> | null = null;
   #retryMs = FIRST_RETRY_MS;
@@ -47,7 +41,8 @@ export class Repair {
   /** The diverged member that waits for the others to take a checkpoint. */
   #asking: EpochMember | null = null;
 
-  constructor(context: IntegrityContext, onDiscarded: () => void) {
+  constructor(context: IntegrityContext, requests: CheckpointRequests, onDiscarded: () => void) {
+    this.#requests = requests;
     this.#context = context;
     this.#onDiscarded = onDiscarded;
   }
@@ -93,7 +88,8 @@ export class Repair {
   }
 
   /** Has the members take a checkpoint. Resolves to the newest on which a majority agrees, or to null. */
-  async #requestCheckpoint({ driver, state, descriptor, genesis, deps }: EpochMember): Promise<Checkpoint | null> {
+  async #requestCheckpoint(member: EpochMember): Promise<Checkpoint | null> {
+    const { state, descriptor, genesis } = member;
     const { epochs, signal } = this.#context;
     const { logIndex } = state;
     const model = faultModelOf(descriptor, genesis.epoch);
@@ -105,9 +101,8 @@ export class Repair {
         .sort((a, b) => b.index - a.index)
         .find((one) => majorityClaim(model, headsAt(one, listed)) === one.head.hash);
     };
-    // Adding 1 avoids `NO_SESSION_ID`. The lists show the outcome.
-    const op = { kind: 'append', value: CHECKPOINT_REQUEST } as const;
-    void outcomeOf((listener) => driver.propose(listener, op, deps.seed() + 1, 1));
+    // The lists show the outcome.
+    this.#requests.ask(member);
     for (let waitedMs = 0; waitedMs < CHECKPOINT_MS && (newest()?.index ?? 0) <= logIndex; waitedMs += FIRST_RETRY_MS)
       if (!(await pause(FIRST_RETRY_MS, signal))) break;
     return newest() ?? null;

@@ -1,7 +1,6 @@
 import { codes, errorFrom, HyperSyncError, invariant } from '@hypersync/base';
 import type { Install } from '@hypersync/interface';
 import {
-  Application,
   decodeCheckpoint,
   encodeCheckpoint,
   type Checkpoint,
@@ -50,6 +49,10 @@ export class CheckpointSnapshots implements Snapshots {
   #last: (() => Promise<Checkpoint>) | null = null;
   #decisions = 0;
   #bytes = 0;
+  /** When the first of these decisions was applied. */
+  #unsavedSince = 0;
+  /** How long this node has needed for its last checkpoint, in ms. */
+  costMs = 0;
 
   /**
    * @param start The checkpoint at which the state is, or for which it waits if it `isLoading`. Null if there is none.
@@ -59,6 +62,11 @@ export class CheckpointSnapshots implements Snapshots {
     this.#deps = deps;
     if (member.state.isLoading) this.#missing = start;
     else if (start !== null) this.#last = async () => start;
+  }
+
+  /** The age of the oldest decision that no checkpoint includes, in ms; null if there is none. */
+  get unsavedMs(): number | null {
+    return this.#decisions === 0 ? null : performance.now() - this.#unsavedSince;
   }
 
   prepare(install: Install | null, signal: AbortSignal): Promise<void> | null {
@@ -81,13 +89,13 @@ export class CheckpointSnapshots implements Snapshots {
     const { decisions, bytes } = machine.interval;
     const isLimitReached = this.#decisions + writes >= decisions || this.#bytes + value.length >= bytes;
     const { state } = this.#member;
-    const isRequested = state.machine instanceof Application && state.machine.asksForCheckpoint(value);
-    return state.complete && (isLimitReached || machine.isCheckpointDue || isRequested);
+    return state.complete && (isLimitReached || machine.isCheckpointDue || state.asksForCheckpoint(value));
   }
 
   applied(_index: number, value: Uint8Array, writes: number): void {
     if (!this.#member.state.complete) return;
     const isDue = this.isCheckpointDue(value, writes);
+    if (this.#decisions === 0) this.#unsavedSince = performance.now();
     this.#decisions += writes;
     this.#bytes += value.length;
     if (isDue) this.#take().then(this.#compact).catch(this.#fail);
@@ -120,10 +128,11 @@ export class CheckpointSnapshots implements Snapshots {
     const { state, genesis } = this.#member;
     const { log, machine } = this.#deps;
     const position = { epoch: genesis.epoch.number, index: state.logIndex };
+    const began = performance.now();
     const [dedup, capture] = [state.encodeDedupTable(), machine.capture()];
     const write = (): Promise<Checkpoint> => {
       const { durable, settled } = log.write(position, dedup, capture);
-      settled.catch(this.#fail);
+      settled.then(() => (this.costMs = performance.now() - began), this.#fail);
       return durable;
     };
     const durable = write();

@@ -414,6 +414,8 @@ export class EpochMember {
     const prepared = this.#isSliced ? this.snapshots.prepare(null, signal) : null;
     if (prepared !== null) yield prepared;
     const packed = state.isPacking ? unpackWrites(entry) : null;
+    // A request for a checkpoint is no decision, so that an application sees neither it nor a gap.
+    const writes = packed ?? (state.asksForCheckpoint(entry.value) ? [] : [entry]);
     // The certificate of a packed entry proves the whole entry, and cannot be verified with one of its writes.
     const certificate = packed === null ? entry.certificate : NO_CERTIFICATE;
     this.#keepCertificate(index, certificate);
@@ -423,7 +425,7 @@ export class EpochMember {
     };
     const finish = (): Work | null => this.#prepareCheckpoint(entry.value, packed?.length ?? 1);
     try {
-      yield* state.applyInSteps({ index, proposer, writes: packed ?? [entry], decided, finish });
+      yield* state.applyInSteps({ index, proposer, writes, decided, finish });
     } catch (cause) {
       if (cause instanceof InvariantError || isHyperSyncError(cause)) throw cause;
       const message = `Node "${this.self}" cannot apply decision ${index}: ${(cause as Error).message}.`;

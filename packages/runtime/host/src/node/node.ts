@@ -205,9 +205,10 @@ export class Node {
     if (!this.isInOldEpoch) this.upgrades?.requireIdle();
     await this.epochChecks.run(epoch, coordinator);
     // A restore gives all members one state, whatever they have now.
-    if (!this.isMember || backupToRestore(this.epoch, epoch) === null)
-      await this.integrity.safeguard.requireOneState(epoch);
+    const continues = !this.isMember || backupToRestore(this.epoch, epoch) === null;
+    if (continues) await this.integrity.safeguard.requireOneState(epoch);
     await this.#epochs.preflight(epoch);
+    if (continues) this.#epochs.rehearse(epoch);
     if (this.isMember) await checkRestore(epoch, coordinator, this.#epochs, machine);
   }
 
@@ -568,6 +569,7 @@ export class Node {
   async stop(options: { readonly drainMs?: number } = {}): Promise<void> {
     checkOptions('node.stop', options, { drainMs: 'nonnegative?' } satisfies OptionRules<typeof options>);
     const drainMs = options.drainMs ?? 1000;
+    if (drainMs > 0) await this.integrity.checkpointRequests.saveWithin(drainMs);
     if (drainMs > 0 && this.isMember) await drain(this, drainMs);
     this.#housekeeping.stop();
     this.#governor.stop();

@@ -297,6 +297,18 @@ export class EpochManager {
     return this.health.trackPreflight(epoch, preflight(epoch, this.#member, this.#deps, this.#preloader, bound));
   }
 
+  /** Has a running member's application try the rules of the next epoch. If that harms its state, it restarts. */
+  rehearse(next: Epoch): void {
+    const member = this.#member;
+    if (member?.kind.hasLog !== true || !member.state.complete || member.sealed || this.state.needsReload) return;
+    try {
+      this.state.rehearse(next);
+    } catch (thrown) {
+      if (this.state.needsReload) member.driver.fail(errorFrom(thrown));
+      throw thrown;
+    }
+  }
+
   /** Loads the mechanism of an epoch that needs no preflight checks. */
   preload(member: EpochMember, next: Epoch): Promise<void> {
     return this.#preloader.preload(member.deps.plugin, next, { keepsLog: canContinueWith(member, next) });

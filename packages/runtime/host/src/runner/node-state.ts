@@ -146,6 +146,12 @@ export class NodeState {
     requireApplication(applicationOf(epoch, machine), machine);
   }
 
+  /** @throws HS-2064 if the next epoch has new rules, and the application could not start it from its snapshot. */
+  rehearse(next: Epoch): void {
+    const [given, rules] = [this.#given, this.#rulesOf(next)];
+    if (given instanceof Application && rules.hasKeys && !isDeepStrictEqual(rules, given.rules)) given.rehearse(rules);
+  }
+
   /** Returns the state with which a member starts or resumes an epoch. No other member may be applying decisions. */
   async enter(
     genesis: Genesis,

@@ -93,7 +93,7 @@ export async function checkRestore(
 ): Promise<void> {
   const backup = next.number === member.genesis.epoch.number + 1 ? backupToRestore(member.genesis.epoch, next) : null;
   if (backup === null) return;
-  if (backup.hasEntries === true) requireRestorable(null, machine);
+  requireRestorable(backup.form ?? null, machine);
   if (checkpointed?.backups == null || !member.kind.hasLog)
     throw new HyperSyncError(codes.restoreFailed, 'It keeps no state of an application.');
   if (coordinator === member.self || spreadsBackup(member, coordinator))
@@ -175,7 +175,7 @@ export async function tryBackup(
   return { isRestored: true, checkpoint: trial, replaced };
 }
 
-/** Gives a backup to the state machine, and returns the state that results. */
+/** Gives a backup to the state machine, and returns the state that results, in the form of the next epoch. */
 async function loadBackup(
   machine: Application,
   { version, streams, restored }: RestoringRecord,
@@ -183,12 +183,16 @@ async function loadBackup(
   blobs: readonly BlobRef[],
 ): Promise<Capture> {
   const rules = { version, streams: streams === true, hasKeys: true };
-  if (restored.hasEntries !== true) {
-    await machine.open(chunksOf(store, blobs), rules);
-    // The backup's own chunks are the same on all members, even if the application's snapshots are not.
-    return { meta: new Uint8Array(), persist: async () => blobs, settle: async () => {} };
+  const { form } = restored;
+  requireRestorable(form ?? null, machine.own);
+  if (form === undefined) {
+    machine.load!(blobs.flatMap((ref) => readEntries(new AbiReader(readVerified(store, ref), true))));
+  } else {
+    await machine.open(chunksOf(store, blobs), {
+      version: form.version,
+      streams: form.streams === true,
+      hasKeys: true,
+    });
   }
-  if (machine.load === undefined) throw new HyperSyncError(codes.applicationFailed, 'The application has no load().');
-  machine.load(blobs.flatMap((ref) => readEntries(new AbiReader(readVerified(store, ref), true))));
   return captureApplication(machine, rules);
 }

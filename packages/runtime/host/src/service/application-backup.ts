@@ -32,7 +32,7 @@ export async function startApplicationBackup(
   const machine = runningApplication(node);
   if (machine === null || !node.member.state.complete) throw replacedError(node);
 
-  // Nothing is awaited here, so the position, the operations and the chunks belong together.
+  // The position, the operations and the chunks belong together, because all are taken before the next await.
   const { epoch, member } = node;
   const { generation } = machine;
   const chunks = machine.chunks();
@@ -45,8 +45,10 @@ export async function startApplicationBackup(
     security: securityToSave(node),
     credentials: epoch.credentials,
   };
+  const operations = member.state.encodeOperations();
+  const initial = (await machine.isInitial()) && { isInitial: true as const };
   const writer = new SnapshotWriter();
-  const header = writer.applicationHeader(head, applicationOf(epoch, machine.own)!, member.state.encodeOperations());
+  const header = writer.applicationHeader({ ...head, ...initial }, applicationOf(epoch, machine.own)!, operations);
 
   const { safeguard } = node.integrity;
   const requireTrusted = (): void => {

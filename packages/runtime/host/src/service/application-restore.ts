@@ -123,15 +123,16 @@ function isRestored({ epoch }: Node, { restored }: UploadedBackup): boolean {
 }
 
 /** @throws HS-2405 if another restore has come first. */
-function targetOf({ epoch }: Node, { head, restored }: UploadedBackup): MigrationTarget {
+function targetOf({ epoch }: Node, { restored }: UploadedBackup): MigrationTarget {
   const current = epoch.application!;
   if ((current.restored?.count ?? 0) >= restored.count)
     throw new HyperSyncError(codes.restoreFailed, 'Another backup has been restored since this upload began.', {
       details: { retryable: false },
     });
-  const { version, streams } = head.application ?? current;
-  const name = current.name !== undefined && { name: current.name };
-  return { mechanism: epoch.mechanism, application: { ...name, version, ...(streams && { streams }), restored } };
+  // No command runs under older rules than before, so the members convert an older backup.
+  const version = Math.max(current.version, restored.form?.version ?? 1);
+  const streams = restored.form?.streams && { streams: restored.form.streams };
+  return { mechanism: epoch.mechanism, application: { ...current, version, ...streams, restored } };
 }
 
 async function prepare(node: Node, { restored: { hash, size } }: UploadedBackup): Promise<void> {

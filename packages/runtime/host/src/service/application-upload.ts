@@ -77,7 +77,8 @@ export class ApplicationUpload {
     const isForeign = head.operations !== undefined && head.cluster !== this.#node.clusterId;
     const dedup = isForeign ? this.#checkedOperations(Buffer.from(head.operations, 'base64')) : new Uint8Array();
     const ref = await this.#backups.add(this.#name, encodeHead({ dedup, meta: new Uint8Array(), blobs: this.#blobs }));
-    const form = head.application === undefined && { hasEntries: true as const };
+    const saved = head.application;
+    const form = saved && { form: { version: saved.version, ...(saved.streams && { streams: saved.streams }) } };
     return { head, entries: reader.entries, restored: { ...ref, count: this.#count, ...form } };
   }
 

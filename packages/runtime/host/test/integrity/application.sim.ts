@@ -47,7 +47,7 @@ function withSums(options: Partial<WorldOptions>, scenario: (application: Applic
     code[id]?.(sum);
     return sum;
   };
-  // No checkpoint is due by itself, unless the options bring a geometry.
+  // No checkpoint is due by the number of commands, unless the options bring a geometry.
   const { geometry: _small, ...cluster } = checkedCluster('raft', 'pbft');
   const all = { ...cluster, nodes: THREE, machine, ...options };
   return inWorld(all, (world) => {
@@ -209,7 +209,68 @@ describe.each(['raft', 'pbft'])('new rules under %s', (mechanism) => {
       for (const id of nodes.toReversed()) await deploy(id, 2);
       expect(await sums()).toEqual(['39', '39', '39', '39']);
     }));
+
+  it.each([
+    ['throws', () => JSON.parse('{') as number],
+    ['loses the state', () => 0],
+  ])('wait while their restore %s, and the cluster serves under the old ones', (_, restored) =>
+    withSums({ mechanisms: [mechanism], nodes }, async ({ world, code, add, sums }) => {
+      const failures: string[] = [];
+      world.onEvent = (event) => void (event.type === 'migration-failed' && failures.push(event.error.message));
+      await add('a', 100);
+      for (const id of nodes) {
+        code[id] = (machine) => {
+          const restore = machine.restore.bind(machine);
+          machine.ruleVersions = [1, 2];
+          machine.restore = (bytes, rules) =>
+            rules.version === 1 ? restore(bytes, rules) : (machine.sum = restored());
+        };
+        await world.restart(id);
+        await sums();
+      }
+      await sleep(20_000);
+      expect(failures[0]).toContain("The application's restore()");
+      expect(await add('a', 10)).toBe('110');
+      for (const id of nodes) {
+        code[id] = (machine) => (machine.ruleVersions = [1, 2]);
+        await world.restart(id);
+      }
+      await eventually(() => versionsAt(world).every((version) => version === 2), 100_000);
+      expect(await sums()).toEqual(['110', '110', '110', '110']);
+    }),
+  );
+
+  it.each(['crash a while later', 'stop at once'])(
+    'that lack a version change no old command if all members %s',
+    (end) =>
+      withSums({ mechanisms: [mechanism], nodes }, async ({ world, code, add, sums }) => {
+        await add('a', 100);
+        if (end === 'stop at once') await sums().then(() => Promise.all(nodes.map((id) => world.node(id).stop())));
+        else await sleep(6000);
+        for (const id of nodes) world.kill(id);
+        for (const id of nodes) {
+          code[id] = (machine) => (machine.mistake = () => void machine.sum--);
+          await world.restart(id);
+        }
+        expect(await sums()).toEqual(['100', '100', '100', '100']);
+        expect((await world.node('a').propose('1', PATIENT)).position).toMatchObject({ index: 2 });
+      }),
+  );
 });
+
+it('members whose restore loses the state serve nothing, even if they agree', () =>
+  withSums({}, async ({ world, code, add, sums }) => {
+    await add('a', 100);
+    await sleep(6000);
+    for (const id of THREE) world.kill(id);
+    for (const id of THREE) {
+      code[id] = (machine) => (machine.restore = () => {});
+      await expect(world.restart(id)).rejects.toMatchObject({ code: 'HS-2064' });
+      delete code[id];
+    }
+    for (const id of THREE) await world.restart(id);
+    expect(await sums()).toEqual(['100', '100', '100']);
+  }));
 
 it('feature version 5 refuses keys and new rules, and both work once it is raised', () =>
   withSums({ featureVersion: 5 }, async ({ world, code, add, sums }) => {

@@ -68,7 +68,7 @@ class LoadingSum extends Sum {
 
 /** Saves backups that `Sum` rejects. */
 class UnreadableSum extends Sum {
-  override snapshot = (): Uint8Array => toUtf8('9 666');
+  override snapshot = (): Uint8Array => toUtf8(`9 ${this.sum}`);
   override restore = (): void => {};
 }
 
@@ -130,14 +130,15 @@ it.each([
 it('a Byzantine cluster restores only if enough members are asked', () =>
   inCluster({ mechanisms: ['pbft'], nodes: FOUR_NODES }, async ({ members }) => {
     const [n1, n2] = members;
+    await add(n1, 1);
     await n1.cli('snapshot save saved');
     await add(n1, 5);
     await expect(n1.cli(`snapshot restore saved --api ${n1.api}`)).rejects.toThrow('--partial');
     await expect(n1.cli(`snapshot restore saved --clients ${n1.clientAddress}`)).rejects.toThrow('2 members must');
     await expect(n1.cli('snapshot restore saved --partial')).rejects.toThrow('at least 2 members');
-    await expectSum(members, 5);
+    await expectSum(members, 6);
     await Promise.all([n1, n2].map((member) => member.cli('snapshot restore saved --partial')));
-    await expectSum(members, 0);
+    await expectSum(members, 1);
   }));
 
 it('a restore survives a power cut of all members after the stop sign', () =>
@@ -194,13 +195,13 @@ it('a new cluster does not repeat a write that the backup includes', async () =>
   });
 });
 
-it("a restore starts with the backup's version, if every member has it, and the cluster rises again", async () => {
+it('a backup of older rules is converted, if every member can read it', async () => {
   const saved = await backupOf({});
   const versions: Record<string, number[]> = { n1: [1, 2], n2: [1, 2], n3: [2] };
   await inCluster({ machine: (id) => new StreamingSum({ versions: versions[id]! }) }, async (cluster) => {
     const [n1, , n3] = cluster.members;
     cluster.write('saved', saved);
-    await expect(n1.cli('snapshot restore saved')).rejects.toThrow(/Node \\"n3\\"[^]*version of the rules/);
+    await expect(n1.cli('snapshot restore saved')).rejects.toThrow(/Node \\"n3\\"[^]*version 1 of the/);
     await expect(n3.cli('snapshot restore saved')).rejects.toThrow('has 1 in ruleVersions');
     await expectSum(cluster.members, 0);
     versions['n3'] = [1, 2];
@@ -209,11 +210,26 @@ it("a restore starts with the backup's version, if every member has it, and the 
     await n3.untilConnected();
     for (let restores = 0; restores < 2; restores++) {
       await n1.cli('snapshot restore saved');
-      expect(n1.node.epoch.application).toMatchObject({ version: 1 });
-      await eventually(() => expect(n1.node.epoch.application).toMatchObject({ version: 2, streams: true }));
+      expect(n1.node.epoch.application).toMatchObject({ version: 2, streams: true });
       await expectSum(cluster.members, 100);
       await add(n1, 1);
     }
+  });
+});
+
+it('the initial state neither replaces a backup nor is restored, unless that is forced', async () => {
+  const saved = await backupOf({});
+  await inCluster({}, async (cluster) => {
+    const [n1] = cluster.members;
+    expect(await n1.cli('snapshot save empty')).toMatchObject({ entries: 0 });
+    cluster.write('saved', saved);
+    await n1.cli('snapshot restore saved');
+    await expect(n1.cli('snapshot restore empty')).rejects.toThrow('HS-2947');
+    await expectSum(cluster.members, 100);
+    await n1.cli('snapshot save full');
+    await n1.cli('snapshot restore empty --force');
+    await expectSum(cluster.members, 0);
+    await expect(n1.cli('snapshot save full')).rejects.toThrow('It was not replaced');
   });
 });
 

@@ -25,9 +25,11 @@ export interface RestoredBackup {
   readonly size: number;
   /** The number of the restore. The epoch in which it rises starts from the backup. */
   readonly count: number;
-  /** Present if the backup has keys for `load`, instead of a snapshot. */
-  readonly hasEntries?: true;
+  /** The form of its snapshot. It is absent if the backup has keys for `load` instead. */
+  readonly form?: SnapshotForm;
 }
+
+type SnapshotForm = Pick<ApplicationRecord, 'version' | 'streams'>;
 
 /** What one member's code offers. */
 export interface ApplicationBuild {
@@ -50,7 +52,7 @@ export const isApplicationRecord: (value: unknown) => value is ApplicationRecord
       hash: (value): value is string => typeof value === 'string' && /^[0-9a-f]{64}$/.test(value),
       size: isVersion,
       count: isVersion,
-      hasEntries: COMMON.streams,
+      form: optional(record<SnapshotForm>({ version: isVersion, streams: COMMON.streams })),
     }),
   ),
 });
@@ -136,7 +138,7 @@ export function requireApplication(wanted: ApplicationRecord | null, machine: St
  * @param saved Null for a backup that has the result of `entries`.
  * @throws HS-2065 if it cannot.
  */
-export function requireRestorable(saved: ApplicationRecord | null, machine: StateMachine): void {
+export function requireRestorable(saved: SnapshotForm | null, machine: StateMachine): void {
   const refusal = (problem: string, remedy: string): HyperSyncError =>
     new HyperSyncError(codes.applicationMismatch, `${problem} Nothing was restored.`, {
       hint: `Deploy code that has ${remedy} to every member, and restore again.`,

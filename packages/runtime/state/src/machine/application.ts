@@ -1,3 +1,4 @@
+import { createHash, type Hash } from 'node:crypto';
 import { inspect } from 'node:util';
 import { isNativeError, isPromise, isUint8Array } from 'node:util/types';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
@@ -129,10 +130,59 @@ export class Application implements Machine {
     });
   }
 
-  /** Replaces the state with what `chunks` has returned under these rules. Errors of the source pass unchanged. */
+  /** Whether the present state is the one that the object had before any node used it. */
+  async isInitial(): Promise<boolean> {
+    const first = Buffer.concat(firstSnapshots.get(this.own)!.chunks);
+    let at = 0;
+    for await (const chunk of this.chunks()) if (!first.subarray(at, (at += chunk.length)).equals(chunk)) return false;
+    return at === first.length;
+  }
+
+  /**
+   * Replaces the state with what `chunks` has returned under these rules, and checks that it gives that snapshot again.
+   * A comparison would miss a part that all members lose alike. Errors of the source pass unchanged.
+   */
   async open(chunks: Chunks, rules: ApplicationRules = this.#rules): Promise<void> {
     this.#condition = 'restoring';
     this.generation++;
+    const given = createHash('sha256');
+    if (rules.streams) await this.#restoreChunks(hashing(chunks, given), rules);
+    else this.restore(Buffer.concat(await Array.fromAsync(hashing(chunks, given))), rules);
+    // The applications of feature version 5 had no way to declare a new form of their snapshots.
+    if (!rules.hasKeys) return;
+    const taken = createHash('sha256');
+    try {
+      const again = hashing(this.chunks(rules), taken);
+      this.#condition = 'restoring';
+      for await (const _ of again);
+      if (!taken.digest().equals(given.digest())) throw roundTripFailure(rules);
+      this.#condition = 'usable';
+    } catch (thrown) {
+      this.invalidate();
+      throw thrown;
+    }
+  }
+
+  /**
+   * Tries the snapshot with which the next epoch would start, and returns to the present state. A streamed snapshot
+   * cannot be tried, because commands would arrive in between.
+   */
+  rehearse(next: ApplicationRules): void {
+    if (this.#rules.streams || next.streams) return;
+    const [present, converted] = [this.snapshot(), this.snapshot(next)];
+    const roundTrip = (snapshot: Uint8Array, rules: ApplicationRules): void => {
+      this.restore(snapshot, rules);
+      this.#condition = Buffer.compare(this.snapshot(rules), snapshot) === 0 ? 'usable' : 'broken';
+      if (this.isBroken) throw roundTripFailure(rules);
+    };
+    try {
+      roundTrip(converted, next);
+    } finally {
+      roundTrip(present, this.#rules);
+    }
+  }
+
+  async #restoreChunks(chunks: Chunks, { version }: ApplicationRules): Promise<void> {
     let unread: unknown = null;
     const lend = async function* (): AsyncGenerator<Uint8Array> {
       try {
@@ -142,14 +192,13 @@ export class Application implements Machine {
       }
     };
     try {
-      if (!rules.streams) return this.restore(Buffer.concat(await Array.fromAsync(chunks)), rules);
-      await this.own.restoreChunks!(lend(), { version: rules.version });
-      // The application may have caught the error, and gone on with part of the state.
-      if (unread !== null) throw unread;
-      this.#condition = 'usable';
+      await this.own.restoreChunks!(lend(), { version });
     } catch (cause) {
-      throw unread ?? (rules.streams ? failure('restoreChunks() failed', cause) : cause);
+      throw unread ?? failure('restoreChunks() failed', cause);
     }
+    // The application may have caught the error, and gone on with part of the state.
+    if (unread !== null) throw unread;
+    this.#condition = 'usable';
   }
 
   #decode(value: Uint8Array): ReturnType<typeof decodeApplicationCommand> {
@@ -201,6 +250,21 @@ function failure(what: string, cause: unknown, hint?: string): HyperSyncError {
     cause,
     ...(hint !== undefined && { hint }),
   });
+}
+
+function roundTripFailure({ version, streams }: ApplicationRules): HyperSyncError {
+  const [restore, snapshot] = streams ? ['restoreChunks', 'snapshotChunks'] : ['restore', 'snapshot'];
+  const message = `The application's ${restore}() has not restored a snapshot of version ${version}: ${snapshot}() then returns other bytes.`;
+  return new HyperSyncError(codes.applicationFailed, message, {
+    hint: `Make ${restore}() replace the whole state, in the same order. To change the form of the snapshot, add a version to ruleVersions. No data is lost.`,
+  });
+}
+
+async function* hashing(chunks: Chunks, hash: Hash): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    hash.update(chunk);
+    yield chunk;
+  }
 }
 
 function awaitless<T>(result: T): T {

@@ -225,6 +225,11 @@ export class ReplicatedState {
     yield* finish?.() ?? [];
   }
 
+  /** Whether a log entry only makes the members take a checkpoint of an application's state. */
+  asksForCheckpoint(value: Uint8Array): boolean {
+    return this.machine instanceof Application && this.machine.asksForCheckpoint(value);
+  }
+
   /** Remembers a result, and returns whether its write took effect. */
   #record({ session, sequence }: PackedWrite, result: OperationResult, now: number): boolean {
     this.#dedup.record(session, sequence, result, now);

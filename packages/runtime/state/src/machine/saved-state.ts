@@ -35,6 +35,8 @@ export interface SnapshotHead extends Omit<SavedState, 'entries'> {
   readonly cluster?: string | undefined;
   /** Present if the file has the snapshot of this application. Each entry is then a chunk, as its only value. */
   readonly application?: ApplicationRecord;
+  /** Present if that snapshot is the one from before the first command. */
+  readonly isInitial?: true;
   /** The recent operations that an application's snapshot includes, as a deduplication table in base64. */
   readonly operations?: string;
   /** The revision of the built-in store. Absent, like the fields below, if the cluster had no revisions. */
@@ -160,8 +162,9 @@ export class SnapshotReader {
     this.#source = source;
   }
 
+  /** The number of entries so far. An application's initial state counts as none, like a store without keys. */
   get entries(): number {
-    return this.#entries;
+    return this.#head?.isInitial === true ? 0 : this.#entries;
   }
 
   /** Whether the trailer has been read. */
