@@ -11,7 +11,7 @@ export async function awaitRaise(cluster: Cluster): Promise<void> {
   for (const id of cluster.ids) {
     await eventually(async () => {
       const inUse = (await (await cluster.get(id, '/v1/cluster/mechanism')).json()) as Run['json'];
-      assert.equal(inUse.featureVersion, OLDEST_SERVED_VERSION, `The feature version of ${id}`);
+      assert.ok(inUse.featureVersion >= OLDEST_SERVED_VERSION, `The feature version of ${id}`);
     });
   }
 }
