@@ -84,7 +84,9 @@ export class DisasterRecovery {
     const { membership, ledger } = this.#judge;
     const canRecover = (name: string): boolean => {
       const epoch = site.world.host(name).directory.latest?.genesis.epoch;
-      const isSound = membership.members.includes(name) && membership.isIntact(name);
+      // A node whose code lacks the version of the rules refuses to recover, as it refuses to start.
+      const hasCode = !this.#judge.reference.lacks(name, epoch?.application?.version ?? 1);
+      const isSound = membership.members.includes(name) && membership.isIntact(name) && hasCode;
       return isSound && epoch?.number === membership.latest.number && ['raft', 'paxos'].includes(epoch.mechanism);
     };
     if (!survivors.every(canRecover) || new Set(survivors).size < survivors.length) return 'skipped: no sound survivor';
