@@ -62,7 +62,8 @@ async function writePlain(client: Client, { key, value, options }: Write): Promi
   if (!success) return { isWritten: false, current: written.current };
   const certificate = Buffer.from(written.certificate).toString('base64');
   const result = { schemaVersion: 1, kind: 'proposal', key, position, certificate, node } as const;
-  return { isWritten: true, result, answer: written.result };
+  const answer = written.result;
+  return { isWritten: true, result: { ...result, ...(answer && { result: answer.toJSON() }) }, answer };
 }
 
 async function writeLeased(client: Client, { key, value, options }: Write, lease: number): Promise<Outcome> {

@@ -53,7 +53,11 @@ export function requireConsent({ allowWeaker }: ConsentFlags, losses: readonly s
 /** @throws HS-2947 for a file without keys, which a cluster that has lost its data saves, unless `--force` takes it. */
 export function refuseEmpty({ name }: SnapshotInput, entries: number, { force }: ConsentFlags): void {
   if (entries > 0 || force === true) return;
-  throw new HyperSyncError(codes.restoreNeedsConsent, `${name} holds no keys. Nothing was restored.`, {
-    hint: 'Name an earlier backup. To restore the empty state, which with --exact deletes every key, pass --force.',
-  });
+  throw new HyperSyncError(
+    codes.restoreNeedsConsent,
+    `${name} holds no keys, or an application's initial state. Nothing was restored.`,
+    {
+      hint: 'Name an earlier backup. To restore the empty state, which with --exact deletes every key, pass --force.',
+    },
+  );
 }

@@ -82,5 +82,5 @@ export function warnOfApplication(event: NodeEvent): void {
   if (event.type !== 'node-failed' && event.type !== 'migration-failed') return;
   const { code, message, hint, cause } = event.error;
   if (event.type === 'migration-failed' || code === codes.applicationMismatch) warn(`${code}: ${message} ${hint}`);
-  else if (code === codes.applicationFailed) warn(`${code}: ${message}`, inspect(cause));
+  else if (code === codes.applicationFailed) warn(`${code}: ${message}`, cause === undefined ? hint : inspect(cause));
 }

@@ -1,6 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Lane, NodeId } from '@hypersync/interface';
 import { NOT_CONNECTED_YET, type PeerState } from '@hypersync/network';
+import { Application } from '@hypersync/state';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import { FEATURE_VERSION, type Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
@@ -179,7 +180,7 @@ export class HealthMonitor {
       isAsking,
       leaderHasQuorum,
       members,
-      hindrance: this.oldEpochProblem ?? this.#deps.dispute?.() ?? null,
+      hindrance: this.oldEpochProblem ?? this.#deps.dispute?.() ?? restoringProblem(node.member),
     });
   }
 
@@ -321,3 +322,9 @@ function fetchingProblem({ state, isCatchingUp, awaitedPeers }: EpochMember): st
 }
 
 const nameOf = ({ number, mechanism }: Epoch): string => `${number} ${mechanism}`;
+
+/** Returns why a member's requests wait for its application, or null. */
+function restoringProblem({ self, state: { machine } }: EpochMember): string | null {
+  const isRestoring = machine instanceof Application && machine.isRestoring;
+  return isRestoring ? `Node "${self}" waits for the application to restore a snapshot.` : null;
+}

@@ -16,7 +16,6 @@ import {
   type ApplicationRecord,
   type BlobRef,
   type BlobStore,
-  type Capture,
   type Checkpoint,
   type RestoredBackup,
   type SnapshotHead,
@@ -152,8 +151,17 @@ export async function tryBackup(
   };
 
   const { dedup, blobs } = backups.headOf(restored);
-  const trial = await loadBackup(machine, next, log.blobs, blobs)
-    .then((capture) => log.stage(position, state.encodeOperations(dedup.length === 0 ? null : dedup), capture))
+  const rules = { version: next.version, streams: next.streams === true, hasKeys: true };
+  const attempt = async (): Promise<Checkpoint> => {
+    await loadBackup(machine, restored, log.blobs, blobs);
+    const operations = state.encodeOperations(dedup.length === 0 ? null : dedup);
+    const staged = await log.stage(position, operations, captureApplication(machine, rules));
+    // The next epoch starts from this form, so the application must be able to read it too.
+    const isConverted = restored.form?.version !== next.version || restored.form.streams !== next.streams;
+    if (isConverted) await machine.open(chunksOf(log.blobs, log.headOf(staged).blobs), rules);
+    return staged;
+  };
+  const trial = await attempt()
     .catch((thrown: unknown) => (isApplicationFault(thrown) ? thrown : Promise.reject(thrown)))
     .finally(() => machine.invalidate());
   const own = isApplicationFault(trial) ? 'rejected' : 'restored';
@@ -175,24 +183,20 @@ export async function tryBackup(
   return { isRestored: true, checkpoint: trial, replaced };
 }
 
-/** Gives a backup to the state machine, and returns the state that results, in the form of the next epoch. */
+/** Gives a backup to the state machine, in the form in which it was saved. */
 async function loadBackup(
   machine: Application,
-  { version, streams, restored }: RestoringRecord,
+  { form }: RestoredBackup,
   store: BlobStore,
   blobs: readonly BlobRef[],
-): Promise<Capture> {
-  const rules = { version, streams: streams === true, hasKeys: true };
-  const { form } = restored;
+): Promise<void> {
   requireRestorable(form ?? null, machine.own);
-  if (form === undefined) {
+  if (form === undefined)
     machine.load!(blobs.flatMap((ref) => readEntries(new AbiReader(readVerified(store, ref), true))));
-  } else {
+  else
     await machine.open(chunksOf(store, blobs), {
       version: form.version,
       streams: form.streams === true,
       hasKeys: true,
     });
-  }
-  return captureApplication(machine, rules);
 }

@@ -217,6 +217,53 @@ it('a backup of older rules is converted, if every member can read it', async ()
   });
 });
 
+it('a backup that the new rules cannot read once it is converted is refused', async () => {
+  const saved = await backupOf({});
+  class Picky extends Sum {
+    override restore(snapshot: Uint8Array, context: RulesContext): void {
+      super.restore(snapshot, context);
+      if (context.version === 2 && this.sum === 100) throw new Error('not under these rules');
+    }
+  }
+  await inCluster({ machine: () => new Picky({ versions: [1, 2] }) }, async (cluster) => {
+    await add(cluster.members[0], 7);
+    cluster.write('saved', saved);
+    await expect(cluster.members[0].cli('snapshot restore saved')).rejects.toThrow('not under these rules');
+    await expectSum(cluster.members, 7);
+  });
+});
+
+it('the initial state counts as empty under new rules too', () => {
+  let versions = [1];
+  return inCluster({ nodes: ['n1'], machine: () => new Sum({ versions }) }, async ({ members: [n1] }) => {
+    versions = [1, 2];
+    await n1.kill();
+    await n1.start();
+    await eventually(() => expect(n1.node.epoch.application).toMatchObject({ version: 2 }));
+    expect(await n1.cli('snapshot save empty')).toMatchObject({ entries: 0 });
+  });
+});
+
+it('a member is not ready while its application restores a backup', async () => {
+  const saved = await backupOf({ machine: () => new StreamingSum() });
+  let gate = Promise.resolve();
+  class Slow extends StreamingSum {
+    override restoreChunks = (chunks: AsyncIterable<Uint8Array>, context: RulesContext) =>
+      gate.then(() => super.restoreChunks(chunks, context));
+  }
+  await inCluster({ nodes: ['n1'], machine: () => new Slow() }, async (cluster) => {
+    const [n1] = cluster.members;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    gate = promise;
+    cluster.write('saved', saved);
+    const restoring = n1.cli('snapshot restore saved');
+    await eventually(() => expect(n1.node.unreadiness?.message).toContain('waits for the application'));
+    resolve();
+    await restoring;
+    await expectSum(cluster.members, 100);
+  });
+});
+
 it('the initial state neither replaces a backup nor is restored, unless that is forced', async () => {
   const saved = await backupOf({});
   await inCluster({}, async (cluster) => {

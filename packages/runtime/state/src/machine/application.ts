@@ -1,9 +1,10 @@
 import { createHash, type Hash } from 'node:crypto';
-import { inspect } from 'node:util';
+import { inspect, isDeepStrictEqual } from 'node:util';
 import { isNativeError, isPromise, isUint8Array } from 'node:util/types';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { chunkEnd, MAX_CHUNK_FACTOR } from '@hypersync/base/content-chunks';
 import { kindOf } from '@hypersync/base/options';
+import { fallbackIf } from '@hypersync/base/system-error';
 import type { KeyedValues } from '@hypersync/interface';
 import type { LogPosition } from '@hypersync/kv-model';
 import { decodeApplicationCommand, isCheckpointRequest } from './application-commands.ts';
@@ -24,8 +25,15 @@ export interface ApplicationRules {
 
 type Chunks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 
-/** The state that each object had before any node used it. */
-const firstSnapshots = new WeakMap<StateMachine, { readonly rules: ApplicationRules; readonly chunks: Uint8Array[] }>();
+/** The state that an object had before any node used it. */
+interface FirstState {
+  readonly rules: ApplicationRules;
+  readonly chunks: readonly Uint8Array[];
+  /** The same state in the form of the object's newest rules; null if they fail. */
+  readonly newest: readonly Uint8Array[] | null;
+}
+
+const firstStates = new WeakMap<StateMachine, FirstState>();
 
 /**
  * Guards an application's state machine, which is the least tested code of a member. It checks and copies what the
@@ -60,6 +68,10 @@ export class Application implements Machine {
     return this.#condition === 'broken';
   }
 
+  get isRestoring(): boolean {
+    return this.#condition === 'restoring';
+  }
+
   /** Refuses every call until a snapshot has been restored. */
   invalidate(): void {
     this.#condition = 'broken';
@@ -68,13 +80,19 @@ export class Application implements Machine {
   /** Adopts the rules of an epoch. The first call for an object saves its state, to which `reset` returns. */
   async enter(rules: ApplicationRules): Promise<void> {
     this.#rules = rules;
-    if (firstSnapshots.has(this.own)) return;
-    firstSnapshots.set(this.own, { rules, chunks: await Array.fromAsync(this.chunks()) });
+    if (firstStates.has(this.own)) return;
+    const chunks = await Array.fromAsync(this.chunks());
+    const newest = { ...rules, version: Math.max(...(this.own.ruleVersions ?? [1])), streams: isStreaming(this.own) };
+    const convert = async (): Promise<Uint8Array[]> => Array.fromAsync(this.chunks(newest));
+    const converted = isDeepStrictEqual(newest, rules)
+      ? chunks
+      : await convert().catch(fallbackIf(isApplicationFault, null));
+    firstStates.set(this.own, { rules, chunks, newest: converted });
   }
 
   /** Restores the state from before the first command. */
   reset(): Promise<void> {
-    const { rules, chunks } = firstSnapshots.get(this.own)!;
+    const { rules, chunks } = firstStates.get(this.own)!;
     return this.open(chunks, rules);
   }
 
@@ -132,7 +150,9 @@ export class Application implements Machine {
 
   /** Whether the present state is the one that the object had before any node used it. */
   async isInitial(): Promise<boolean> {
-    const first = Buffer.concat(firstSnapshots.get(this.own)!.chunks);
+    const { rules, chunks, newest } = firstStates.get(this.own)!;
+    const isUnchanged = rules.version === this.#rules.version && rules.streams === this.#rules.streams;
+    const first = Buffer.concat(isUnchanged ? chunks : (newest ?? chunks));
     let at = 0;
     for await (const chunk of this.chunks()) if (!first.subarray(at, (at += chunk.length)).equals(chunk)) return false;
     return at === first.length;
