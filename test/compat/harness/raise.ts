@@ -1,4 +1,4 @@
-/** @file Brings a stored cluster to a feature version that is served. Until then, its nodes take no application requests. */
+/** @file Brings a stored cluster to a feature version at which its nodes take the requests of applications. */
 import assert from 'node:assert/strict';
 import type { Host } from '@hypersync/host';
 import { OLDEST_SERVED_VERSION } from '@hypersync/kv-model';

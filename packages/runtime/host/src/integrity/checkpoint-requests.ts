@@ -8,7 +8,6 @@ const UNSAVED_MS = 4000;
 const TIME_SHARE = 0.02;
 /** A node that stops asks for a checkpoint only if the last one has held up the members for less than this. */
 const CHEAP_MS = 250;
-const TICK_MS = 500;
 const POLL_MS = 5;
 
 /**
@@ -28,15 +27,13 @@ export class CheckpointRequests {
     this.#isInDoubt = isInDoubt;
   }
 
-  async run(): Promise<void> {
-    while (await pause(TICK_MS, this.#context.signal)) {
-      const unsaved = this.#unsaved();
-      if (unsaved === null || this.#isAsking) continue;
-      const { member, snapshots } = unsaved;
-      // The others ask only if the leader does not.
-      const patience = member.driver.lastStatus?.leader === member.self ? 1 : 2;
-      if (snapshots.unsavedMs! > patience * Math.max(UNSAVED_MS, snapshots.costMs / TIME_SHARE)) this.ask(member);
-    }
+  askIfDue(): void {
+    const unsaved = this.#unsaved();
+    if (unsaved === null || this.#isAsking) return;
+    const { member, snapshots } = unsaved;
+    // The others ask only if the leader does not.
+    const patience = member.driver.lastStatus?.leader === member.self ? 1 : 2;
+    if (snapshots.unsavedMs! > patience * Math.max(UNSAVED_MS, snapshots.costMs / TIME_SHARE)) this.ask(member);
   }
 
   /** Saves the state before the node stops, if that is quick. */

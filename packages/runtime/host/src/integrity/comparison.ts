@@ -78,9 +78,12 @@ export class Comparison {
     return this.#digests.costMs;
   }
 
-  async run(): Promise<void> {
+  async run(afterTick: () => void): Promise<void> {
     const { signal } = this.#context;
-    while (await pause(TICK_MS, signal)) this.#tick();
+    while (await pause(TICK_MS, signal)) {
+      this.#tick();
+      afterTick();
+    }
   }
 
   /** Whether the members have confirmed a member's state after this log entry or a later one. */

@@ -119,8 +119,7 @@ export class Integrity {
     if (this.#isStarted || this.#node.reporting === undefined) return;
     this.#isStarted = true;
     this.#scrubber.start();
-    void this.#comparison.run();
-    void this.checkpointRequests.run();
+    void this.#comparison.run(() => this.checkpointRequests.askIfDue());
     void this.#releaseWhenIdle();
   }
 

@@ -40,7 +40,7 @@ interface Application {
   readonly sums: () => Promise<unknown[]>;
 }
 
-function withSums(options: Partial<WorldOptions>, scenario: (application: Application) => Promise<void>) {
+async function withSums(options: Partial<WorldOptions>, scenario: (application: Application) => Promise<void>) {
   const [machines, code]: [Application['machines'], Application['code']] = [{}, {}];
   const machine = (id: string) => {
     const sum = (machines[id] = new Sum());
@@ -50,7 +50,7 @@ function withSums(options: Partial<WorldOptions>, scenario: (application: Applic
   // No checkpoint is due by the number of commands, unless the options bring a geometry.
   const { geometry: _small, ...cluster } = checkedCluster('raft', 'pbft');
   const all = { ...cluster, nodes: THREE, machine, ...options };
-  return inWorld(all, (world) => {
+  await inWorld(all, (world) => {
     world.oracle.allowDamage();
     world.oracle.allowApplicationFaults();
     const add = async (id: string, amount: number) => text((await world.node(id).propose(`${amount}`, PATIENT)).answer);

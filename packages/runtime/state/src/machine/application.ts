@@ -276,7 +276,7 @@ function roundTripFailure({ version, streams }: ApplicationRules): HyperSyncErro
   const [restore, snapshot] = streams ? ['restoreChunks', 'snapshotChunks'] : ['restore', 'snapshot'];
   const message = `The application's ${restore}() has not restored a snapshot of version ${version}: ${snapshot}() then returns other bytes.`;
   return new HyperSyncError(codes.applicationFailed, message, {
-    hint: `Make ${restore}() replace the whole state, in the same order. To change the form of the snapshot, add a version to ruleVersions. No data is lost.`,
+    hint: `Make ${restore}() replace the whole state, in the same order. To change the form of the snapshot, add a version of the rules. No data is lost.`,
   });
 }
 
