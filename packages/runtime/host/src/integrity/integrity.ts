@@ -81,6 +81,10 @@ export class Integrity {
       },
       compareHandover: (member, next) => (this.#isStarted ? this.#comparison.compareHandover(member, next) : null),
       isInDoubt: () => this.#comparison.doubt.kind !== null,
+      doubtsGenesis: () => {
+        const member = currentMember(context);
+        return this.observer.isInDoubt() && (member === null || !this.#comparison.isConfirmed(member, 0));
+      },
       absence: () => (this.#comparison.doubt.isSevere ? 'its state differs from that of the other members' : null),
       dispute: () => (currentMember(context)?.state.results == null ? null : this.#comparison.doubt.problem),
       onEntryApplied: () => digests.onEntryApplied(),

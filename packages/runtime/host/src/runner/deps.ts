@@ -96,6 +96,8 @@ export interface StateObserver {
   mayServe(hash: string): boolean;
   /** Whether the state is known to differ from that of other members, so that nobody may copy it. */
   isInDoubt(): boolean;
+  /** Whether the state is in doubt, and the members have confirmed none of it in this epoch. */
+  doubtsGenesis(): boolean;
   /** Why the node serves no requests because of its state, as a clause; otherwise null. */
   absence(): string | null;
   /** Describes a doubt about an application's state, during which a write may get no answer; otherwise null. */

@@ -260,7 +260,7 @@ export class EpochManager {
 
   /** Returns the encoded genesis of this node's epoch if it has this digest. */
   genesisOf(digest: string): Uint8Array | null {
-    if (this.#events.observer?.isInDoubt() === true) return null;
+    if (this.#events.observer?.doubtsGenesis() === true) return null;
     return this.lifecycle.epoch?.digest === digest && !awaitsAdmission(this.lifecycle) ? this.#genesis : null;
   }
 
