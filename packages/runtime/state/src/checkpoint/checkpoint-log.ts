@@ -54,6 +54,7 @@ export class CheckpointLog {
   #sequence = 0;
   /** The sequence number from which all checkpoints keep their blobs, however many follow. */
   #keptFrom = Number.POSITIVE_INFINITY;
+  #confirmedHead = '';
   #isDoubted = false;
   #queue: Promise<unknown> = Promise.resolve();
   #backlog = 0;
@@ -120,6 +121,7 @@ export class CheckpointLog {
 
   /** Keeps a checkpoint that the members agree on until they agree on a later one, and allows deleting earlier ones. */
   confirm({ head }: Checkpoint): void {
+    if ((this.#lastUse.get(head.hash) ?? UNKNOWN) >= this.#keptFrom) this.#confirmedHead = head.hash;
     this.#keptFrom = Math.max(this.#keptFrom, this.#lastUse.get(head.hash) ?? UNKNOWN);
   }
 
@@ -295,7 +297,7 @@ export class CheckpointLog {
   releaseEarlier(): Promise<void> {
     return this.#enqueue(async () => {
       if (this.#inUse.size === 0) return;
-      this.#recent = this.#recent.slice(-1);
+      this.#trimRecent(1);
       await this.#collectGarbage(1);
     });
   }
@@ -327,11 +329,20 @@ export class CheckpointLog {
   async #commit(checkpoint: Checkpoint, blobs: readonly BlobRef[]): Promise<void> {
     if (!isSameCheckpoint(this.latest, checkpoint)) {
       await this.blobs.writeRoot(encodeCheckpoint(checkpoint));
-      this.#recent = [...this.#recent, checkpoint].slice(-RETAINED);
+      this.#recent = [...this.#recent, checkpoint];
+      this.#trimRecent(RETAINED);
     }
     this.#sequence++;
     this.#inUse = new Map([checkpoint.head, ...blobs].map((ref) => [ref.hash, ref]));
     for (const hash of this.#inUse.keys()) this.#lastUse.set(hash, this.#sequence);
+  }
+
+  /** Lists only the newest checkpoints, and the confirmed one, from which an absent member can decide a dispute. */
+  #trimRecent(count: number): void {
+    const confirmed = this.#recent.findLastIndex(({ head }) => head.hash === this.#confirmedHead);
+    const isExtra = confirmed >= 0 && confirmed < this.#recent.length - count;
+    const newest = this.#recent.slice(isExtra ? -Math.min(count, RETAINED - 1) : -count);
+    this.#recent = isExtra ? [this.#recent[confirmed]!, ...newest] : newest;
   }
 
   async #collectGarbage(retained: number): Promise<void> {
