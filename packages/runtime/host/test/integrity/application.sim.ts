@@ -160,6 +160,24 @@ describe('without a majority for one state', () => {
       expect(await sums()).toEqual(['20', '20', '20']);
     }));
 
+  it('a member that has missed the start of the epoch decides a dispute', () =>
+    withSums({ geometry }, async ({ world, machines, add, sums }) => {
+      await sums();
+      world.kill('c');
+      await add('a', 1);
+      await world.node('a').migration.start({ mechanism: 'raft' });
+      await add('b', 1);
+      for (const id of ['a', 'b']) await world.restart(id);
+      for (let i = 0; i < 38; i++) await add('a', 1);
+      await sleep(1000);
+      machines['a']!.sum += 1000;
+      await Promise.allSettled(Array.from({ length: 12 }, () => add('b', 1)));
+      await sleep(60_000);
+      await world.restart('c');
+      await eventually(() => world.node('a').integrity.report.repaired.divergence === 1, 60_000);
+      expect(await sums()).toEqual(['52', '52', '52']);
+    }));
+
   it('two members that differ answer no read, start no epoch, and pass on nothing even after a restart', () =>
     withSums({ geometry }, async ({ world, machines, add, sums }) => {
       for (let i = 0; i < 8; i++) await add('a', 1);
