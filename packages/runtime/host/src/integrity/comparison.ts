@@ -93,7 +93,10 @@ export class Comparison {
 
   /** Collects the members' digests, and judges this node by them. It waits for all members only if asked to. */
   async compareDigests(member: EpochMember, { waitsForAll = false } = {}): Promise<Round> {
-    const round = await this.#exchange.collect(member, (digests) => !waitsForAll && isFinal(judge(member, digests)));
+    // A node that must stop serving does not wait for silent members. The next round finds out whose state it takes.
+    const isEnough = (verdict: Verdict): boolean =>
+      isFinal(verdict) || (verdict.kind === 'contradicted' && !this.doubt.isSevere);
+    const round = await this.#exchange.collect(member, (digests) => !waitsForAll && isEnough(judge(member, digests)));
     await this.#actOn(judge(member, round.digests), member, round);
     return round;
   }
