@@ -17,14 +17,6 @@ interface Signature {
 }
 
 export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {
-  'founders-choose-other-rules': [
-    {
-      promise: 'recovery',
-      message: /did not recover[^\n]*(?:\n\s*\w+: \(epoch 1\) Node "\w+" cannot reach a quorum\.)+\s*$/,
-      after: ['rebuild-cluster'],
-      under: ['tendermint'],
-    },
-  ],
   'stake-notices-a-cut-link-late': [
     {
       promise: 'true-status',

@@ -7,6 +7,7 @@ import { backoffDelay } from '@hypersync/base/backoff';
 import type { NodeId } from '@hypersync/interface';
 import { majorityClaim } from '../epoch/fault-model.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
+import { genesisToAdopt } from './adopting.ts';
 import { isRefusedByLaterEpoch } from './refusals.ts';
 import {
   announcedEpochOf,
@@ -78,17 +79,19 @@ export function restartCatchingUp(node: Draft): void {
 
 /**
  * Starts to download the latest genesis that the peers have proven. If there is none, and a majority has started the
- * current epoch from a different genesis, it downloads the majority's genesis.
+ * current epoch from a different genesis, it downloads the majority's genesis. A founder may look at the first epoch
+ * of its peers.
  */
 export function catchUp(node: Draft): void {
   const later = laterGenesisOf(node);
   if (later !== null && !isGraceOver(node, later)) return;
-  const digest = later ?? majorityGenesisOf(node);
+  const majority = later === null ? majorityGenesisOf(node) : null;
+  const digest = later ?? majority ?? genesisToAdopt(node);
   if (digest === null) return;
   const known = node.download?.digest === digest ? node.download : null;
   if (known !== null && node.facts.now < (known.retryAt ?? Number.POSITIVE_INFINITY)) return;
   node.download = { digest, retryAt: null, attempts: known?.attempts ?? 0 };
-  node.effects.push({ kind: 'download', digest, isCorrection: later === null });
+  node.effects.push({ kind: 'download', digest, isCorrection: majority !== null });
 }
 
 /**
@@ -153,7 +156,8 @@ export function laterGenesisOf(node: Lifecycle, sources = connectedOf(node)): st
 /** Returns the peers from which a genesis can be downloaded, the connected ones first. */
 export function announcersOf(node: Lifecycle, digest: string): readonly NodeId[] {
   const connected = connectedOf(node);
-  const all = peersWhere(node, ({ announcement }, id) => announcement?.digest === digest && isOwnCluster(node, id));
+  const isSource = (id: NodeId): boolean => isOwnCluster(node, id) || digest === genesisToAdopt(node);
+  const all = peersWhere(node, ({ announcement }, id) => announcement?.digest === digest && isSource(id));
   return all.toSorted((a, b) => Number(connected.includes(b)) - Number(connected.includes(a)));
 }
 

@@ -39,7 +39,7 @@ export type Effect =
    * the earlier epochs are moved aside instead of being deleted.
    */
   | { readonly kind: 'enter'; readonly entry: EpochEntry; readonly keepsFiles: boolean }
-  /** Start the present epoch again from the majority's genesis. The result is `corrected`. */
+  /** Start the present epoch again from the peers' genesis. The result is `corrected` or `genesis-unusable`. */
   | { readonly kind: 'correct'; readonly genesis: Genesis }
   /** Deliver the mechanism messages that arrived before the node voted. */
   | { readonly kind: 'deliver-early' }

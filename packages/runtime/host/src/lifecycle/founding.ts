@@ -40,6 +40,7 @@ type Outcome = 'pending' | 'too-late' | { readonly clusterId: string };
  * Takes the next steps that the peers' reports allow. A node whose mechanism needs no quorum already votes meanwhile.
  */
 export function advanceFounding(node: Draft): void {
+  if (node.founding.isAdopting) return;
   const outcome = advanceSearch(node);
   if (outcome === 'too-late') return withdraw(node);
   if (outcome !== 'pending') {
@@ -91,7 +92,7 @@ export function foundingVoteOf({ saved: { identity } }: Lifecycle): Vote {
   return (identity.foundingVote === null ? null : parseVote(identity.foundingVote)) ?? NO_VOTE;
 }
 
-function updateFounding(node: Draft, change: Partial<Founding>): void {
+export function updateFounding(node: Draft, change: Partial<Founding>): void {
   node.founding = { ...node.founding, ...change };
 }
 

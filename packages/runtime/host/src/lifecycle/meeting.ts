@@ -112,6 +112,9 @@ export function handshakeOf(node: Lifecycle): Handshake {
 export function onHandshake(node: Draft, from: NodeId, handshake: Handshake): void {
   updatePeer(node, from, { introduction: parseIntroduction(handshake) });
   if (!acceptsMessage(node, from, 'handshake')) return;
+  // A founder may still take another record of the first epoch, or enter a later epoch.
+  if (node.phase.kind === 'founding' && handshake.epoch === 1) updatePeer(node, from, { earlyHandshakes: [handshake] });
+  if (node.phase.kind === 'founding' && handshake.epoch > 1) updatePeer(node, from, { mismatch: null });
   if (handshake.epoch <= announcedEpochOf(node)) return checkHandshake(node, from, handshake);
   const [first = handshake] = peerOf(node, from).earlyHandshakes;
   if (handshake.epoch >= first.epoch)

@@ -48,7 +48,7 @@ export interface Peer {
   /** Where the peer listens, if this node is linked to it only because it has called. */
   readonly callerAddress: string | null;
 
-  /** The first and the latest handshake for an epoch that this node has not entered yet. */
+  /** The first and the latest handshake for an epoch that this node has not entered yet, or is still founding. */
   readonly earlyHandshakes: readonly Handshake[];
   readonly mismatch: Mismatch | null;
   /** Whether the peer says that this node has lost its data. */

@@ -146,6 +146,8 @@ export interface Founding {
   readonly hasAsked: boolean;
   /** Whether this process has voted before it heard of a founded cluster. */
   readonly isWitness: boolean;
+  /** Whether the node is replacing its first epoch with that of its peers. It does not vote on the ID meanwhile. */
+  readonly isAdopting: boolean;
   /** Whether this process has learned the cluster's ID. */
   readonly isDone: boolean;
 }
@@ -209,7 +211,7 @@ export function initialState(setup: Setup, memory: Memory, seen: SeenStorageIds)
     isSaving: false,
     seen,
     peers: new Map(),
-    founding: { beganAt: null, votedAt: 0, hasAsked: false, isWitness: false, isDone: false },
+    founding: { beganAt: null, votedAt: 0, hasAsked: false, isWitness: false, isAdopting: false, isDone: false },
     proof: null,
     download: null,
     replacedIn: null,

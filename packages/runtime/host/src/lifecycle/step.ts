@@ -47,6 +47,7 @@ import {
 } from './state.ts';
 import {
   mayChangeEpoch,
+  onCorrected,
   onDownloaded,
   onEntered,
   onLoaded,
@@ -133,8 +134,9 @@ function prerequisites(before: Lifecycle, after: Lifecycle): Effect[] {
   if (after.seen !== before.seen) effects.push({ kind: 'set-seen', seen: after.seen });
   if (after.phase.kind === 'starting') return effects;
   const [old, message] = [handshakeOf(before), handshakeOf(after)];
-  if (before.phase.kind === 'starting' || old.epoch !== message.epoch || old.introduction !== message.introduction)
-    effects.push({ kind: 'greet', message });
+  const isNew =
+    old.epoch !== message.epoch || old.record !== message.record || old.introduction !== message.introduction;
+  if (before.phase.kind === 'starting' || isNew) effects.push({ kind: 'greet', message });
   return effects;
 }
 
@@ -256,8 +258,7 @@ function applyEpochEvent(node: Draft, event: EpochEvent): void {
     case 'entered':
       return onEntered(node, event.epoch);
     case 'corrected':
-      node.epoch = event.epoch;
-      node.download = null;
+      return onCorrected(node, event.epoch);
   }
 }
 

@@ -5,10 +5,12 @@ import { foundingEpochOf, replacedBetween } from '../epoch/identity.ts';
 import { hasIdentity } from '../epoch/old-rules.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
+import { adopt } from './adopting.ts';
 import { hasSuccessorIn, isOldCopy, judgeEntry, remember } from './admission.ts';
 import { announceToAll, restartCatchingUp, retryDownloadLater, startAsking } from './catching-up.ts';
 import { exclusionError } from './errors.ts';
 import { exclude, leave } from './exclusion.ts';
+import { updateFounding } from './founding.ts';
 import { announcedEpochOf, isMemberOf, isUnfounded } from './knowledge.ts';
 import { checkEarlyHandshakes } from './meeting.ts';
 import { updatePeer } from './peer.ts';
@@ -67,12 +69,23 @@ export function mayChangeEpoch({ phase }: Lifecycle): boolean {
 
 /**
  * Handles a downloaded genesis. If it belongs to the present epoch, it is the majority's genesis, from which this node
- * has diverged.
+ * has diverged, or that of other founders.
  */
 export function onDownloaded(node: Draft, genesis: Genesis): void {
   const isPresent = genesis.epoch.number === announcedEpochOf(node) && node.phase.kind !== 'switching';
-  if (isPresent) node.effects.push({ kind: 'correct', genesis });
-  else onOffered(node, { genesis, offer: null });
+  if (!isPresent) onOffered(node, { genesis, offer: null });
+  else if (genesis.epoch.number > 1) node.effects.push({ kind: 'correct', genesis });
+  else if (!adopt(node, genesis)) retryDownloadLater(node);
+}
+
+/** Handles the event that the node has started its present epoch again from another genesis. */
+export function onCorrected(node: Draft, epoch: LoadedEpoch): void {
+  node.epoch = epoch;
+  node.download = null;
+  if (!node.founding.isAdopting) return;
+  updateFounding(node, { isAdopting: false });
+  checkEarlyHandshakes(node);
+  announceToAll(node);
 }
 
 /** Handles the event that the next epoch is durable, so that the node can start to load it. */

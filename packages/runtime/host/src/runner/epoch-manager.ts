@@ -162,7 +162,8 @@ export class EpochManager {
     const member = this.#member;
     const { notifier } = this.#events;
     await notifier.until(() => !holdsMechanism(this.lifecycle), Number.POSITIVE_INFINITY);
-    if (member === null || member.isRetired || this.lifecycle.phase.kind === 'stopped') return;
+    if (member === null || member !== this.#member || member.isRetired || this.lifecycle.phase.kind === 'stopped')
+      return;
     const cancelled = (): boolean => member !== this.#member || this.ended !== null;
     // Adding 1 avoids `NO_SESSION_ID`, under which the offer would not be deduplicated.
     const options = { session: this.#randomSeed() + 1, notifier, cancelled };
@@ -542,7 +543,9 @@ export class EpochManager {
     const { phase, epoch } = this.lifecycle;
     if (epoch?.record.number !== genesis.epoch.number || phase.kind === 'switching') return;
     try {
-      await this.#reloader.correctGenesis(this.member, genesis);
+      // A founder takes only the record, which it has checked.
+      const taken = genesis.epoch.number === 1 ? { ...this.member.genesis, epoch: genesis.epoch } : genesis;
+      await this.#reloader.correctGenesis(this.member, taken);
     } catch (thrown) {
       this.#runner.dispatch({ kind: 'genesis-unusable' });
       this.failures.report(thrown);

@@ -17,7 +17,7 @@ export interface ReloaderDeps {
 /** Replaces a member whose state cannot be used with one that starts from the disk, as after a restart. */
 export class Reloader {
   readonly #deps: ReloaderDeps;
-  /** The majority's genesis of the current epoch, until a member has started from it. */
+  /** The peers' genesis of the current epoch, until a member has started from it. */
   #corrected: Genesis | null = null;
 
   constructor(deps: ReloaderDeps) {
@@ -26,7 +26,7 @@ export class Reloader {
 
   isNeededFor({ snapshots, state, kind }: EpochMember): boolean {
     const canReload = snapshots instanceof CheckpointSnapshots || (kind.hasLog && state.machine instanceof Application);
-    return this.#deps.state.needsReload && canReload;
+    return this.#deps.state.needsReload && (canReload || this.#corrected !== null);
   }
 
   /**
@@ -44,10 +44,12 @@ export class Reloader {
     return null;
   }
 
-  /** Stores the majority's genesis of a member's epoch, and makes the member fail. The epoch's log stays valid. */
+  /** Stores the peers' genesis of a member's epoch, and makes the member fail. The epoch's log stays valid. */
   async correctGenesis(member: EpochMember, genesis: Genesis): Promise<void> {
     const { state, storage } = this.#deps;
     if (Buffer.compare(encodeGenesis(member.genesis), encodeGenesis(genesis)) === 0) return;
+    // A founder's checkpoint of the initial state may have another form under its peers' record.
+    if (genesis.epoch.number === 1) await state.discard();
     await storage.begin({ genesis, offer: null });
     this.#corrected = genesis;
     state.invalidate();

@@ -276,6 +276,45 @@ describe.each(['raft', 'pbft'])('new rules under %s', (mechanism) => {
   );
 });
 
+describe.each(['raft', 'pbft'])('founders with different code under %s', (mechanism) => {
+  const nodes = [...THREE, 'd'];
+  const newer = (machine: Sum) => (machine.ruleVersions = [1, 2]);
+
+  it('a late one with newer rules takes those of the cluster, which then rises', () =>
+    withSums({ mechanisms: [mechanism], nodes, late: ['d'], identity: {} }, async ({ world, code, add, sums }) => {
+      await add('a', 100);
+      for (const id of nodes) code[id] = newer;
+      for (const id of nodes) await world.restart(id);
+      await eventually(() => nodes.every((id) => world.node(id).epoch.application?.version === 2), 60_000);
+      expect(await sums()).toEqual(['100', '100', '100', '100']);
+    }));
+
+  it('two halves that have no quorum by themselves start with the older rules', () =>
+    withSums({ mechanisms: [mechanism], nodes, late: ['c', 'd'], identity: {} }, async ({ world, code, add, sums }) => {
+      for (const id of ['c', 'd']) {
+        code[id] = newer;
+        await world.restart(id);
+      }
+      expect(await add('d', 100)).toBe('100');
+      await world.restart('d');
+      expect(await sums()).toEqual(['100', '100', '100', '100']);
+    }));
+
+  it('a late one that lacks the rules of the cluster says so, and joins once it has them', () =>
+    withSums({ mechanisms: [mechanism], nodes, late: ['d'], identity: {} }, async ({ world, code, add, sums }) => {
+      const codes: string[] = [];
+      world.onEvent = (event) => void (event.type === 'node-failed' && codes.push(event.error.code));
+      await add('a', 100);
+      code['d'] = (machine) => (machine.ruleVersions = [2]);
+      await world.restart('d');
+      await expectNoRead(world, 'd');
+      expect(codes).toContain('HS-2065');
+      code['d'] = newer;
+      await world.restart('d');
+      expect(await sums()).toEqual(['100', '100', '100', '100']);
+    }));
+});
+
 it('members whose restore loses the state serve nothing, even if they agree', () =>
   withSums({}, async ({ world, code, add, sums }) => {
     await add('a', 100);
