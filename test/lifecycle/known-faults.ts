@@ -16,16 +16,7 @@ interface Signature {
   readonly under?: readonly string[];
 }
 
-export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {
-  'stake-notices-a-cut-link-late': [
-    {
-      promise: 'true-status',
-      message: /is ready all along, but a write ends with HS-2017(?:\n.*)*? cannot reach a quorum/,
-      after: ['reset', 'drop'],
-      under: ['proof-of-stake'],
-    },
-  ],
-};
+export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {};
 
 /** Returns the name of the known fault in which a life has ended; null if it has passed or found another. */
 export function knownFaultOf({ violation, script, outcomes, mechanisms }: Life): string | null {

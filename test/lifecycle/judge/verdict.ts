@@ -1,4 +1,5 @@
 /** @file The checks of a cluster that has had time to settle. */
+import { defaultTimeoutOf } from '../../../packages/runtime/host/src/requests/retry.ts';
 import { sha512Hex } from '@hypersync/base';
 import { DEFAULT_KEY } from '@hypersync/state';
 import { encodeGenesis } from '../../../packages/runtime/host/src/epoch/epoch.ts';
@@ -22,7 +23,8 @@ const MAX_STEPS = 12;
 /** The manual delays a readmission after repeated losses and after a clone stops. `RECOVERY_MS` starts afterwards. */
 const DELAYED_READMISSION = /once a minute|Another process runs under its name/;
 const READ_BY_NAME = 6;
-/** Far above the default, so that only a write which would never succeed counts. */
+/** A probe waits this much longer than a client does, so that only a write which would never succeed counts. */
+const EXTRA_PATIENCE_MS = 30_000;
 const PATIENT = { timeoutMs: 40_000 };
 
 const statusLines = (site: Site, names: readonly string[]): string =>
@@ -41,21 +43,22 @@ export async function probe({ site, judge, clients }: LifeParts, settleMs: numbe
   const ready = new Set(members.filter((name) => site.isReady(name) && !membership.isStray(name)));
   // An approximate agreement needs the readings of a quorum.
   const isApproximate = site.descriptorOf(latest.mechanism).guarantee === 'approximate';
+  const patient = { timeoutMs: defaultTimeoutOf(site.descriptorOf(latest.mechanism)) + EXTRA_PATIENCE_MS };
   const results = new Map<string, string>();
   const write = async (name: string): Promise<void> => {
     const isQueued = isApproximate && waitingReadingsAt(site, name) > 1;
-    const result = await clients.write(name, PATIENT);
+    const result = await clients.write(name, patient);
     if (!isQueued || result === 'ok') return void results.set(name, result);
     // Each reading gets an agreement of its own. On a slow link, the other clients can queue more than finish in time.
     clients.stop();
-    await site.until(() => waitingReadingsAt(site, name) === 0, PATIENT.timeoutMs);
-    results.set(name, await clients.write(name, PATIENT));
+    await site.until(() => waitingReadingsAt(site, name) === 0, patient.timeoutMs);
+    results.set(name, await clients.write(name, patient));
   };
   for (const name of isApproximate ? members : ready) site.spawn(write(name));
   await site.until(() => {
     for (const name of ready) if (!site.isReady(name)) ready.delete(name);
     return [...ready].every((name) => results.has(name));
-  }, 3 * PATIENT.timeoutMs);
+  }, 3 * patient.timeoutMs);
   for (const name of latest === membership.latest ? ready : []) {
     const result = results.get(name) ?? 'no answer';
     site.tally.count('write at a ready member', result);
