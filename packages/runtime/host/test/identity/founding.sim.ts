@@ -1,7 +1,8 @@
 // @module-tag slow
 import { expect, it } from 'vitest';
 import { SEED } from '../../../../../test/seed.ts';
-import { clusterIds, inCluster, put, ready, setMembers, startBlank, valuesAt } from './cluster.ts';
+import { inWorld } from '../../../../../test/world/world.ts';
+import { clusterIds, inCluster, NETWORKED, put, ready, setMembers, startBlank, valuesAt } from './cluster.ts';
 
 const AN_ID = [expect.stringMatching(/^[0-9a-f]{32}$/)];
 const NO_FILES = { identity: { hasFiles: false } };
@@ -74,6 +75,36 @@ it('founders that crash and lose links while they vote choose one ID', async () 
       await ready(world, 'abcde');
       expect(clusterIds(world, 'abcde')).toEqual(AN_ID);
     });
+});
+
+it.for(['raft', 'pbft', 'quorum'])(
+  "%s: a late founder of a newer release takes the cluster's feature version",
+  (mechanism) => {
+    const options = { ...NETWORKED, mechanisms: [mechanism], nodes: [...'abcd'], late: ['d'], featureVersion: 5 };
+    return inWorld(options, async (world) => {
+      await ready(world, 'abc');
+      await put(world, 'a', 'blue');
+      options.featureVersion = 6;
+      await world.restart('d');
+      await ready(world, 'd');
+      expect(world.node('d').epoch).toEqual(world.node('a').epoch);
+      await world.restart('d');
+      await ready(world, 'd');
+      expect(await valuesAt(world, 'd')).toEqual(['blue']);
+    });
+  },
+);
+
+it('a late founder with other settings stays out', () => {
+  const options = { ...NETWORKED, mechanisms: ['raft'], nodes: [...'abc'], late: ['c'], config: { maxPending: 99 } };
+  return inWorld(options, async (world) => {
+    await ready(world, 'ab');
+    options.config = { maxPending: 98 };
+    await world.restart('c');
+    await world.simulation.pass(30_000);
+    expect(world.node('c').isReady).toBe(false);
+    expect(world.node('c').epoch.config).toMatchObject({ maxPending: 98 });
+  });
 });
 
 it('a founder that starts after the first epoch is admitted in a new one', () =>
