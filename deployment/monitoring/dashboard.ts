@@ -1,6 +1,7 @@
 /**
  * @file The source of grafana-dashboard.json, type-checked against Grafana's schema. The set-up writes the JSON.
  */
+/* oxlint-disable typescript/no-unsafe-enum-assignment -- only the schema's types are imported, so enums are numbers */
 import type * as Grafana from '@grafana/schema';
 import { DATASOURCE, layOut, series, stat, type Json, type Line, type Query } from './panels.ts';
 

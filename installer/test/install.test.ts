@@ -196,7 +196,9 @@ describe('the license is checked first', () => {
 });
 
 describe('a second run', () => {
-  beforeEach(async () => void (await host.run('--tier', 'core')));
+  beforeEach(async () => {
+    await host.run('--tier', 'core');
+  });
 
   it('has nothing to do and changes nothing', async () => {
     vendor.requests.length = 0;

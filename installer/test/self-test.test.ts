@@ -59,7 +59,9 @@ it('self-tests a generation that an interrupted command left untested', async ()
 });
 
 describe('a rollback to the active generation', () => {
-  beforeEach(async () => void (await host.run('--tier', 'core')));
+  beforeEach(async () => {
+    await host.run('--tier', 'core');
+  });
 
   it('keeps it active if its self-test fails', async () => {
     host.selfTest = () => ({ ...passed, exitCode: null, timedOut: true });
@@ -85,7 +87,9 @@ describe('an untested generation that later fails its self-test', () => {
     await host.run('upgrade');
     host.disk.remove(`${ROOT}/generations/2.health.json`);
   };
-  beforeEach(async () => void (await host.run('--tier', 'core')));
+  beforeEach(async () => {
+    await host.run('--tier', 'core');
+  });
 
   it('is replaced by the last healthy one', async () => {
     await upgradeUntested();

@@ -110,7 +110,9 @@ test('gives up on a publication that never ends, and leaves nothing behind', asy
   mkdirSync(join(tree, '.publish'));
   writeFileSync(join(tree, '.publish/journal.json'), '{}');
   let waits = 0;
-  const wait = async (): Promise<void> => void waits++;
+  const wait = async (): Promise<void> => {
+    waits++;
+  };
   await expect(backup(tree, join(folder, 'copy'), { clock: fixedClock(vendor.now), wait })).rejects.toThrow(
     expect.objectContaining({ code: 'HS-1810', exitCode: 75 }),
   );

@@ -109,7 +109,8 @@ function ignoreRefusal(thrown: unknown): void {
 async function eventually(attempt: () => Promise<unknown>): Promise<void> {
   for (const deadline = performance.now() + PATIENCE_MS; ; await pause(100)) {
     try {
-      return void (await attempt());
+      await attempt();
+      return;
     } catch (thrown) {
       if (performance.now() > deadline) throw thrown;
     }

@@ -85,7 +85,9 @@ describe('snapshots between the real etcd and HyperSync', () => {
     await etcdctl('snapshot', 'status', file(`${name}.db`));
     await etcdctl('snapshot', 'restore', file(`${name}.db`), `--data-dir=${file(`${name}/etcd`)}`);
     const { address, stop } = await startEtcd(file(name));
-    onTestFinished(async () => void (await stop()));
+    onTestFinished(async () => {
+      await stop();
+    });
     return address;
   }
 

@@ -99,7 +99,9 @@ it('installs QM Imperium online and offline, and shows its evidence', { timeout:
   const installer = (root: string, ...args: readonly string[]) =>
     succeed([join(folder, 'hyper-install/hyper-install.mjs'), ...args, '--root', join(folder, root)]);
   const tier = ['--tier', 'QM Imperium', '--license', join(folder, 'license.jwt')];
-  await withVendor(folder, async () => void (await installer('online', ...tier)));
+  await withVendor(folder, async () => {
+    await installer('online', ...tier);
+  });
   await installer('offline', ...tier, '--offline', join(folder, 'bundle.tgz'));
 
   for (const root of ['online', 'offline']) {

@@ -134,7 +134,9 @@ export class BackgroundProcess implements AsyncDisposable {
     let listener = (): void => {};
     try {
       await new Promise<void>((resolve, reject) => {
-        listener = () => void (isReached() && resolve());
+        listener = () => {
+          if (isReached()) resolve();
+        };
         this.#outputListeners.add(listener);
         this.#rejectOnClose(goal).catch(reject);
       });

@@ -1,9 +1,9 @@
 /** @file Asks the compiler which published functions, constructors and methods take an object of options. */
 import { globSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import type { Node } from 'typescript/unstable/ast';
-import { SignatureKind, SymbolFlags } from 'typescript/unstable/sync';
-import type { Project, Signature, Symbol, Type } from 'typescript/unstable/sync';
+import type { Node } from 'typescript/ast';
+import { SignatureKind, SymbolFlags } from 'typescript/sync';
+import type { Project, Signature, Symbol, Type } from 'typescript/sync';
 import { readSourcePackage } from '../../packages/delivery/publisher/src/build/bundle.ts';
 import { findSdkSources } from '../../packages/delivery/publisher/src/build/sdk-sources.ts';
 import { ROOT } from './source-files.ts';
@@ -54,13 +54,13 @@ export function optionsParameters(project: Project, entryPoints: readonly string
     if (!visitedDeclarations.has(`${file}:${declaration.pos}`) && !file.includes('node_modules/')) {
       visitedDeclarations.add(`${file}:${declaration.pos}`);
       for (const parameter of signature.getParameters()) {
-        const type = checker.getTypeOfSymbol(parameter)!;
+        const type = checker.getTypeOfSymbol(parameter);
         const typeName = checker.typeToString(type).replace(/ \| (undefined|null)$/, '');
         const { name } = parameter;
         if (isOptions(type, `${name} ${typeName}`)) found.push({ path, name, typeName, declaration });
       }
     }
-    visit(checker.getReturnTypeOfSignature(signature)!, `${path}()`, depth + 1);
+    visit(checker.getReturnTypeOfSignature(signature), `${path}()`, depth + 1);
   }
 
   function visit(type: Type, path: string, depth: number): void {
@@ -74,13 +74,13 @@ export function optionsParameters(project: Project, entryPoints: readonly string
         if (/[#@]/.test(property.name) || property.name === 'prototype' || !isOwn(property)) continue;
         const declaration = property.declarations[0]?.resolve(project);
         if (declaration !== undefined && isHidden(declaration)) continue;
-        visit(checker.getTypeOfSymbol(property)!, path === '' ? property.name : `${path}.${property.name}`, depth + 1);
+        visit(checker.getTypeOfSymbol(property), path === '' ? property.name : `${path}.${property.name}`, depth + 1);
       }
     } else if (type.isTypeReference()) for (const one of checker.getTypeArguments(type)) visit(one, path, depth);
   }
 
   for (const file of entryPoints)
-    visit(checker.getTypeOfSymbol(checker.getSymbolAtLocation(program.getSourceFile(file)!)!)!, '', 0);
+    visit(checker.getTypeOfSymbol(checker.getSymbolAtLocation(program.getSourceFile(file)!)!), '', 0);
   return found;
 }
 

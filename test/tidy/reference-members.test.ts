@@ -1,6 +1,6 @@
 /** @file The reference lists the public members of a node, of a client, and of the objects that they hand out. */
 import { join } from 'node:path';
-import { SignatureKind, type Project, type Symbol, type Type } from 'typescript/unstable/sync';
+import { SignatureKind, type Project, type Symbol, type Type } from 'typescript/sync';
 import { expect, it } from 'vitest';
 import { withProject } from '../compat/surface/compiler.ts';
 import { isHidden, isOwn, isOwnObject } from './published-options.ts';
@@ -19,7 +19,7 @@ function publicMembers(project: Project, library: string, functions: readonly st
   const { checker, program } = project;
   const found = new Set<string>();
   const visited = new Set<number>();
-  const typeOf = (symbol: Symbol): Type => checker.getTypeOfSymbol(symbol)!;
+  const typeOf = (symbol: Symbol): Type => checker.getTypeOfSymbol(symbol);
   const callsOf = (type: Type) => checker.getSignaturesOfType(type, SignatureKind.Call);
 
   function isPublic(member: Symbol): boolean {
@@ -33,7 +33,7 @@ function publicMembers(project: Project, library: string, functions: readonly st
     if (type.isUnionType()) return type.getTypes().forEach(visit);
     if (type.isTypeReference()) checker.getTypeArguments(type).forEach(visit);
     if (!isOwnObject(type) || checker.isArrayLikeType(type)) return;
-    for (const signature of callsOf(type)) visit(checker.getReturnTypeOfSignature(signature)!);
+    for (const signature of callsOf(type)) visit(checker.getReturnTypeOfSignature(signature));
     const members = checker.getPropertiesOfType(type).filter(isPublic);
     const [name] = checker.typeToString(type).split('<');
     if (members.some((member) => callsOf(typeOf(member)).length > 0))

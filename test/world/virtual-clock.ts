@@ -197,7 +197,10 @@ export class VirtualClock {
 export function replace(owner: object, name: string, value: unknown): () => void {
   const before = Object.getOwnPropertyDescriptor(owner, name);
   Object.defineProperty(owner, name, { value, configurable: true, writable: true });
-  return () => void (before ? Object.defineProperty(owner, name, before) : Reflect.deleteProperty(owner, name));
+  return () => {
+    if (before) Object.defineProperty(owner, name, before);
+    else Reflect.deleteProperty(owner, name);
+  };
 }
 
 /**

@@ -444,7 +444,9 @@ export class World {
         release: async () => raising.dispose(),
         ...(reporting && { reporting: { runtimeVersion: installed.host.runtimeVersion, address: '' } }),
         // An epoch that a node enters as it crashes is durable, so its event counts.
-        onEvent: (event) => void ((nodeRun.isOver && event.type !== 'epoch') || this.#saw(event, name)),
+        onEvent: (event) => {
+          if (!(nodeRun.isOver && event.type !== 'epoch')) this.#saw(event, name);
+        },
       },
       new EventStream(1),
       new NodeNotifier(this.notifier),

@@ -34,7 +34,9 @@ export async function runOnThisMachine(line: CommandLine, hasHungUp = (): boolea
   if (isService) process.once('beforeExit', () => process.exit());
   // A closed pipe (`| head`) ends a command, but a service keeps running without a reader for its log.
   for (const stream of [process.stdout, process.stderr]) {
-    stream.on('error', () => void (isService || interrupted.abort()));
+    stream.on('error', () => {
+      if (!isService) interrupted.abort();
+    });
   }
   const output = { stderr: process.stderr, hasJournal: leadsToJournal(2, process.env) };
   // Node.js prints a crash without a priority.

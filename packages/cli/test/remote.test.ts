@@ -11,7 +11,9 @@ describe('a frozen node that accepts connections and stops responding', () => {
   let partialBody = '';
   beforeEach(async () => {
     partialBody = '';
-    server = createServer((_request, response) => void (partialBody !== '' && response.write(partialBody)));
+    server = createServer((_request, response) => {
+      if (partialBody !== '') response.write(partialBody);
+    });
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     api = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   });

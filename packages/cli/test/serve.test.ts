@@ -57,7 +57,11 @@ async function serve(
       env,
       interrupted: interrupted.signal,
       stdout: { write: (text) => first.resolve(text) },
-      stderr: { write: (text) => void (text.startsWith('{') && log.push(JSON.parse(text) as Record<string, unknown>)) },
+      stderr: {
+        write: (text) => {
+          if (text.startsWith('{')) log.push(JSON.parse(text) as Record<string, unknown>);
+        },
+      },
       onHangUp: (listener) => ((hangUp = listener), () => {}),
     },
     host,

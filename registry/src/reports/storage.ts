@@ -57,8 +57,12 @@ async function bucketStorage(options: StoreOptions): Promise<ReportStorage> {
   const store = await openStore({ attempts: 2, timeoutMs: 5000, ...options });
   return {
     read: async (name) => (await store.get(name, MAX_STORED_REPORT_BYTES))?.bytes ?? null,
-    write: async (name, bytes) => void (await store.put(name, bytes)),
-    remove: async (name) => void (await deleteUnlessLocked(store, name)),
+    write: async (name, bytes) => {
+      await store.put(name, bytes);
+    },
+    remove: async (name) => {
+      await deleteUnlessLocked(store, name);
+    },
     list: async (prefix) => (await store.list(prefix)).map(({ key }) => key),
   };
 }

@@ -75,7 +75,9 @@ export function createTarballStore(directory: string, limits = { memory: 64 * MI
       const forget = (): void => {
         if (small.get(key) === loading) small.delete(key);
       };
-      loading.then((tarball) => void ('bytes' in tarball || forget()), forget);
+      loading.then((tarball) => {
+        if (!('bytes' in tarball)) forget();
+      }, forget);
       return loading;
     },
   };

@@ -61,7 +61,10 @@ async function publishSecondRelease(checkout: Checkout, it: Deployment): Promise
 
 /** The single-file installer gets a stand-in for Node.js, which would add 45 MB to the archive. */
 async function publishInstaller(release: Release, checkout: Checkout, it: Deployment): Promise<void> {
-  if (!isSince040(release)) return void (await it.publish(checkout, 'installer', 'publish'));
+  if (!isSince040(release)) {
+    await it.publish(checkout, 'installer', 'publish');
+    return;
+  }
   const platform = process.arch === 'x64' ? 'linux-arm64' : 'linux-x64';
   using modules = new Scratch();
   mkdirSync(join(modules.path, `node-${platform}/bin`), { recursive: true });

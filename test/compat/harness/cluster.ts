@@ -35,7 +35,8 @@ const EMPTY_TOKEN_FILE = '    api_tokens_file: api.tokens\n';
 export async function eventually(check: () => unknown): Promise<void> {
   for (const deadline = performance.now() + EVENTUALLY.timeout; ; await sleep(EVENTUALLY.interval)) {
     try {
-      return void (await check());
+      await check();
+      return;
     } catch (error) {
       if (performance.now() > deadline) throw error;
     }

@@ -178,7 +178,10 @@ export async function rebuiltDeployment(release: Release): Promise<Deployment> {
   return derive(`rebuilt-${release.version}`, await releasedDeployment(release), async (it) => {
     rmSync(join(it.workspace, 'builds'), { recursive: true });
     // Until its version is raised, the runtime must have the released bytes, which only a real build gives.
-    if (release.version === currentVersions()['@hypersync/runtime']) return void (await it.publish(CURRENT, 'build'));
+    if (release.version === currentVersions()['@hypersync/runtime']) {
+      await it.publish(CURRENT, 'build');
+      return;
+    }
     const vendor = await Vendor.create();
     await using _vendor = { [Symbol.asyncDispose]: () => vendor.close() };
     // Only the runtime depends on the workspace, whose root of trust it embeds.

@@ -35,7 +35,9 @@ afterAll(() => host.remove());
 /** Starts a node, and writes the port that its API got into its configuration, where commands look for it. */
 async function serve(path: string): Promise<Served> {
   const served = await host.serve(path);
-  onTestFinished(async () => void (await served.end('SIGKILL')));
+  onTestFinished(async () => {
+    await served.end('SIGKILL');
+  });
   const others = readFileSync(path, 'utf8').replace(/^ {2}api_address:.*\n/m, '');
   writeFileSync(path, `${others}  api_address: "${new URL(served.first.api).host}"\n`);
   return served;

@@ -19,7 +19,9 @@ it('all members run a required step before any goes beyond it', { timeout: 600_0
   }
   await vendor.publish('release', 'require', String(step));
   const hosts = await startHosts(vendor, { name: 'steps', mechanism: 'raft', ids: ['a', 'b', 'c'], source });
-  onTestFinished(async () => void (await Promise.all(hosts.map((host) => host.kill()))));
+  onTestFinished(async () => {
+    await Promise.all(hosts.map((host) => host.kill()));
+  });
   showLogsOnFailure(hosts);
   await untilHealthy(hosts);
 

@@ -43,7 +43,9 @@ export async function routingRows(): Promise<readonly BenchmarkRow[]> {
 async function compare(url: string): Promise<BenchmarkRow> {
   let missing = 0;
   let window = Promise.withResolvers<void>();
-  const receive = (): void => void (--missing === 0 && window.resolve());
+  const receive = (): void => {
+    if (--missing === 0) window.resolve();
+  };
   /** Sends all messages, a window at a time, and waits until each window has been received. */
   const run = (send: (id: string) => Promise<void> | void) => async (): Promise<void> => {
     for (let sent = 0; sent < MESSAGES; sent += WINDOW) {

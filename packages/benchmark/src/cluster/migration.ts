@@ -94,7 +94,10 @@ class Counters {
       this.#gap = Math.max(this.#gap, now - this.#lastAnswer);
       this.#lastAnswer = now;
       this.#written++;
-      if (!success) return void this.#lost++;
+      if (!success) {
+        this.#lost++;
+        return;
+      }
     }
   }
 }

@@ -103,7 +103,9 @@ async function startOurs(
   const { processes, start } = cluster;
   // Node writes a profile only if it exits by itself.
   const signal = profiles === undefined ? 'SIGKILL' : 'SIGTERM';
-  running.defer(async () => void (await Promise.all(processes.map((one) => stop(one, signal)))));
+  running.defer(async () => {
+    await Promise.all(processes.map((one) => stop(one, signal)));
+  });
   processes.push(...(await Promise.all(members.slice(1).map((_, memberIndex) => start(memberIndex)))));
   const begun = performance.now();
   processes.push(await start(size - 1));
@@ -136,7 +138,9 @@ async function startEtcd({ root, folder, running, etcdFlags: flags = [] }: Setup
   const nodes = 'n1=127.0.0.1:2380';
   if (id === 'etcd-tls') mustRun([join(root, 'bin/hypersync'), 'certs', '--nodes', nodes, '--out', `${home}-certs`]);
   const cluster = await etcd(home, id === 'etcd-tls' ? { flags, credentials: join(`${home}-certs`, 'n1') } : { flags });
-  running.defer(async () => void (await Promise.all(cluster.processes.map((one) => stop(one)))));
+  running.defer(async () => {
+    await Promise.all(cluster.processes.map((one) => stop(one)));
+  });
   cluster.processes.push(...(await Promise.all([0, 1, 2].map((memberIndex) => cluster.start(memberIndex)))));
   return cluster;
 }

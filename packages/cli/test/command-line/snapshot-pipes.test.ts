@@ -24,7 +24,9 @@ beforeAll(async () => {
   for (const key of ['a', 'b']) await cluster.json(`put ${key} ${'x'.repeat(200_000)}`);
   saved = Buffer.from((await cluster.run('snapshot save -')).out);
 });
-beforeEach(async () => void (await cluster.json('put color red')));
+beforeEach(async () => {
+  await cluster.json('put color red');
+});
 afterAll(async () => {
   await cluster[Symbol.asyncDispose]();
   rmSync(cwd, { recursive: true });

@@ -84,7 +84,9 @@ describe('at the newest feature version', () => {
   let served: Awaited<ReturnType<typeof startServed>>;
   beforeAll(async () => void (served = await startServed({ store: { quotaBytes: 4 * MIB } })));
   afterAll(() => served[Symbol.asyncDispose]());
-  beforeEach(async () => void (await served.store.execute({ type: 'delete', ...ALL, all: true })));
+  beforeEach(async () => {
+    await served.store.execute({ type: 'delete', ...ALL, all: true });
+  });
 
   /** Calls `step` before the store gets each chunk of an upload. */
   function beforeChunks(step: (offset: number) => unknown): void {

@@ -20,7 +20,7 @@ let saved: Awaited<ReturnType<typeof program>>;
 beforeAll(async () => {
   const bindAddress = `127.0.0.1:${await freePort()}`;
   const options = { nodeId: 'a', bindAddress, peers: [], mechanism: 'sequencer', dataDir, credentials: null };
-  const signingKey = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
+  const signingKey = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' });
   const node = await createNode({ ...options, signingKey, host: await host, record: true }).start();
   await node.propose({ key: 'before', value: 'the fault' });
   await node.restart();

@@ -26,7 +26,9 @@ async function json(changes: Partial<Environment>, name: string, ...rest: string
 async function linesOf(count: number, name: string, ...rest: string[]): Promise<string[]> {
   const stop = new AbortController();
   const lines: string[] = [];
-  const write = (text: string): void => void (lines.push(text) === count && stop.abort());
+  const write = (text: string): void => {
+    if (lines.push(text) === count) stop.abort();
+  };
   expect(await runWith({ stdout: { write }, interrupted: stop.signal }, name, ...rest)).toMatchObject({ code: 0 });
   return lines;
 }

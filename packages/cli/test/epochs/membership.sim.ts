@@ -25,7 +25,9 @@ it('members add exits with 83 if the new member does not serve', () =>
   inServedCluster({ mechanisms: ['raft'], nodes: ['a', 'b', 'c'], joiners: ['d'] }, async (cluster) => {
     const { world, members } = cluster;
     await cluster.member('d').start();
-    world.onBoundary = (id, what) => void (id === 'd' && what === 'before it keeps epoch 2' && world.kill('d'));
+    world.onBoundary = (id, what) => {
+      if (id === 'd' && what === 'before it keeps epoch 2') world.kill('d');
+    };
     const partial = { code: 83, stderr: expect.stringContaining('"d" is a member, but does not serve yet') };
     expect(await members[0].run(...cluster.addCommand('d'))).toMatchObject(partial);
   }));

@@ -13,7 +13,9 @@ it('reports a healthy cluster as ready while scheduled epochs begin', () =>
     await eventually(() => expect(members[0].node.health.mayStillFail).toBe(1));
     const reports: Promise<NodeReport>[] = [];
     for (const { node } of members)
-      node.onLifecycle(({ type }) => void (type === 'epoch' && reports.push(reportOf(node))));
+      node.onLifecycle(({ type }) => {
+        if (type === 'epoch') reports.push(reportOf(node));
+      });
     await eventually(() => expect(reports.length).toBeGreaterThanOrEqual(4));
     expect((await Promise.all(reports)).map(({ health }) => health?.reason)).toEqual(reports.map(() => null));
   }));

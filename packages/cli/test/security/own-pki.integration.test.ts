@@ -34,7 +34,10 @@ async function serve(id: string): Promise<void> {
   const started = Promise.withResolvers<string>();
   const environment = { interrupted: interrupted.signal, stdout: { write: started.resolve } };
   const ended = programWith(environment, hostWith('raft'), 'serve', '--config', at(`${id}/node.yaml`));
-  onTestFinished(async () => void (interrupted.abort(), await ended));
+  onTestFinished(async () => {
+    interrupted.abort();
+    await ended;
+  });
   expect(await Promise.race([started.promise, ended])).toContain('is running');
 }
 

@@ -197,7 +197,7 @@ it('waits for a new member to copy the keys when the old one is removed at once'
   await enable(0);
   await json('personal-data put alice billing address Quay-12');
   const { privateKey } = generateKeyPairSync('ed25519');
-  const signingKey = privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
+  const signingKey = privateKey.export({ type: 'pkcs8', format: 'pem' });
   const peers = [{ id: 'n1', address: first, publicKey: nodes[0]!.epoch.members[0]!.publicKey }];
   const newcomer = { nodeId: 'n2', bindAddress: second, joins: true, peers, signingKey };
   const joining = startNodes({ host, mechanism: 'raft', nodes: 1, each: () => newcomer });

@@ -68,7 +68,9 @@ export async function createAzureDriver(settings: StoreSettings, env: Environmen
         return true;
       }),
     delete: (key, abortSignal) =>
-      call({ BlobNotFound: undefined }, async () => void (await blob(key).delete({ abortSignal }))),
+      call({ BlobNotFound: undefined }, async () => {
+        await blob(key).delete({ abortSignal });
+      }),
     list: (prefix, cursor, abortSignal) =>
       call({}, async () => {
         const pages = clients().own.listBlobsFlat({ prefix, abortSignal });

@@ -147,7 +147,7 @@ export function exportPublicKey(workspace: Pick<Workspace, 'paths'>, id?: string
   if (key === undefined)
     throw new HyperSyncError(codes.keyNotFound, `The workspace has no key ${JSON.stringify(id?.slice(0, 64))}.`);
   const object = createPublicKey({ key: Buffer.from(key.spki, 'base64'), format: 'der', type: 'spki' });
-  return { key, pem: object.export({ format: 'pem', type: 'spki' }).toString() };
+  return { key, pem: object.export({ format: 'pem', type: 'spki' }) };
 }
 
 /** Replaces the key list. */

@@ -37,9 +37,7 @@ export function makePrivateKey(algorithm: SignatureAlgorithm): KeyObject {
 
 /** Encrypts a private key as PKCS#8 PEM (PBES2, AES-256). */
 export function encryptPrivateKey(key: KeyObject, passphrase: Secret): string {
-  return key
-    .export({ type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: passphrase.reveal() })
-    .toString();
+  return key.export({ type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: passphrase.reveal() });
 }
 
 /** Decrypts what {@link encryptPrivateKey} wrote. It throws OpenSSL's error for a wrong passphrase. */

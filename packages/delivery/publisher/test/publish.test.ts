@@ -71,8 +71,9 @@ describe('publish', () => {
     vendor.addMechanism('own');
     await vendor.build('1.0.0', ['own']);
     const notes: string[] = [];
-    const onProgress = ({ step, detail }: { step: string; detail: string }) =>
-      void (step === 'note' && notes.push(detail));
+    const onProgress = ({ step, detail }: { step: string; detail: string }) => {
+      if (step === 'note') notes.push(detail);
+    };
     await publish({ ...vendor.workspace, onProgress }, null, { dryRun: true });
     expect(notes).toEqual([
       '@hypersync/mechanism-own is in no tier, because manifests/tier-mapping.json does not list own',
@@ -130,8 +131,9 @@ describe('publish', () => {
     await overwriteBuild(vendor, 'gossip');
     await vendor.build('1.0.1', ['gossip']);
     const notes: string[] = [];
-    const onProgress = ({ step, detail }: { step: string; detail: string }) =>
-      void (step === 'note' && notes.push(detail));
+    const onProgress = ({ step, detail }: { step: string; detail: string }) => {
+      if (step === 'note') notes.push(detail);
+    };
     const { plan } = await publish({ ...vendor.workspace, onProgress }, vendor.passphrase);
     expect(plan.added).toEqual(['@hypersync/mechanism-gossip@1.0.1']);
     expect(notes).toEqual([

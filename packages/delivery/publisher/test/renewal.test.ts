@@ -16,7 +16,9 @@ const workspace = () =>
   openWorkspace({
     directory: vendor.workspace.directory,
     clock: vendor.clock,
-    onProgress: ({ step, detail }) => void (step === 'note' && notes.push(detail)),
+    onProgress: ({ step, detail }) => {
+      if (step === 'note') notes.push(detail);
+    },
   });
 beforeEach(async () => {
   vendor = await vendorThat('published');

@@ -224,7 +224,9 @@ test('stops immediately when aborted, and saves the partial download', async () 
     response.write(BYTES.subarray(0, 60_000));
   });
   const registry = await connect(server.address, { partials, signal: stop.signal });
-  const download = registry.tarball(WANTED, ({ received }) => void (received >= 60_000 && stop.abort()));
+  const download = registry.tarball(WANTED, ({ received }) => {
+    if (received >= 60_000) stop.abort();
+  });
   await expect(download).rejects.toThrow(failsWith('HS-1006'));
   expect(statSync(join(partials, `${WANTED.sha512}.partial`)).size).toBe(60_000);
 });

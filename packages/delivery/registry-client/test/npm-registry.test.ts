@@ -139,7 +139,13 @@ test('a metadata package whose bytes differ from its packument is refused', asyn
 
 test.each([
   ['another package', (packument: Record<string, unknown>) => void (packument['name'] = '@hypersync/other'), 'HS-1417'],
-  ['no versions', (packument: Record<string, unknown>) => void delete packument['versions'], 'HS-1417'],
+  [
+    'no versions',
+    (packument: Record<string, unknown>) => {
+      delete packument['versions'];
+    },
+    'HS-1417',
+  ],
   [
     'an invalid tarball URL',
     (packument: Record<string, unknown>) => void (packument['versions'] = { '1.0.0': { dist: { tarball: 7 } } }),
@@ -153,7 +159,9 @@ test.each([
 
 test('an endless packument is cut off', async () => {
   await using server = await serve((_, response) => {
-    const more = (): void => void (!response.destroyed && response.write(' '.repeat(65_536), () => setImmediate(more)));
+    const more = (): void => {
+      if (!response.destroyed) response.write(' '.repeat(65_536), () => setImmediate(more));
+    };
     more();
   });
   await expect((await open(server)).tarball(WANTED)).rejects.toThrow(failsWith('HS-1008'));
@@ -172,7 +180,9 @@ test('a packument that decompresses without end is cut off', async () => {
 test('an endless error page is cut off', async () => {
   await using server = await serve((_, response) => {
     response.writeHead(404);
-    const more = (): void => void (!response.destroyed && response.write(' '.repeat(65_536), () => setImmediate(more)));
+    const more = (): void => {
+      if (!response.destroyed) response.write(' '.repeat(65_536), () => setImmediate(more));
+    };
     more();
   });
   await expect((await open(server)).tarball(WANTED)).rejects.toThrow(

@@ -25,7 +25,9 @@ test('metadata returns the bytes, returns null for 404, and enforces its size li
 
 test('endless chunked metadata stops one byte after the limit (attack T24)', async () => {
   await using server = await serve((_, response) => {
-    const more = (): void => void (!response.destroyed && response.write('x'.repeat(10_000), () => setImmediate(more)));
+    const more = (): void => {
+      if (!response.destroyed) response.write('x'.repeat(10_000), () => setImmediate(more));
+    };
     more();
   });
   const registry = await connect(server.address);
@@ -92,9 +94,10 @@ test('quotes the message of the registry, sanitized and truncated', async () => 
 
 test('retries a transient failure', async () => {
   let requests = 0;
-  await using server = await serve(
-    (_, response) => void (++requests < 3 ? response.writeHead(503).end() : response.end('{}')),
-  );
+  await using server = await serve((_, response) => {
+    if (++requests < 3) response.writeHead(503).end();
+    else response.end('{}');
+  });
   const registry = await connect(server.address);
   expect(await registry.metadata(TIMESTAMP, 100)).toEqual(toUtf8('{}'));
 });

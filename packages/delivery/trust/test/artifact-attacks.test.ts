@@ -137,7 +137,11 @@ const refused: [string, Partial<ArtifactRequest>, string, string][] = [
   ],
   [
     'N09: no provenance where it is demanded',
-    { statement: (s) => void delete s['predicate'] },
+    {
+      statement: (s) => {
+        delete s['predicate'];
+      },
+    },
     'HS-1217',
     'missing or not a string',
   ],

@@ -176,7 +176,13 @@ const shapes: [string, (root: SignedJson) => void, string][] = [
     (root) => void (root['roles'].targets.keyids[0] = 'ab'.repeat(32)),
     'refers to the undefined key',
   ],
-  ['a missing role', (root) => void delete root['roles'].snapshot, 'role'],
+  [
+    'a missing role',
+    (root) => {
+      delete root['roles'].snapshot;
+    },
+    'role',
+  ],
   ['an unknown role', (root) => void (root['roles'].mirrors = root['roles'].snapshot), 'a role other than root'],
   ['no consistent snapshots', (root) => void (root['consistent_snapshot'] = false), 'consistent_snapshot'],
   ['T26: version as text', (root) => void (root['version'] = '2'), 'version'],
@@ -189,7 +195,7 @@ const asPem = (hex: string): string =>
   createPublicKey({
     key: { kty: 'OKP', crv: 'Ed25519', x: Buffer.from(hex, 'hex').toString('base64url') },
     format: 'jwk',
-  }).export({ type: 'spki', format: 'pem' }) as string;
+  }).export({ type: 'spki', format: 'pem' });
 
 function duplicateKey(root: SignedJson, written = (key: string): string => key.toUpperCase()): void {
   const [first] = root['roles'].timestamp.keyids as string[];

@@ -77,20 +77,38 @@ const refused: [string, PublishEdit, string, string][] = [
   ],
   [
     'T27: a listing without a digest',
-    { signed: { timestamp: (t) => void delete t['meta']['snapshot.json'].hashes } },
+    {
+      signed: {
+        timestamp: (t) => {
+          delete t['meta']['snapshot.json'].hashes;
+        },
+      },
+    },
     'HS-1210',
     'SHA-512',
   ],
   ['T27: a listing with a weak digest', { signed: { snapshot: weakDigest } }, 'HS-1210', 'SHA-512'],
   [
     'T27: a listing without a length',
-    { signed: { snapshot: (s) => void delete s['meta']['targets.json'].length } },
+    {
+      signed: {
+        snapshot: (s) => {
+          delete s['meta']['targets.json'].length;
+        },
+      },
+    },
     'HS-1210',
     'without a length',
   ],
   [
     'T27: targets that the snapshot does not list',
-    { signed: { snapshot: (s) => void delete s['meta']['targets.json'] } },
+    {
+      signed: {
+        snapshot: (s) => {
+          delete s['meta']['targets.json'];
+        },
+      },
+    },
     'HS-1208',
     'does not list targets.json',
   ],
@@ -240,7 +258,13 @@ test('T15: a role that disappears from the snapshot is refused', async () => {
   const vendor = await small();
   const store = memoryMetadataStore();
   await open(vendor, { store });
-  vendor.publish({ signed: { snapshot: (s) => void delete s['meta']['tier-core.json'] } });
+  vendor.publish({
+    signed: {
+      snapshot: (s) => {
+        delete s['meta']['tier-core.json'];
+      },
+    },
+  });
   await expectRefusal(open(vendor, { store }), 'HS-1206', 'no longer lists tier-core.json');
 });
 

@@ -296,7 +296,10 @@ export function onQuery(node: QuorumNode, from: NodeId, m: Extract<Message, { ty
 export function onStore(node: QuorumNode, from: NodeId, m: Extract<Message, { type: 'store' }>): void {
   const { boot, id, key, register } = m;
   if (isEarlier(m, node.fences.get(from))) return;
-  if (node.settings.faultyStores > 0 && isFlooded(node, key)) return void node.dropped++;
+  if (node.settings.faultyStores > 0 && isFlooded(node, key)) {
+    node.dropped++;
+    return;
+  }
   adopt(node, key, register);
   send(node, from, { type: 'store-reply', boot, id }, gateOf(node, key));
 }

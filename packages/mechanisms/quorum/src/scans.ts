@@ -60,7 +60,10 @@ export function onRange(node: QuorumNode, from: NodeId, query: RangeQuery): void
 export function onRangePage(node: QuorumNode, from: NodeId, page: RangePage): void {
   const scan = page.boot === node.boot ? node.scans.get(page.id) : undefined;
   if (scan === undefined) return;
-  if (page.next !== null && compareKeys(page.next, scan.query.from) <= 0) return void node.dropped++;
+  if (page.next !== null && compareKeys(page.next, scan.query.from) <= 0) {
+    node.dropped++;
+    return;
+  }
   scan.pages.set(from, page);
   advance(node, scan);
 }

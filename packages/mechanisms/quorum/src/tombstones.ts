@@ -70,7 +70,10 @@ function finishStep(node: QuorumNode): boolean {
 
 /** Carries out this member's part in one step of a collection. */
 export function onCollect(node: QuorumNode, from: NodeId, request: Collect): void {
-  if (node.settings.faultyStores > 0) return void node.dropped++;
+  if (node.settings.faultyStores > 0) {
+    node.dropped++;
+    return;
+  }
   switch (request.step) {
     case 'spread':
       for (const { key, register } of request.tombstones) adopt(node, key, register);

@@ -110,7 +110,9 @@ export class Streams {
     const client = this.#admit(reader);
     const source = open();
     const out = new PassThrough({ highWaterMark: BUFFER_BYTES });
-    const beat = setInterval(() => void (out.writableNeedDrain || out.write(': no news\n\n')), KEEPALIVE_MS);
+    const beat = setInterval(() => {
+      if (!out.writableNeedDrain) out.write(': no news\n\n');
+    }, KEEPALIVE_MS);
     this.#open.set(source, client);
     out.once('close', () => {
       clearInterval(beat);

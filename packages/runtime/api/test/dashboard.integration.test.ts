@@ -81,7 +81,9 @@ describe('the dashboard', () => {
     const sizes: Promise<number>[] = [];
     const elsewhere: string[] = [];
     const { address } = running.apis[0]!;
-    page.on('request', (request) => void (request.url().startsWith(address) || elsewhere.push(request.url())));
+    page.on('request', (request) => {
+      if (!request.url().startsWith(address)) elsewhere.push(request.url());
+    });
     page.on('response', (response) => {
       if (!response.url().includes('/v1/')) sizes.push(response.body().then((body) => body.length));
     });

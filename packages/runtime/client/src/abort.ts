@@ -72,7 +72,9 @@ export function mapWatch<From, To>(
     [Symbol.asyncIterator]() {
       return this;
     },
-    [Symbol.asyncDispose]: async () => void (await end()),
+    [Symbol.asyncDispose]: async () => {
+      await end();
+    },
     async next() {
       try {
         const item = await source.next();

@@ -28,7 +28,7 @@ export function signEnvelope(path: string, request: object, privateKey: string):
   const publicKey =
     key.asymmetricKeyType === 'ed25519'
       ? Buffer.from(key.export({ format: 'jwk' }).x!, 'base64url').toString('hex')
-      : (key.export({ type: 'spki', format: 'pem' }) as string);
+      : key.export({ type: 'spki', format: 'pem' });
   return { content, publicKey, signature: sign(null, signedBytes(path, content), privateKey).toString('base64') };
 }
 

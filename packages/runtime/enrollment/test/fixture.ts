@@ -173,8 +173,8 @@ export class Fixture {
 }
 
 export class TestHost {
-  readonly signingKey = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
-  tlsKey = newTlsKeys().publicKey.export({ type: 'spki', format: 'pem' }) as string;
+  readonly signingKey = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' });
+  tlsKey = newTlsKeys().publicKey.export({ type: 'spki', format: 'pem' });
   readonly name: string;
   address: string;
   certificate = '';

@@ -50,6 +50,8 @@ export async function faultyNodes(
   });
   await Promise.all(nodes.map((node) => node.load()));
   await Promise.all(nodes.map((node) => node.run()));
-  const end = async (): Promise<void> => void (await Promise.all(nodes.map((node) => node.stop({ drainMs: 0 }))));
+  const end = async (): Promise<void> => {
+    await Promise.all(nodes.map((node) => node.stop({ drainMs: 0 })));
+  };
   return Object.assign(nodes as unknown as readonly [Node, Node, Node], { [Symbol.asyncDispose]: end });
 }

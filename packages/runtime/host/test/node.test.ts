@@ -46,7 +46,7 @@ describe('nodes with a real network and a real disk', () => {
           mechanism: 'raft',
           dataDir: join(folder, id),
           credentials: { ca: authority.certificate, ...nodes.get(id)! },
-          signingKey: privateKey.export({ type: 'pkcs8', format: 'pem' }) as string,
+          signingKey: privateKey.export({ type: 'pkcs8', format: 'pem' }),
           heartbeatIntervalMs: 200,
         },
       ]),

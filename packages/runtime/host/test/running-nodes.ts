@@ -30,7 +30,7 @@ export async function startNodes(options: {
   const members = await Promise.all(
     Array.from({ length: options.nodes }, async (_, i) => {
       const { privateKey } = generateKeyPairSync('ed25519');
-      const signingKey = privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
+      const signingKey = privateKey.export({ type: 'pkcs8', format: 'pem' });
       const address = `127.0.0.1:${await freePort()}`;
       const id = `n${i + 1}`;
       return {

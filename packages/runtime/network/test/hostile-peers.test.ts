@@ -222,7 +222,9 @@ it('answers a flood of heartbeats once per batch', async () => {
   const last = new Promise<void>((resolve) => {
     stream.on('data', (bytes: Buffer) => {
       answers++;
-      const pong = (stamp: number): void => void (stamp === 999_999 && resolve());
+      const pong = (stamp: number): void => {
+        if (stamp === 999_999) resolve();
+      };
       readFrame(bytes, { ...reader, pong });
     });
   });

@@ -26,7 +26,9 @@ describe('the shared-memory channel', () => {
       gate,
     };
     const worker = new Worker(SERVER, { eval: true, execArgv: [], workerData });
-    onTestFinished(async () => void (await worker.terminate()));
+    onTestFinished(async () => {
+      await worker.terminate();
+    });
     await expect.poll(() => channel.call(call, 20_000)).toEqual(Uint8Array.of(9, 9));
     return { channel, gate, worker };
   };

@@ -59,7 +59,9 @@ function start() {
   const api = { reload: vi.fn(), changeTokens: vi.fn() };
   access.attach({ api });
   vi.clearAllMocks();
-  const settle = async (): Promise<void> => void (await Promise.all([access.poll(), access.poll(), access.poll()]));
+  const settle = async (): Promise<void> => {
+    await Promise.all([access.poll(), access.poll(), access.poll()]);
+  };
   return { access, api, lines, clock, settle };
 }
 

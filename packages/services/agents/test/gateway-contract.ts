@@ -21,7 +21,9 @@ export async function open(options: GatewayOptions): Promise<Pair> {
   const settings = { ...options, timeoutMs: 20_000, onError: (error: HyperSyncError) => errors.push(error) };
   const a = await openGateway(settings);
   const b = options.nats === undefined ? a : await openGateway(settings);
-  onTestFinished(async () => void (await Promise.all([a.close(), b.close()])));
+  onTestFinished(async () => {
+    await Promise.all([a.close(), b.close()]);
+  });
   return { a, b, errors };
 }
 
@@ -156,7 +158,11 @@ function backpressureContract(pair: () => Promise<Pair>): void {
     const { a, b } = await pair();
     const gate = Promise.withResolvers<void>();
     let handled = 0;
-    await a.register({ id: 'slow', groups: ['g'] }, () => gate.promise.then(() => void handled++));
+    await a.register({ id: 'slow', groups: ['g'] }, () =>
+      gate.promise.then(() => {
+        handled++;
+      }),
+    );
     await a.register({ id: 'fast', groups: ['g'] }, ignore);
     const results = await Promise.all(range(1100).map(() => codeOf(b.send('slow', ''))));
     expect(results).toEqual(range(1100).map((i) => (i < LIMITS.agentMailboxMessages ? 'ok' : codes.agentQueueFull)));

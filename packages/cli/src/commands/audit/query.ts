@@ -15,12 +15,9 @@ export async function query(context: Context, flags: AuditFlags, directory: stri
   const [matches, limit] = [filterOf(flags), integerFlag(flags.limit ?? '1000', '--limit')];
   const entries: AuditEntry[] = [];
   let matched = 0;
-  await readLog(
-    context,
-    flags,
-    directory,
-    (entry) => void (matches(entry) && matched++ < limit && entries.push(entry)),
-  );
+  await readLog(context, flags, directory, (entry) => {
+    if (matches(entry) && matched++ < limit) entries.push(entry);
+  });
   const lines = entries.map(({ number, at, by, event, facts }) =>
     plain([number, at, JSON.stringify(by), event, JSON.stringify(facts)].join(' ')),
   );

@@ -78,7 +78,8 @@ export async function runIssuer(context: Context): Promise<void> {
   const deadline = performance.now() + START_MS;
   for (;;) {
     try {
-      return void (await IssuerClient.pinned(ownIssuerAddress(), ownAuthorityHash(), signal));
+      await IssuerClient.pinned(ownIssuerAddress(), ownAuthorityHash(), signal);
+      return;
     } catch (thrown) {
       if (!isHyperSyncError(thrown)) throw thrown;
       if (performance.now() > deadline)

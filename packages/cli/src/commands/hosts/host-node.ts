@@ -152,7 +152,7 @@ export class HostNode {
   }
 
   #publicHalfOf(file: string): string {
-    return createPublicKey(this.read(file)).export({ type: 'spki', format: 'pem' }) as string;
+    return createPublicKey(this.read(file)).export({ type: 'spki', format: 'pem' });
   }
 
   trusts(hash: string): boolean {

@@ -80,7 +80,9 @@ async function prepare(context: Context, flags: InitFlags, expect: number, lifet
   const ports = [...Object.values(listenAddressesOf(address)), `[::]:${port + ISSUER_PORT_OFFSET}`];
   {
     const callers = new Set<string>();
-    await using _ = await holdPorts(ports, (host, calledPort) => void (calledPort === port && callers.add(host)));
+    await using _ = await holdPorts(ports, (host, calledPort) => {
+      if (calledPort === port) callers.add(host);
+    });
     await checkAddress(context, address);
     await Promise.all([runInstaller(context, ['services', 'install']), delay(LISTENING_MS)]);
     await refuseSecondCluster(context, flags, [...callers], node);

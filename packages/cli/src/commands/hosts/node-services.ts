@@ -93,7 +93,9 @@ export function awaitStarted(context: Context, node: HostNode): Promise<void> {
 
 /** Waits until the node reports that it is ready. */
 export function awaitReady(context: Context, node: HostNode): Promise<void> {
-  return awaitNode(context, node, async (api) => void (await api.call('readyz')));
+  return awaitNode(context, node, async (api) => {
+    await api.call('readyz');
+  });
 }
 
 /** @throws HS-2907 if the service fails, or the check does not pass in time. */

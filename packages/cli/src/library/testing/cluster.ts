@@ -208,7 +208,7 @@ export class TestCluster {
         id: `n${number}`,
         peerPort: await freePort(signal),
         clientAddress: addressOf(await freePort(signal)),
-        signingKey: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+        signingKey: privateKey.export({ type: 'pkcs8', format: 'pem' }),
         publicKey: publicKeyOf(privateKey),
         relays: new Map(),
         create,

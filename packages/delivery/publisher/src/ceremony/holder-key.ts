@@ -35,7 +35,7 @@ export function makeHolderKey(
     writeDurably(privateKeyFile, toUtf8(encryptPrivateKey(privateKey, place.passphrase)), 0o600);
     key = createPublicKey(privateKey);
   }
-  writeDurably(publicKeyFile, toUtf8(key.export({ format: 'pem', type: 'spki' }).toString()));
+  writeDurably(publicKeyFile, toUtf8(key.export({ format: 'pem', type: 'spki' })));
   const keyId = tufKey(key.export({ format: 'der', type: 'spki' })).keyID;
   return { keyId, publicKeyFile, privateKeyFile: 'token' in place ? null : privateKeyFile };
 }

@@ -58,7 +58,7 @@ function publicKeyOf(signer: Signer): KeyObject {
 const baseOf = (url: string): string => url.replace(/\/+$/, '');
 
 function signWithKey(statement: Uint8Array, signer: Signer, rekorUrl: string | null): Promise<Bundle> {
-  const publicKey = publicKeyOf(signer).export({ format: 'pem', type: 'spki' }).toString();
+  const publicKey = publicKeyOf(signer).export({ format: 'pem', type: 'spki' });
   // A hint would also become the signature's key ID, which cosign rejects, and the log covers that field.
   const sign = async (message: Buffer) => ({
     signature: Buffer.from(await signer.sign(message)),

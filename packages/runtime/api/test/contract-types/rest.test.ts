@@ -14,7 +14,7 @@ it('fills in the path, encodes the query and leaves out undefined parameters', (
 
 // The type checker runs this test: it fails if a line below `@ts-expect-error` compiles.
 it('does not compile a call that the contract does not allow', () => {
-  void ((cluster: Results['getCluster']) => [
+  const calls = (cluster: Results['getCluster']) => [
     // @ts-expect-error The operation does not exist.
     httpRequestOf('getClusters'),
     // @ts-expect-error The path parameter is missing.
@@ -29,6 +29,7 @@ it('does not compile a call that the contract does not allow', () => {
     httpRequestOf('moveLeader', { body: { target: 'n2' } }),
     // @ts-expect-error The result has no such field.
     cluster.mayFail,
-  ]);
+  ];
   expectTypeOf<Results['getCluster']['mayStillFail']>().toEqualTypeOf<number>();
+  expect(calls).toBeTypeOf('function');
 });

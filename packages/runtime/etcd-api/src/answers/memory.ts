@@ -30,6 +30,10 @@ export class ResponseMemory {
   /** Counts a response that is sent in pieces, until the result is disposed. */
   countLongResponse(): Disposable {
     this.#longResponses++;
-    return { [Symbol.dispose]: () => void this.#longResponses-- };
+    return {
+      [Symbol.dispose]: () => {
+        this.#longResponses--;
+      },
+    };
   }
 }

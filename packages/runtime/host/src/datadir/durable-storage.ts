@@ -114,7 +114,9 @@ export async function durableStorage(
     readFinalState: (epoch, digest) => storage.readFinalState(epoch, digest),
     writeFinalState: (epoch, digest, state) => storage.writeFinalState(epoch, digest, state),
     saveDropped: (epoch, lines) => saveDroppedData(directory, epoch, lines),
-    keep: async () => void (await keepEpochs(directory)),
+    keep: async () => {
+      await keepEpochs(directory);
+    },
     readExclusion: () => readExclusion(directory),
     writeExclusion: (exclusion) => writeExclusion(directory, exclusion),
     retire: (before, logEpoch) => storage.retire(before, logEpoch),

@@ -18,7 +18,9 @@ export class WriteFence {
   hold(): Disposable {
     const held = new DisposableStack();
     this.#holders++;
-    held.defer(() => void this.#holders--);
+    held.defer(() => {
+      this.#holders--;
+    });
     return held;
   }
 

@@ -41,7 +41,9 @@ export class RecordedKeys implements Disposable {
     const answer = async (digest: Uint8Array): Promise<Uint8Array> =>
       Uint8Array.from(this.#byDigest.get(Buffer.from(digest.subarray(0, DIGEST_LENGTH)).toString()) ?? []);
     this.#opened.defer(node.peerCalls.serve(TOPIC, answer, { prospective: true }));
-    const prefetch = async (next: Epoch): Promise<void> => void (await Promise.allSettled([this.obtain(next)]));
+    const prefetch = async (next: Epoch): Promise<void> => {
+      await Promise.allSettled([this.obtain(next)]);
+    };
     this.#opened.defer(node.epochChecks.add((next) => withDeadline(prefetch(next), PREFLIGHT_MS, () => undefined)));
   }
 

@@ -32,7 +32,9 @@ export interface EpochRecord {
 
 /** The file operations of Node.js. */
 export const nodeRecordFiles: RecordFiles = {
-  makeFolder: async (path) => void (await mkdir(path, { recursive: true, mode: 0o700 })),
+  makeFolder: async (path) => {
+    await mkdir(path, { recursive: true, mode: 0o700 });
+  },
   list: (folder) => readdir(folder),
   size: async (path) => (await stat(path)).size,
   append: (path, bytes) => appendFile(path, bytes, { mode: 0o600 }),

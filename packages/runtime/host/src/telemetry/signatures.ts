@@ -25,7 +25,10 @@ export class Signatures {
   /** Counts one verification. Times are in seconds on a monotonic clock. */
   checked(valid: boolean, began: number, now: number): void {
     this.checking.add(now - began);
-    if (!valid) return void this.#bad++;
+    if (!valid) {
+      this.#bad++;
+      return;
+    }
     this.#good++;
     this.#gatheringSince ??= now;
   }

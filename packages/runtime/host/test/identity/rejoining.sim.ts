@@ -185,7 +185,9 @@ it.for(['raft', 'crdt'])('%s: a removed member serves nothing after a restart, u
     await world.simulation.pass(3000);
     world.heal();
     const logged: string[] = [];
-    world.onEvent = (event) => void (event.type === 'identity' && logged.push(event.identity.kind));
+    world.onEvent = (event) => {
+      if (event.type === 'identity') logged.push(event.identity.kind);
+    };
     await setMembers(world, 'a', 'abc');
     await ready(world, 'abc');
     expect(logged).not.toContain('rejoined');

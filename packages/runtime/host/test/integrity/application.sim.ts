@@ -111,7 +111,9 @@ describe.each([5, 6])('at feature version %i', (featureVersion) => {
       await add('a', 100);
       await sums();
       // The change comes after the preflight has compared the states.
-      world.onEvent = (event) => void (event.type === 'sealed' && event.node === 'c' && machines['c']!.sum++);
+      world.onEvent = (event) => {
+        if (event.type === 'sealed' && event.node === 'c') machines['c']!.sum++;
+      };
       await world.migrate({ mechanism: 'pbft' }, PATIENT);
       await sleep(10_000);
       expect(await sums()).toEqual(['100', '100', '100', '100']);
@@ -121,7 +123,9 @@ describe.each([5, 6])('at feature version %i', (featureVersion) => {
 it('the alarm names the first command that differed, and the repair does not replay it', () =>
   withSums({}, async ({ world, machines, add, sums }) => {
     const alarms: string[] = [];
-    world.onEvent = (event) => void (event.type === 'state-damaged' && alarms.push(event.finding.problem));
+    world.onEvent = (event) => {
+      if (event.type === 'state-damaged') alarms.push(event.finding.problem);
+    };
     machines['c']!.mistake = (amount) => void (machines['c']!.sum += Number(amount === 70));
     for (let amount = 1; amount <= 100; amount++) await add('a', amount);
     await sleep(10_000);
@@ -132,7 +136,9 @@ it('the alarm names the first command that differed, and the repair does not rep
 
 it('a member whose rules have changed without a version gives no wrong answer once it has been found', () =>
   withSums({}, async ({ world, machines, add }) => {
-    machines['c']!.mistake = () => void machines['c']!.sum--;
+    machines['c']!.mistake = () => {
+      machines['c']!.sum--;
+    };
     await add('a', 1);
     await eventually(() => world.node('c').integrity.report.repaired.divergence === 1);
     for (let sum = 3; sum < 12; sum += 2) {
@@ -234,7 +240,9 @@ describe.each(['raft', 'pbft'])('new rules under %s', (mechanism) => {
   ])('wait while their restore %s, and the cluster serves under the old ones', (_, restored) =>
     withSums({ mechanisms: [mechanism], nodes }, async ({ world, code, add, sums }) => {
       const failures: string[] = [];
-      world.onEvent = (event) => void (event.type === 'migration-failed' && failures.push(event.error.message));
+      world.onEvent = (event) => {
+        if (event.type === 'migration-failed') failures.push(event.error.message);
+      };
       await add('a', 100);
       for (const id of nodes) {
         code[id] = (machine) => {
@@ -267,7 +275,10 @@ describe.each(['raft', 'pbft'])('new rules under %s', (mechanism) => {
         else await sleep(6000);
         for (const id of nodes) world.kill(id);
         for (const id of nodes) {
-          code[id] = (machine) => (machine.mistake = () => void machine.sum--);
+          code[id] = (machine) =>
+            (machine.mistake = () => {
+              machine.sum--;
+            });
           await world.restart(id);
         }
         expect(await sums()).toEqual(['100', '100', '100', '100']);
@@ -333,7 +344,9 @@ it('feature version 5 refuses keys and new rules, and both work once it is raise
   withSums({ featureVersion: 5 }, async ({ world, code, add, sums }) => {
     const advice = { code: 'HS-2019', hint: expect.stringContaining('feature-version raise') };
     const refusals: unknown[] = [];
-    world.onEvent = (event) => void (event.type === 'migration-failed' && refusals.push(event.error));
+    world.onEvent = (event) => {
+      if (event.type === 'migration-failed') refusals.push(event.error);
+    };
     await add('a', 10);
     await expect(world.node('a').propose({ key: 'k', value: '1' })).rejects.toMatchObject(advice);
     for (const id of THREE) {

@@ -177,7 +177,9 @@ describe('an epoch transition', () => {
   it('is logged as information by a member that it removes', () =>
     withThree({ mechanisms: ['raft'] }, async (nodes, world) => {
       const failures: EventDescription[] = [];
-      world.onEvent = (event) => void (event.type === 'node-failed' && failures.push(describeEvent(event)));
+      world.onEvent = (event) => {
+        if (event.type === 'node-failed') failures.push(describeEvent(event));
+      };
       const [first] = nodes;
       await first.migration.start({ mechanism: 'raft', members: first.epoch.members.slice(1) }, { timeoutMs: 10_000 });
       const text = expect.stringContaining('it was removed in epoch 2') as string;

@@ -143,7 +143,12 @@ describe('an epoch transition', () => {
       return {
         // This node receives no mechanism messages, so it misses the end of the epoch.
         network: (handlers) =>
-          network({ ...handlers, message: (...delivery) => void (delivery[1] === 0 && handlers.message(...delivery)) }),
+          network({
+            ...handlers,
+            message: (...delivery) => {
+              if (delivery[1] === 0) handlers.message(...delivery);
+            },
+          }),
         record: async (realm, _plugin, epoch) => {
           if (epoch === 1) return realm;
           tried.resolve();

@@ -39,8 +39,9 @@ async function assertCaughtUp(world: World, id: string, { acknowledged }: Writer
 /** Returns a counter of the checkpoints that a node has started to fetch because it was behind. */
 function countTransfers(world: World, id: string): () => number {
   let count = 0;
-  world.onEvent = (event) =>
-    void (event.type === 'state-transfer' && event.node === id && !event.isFinished && count++);
+  world.onEvent = (event) => {
+    if (event.type === 'state-transfer' && event.node === id && !event.isFinished) count++;
+  };
   return () => count;
 }
 
@@ -58,8 +59,9 @@ describe.each(CATCH_UP_CASES)('%s with the %s state', (mechanism, state) => {
       let crashes = 0;
       for (let isThrough = false; !isThrough; crashes++) {
         let steps = (crashes % 4) + (crashes < 6 ? 0 : 2 * crashes);
-        world.onBoundary = (node, what) =>
-          void (node === 'd' && FILE_STEP.test(what) && steps-- === 0 && world.kill('d'));
+        world.onBoundary = (node, what) => {
+          if (node === 'd' && FILE_STEP.test(what) && steps-- === 0) world.kill('d');
+        };
         await world.restart('d');
         const isOver = (): boolean => world.isDead('d') || commandsOf(world.node('d'))?.length === missed + 8;
         await world.waitFor(isOver, PATIENCE_MS, 'd does not catch up');
@@ -81,7 +83,9 @@ describe.each(CASES)('%s with the %s state', (mechanism, state) => {
       const acknowledged: string[] = [];
       const steps = ['a blob is written', 'the root is written', 'a blob is removed'];
       for (const [round, step] of steps.flatMap((what) => [`before ${what}`, `after ${what}`]).entries()) {
-        world.onBoundary = (_, what) => void (what === step && NODES.forEach((id) => world.kill(id)));
+        world.onBoundary = (_, what) => {
+          if (what === step) NODES.forEach((id) => world.kill(id));
+        };
         for (let i = 0; !world.isDead('a'); i++) {
           const key = `${round} ${i}`;
           let isDone = false;
@@ -118,7 +122,9 @@ describe.each(CASES)('%s with the %s state', (mechanism, state) => {
         {},
       );
       // It answers that it is ready, and crashes before it has any state.
-      world.onBoundary = (_, what) => void (what === 'before it keeps epoch 2' && world.kill('e'));
+      world.onBoundary = (_, what) => {
+        if (what === 'before it keeps epoch 2') world.kill('e');
+      };
       await migrated;
       world.onBoundary = () => {};
       await writer.write('a', MISSED);
@@ -132,10 +138,14 @@ describe.each(CASES)('%s with the %s state', (mechanism, state) => {
     inWorld(options, async (world) => {
       const writer = new Writer(world);
       const codes = new Set<string>();
-      world.onEvent = (event) => void (event.type === 'node-failed' && codes.add(event.error.code));
+      world.onEvent = (event) => {
+        if (event.type === 'node-failed') codes.add(event.error.code);
+      };
       for (const step of ['before a blob is written', 'before the root is written', 'before a blob is written']) {
         let free: (() => void) | undefined;
-        world.onBoundary = (node, what) => void (node === 'd' && what === step && (free ??= world.fillDisk('d')));
+        world.onBoundary = (node, what) => {
+          if (node === 'd' && what === step) free ??= world.fillDisk('d');
+        };
         await writer.write('a', 48);
         await world.waitFor(() => free !== undefined, PATIENCE_MS, 'd writes no checkpoint');
         free!();

@@ -13,7 +13,9 @@ flushCompileCache();
 
 // Every file appears by a rename. The one of `begin` commits the conversion, so the moment after it counts too.
 let stepsLeft = Number(step);
-const count = (): void => void (--stepsLeft === 0 && process.kill(process.pid, 'SIGKILL'));
+const count = (): void => {
+  if (--stepsLeft === 0) process.kill(process.pid, 'SIGKILL');
+};
 const rename = nodeLogFiles.rename.bind(nodeLogFiles);
 Object.assign(nodeLogFiles, {
   async rename(from: string, to: string) {

@@ -74,8 +74,9 @@ describe('an answer', () => {
   it('to an attempt that has timed out is ignored', async () => {
     const listeners: OutcomeListener[] = [];
     const refused: Outcome = { kind: 'rejected', reason: 'too-large', retryable: false, hint: null };
-    const onPut = (listener: OutcomeListener): void =>
-      void (listeners.push(listener) === 2 && listeners[0]!.resolve(refused));
+    const onPut = (listener: OutcomeListener): void => {
+      if (listeners.push(listener) === 2) listeners[0]!.resolve(refused);
+    };
     expect(await attemptsFor('total-order', [null], { onPut })).toBe(2);
   });
 

@@ -29,8 +29,9 @@ it.each(['raft', 'pbft'])(
       },
       async (world) => {
         const events: string[] = [];
-        world.onEvent = (event) =>
-          void (event.type === 'state-transfer' && events.push(`${event.node} ${event.isFinished}`));
+        world.onEvent = (event) => {
+          if (event.type === 'state-transfer') events.push(`${event.node} ${event.isFinished}`);
+        };
         const watch = world.node('n4').store.watch(prefixRange(bytes('k')));
         await watch.next();
         world.separate(['n4']);

@@ -163,7 +163,7 @@ describe('an inline snapshot that the mechanism installs', () => {
     );
     const dataDir = mkdtempSync(join(tmpdir(), 'hypersync-install-'));
     const host = await fixtureHost([{ ...SEQUENCER, source: plugin }]);
-    const signingKey = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+    const signingKey = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' });
     const created = await singleNode(host, dataDir, {
       mechanism: 'sequencer',
       clusterFile: null,
@@ -173,7 +173,9 @@ describe('an inline snapshot that the mechanism installs', () => {
     const [machine, failures] = [new CommandLog(), [] as string[]];
     created.registerStateMachine(machine);
     const node = await created.start();
-    node.onLifecycle((event) => void (event.type === 'node-failed' && failures.push(event.error.code)));
+    node.onLifecycle((event) => {
+      if (event.type === 'node-failed') failures.push(event.error.code);
+    });
     onTestFinished(() => node.stop({ drainMs: 0 }).then(() => rmSync(dataDir, { recursive: true })));
     return { node, machine, failures };
   };

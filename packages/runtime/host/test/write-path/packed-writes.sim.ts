@@ -25,7 +25,9 @@ const witnessing = (options: NodesOptions, scenario: (cluster: Witnessed) => Pro
   withNodes(options, (cluster) => {
     const { world, nodes } = cluster;
     const decisions = new Map(nodes.map(({ id }) => [id, [] as Decision[]]));
-    world.onEvent = (event, id) => void (event.type === 'decision' && decisions.get(id)!.push(event.decision));
+    world.onEvent = (event, id) => {
+      if (event.type === 'decision') decisions.get(id)!.push(event.decision);
+    };
     const haveApplied = (count: number) => nodes.every(({ id }) => world.node(id).member.state.applied >= count);
     const settled = (count: number) => world.waitFor(() => haveApplied(count), PATIENT.timeoutMs, 'a node lags');
     return scenario({ ...cluster, node: nodes[0], decisions, settled });

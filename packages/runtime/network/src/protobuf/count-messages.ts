@@ -37,6 +37,7 @@ export function countMessages(schema: DescMessage, bytes: Uint8Array, limit: num
     while (at < end && count < limit) {
       const tag = varint();
       const inner = fields[tag >>> 3];
+      // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- an unknown type matches no branch below
       const type: WireType = tag & 7;
       if (inner !== undefined || type === WireType.LengthDelimited) {
         const length = varint();

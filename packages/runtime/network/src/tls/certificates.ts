@@ -158,7 +158,7 @@ export function newTlsKeys(): { readonly privateKey: KeyObject; readonly publicK
 }
 
 /** Exports a private key as PKCS#8 PEM. */
-export const pemOf = (privateKey: KeyObject): string => privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
+export const pemOf = (privateKey: KeyObject): string => privateKey.export({ type: 'pkcs8', format: 'pem' });
 
 const newSerial = (random: Random): Uint8Array => Uint8Array.of(1, ...random.bytes(15));
 

@@ -23,7 +23,9 @@ function openEnd() {
   const listener = { message: ignore, fault: ignore, flags: ignore, backlogChanged: ignore, fragment: ignore };
   const chunks = new ChunkExchange(systemTime, 0).forLane('peer', 'control');
   const limits = { queueBytes: 1024, messageBytes: 1024, duplicateFilterBytes: 0 };
-  const heartbeat = () => void end.heartbeats++;
+  const heartbeat = () => {
+    end.heartbeats++;
+  };
   return Object.assign(end, { lane: new LaneStream(stream, systemTime, limits, { ...listener, heartbeat }, chunks) });
 }
 

@@ -8,7 +8,9 @@ export function complaintsOf(): string[] {
   const all = (selector: string) => [...document.querySelectorAll(selector)];
   const name = ({ tagName, textContent }: Box): string =>
     `${tagName.toLowerCase()} "${textContent?.trim().slice(0, 40)}"`;
-  const unless = (fine: boolean, complaint: string): void => void (fine || found.push(complaint));
+  const unless = (fine: boolean, complaint: string): void => {
+    if (!fine) found.push(complaint);
+  };
 
   unless(document.documentElement.scrollWidth <= innerWidth, 'the page is wider than the window');
   unless(all('h1').length === 1, 'there is not one h1');

@@ -227,7 +227,9 @@ describe('a drain', () => {
     a.role.setLeader(null);
     await stop.arrived;
     let polls = 0;
-    standIn.intercept = (request) => void (request.includes(`${containerId}/json`) && ++polls === 3 && stop.release());
+    standIn.intercept = (request) => {
+      if (request.includes(`${containerId}/json`) && ++polls === 3) stop.release();
+    };
     await b.lead(2);
     expect(standIn.find(containerId)).toMatchObject({ state: 'running', starts: 2 });
   });

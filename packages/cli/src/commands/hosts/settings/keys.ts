@@ -18,7 +18,7 @@ export const publicKeyIn = (pem: string): Uint8Array => multiSignatureDriver(cre
 export function writeMemberKeys(node: HostNode, members: string): void {
   const { key_file: keyFile, members_file: membersFile } = MULTI_SIGNATURES;
   if (!existsSync(node.path(keyFile)))
-    node.write(keyFile, String(generateKeyPairSync('ml-dsa-87').privateKey.export({ type: 'pkcs8', format: 'pem' })));
+    node.write(keyFile, generateKeyPairSync('ml-dsa-87').privateKey.export({ type: 'pkcs8', format: 'pem' }));
   const others = members.split('\n').filter((line) => !['', node.name].includes(line.trim().split(/\s/)[0]!));
   node.write(membersFile, [...others, memberLine(node.name, publicKeyIn(node.read(keyFile))), ''].join('\n'));
   readMemberKeys(node.path(membersFile));

@@ -44,7 +44,9 @@ it.for([
 it('a member that crashes before it has saved the data saves it after its restart', () =>
   inCluster(['crdt', 'raft'], async (world) => {
     await writeTyped(world);
-    world.onBoundary = (id, what) => void (what === 'before it saves dropped data' && world.kill(id));
+    world.onBoundary = (id, what) => {
+      if (what === 'before it saves dropped data') world.kill(id);
+    };
     const migrating = Promise.allSettled([world.migrate({ mechanism: 'raft' }, { allowWeaker: true })]);
     await world.waitFor(() => world.isDead('a'), 5000, 'nothing is saved');
     world.onBoundary = () => {};

@@ -101,7 +101,9 @@ it.for([
       for (const id of down) world.kill(id);
       const sent = countState(world);
       let sentBeforeSeal: number | undefined;
-      world.onEvent = ({ type }) => void (type === 'sealed' && (sentBeforeSeal ??= sent.bytes));
+      world.onEvent = ({ type }) => {
+        if (type === 'sealed') sentBeforeSeal ??= sent.bytes;
+      };
       expect(await longestPauseOfAdding(world, 50)).toBeLessThan(250);
       expect(sentBeforeSeal).toBeGreaterThan(STATE_BYTES);
       expect(sent.bytes - sentBeforeSeal!).toBeLessThan(STATE_BYTES / 100);

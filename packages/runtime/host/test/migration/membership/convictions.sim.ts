@@ -79,7 +79,9 @@ it('a conviction survives epochs, restarts and mechanisms, and readmission needs
     await Promise.all(['b', 'c'].map(start));
     await world.waitFor(() => world.node('d').epoch.number === 3, TIMEOUT, 'd does not follow');
     const told: string[] = [];
-    world.onEvent = (event) => void (event.type === 'epoch' && told.push(describeEvent(event).text));
+    world.onEvent = (event) => {
+      if (event.type === 'epoch') told.push(describeEvent(event).text);
+    };
     await world.restart('d');
     expect([world.node('d').convictions, told]).toEqual([
       convictions,

@@ -64,7 +64,9 @@ it('the result names a new member that has failed before it served', () =>
   inWorld({ ...NETWORKED, mechanisms: ['raft'], nodes: FOUR, joiners: ['e'] }, async (world) => {
     await awaitReady(world, FOUR);
     await world.join('e');
-    world.onBoundary = (id, what) => void (id === 'e' && what === 'before it keeps epoch 2' && world.kill('e'));
+    world.onBoundary = (id, what) => {
+      if (id === 'e' && what === 'before it keeps epoch 2') world.kill('e');
+    };
     const members = [...FOUR, 'e'].map((id) => world.member(id));
     expect(await world.node('a').migration.start({ mechanism: 'raft', members })).toMatchObject({ unready: ['e'] });
     expect(world.node('a').epoch.members).toEqual(members);

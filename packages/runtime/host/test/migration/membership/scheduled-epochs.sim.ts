@@ -119,7 +119,9 @@ it('does not take a migration that closely follows a scheduled epoch for a renew
     const a = world.node('a');
     await renew(world);
     const seen = [a.migration.isRenewing];
-    world.onEvent = ({ type, node }) => void (type === 'sealed' && node === 'a' && seen.push(a.migration.isRenewing));
+    world.onEvent = ({ type, node }) => {
+      if (type === 'sealed' && node === 'a') seen.push(a.migration.isRenewing);
+    };
     await ask(world, ['a', 'b'], STAKE);
     expect(seen).toEqual([true, false]);
   });
@@ -131,7 +133,9 @@ it('continues a backup across a scheduled epoch, and tells that epoch from a mig
     await a.propose({ key: 'color', value: 'blue' });
     const { text } = await startBackup(a, '2030-01-01T00:00:00Z');
     const seen: boolean[] = [];
-    world.onEvent = ({ type, node }) => void (type === 'sealed' && node === 'a' && seen.push(a.migration.isRenewing));
+    world.onEvent = ({ type, node }) => {
+      if (type === 'sealed' && node === 'a') seen.push(a.migration.isRenewing);
+    };
     await ask(world, ['a', 'b'], STAKE);
     await reach(world, 2);
     await renew(world);
