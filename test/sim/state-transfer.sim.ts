@@ -90,8 +90,8 @@ function epochWith(plugin: MechanismPlugin, drawn: typeof writes extends fc.Arbi
 }
 
 describe.each(PLUGINS.map((plugin) => [plugin.descriptor.id, plugin] as const))('state transfer with %s', (_, from) => {
-  it('transfers its values to every mechanism, with different members', () => {
-    fc.assert(
+  it('transfers its values to every mechanism, with different members', async () => {
+    await fc.assert(
       fc.property(writes, (drawn) => {
         const states = epochWith(from, drawn);
         expect(new Set(states.map(toHex)).size).toBe(1);
@@ -135,7 +135,7 @@ describe.each(PLUGINS.map((plugin) => [plugin.descriptor.id, plugin] as const))(
     }
   });
 
-  it("rejects another mechanism's state and malformed state", () => {
+  it("rejects another mechanism's state and malformed state", async () => {
     const { entries, image } = from.heritage!;
     const init = { self: 'm0', members: [{ id: 'm0', weight: 1 }], epoch: 2, seed: 1, now: 0, config: {}, applied: 0 };
     const isRefused = (state: Uint8Array): boolean =>
@@ -147,7 +147,7 @@ describe.each(PLUGINS.map((plugin) => [plugin.descriptor.id, plugin] as const))(
     for (let length = 0; length < state!.length; length++) expect(isRefused(state!.subarray(0, length))).toBe(true);
     expect(isRefused(Uint8Array.of(...state!, 0))).toBe(true);
     const damaged = fc.tuple(fc.nat(state!.length - 1), fc.nat(255)).map(([at, byte]) => state!.with(at, byte));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 200 }), damaged), (bytes) => {
         const image = isRefused(bytes) ? null : from.heritage!.image({ kind: 'own', state: bytes }, init)!;
         if (image !== null) from.create(init, image); // Any state that is accepted must be usable.
@@ -156,7 +156,7 @@ describe.each(PLUGINS.map((plugin) => [plugin.descriptor.id, plugin] as const))(
     );
   });
 
-  it('seals without a lost member, even if that member keeps writing', () => {
+  it('seals without a lost member, even if that member keeps writing', async () => {
     const others = ['n1', 'n2', 'n3'];
     const step = fc.record({
       at: fc.constantFrom('n1', 'n2', 'n4', 'n4'),
@@ -165,7 +165,7 @@ describe.each(PLUGINS.map((plugin) => [plugin.descriptor.id, plugin] as const))(
       micros: fc.integer({ min: 1, max: 60_000 }),
     });
     const steps = fc.array(step, { minLength: 1, maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, steps, fc.boolean(), (before, after, hadBegun) => {
         const cluster = new Cluster<never>(from as MechanismPlugin<never>, [...others, 'n4']);
         let next = 0;

@@ -59,10 +59,10 @@ describe('a text', () => {
     expect(textOf(a)).toBe('one! three');
   });
 
-  it('preserves element positions when loaded, so that replicas order later insertions identically', () => {
+  it('preserves element positions when loaded, so that replicas order later insertions identically', async () => {
     const which = fc.constantFrom(0 as const, 1 as const);
     const step = fc.record({ at: which, position: fc.nat(99), after: fc.constantFrom('', 'cut', 'reload', 'meet') });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         const both = pair();
         for (const { at: i, position, after } of steps) {

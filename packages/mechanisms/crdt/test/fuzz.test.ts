@@ -27,8 +27,8 @@ const aWorld = aType
   });
 
 describe('untrusted bytes', () => {
-  it('decode canonically to a delta or are rejected, and never throw', () => {
-    fc.assert(
+  it('decode canonically to a delta or are rejected, and never throw', async () => {
+    await fc.assert(
       fc.property(aWorld, damage, (world, wound) => {
         const bytes = damaged(encodeDelta(world.replicas[0]!.state.whole()), wound);
         const delta = decodeDelta(bytes, REPLICAS);
@@ -41,14 +41,14 @@ describe('untrusted bytes', () => {
       }),
       { numRuns: RUNS },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(noise, (bytes) => void decodeDelta(bytes, REPLICAS)),
       { numRuns: RUNS },
     );
   });
 
-  it('cannot corrupt a non-empty state', () => {
-    fc.assert(
+  it('cannot corrupt a non-empty state', async () => {
+    await fc.assert(
       fc.property(aWorld, damage, (world, wound) => {
         const [victim, adversary] = world.replicas;
         const delta = decodeDelta(damaged(encodeDelta(adversary!.state.whole()), wound), REPLICAS);
@@ -62,7 +62,7 @@ describe('untrusted bytes', () => {
     );
   });
 
-  it('decode canonically to a message or are rejected, and can always be described', () => {
+  it('decode canonically to a message or are rejected, and can always be described', async () => {
     const message = fc.oneof(
       fc.record({ type: fc.constant('deltas' as const), deltas: fc.array(noise, { maxLength: 3 }) }),
       fc.record({ type: fc.constant('repair' as const), delta: noise }),
@@ -72,7 +72,7 @@ describe('untrusted bytes', () => {
         part: fc.record({ id: fc.nat(), index: fc.nat(), count: fc.nat(), bytes: noise }),
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(message, damage, (each, wound) => {
         const bytes = encodeMessage(3, each);
         expect(decodeMessage(bytes, 3, REPLICAS)).toEqual(each);
@@ -86,8 +86,8 @@ describe('untrusted bytes', () => {
     );
   });
 
-  it('decode canonically to a mutation or a value, or are rejected', () => {
-    fc.assert(
+  it('decode canonically to a mutation or a value, or are rejected', async () => {
+    await fc.assert(
       fc.property(
         aType.chain((type) => DRAFTS[type]),
         damage,
@@ -99,7 +99,7 @@ describe('untrusted bytes', () => {
       ),
       { numRuns: RUNS },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(aWorld, damage, (world, wound) => {
         for (const value of world.value(0)) {
           const bytes = encodeValue(value);
@@ -112,8 +112,8 @@ describe('untrusted bytes', () => {
     );
   });
 
-  it('load as a document or are rejected', () => {
-    fc.assert(
+  it('load as a document or are rejected', async () => {
+    await fc.assert(
       fc.property(aWorld, damage, (world, wound) => {
         const bytes = encodeDelta(world.replicas[0]!.state.whole());
         expect(CrdtDocument.load(bytes, 0, REPLICAS)?.read(NAME)).toEqual(world.value(0));

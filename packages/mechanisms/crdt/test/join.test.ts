@@ -25,8 +25,8 @@ function statesAfter(events: Parameters<World['play']>[0][]): [ReplicaState, Rep
 }
 
 describe.each(TYPES)('join of %s', (type) => {
-  it('is commutative, associative, idempotent and inflationary', () => {
-    fc.assert(
+  it('is commutative, associative, idempotent and inflationary', async () => {
+    await fc.assert(
       fc.property(history(type, 30), (events) => {
         const [a, b, c] = statesAfter(events);
         expect(canonical(joined(a, b))).toEqual(canonical(joined(b, a)));
@@ -41,8 +41,8 @@ describe.each(TYPES)('join of %s', (type) => {
     );
   });
 
-  it('returns the irredundant part of a delta, which is empty when the delta is joined again', () => {
-    fc.assert(
+  it('returns the irredundant part of a delta, which is empty when the delta is joined again', async () => {
+    await fc.assert(
       fc.property(history(type, 30), (events) => {
         const [a, b] = statesAfter(events);
         const both = a.clone();
@@ -59,8 +59,8 @@ describe.each(TYPES)('join of %s', (type) => {
     );
   });
 
-  it('has clones that are equal and independent', () => {
-    fc.assert(
+  it('has clones that are equal and independent', async () => {
+    await fc.assert(
       fc.property(history(type, 30), (events) => {
         const [a, b] = statesAfter(events);
         const copy = a.clone();

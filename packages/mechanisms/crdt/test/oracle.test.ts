@@ -8,8 +8,8 @@ const TYPES = Object.keys(DRAFTS) as TypeName[];
 const RUNS = Number(process.env['HYPERSYNC_RUNS'] ?? 60);
 
 describe.each(TYPES)('%s, compared with a replay of all operations', (type) => {
-  it('matches the model at every replica after every step, and converges', () => {
-    fc.assert(
+  it('matches the model at every replica after every step, and converges', async () => {
+    await fc.assert(
       fc.property(history(type), fc.integer({ min: 1, max: 12 }), (events, logDots) => {
         const world = new World(logDots);
         for (const event of events) {
@@ -29,8 +29,8 @@ describe.each(TYPES)('%s, compared with a replay of all operations', (type) => {
     );
   });
 
-  it('keeps only live state once all replicas are up to date', () => {
-    fc.assert(
+  it('keeps only live state once all replicas are up to date', async () => {
+    await fc.assert(
       fc.property(history(type), (events) => {
         const world = new World(100);
         for (const event of events) world.play(event);

@@ -28,8 +28,8 @@ function inherited(state: Uint8Array): ReplicaState {
 }
 
 describe('the next epoch', () => {
-  it.each(TYPES)('preserves a %s and accepts further mutations', (type) => {
-    fc.assert(
+  it.each(TYPES)('preserves a %s and accepts further mutations', async (type) => {
+    await fc.assert(
       fc.property(history(type, 40), fc.array(DRAFTS[type], { maxLength: 12 }), (events, drafts) => {
         const world = new World(100);
         for (const event of events) world.play(event);

@@ -170,13 +170,13 @@ describe('the encodings', () => {
     fc.record({ type: fc.constant('or-map' as const), action: fc.constant('remove' as const), field: fc.string() }),
   );
 
-  it('of mutations round-trip and are canonical', () => {
-    fc.assert(
+  it('of mutations round-trip and are canonical', async () => {
+    await fc.assert(
       fc.property(mutation, (each) => {
         expect(decodeMutation(encodeMutation(each))).toEqual(each);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (noise) => {
         const decoded = decodeMutation(noise);
         if (decoded !== null) expect(encodeMutation(decoded)).toEqual(noise);

@@ -35,8 +35,8 @@ describe.each(CASES)('%s validity in %d dimensions, %d members', (validity, dime
   const have = (points: readonly Point[], common: readonly number[], more: readonly number[]) =>
     [...new Set([...common, ...more])].sort((a, b) => a - b).map((i) => points[i]!);
 
-  it('halves the extent of one coordinate (all, for a box) between members that share n - f values', () => {
-    fc.assert(
+  it('halves the extent of one coordinate (all, for a box) between members that share n - f values', async () => {
+    await fc.assert(
       fc.property(rounds(validity, dimension, n), ({ points, common, mine, others, round, f }) => {
         const honest = points.slice(f);
         const [a, b] = [mine, others].map((more) => nextPoint(have(points, common, more), f, validity, round));
@@ -52,8 +52,8 @@ describe.each(CASES)('%s validity in %d dimensions, %d members', (validity, dime
     );
   });
 
-  it('bounds the spread of all next values from its own values', () => {
-    fc.assert(
+  it('bounds the spread of all next values from its own values', async () => {
+    await fc.assert(
       fc.property(rounds(validity, dimension, n), ({ points, common, mine, others, round, f }) => {
         const bound = nextExtent(have(points, common, mine), n, f);
         const next = [others, [], points.map((_, i) => i)].map((more) =>
@@ -70,8 +70,8 @@ describe.each(CASES)('%s validity in %d dimensions, %d members', (validity, dime
 });
 
 describe('the number of rounds', () => {
-  it('suffices if every sweep halves the spread and rounds to the grid', () => {
-    fc.assert(
+  it('suffices if every sweep halves the spread and rounds to the grid', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 2 ** 45 }), fc.integer({ min: 8, max: 2 ** 20 }), (extent, closeness) => {
         let left = extent;
         for (let sweep = 0; sweep < sweepsFor(extent, closeness); sweep++) left = left / 2 + 1;

@@ -23,8 +23,8 @@ const clusters = fc
   );
 
 describe('the safe area', () => {
-  it('lies in the convex hull of every m - f points', () => {
-    fc.assert(
+  it('lies in the convex hull of every m - f points', async () => {
+    await fc.assert(
       fc.property(clusters, ([points, f, axis]) => {
         const middle = safeMidpoint(points, f, axis)!;
         const slack = Math.sqrt(middle.length); // half a grid unit in each coordinate
@@ -34,8 +34,8 @@ describe('the safe area', () => {
     );
   });
 
-  it('has its midpoint halfway between its exact extremes along an axis in the plane', () => {
-    fc.assert(
+  it('has its midpoint halfway between its exact extremes along an axis in the plane', async () => {
+    await fc.assert(
       fc.property(cloud(2, 7, 60), fc.constantFrom(1, 2), fc.constantFrom(0, 1), (points, f, axis) => {
         const corners = crossings(points).filter((corner) =>
           withoutAny(points, f).every((subset) => hullDistance(subset, corner) < 1e-7),
@@ -114,9 +114,9 @@ describe('the safe area', () => {
       expect(hullDistance(honest, safeMidpoint([...honest, adversary], 1, 0)!)).toBeLessThan(1);
   });
 
-  it('does not depend on the order of the points', () => {
-    fc.assert(
-      fc.property(clusters, fc.infiniteStream(fc.nat()), ([points, f, axis], keys) => {
+  it('does not depend on the order of the points', async () => {
+    await fc.assert(
+      fc.property(clusters, fc.iterator(fc.nat()), ([points, f, axis], keys) => {
         const shuffled = points.map((point) => ({ point, key: keys.next().value ?? 0 })).sort((a, b) => a.key - b.key);
         const [a, b] = [points, shuffled.map(({ point }) => point)].map((order) => safeMidpoint(order, f, axis)!);
         // other vertices of the same face may be chosen, but the axis is halved at the same place
@@ -170,9 +170,9 @@ describe('exact algebra', () => {
     ).toBeNull();
   });
 
-  it('finds vectors orthogonal to all rows', () => {
+  it('finds vectors orthogonal to all rows', async () => {
     const rows = fc.integer({ min: 1, max: 4 }).chain((k) => cloud(k + 1, k, 9));
-    fc.assert(
+    await fc.assert(
       fc.property(rows, (matrix) => {
         const integers = matrix.map((row) => row.map(BigInt));
         const vector = nullVector(integers);

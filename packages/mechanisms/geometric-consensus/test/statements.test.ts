@@ -10,8 +10,8 @@ const points = fc.array(fc.integer({ min: -grid.limit, max: grid.limit }), { min
 const bytes = fc.uint8Array({ maxLength: 60 });
 
 describe('statements', () => {
-  it('round-trip within the stated size', () => {
-    fc.assert(
+  it('round-trip within the stated size', async () => {
+    await fc.assert(
       fc.property(points, fc.boolean(), fc.nat(4000), fc.nat(8191), (point, final, slot, members) => {
         const payload = encodeValue(grid, { point, final });
         expect(decodeValue(grid, payload)).toEqual({ point, final });
@@ -28,8 +28,8 @@ describe('statements', () => {
     );
   });
 
-  it('have a canonical encoding', () => {
-    fc.assert(
+  it('have a canonical encoding', async () => {
+    await fc.assert(
       fc.property(bytes, (noise) => {
         const statement = decodeStatement(grid, noise);
         if (statement !== null) expect(encodeStatement(grid, statement)).toEqual(noise);

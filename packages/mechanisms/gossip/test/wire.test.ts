@@ -66,8 +66,8 @@ const claim = fc.record({
 const message: fc.Arbitrary<Message> = fc.record({ claims: fc.array(claim, { maxLength: MEMBERS }), body });
 
 describe('messages', () => {
-  it('round-trip', () => {
-    fc.assert(
+  it('round-trip', async () => {
+    await fc.assert(
       fc.property(message, (original) => {
         const decoded = decodeMessage(encodeMessage(7, original), 7, MEMBERS);
         expect(decoded).not.toBeNull();
@@ -82,8 +82,8 @@ describe('messages', () => {
     );
   });
 
-  it('are rejected if they are of another epoch, truncated or followed by extra bytes', () => {
-    fc.assert(
+  it('are rejected if they are of another epoch, truncated or followed by extra bytes', async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), (original, at) => {
         const encoded = encodeMessage(7, original);
         expect(decodeMessage(encoded, 8, MEMBERS)).toBeNull();
@@ -94,14 +94,14 @@ describe('messages', () => {
     );
   });
 
-  it('that are malformed never throw or decode to an unknown member', () => {
+  it('that are malformed never throw or decode to an unknown member', async () => {
     const changed = fc.tuple(message, fc.array(fc.tuple(fc.nat(), fc.nat({ max: 255 })), { maxLength: 4 }));
     const nearly = changed.map(([original, changes]) => {
       const encoded = encodeMessage(7, original);
       for (const [at, byte] of changes) encoded[at % encoded.length] = byte;
       return encoded;
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(nearly, fc.uint8Array({ maxLength: 200 })), (input) => {
         expect(typeof plugin.describeMessage(input)).toBe('string');
         const decoded = decodeMessage(input, 7, MEMBERS);
@@ -125,11 +125,11 @@ describe('messages', () => {
 });
 
 describe('a durable image', () => {
-  it('with arbitrary bytes loads or throws a RangeError', () => {
+  it('with arbitrary bytes loads or throws a RangeError', async () => {
     const keys = fc.constantFrom('meta', 'clock', 'life', 'cut', 'r/0/1', 's/3');
     const members = ['a', 'b'].map((id) => ({ id, weight: 1 }));
     const records = fc.array(fc.tuple(keys, fc.uint8Array({ maxLength: 30 })), { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(records, (entries) => {
         try {
           readImage(new Map(entries), { self: 'a', members, epoch: 1, seed: 1, now: 0, config: {}, applied: 0 });

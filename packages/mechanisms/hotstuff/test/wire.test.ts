@@ -104,22 +104,22 @@ const damaged = fc.tuple(message, fc.nat(), fc.nat(255), fc.nat(2)).map(([m, at,
 });
 
 describe('the wire format', () => {
-  it('round-trips', () => {
-    fc.assert(
+  it('round-trips', async () => {
+    await fc.assert(
       fc.property(message, (m) => {
         expect(decodeMessage(encodeMessage(m, table), shape)).toEqual(m);
       }),
       { numRuns: 200 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(statement, (one) => {
         expect(decodeStatement(encodeStatement(one))).toEqual(one);
       }),
     );
   });
 
-  it('is canonical', () => {
-    fc.assert(
+  it('is canonical', async () => {
+    await fc.assert(
       fc.property(damaged, (bytes) => {
         const read = decodeMessage(bytes, shape);
         if (read !== null) expect(encodeMessage(read, table)).toEqual(bytes);
@@ -128,9 +128,9 @@ describe('the wire format', () => {
     );
   });
 
-  it('never throws on arbitrary bytes', () => {
+  it('never throws on arbitrary bytes', async () => {
     const anything = fc.oneof(fc.uint8Array({ maxLength: 300 }), damaged);
-    fc.assert(
+    await fc.assert(
       fc.property(anything, anything, (a, b) => {
         decodeMessage(a, shape);
         decodeStatement(a);
@@ -207,9 +207,9 @@ describe('the wire format', () => {
 });
 
 describe('the journal', () => {
-  it('restores what was written, and rejects other records', () => {
+  it('restores what was written, and rejects other records', async () => {
     const journal = new Journal(shape);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(block, { maxLength: 3 }), qc, tc, (blocks, q, c) => {
         const writes = [
           ...blocks.map((one) => journal.block(one)),

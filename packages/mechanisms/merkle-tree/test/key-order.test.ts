@@ -5,9 +5,9 @@ import { inOrder } from '../src/key-order.ts';
 const sortedKeys = (keys: readonly string[]): string[] => inOrder(keys.map((key) => ({ key }))).map(({ key }) => key);
 const UNITS = ['\u0000', 'a', 'b', '\ud83d', '\uffff'];
 
-it('sorts keys like the built-in sort, including duplicates and prefixes', () => {
+it('sorts keys like the built-in sort, including duplicates and prefixes', async () => {
   const key = fc.string({ unit: fc.constantFrom(...UNITS), maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), fc.array(key, { maxLength: 200, size: 'max' }), (prefix, ends) => {
       const keys = ends.map((end) => prefix + end);
       expect(sortedKeys(keys)).toEqual(keys.toSorted());

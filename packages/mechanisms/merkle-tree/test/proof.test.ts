@@ -55,9 +55,9 @@ describe('an inclusion proof', () => {
     expect(verifyInclusion(root, row('k7'), proof)).toBe(false);
   });
 
-  it('never throws on untrusted bytes', () => {
+  it('never throws on untrusted bytes', async () => {
     const good = encodeProof(proveInclusion(tree, 'k7')!);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(good.length - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
         const bytes = good.slice();
         bytes[at] = bytes[at]! ^ flip;
@@ -66,7 +66,7 @@ describe('an inclusion proof', () => {
       }),
       { numRuns: 500 },
     );
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => void decodeProof(bytes)));
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => void decodeProof(bytes)));
   });
 });
 

@@ -58,8 +58,8 @@ function pull(to: KeyedSet, from: KeyedSet, budget: number): number {
 }
 
 describe('repair by range diff', () => {
-  it('yields the join of both sets, and transfers only newer rows', () => {
-    fc.assert(
+  it('yields the join of both sets, and transfers only newer rows', async () => {
+    await fc.assert(
       fc.property(history, fc.integer({ min: 1, max: 2_000 }), (steps, budget) => {
         const { sets, rows } = setsAfter(steps);
         const [a, b] = sets as [KeyedSet, KeyedSet];
@@ -223,9 +223,9 @@ describe('the keyed set', () => {
     expect(restarted.next(1, 'k', 'value', new Uint8Array(1)).counter).toBe(51);
   });
 
-  it('depends only on its version vector, not on how the rows arrived', () => {
-    fc.assert(
-      fc.property(history, fc.infiniteStream(fc.nat()), (steps, shuffle) => {
+  it('depends only on its version vector, not on how the rows arrived', async () => {
+    await fc.assert(
+      fc.property(history, fc.iterator(fc.nat()), (steps, shuffle) => {
         const { rows } = setsAfter(steps);
         const vector = MEMBERS.map((id) => rows.filter((row) => row.author === id).length);
         const one = new KeyedSet(MEMBERS);

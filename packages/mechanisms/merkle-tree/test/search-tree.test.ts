@@ -55,9 +55,9 @@ describe('levels', () => {
 });
 
 describe('the search tree', () => {
-  it('has the same shape and root for a set in any insertion order', () => {
-    fc.assert(
-      fc.property(keys, keys, fc.infiniteStream(fc.nat()), (kept, dropped, shuffle) => {
+  it('has the same shape and root for a set in any insertion order', async () => {
+    await fc.assert(
+      fc.property(keys, keys, fc.iterator(fc.nat()), (kept, dropped, shuffle) => {
         const gone = dropped.filter((key) => !kept.includes(key));
         const direct = treeOf(kept.map((key) => row(key)));
         const order = [...kept, ...gone].map((key) => ({ key, at: shuffle.next().value! })).sort((a, b) => a.at - b.at);
@@ -74,8 +74,8 @@ describe('the search tree', () => {
     );
   });
 
-  it('is the same when bulk-loaded from rows in any order', () => {
-    fc.assert(
+  it('is the same when bulk-loaded from rows in any order', async () => {
+    await fc.assert(
       fc.property(keys, (all) => {
         const rows = all.map((key) => row(key));
         const sorted = rows.toSorted((a, b) => (a.key < b.key ? -1 : 1));
@@ -90,8 +90,8 @@ describe('the search tree', () => {
     );
   });
 
-  it('returns the tree of exactly the keys in a range', () => {
-    fc.assert(
+  it('returns the tree of exactly the keys in a range', async () => {
+    await fc.assert(
       fc.property(keys, fc.string({ maxLength: 4 }), fc.string({ maxLength: 4 }), (all, a, b) => {
         const [low, high] = a < b ? [a, b] : [b, a];
         const inside = all.filter((key) => key > low && key < high);

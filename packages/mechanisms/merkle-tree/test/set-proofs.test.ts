@@ -35,8 +35,8 @@ const sets = fc
   .map((rows) => rows.map(({ key, dead, size }) => row(key, 1, dead ? 'tombstone' : 'value', size)));
 
 describe('a range proof', () => {
-  it('proves exactly the rows in the range, for any set and any range', () => {
-    fc.assert(
+  it('proves exactly the rows in the range, for any set and any range', async () => {
+    await fc.assert(
       fc.property(sets, names, names, (rows, a, b) => {
         const [from, to] = a < b ? [a, b] : [b, a];
         const tree = treeOf(rows);
@@ -75,8 +75,8 @@ describe('a range proof', () => {
 });
 
 describe('an absence proof', () => {
-  it('verifies for absent keys only', () => {
-    fc.assert(
+  it('verifies for absent keys only', async () => {
+    await fc.assert(
       fc.property(sets, names, (rows, key) => {
         const tree = treeOf(rows);
         const proof = proveAbsence(tree, key);
@@ -105,8 +105,8 @@ function after(before: Tree, fresh: readonly string[], gone: readonly string[]):
 }
 
 describe('a consistency proof', () => {
-  it('proves exactly the changes between two sets', () => {
-    fc.assert(
+  it('proves exactly the changes between two sets', async () => {
+    await fc.assert(
       fc.property(histories, ({ before, fresh, gone }) => {
         const [old, young] = [treeOf(before), after(treeOf(before), fresh, gone)];
         const [from, to] = [rootOf(old), rootOf(young)];
@@ -174,8 +174,8 @@ describe('untrusted bytes', () => {
     }
   });
 
-  it('never make a verifier throw', () => {
-    fc.assert(
+  it('never make a verifier throw', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         decodePartial(bytes);
         expect(verifyAbsence(root, 'k', bytes)).toBe(false);

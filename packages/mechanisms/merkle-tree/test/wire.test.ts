@@ -72,8 +72,8 @@ const message: fc.Arbitrary<Message> = fc.oneof(
 );
 
 describe('a message', () => {
-  it('round-trips, and decodes only in its own epoch and cluster', () => {
-    fc.assert(
+  it('round-trips, and decodes only in its own epoch and cluster', async () => {
+    await fc.assert(
       fc.property(message, (sent) => {
         const encoded = encodeMessage(3, sent);
         expect(decodeMessage(encoded, 3, MEMBERS)).toEqual(sent);
@@ -84,8 +84,8 @@ describe('a message', () => {
     );
   });
 
-  it('that is mutated decodes to a well-formed one or is rejected, and never throws', () => {
-    fc.assert(
+  it('that is mutated decodes to a well-formed one or is rejected, and never throws', async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), fc.integer({ min: 1, max: 255 }), (sent, at, flip) => {
         const bent = encodeMessage(3, sent);
         bent[at % bent.length]! ^= flip;
@@ -97,8 +97,8 @@ describe('a message', () => {
     );
   });
 
-  it('is rejected if it is malformed or has an unknown author', () => {
-    fc.assert(
+  it('is rejected if it is malformed or has an unknown author', async () => {
+    await fc.assert(
       fc.property(bytes(200), (any) => {
         const got = decodeMessage(any, 3, MEMBERS);
         if (got !== null) expect(encodeMessage(3, got)).toEqual(any);

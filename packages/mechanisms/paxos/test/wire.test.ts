@@ -67,8 +67,8 @@ const message: fc.Arbitrary<Message> = fc.oneof(
 );
 
 describe('messages', () => {
-  it('round-trip, and decode only in their own epoch', () => {
-    fc.assert(
+  it('round-trip, and decode only in their own epoch', async () => {
+    await fc.assert(
       fc.property(message, (m) => {
         const wire = encodeMessage(EPOCH, m);
         expect(decodeMessage(EPOCH, wire)).toEqual(m);
@@ -79,8 +79,8 @@ describe('messages', () => {
     );
   });
 
-  it('are rejected if truncated or extended, and never throw', () => {
-    fc.assert(
+  it('are rejected if truncated or extended, and never throw', async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), fc.nat({ max: 255 }), (m, place, byte) => {
         const wire = encodeMessage(EPOCH, m);
         expect(decodeMessage(EPOCH, wire.slice(0, place % wire.length))).toBeNull();
@@ -91,7 +91,7 @@ describe('messages', () => {
       }),
       { numRuns: 300 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (noise) => {
         decodeMessage(EPOCH, noise);
         decodePayload(noise);

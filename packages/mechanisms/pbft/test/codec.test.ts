@@ -95,8 +95,8 @@ const message: fc.Arbitrary<Message> = fc.oneof(
 );
 
 describe('messages', () => {
-  it('round-trip with a canonical encoding', () => {
-    fc.assert(
+  it('round-trip with a canonical encoding', async () => {
+    await fc.assert(
       fc.property(message, (original) => {
         const bytes = encodeMessage(original, shape);
         const decoded = decodeMessage(bytes, shape);
@@ -108,9 +108,9 @@ describe('messages', () => {
     );
   });
 
-  it('that are mutated decode to another message or are rejected, and never throw', () => {
+  it('that are mutated decode to another message or are rejected, and never throw', async () => {
     const change = fc.record({ at: fc.nat(), byte: fc.nat({ max: 255 }), how: fc.constantFrom('set', 'cut', 'add') });
-    fc.assert(
+    await fc.assert(
       fc.property(message, change, (original, { at, byte, how }) => {
         const bytes = encodeMessage(original, shape);
         const place = at % bytes.length;
@@ -129,8 +129,8 @@ describe('messages', () => {
     );
   });
 
-  it('random bytes are rejected cheaply', () => {
-    fc.assert(
+  it('random bytes are rejected cheaply', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
         const decoded = decodeMessage(bytes, shape);
         if (typeof decoded !== 'string') expect(Buffer.compare(encodeMessage(decoded, shape), bytes)).toBe(0);
@@ -155,16 +155,16 @@ const statement: fc.Arbitrary<Statement> = fc.oneof(
 );
 
 describe('statements', () => {
-  it('round-trip', () => {
-    fc.assert(
+  it('round-trip', async () => {
+    await fc.assert(
       fc.property(statement, (one) => {
         expect(readStatement(encodeStatement(one))).toEqual(one);
       }),
     );
   });
 
-  it('conflict if they have different digests at one position, in either order', () => {
-    fc.assert(
+  it('conflict if they have different digests at one position, in either order', async () => {
+    await fc.assert(
       fc.property(statement, statement, (a, b) => {
         const offence = conflictRule(encodeStatement(a), encodeStatement(b));
         const where = ({ t, view, number: n }: Record<string, unknown>) => JSON.stringify([t, view, n]);

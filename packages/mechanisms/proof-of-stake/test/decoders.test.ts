@@ -86,14 +86,14 @@ messageCodecTests<Message>({
 describe('stored and transmitted data', () => {
   const w = world(5);
 
-  it('a corrupted chain state is rejected or decodes to a different state, and never throws', () => {
+  it('a corrupted chain state is rejected or decodes to a different state, and never throws', async () => {
     const voted = epochWith(w, epochWith(w, w.genesis, 2, w.ids), 3, w.ids.slice(0, 3));
     const state = extend(w, advance(voted, 16, w.rules), 16, {
       requests: [{ validator: 'n5', sequence: 1, signature: new Uint8Array([1]) }],
     });
     const bytes = encodeChainState(state, w.table);
     expect(encodeChainState(decodeChainState(bytes, w.table)!, w.table)).toEqual(bytes);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat({ max: bytes.length - 1 }), fc.integer({ min: 1, max: 255 }), (at, change) => {
         const damaged = bytes.slice();
         damaged[at]! ^= change;
@@ -104,9 +104,9 @@ describe('stored and transmitted data', () => {
     );
   });
 
-  it('the slashing protection record round-trips', () => {
+  it('the slashing protection record round-trips', async () => {
     const place = fc.integer({ min: -1, max: 2 ** 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.record({ proposedSlot: place, source: place, target: place }), (record) => {
         expect(decodeProtection(encodeProtection(record))).toEqual(record);
       }),

@@ -34,8 +34,8 @@ const message: fc.Arbitrary<Message> = fc.oneof(
 );
 
 describe('messages', () => {
-  it('round-trip, and decode only in their own epoch', () => {
-    fc.assert(
+  it('round-trip, and decode only in their own epoch', async () => {
+    await fc.assert(
       fc.property(message, (m) => {
         const wire = encodeMessage(EPOCH, m);
         expect(decodeMessage(EPOCH, wire)).toEqual(m);
@@ -46,8 +46,8 @@ describe('messages', () => {
     );
   });
 
-  it('are rejected if truncated or extended, and never throw', () => {
-    fc.assert(
+  it('are rejected if truncated or extended, and never throw', async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), fc.nat({ max: 255 }), (m, place, byte) => {
         const wire = encodeMessage(EPOCH, m);
         expect(decodeMessage(EPOCH, wire.slice(0, place % wire.length))).toBeNull();
@@ -58,11 +58,11 @@ describe('messages', () => {
       }),
       { numRuns: 300 },
     );
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), (noise) => void decodeMessage(EPOCH, noise)));
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), (noise) => void decodeMessage(EPOCH, noise)));
   });
 
-  it('signatures cover the key, the tag and the value', () => {
-    fc.assert(
+  it('signatures cover the key, the tag and the value', async () => {
+    await fc.assert(
       fc.property(key, written, key, written, (k, one, l, other) => {
         const [a, b] = [
           [k, one.tag, [...one.value]],

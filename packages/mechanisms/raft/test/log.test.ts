@@ -10,7 +10,7 @@ const entryOf = (size: number, term = 1): Entry => {
   return newEntry(term, { ...fields, value: new Uint8Array(size).fill(size) }, 0, 0);
 };
 
-it('compaction keeps the newest entries that fit, whatever was appended and cut off before', () => {
+it('compaction keeps the newest entries that fit, whatever was appended and cut off before', async () => {
   const action = oneof(
     record({ append: integer({ min: 0, max: 3000 }) }),
     record({ truncate: nat(5) }),
@@ -31,10 +31,10 @@ it('compaction keeps the newest entries that fit, whatever was appended and cut 
       }
     }
   });
-  assert(run, { numRuns: 300 });
+  await assert(run, { numRuns: 300 });
 });
 
-it('packing delivered entries does not change what the log returns', () => {
+it('packing delivered entries does not change what the log returns', async () => {
   const round = record({ count: nat(100), size: nat(2500), later: nat(1), open: nat(40), retained: nat(200_000) });
   const seen = (log: RaftLog): unknown => {
     const state = new StateWriter();
@@ -61,6 +61,6 @@ it('packing delivered entries does not change what the log returns', () => {
       if (packing.at(plain.base.index + 1) !== plain.at(plain.base.index + 1)) unpacked++;
     }
   });
-  assert(run, { numRuns: 60 });
+  await assert(run, { numRuns: 60 });
   expect(unpacked).toBeGreaterThan(0);
 });

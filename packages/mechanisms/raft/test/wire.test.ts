@@ -114,8 +114,8 @@ const nearly = (whole: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Uint8Array> =>
   fc.oneof(fc.uint8Array({ maxLength: 200 }), damaged(whole), whole);
 
 describe('messages', () => {
-  it('round-trip, and decode only in their own epoch', () => {
-    fc.assert(
+  it('round-trip, and decode only in their own epoch', async () => {
+    await fc.assert(
       fc.property(message, (m) => {
         const wire = encodeMessage(EPOCH, m);
         const read = decodeMessage(EPOCH, wire);
@@ -128,8 +128,8 @@ describe('messages', () => {
     );
   });
 
-  it('have a canonical encoding, and decoding never throws', () => {
-    fc.assert(
+  it('have a canonical encoding, and decoding never throws', async () => {
+    await fc.assert(
       fc.property(nearly(message.map((m) => encodeMessage(EPOCH, m))), (wire) => {
         const read = decodeMessage(EPOCH, wire);
         if (read !== null) expect(encodeMessage(EPOCH, read)).toEqual(wire);
@@ -164,15 +164,15 @@ describe('messages', () => {
 });
 
 describe('configurations', () => {
-  it('have a canonical encoding, and decoding never throws', () => {
-    fc.assert(
+  it('have a canonical encoding, and decoding never throws', async () => {
+    await fc.assert(
       fc.property(nearly(configuration.map(encodeConfiguration)), (wire) => {
         const read = decodeConfiguration(wire);
         if (read !== null) expect(encodeConfiguration(read)).toEqual(wire);
       }),
       { numRuns: 2000 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(configuration, (c) => {
         expect(decodeConfiguration(encodeConfiguration(c))).toEqual(c);
       }),
@@ -197,17 +197,17 @@ describe('configurations', () => {
 });
 
 describe('the payload of a snapshot', () => {
-  it('has a canonical encoding, and decoding never throws', () => {
+  it('has a canonical encoding, and decoding never throws', async () => {
     const again = (wire: Uint8Array): Uint8Array | null => {
       const read = decodePayload(wire);
       return read === null ? null : encodePayload(read.configuration, read.sessions, DECISIONS, read.state);
     };
-    fc.assert(
+    await fc.assert(
       fc.property(payload, (wire) => {
         expect(again(wire)).toEqual(wire);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(nearly(payload), (wire) => {
         const first = again(wire);
         if (first !== null) expect(again(first)).toEqual(first);

@@ -36,10 +36,10 @@ describe.each(CASES)('centres on %s %d', (id, dimension, radius) => {
   const manifold = MANIFOLDS[id].make(dimension);
   const reference = referenceOf(id, dimension);
 
-  it.each(KINDS)('the centre minimizes the cost: %s', (kind) => {
+  it.each(KINDS)('the centre minimizes the cost: %s', async (kind) => {
     const cost = (points: readonly Point[], at: Point): number =>
       points.reduce((sum, point) => sum + costOf(reference.distance(at, point), kind), 0);
-    fc.assert(
+    await fc.assert(
       fc.property(clouds(manifold, radius), (points) => {
         const centre = centreOf(manifold, points, options(kind));
         const least = cost(points, centre);
@@ -59,8 +59,8 @@ describe.each(CASES)('centres on %s %d', (id, dimension, radius) => {
     );
   });
 
-  it.each(KINDS)('every step lowers the cost: %s', (kind) => {
-    fc.assert(
+  it.each(KINDS)('every step lowers the cost: %s', async (kind) => {
+    await fc.assert(
       fc.property(clouds(manifold, radius, 2), (points) => {
         let last = Number.POSITIVE_INFINITY;
         for (const maxSteps of [0, 1, 2, 3, 5, 8, 20, 200]) {
@@ -74,8 +74,8 @@ describe.each(CASES)('centres on %s %d', (id, dimension, radius) => {
     );
   });
 
-  it('the mean of two points is their midpoint, and the mean of equal points is that point', () => {
-    fc.assert(
+  it('the mean of two points is their midpoint, and the mean of equal points is that point', async () => {
+    await fc.assert(
       fc.property(clouds(manifold, radius, 2, 2), ([p, q]) => {
         const middle = manifold.at(p!).exp(scaledBy(manifold.at(p!).log(q!), 0.5));
         expect(manifold.distance(centreOf(manifold, [p!, q!], options('mean')), middle)).toBeLessThan(1e-7);
@@ -86,8 +86,8 @@ describe.each(CASES)('centres on %s %d', (id, dimension, radius) => {
     );
   });
 
-  it('the median stays near the majority despite outliers', () => {
-    fc.assert(
+  it('the median stays near the majority despite outliers', async () => {
+    await fc.assert(
       fc.property(velocitiesIn(manifold, radius * 0.5), clouds(manifold, radius, 2, 2), (v, lies) => {
         const here = manifold.fromTangent(v)!;
         const centre = centreOf(manifold, [...lies, here, here, here], options('median'));
@@ -97,8 +97,8 @@ describe.each(CASES)('centres on %s %d', (id, dimension, radius) => {
     );
   });
 
-  it('is bit-for-bit deterministic, and the centre does not depend on the order of the points', () => {
-    fc.assert(
+  it('is bit-for-bit deterministic, and the centre does not depend on the order of the points', async () => {
+    await fc.assert(
       fc.property(clouds(manifold, radius, 3), (points) => {
         for (const kind of KINDS) {
           const centre = centreOf(manifold, points, options(kind));
@@ -139,9 +139,9 @@ describe.each(EDGES)('readings on %s %d, %d from the base', (id, dimension, radi
       all.map((v) => manifold.fromTangent(scaledBy(v, (0.9999 * radius) / Math.max(1, Math.hypot(...v))))!),
     );
 
-  it.each(KINDS)('have a centre from which the cost does not decrease towards any reading: %s', (kind) => {
+  it.each(KINDS)('have a centre from which the cost does not decrease towards any reading: %s', async (kind) => {
     const settings = options(kind);
-    fc.assert(
+    await fc.assert(
       fc.property(readings, (points) => {
         const centre = centreOf(manifold, points, settings);
         const least = costAt(manifold, points, centre, settings);
@@ -184,9 +184,9 @@ it('finds a median very close to an input point, from either starting point', ()
 });
 
 describe('isometries move the centre with the points', () => {
-  const check = (id: ManifoldId, dimension: number, radius: number, move: (p: Point, angle: number) => Point) => {
+  const check = async (id: ManifoldId, dimension: number, radius: number, move: (p: Point, angle: number) => Point) => {
     const manifold = MANIFOLDS[id].make(dimension);
-    fc.assert(
+    await fc.assert(
       fc.property(clouds(manifold, radius, 3), fc.integer({ min: 1, max: 60 }), (points, tenths) => {
         for (const kind of ['mean', 'huber'] as const) {
           const centre = centreOf(manifold, points, options(kind));
@@ -208,7 +208,7 @@ describe('isometries move the centre with the points', () => {
     check('sphere', 2, 0.7, ([x, y, z], t) => [x! * cos(t) - z! * sin(t), y!, x! * sin(t) + z! * cos(t)]));
   it('composing all rotations with a fixed rotation', () => {
     const so3 = MANIFOLDS.rotations.make();
-    check('rotations', 3, 1.2, (p, t) => multiply(so3.fromTangent([t / 9, 0.4, -t / 20])!, p, 3));
+    return check('rotations', 3, 1.2, (p, t) => multiply(so3.fromTangent([t / 9, 0.4, -t / 20])!, p, 3));
   });
   it('changing the basis of quadratic forms', () =>
     check('spd', 2, 1.5, (p, t) => {

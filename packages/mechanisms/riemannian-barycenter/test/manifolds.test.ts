@@ -39,8 +39,8 @@ describe.each(CASES)('%s %d', (id, dimension, radius) => {
   const point = velocities(manifold, radius).map((v) => manifold.fromTangent(v)!);
   const scale = (p: Point): number => Math.max(1, ...p.map((value) => Math.abs(value)));
 
-  it('exp inverts log between any two points of the ball', () => {
-    fc.assert(
+  it('exp inverts log between any two points of the ball', async () => {
+    await fc.assert(
       fc.property(point, point, (p, q) => {
         const chart = manifold.at(p);
         const velocity = chart.log(q);
@@ -51,8 +51,8 @@ describe.each(CASES)('%s %d', (id, dimension, radius) => {
     );
   });
 
-  it('log inverts exp, also for very short distances', () => {
-    fc.assert(
+  it('log inverts exp, also for very short distances', async () => {
+    await fc.assert(
       fc.property(velocities(manifold, radius), (velocity) => {
         const p = manifold.fromTangent(velocity)!;
         const back = manifold.at(manifold.base).log(p);
@@ -64,8 +64,8 @@ describe.each(CASES)('%s %d', (id, dimension, radius) => {
     );
   });
 
-  it('stays on the manifold', () => {
-    fc.assert(
+  it('stays on the manifold', async () => {
+    await fc.assert(
       fc.property(point, point, fc.double({ min: 0, max: 1, noNaN: true }), (p, q, share) => {
         const between = manifold.at(p).exp(scaledBy(manifold.at(p).log(q), share));
         const projected = manifold.project(between)!;
@@ -77,8 +77,8 @@ describe.each(CASES)('%s %d', (id, dimension, radius) => {
     );
   });
 
-  it('has a distance that satisfies the metric axioms', () => {
-    fc.assert(
+  it('has a distance that satisfies the metric axioms', async () => {
+    await fc.assert(
       fc.property(point, point, point, (p, q, r) => {
         expect(manifold.distance(p, q)).toBeCloseTo(manifold.distance(q, p), 9);
         expect(manifold.distance(p, p)).toBeLessThan(1e-7);
@@ -106,11 +106,11 @@ describe.each([
   ['spd', 2],
   ['hyperbolic', 3],
 ] as const)('%s %d by other formulas', (id, dimension) => {
-  it('has the same points and distances', () => {
+  it('has the same points and distances', async () => {
     const manifold = MANIFOLDS[id].make(dimension);
     const reference = referenceOf(id, dimension);
     expect(manifold.base).toEqual(reference.base);
-    fc.assert(
+    await fc.assert(
       fc.property(velocities(manifold, 1.4), velocities(manifold, 1.4), (u, v) => {
         const [p, q] = [manifold.fromTangent(u)!, manifold.fromTangent(v)!];
         expect(far(p, reference.fromTangent(u))).toBeLessThan(1e-12);

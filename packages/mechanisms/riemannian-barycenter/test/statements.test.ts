@@ -34,8 +34,8 @@ const statements: fc.Arbitrary<Statement> = fc.oneof(
 );
 
 describe('statements', () => {
-  it('round-trip within the stated size', () => {
-    fc.assert(
+  it('round-trip within the stated size', async () => {
+    await fc.assert(
       fc.property(statements, (statement) => {
         const encoded = encodeStatement(statement);
         expect(encoded.length).toBeLessThanOrEqual(maxStatement(SIZE));
@@ -44,12 +44,12 @@ describe('statements', () => {
     );
   });
 
-  it('have a canonical encoding', () => {
+  it('have a canonical encoding', async () => {
     const noise = fc.oneof(
       fc.uint8Array({ maxLength: 60 }),
       fc.tuple(fc.nat(9), fc.uint8Array({ maxLength: 30 })).map(([tag, rest]) => Uint8Array.of(tag, ...rest)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(noise, (bytes) => {
         const statement = decodeStatement(bytes, SIZE);
         if (statement !== null) expect(encodeStatement(statement)).toEqual(bytes);

@@ -51,8 +51,8 @@ messageCodecTests<Message>({
 });
 
 describe('proofs', () => {
-  it('whether two votes are evidence does not depend on their order', () => {
-    fc.assert(
+  it('whether two votes are evidence does not depend on their order', async () => {
+    await fc.assert(
       fc.property(vote, vote, (a, b) => {
         const [one, two] = [a, { ...b, height: a.height }].map(voteStatement);
         expect(offenceOf(one!, two!)).toBe(offenceOf(two!, one!));
@@ -61,7 +61,7 @@ describe('proofs', () => {
     );
   });
 
-  it('an altered finality proof is rejected or names a different block', () => {
+  it('an altered finality proof is rejected or names a different block', async () => {
     const one = makeBlock(1, genesis, []);
     const final = makeCertificate(
       { kind: 'finalize', height: 1, hash: one.hash },
@@ -69,7 +69,7 @@ describe('proofs', () => {
     );
     const bytes = encodeFinalityProof([one], final, table);
     expect(readFinalityProof(bytes, table)).not.toBeNull();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat({ max: bytes.length - 1 }), fc.integer({ min: 1, max: 255 }), (at, change) => {
         const damaged = bytes.slice();
         damaged[at]! ^= change;
@@ -81,9 +81,9 @@ describe('proofs', () => {
     );
   });
 
-  it('a ballot round-trips', () => {
+  it('a ballot round-trips', async () => {
     const key = fc.constantFrom('', 'ab'.repeat(32));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.record({ proposed: key, notarized: key, finalized: key, dummy: fc.boolean() }), (ballot) => {
         expect(decodeBallot(encodeBallot(ballot))).toEqual(ballot);
       }),

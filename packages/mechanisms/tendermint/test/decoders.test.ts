@@ -90,8 +90,8 @@ const message: fc.Arbitrary<Message> = fc.oneof(
 );
 
 describe('encodings round-trip and are canonical', () => {
-  it('statements', () => {
-    fc.assert(
+  it('statements', async () => {
+    await fc.assert(
       fc.property(vote, (one) => {
         expect(readStatement(voteStatement(one))).toEqual({ kind: 'vote', vote: one });
         if (one.id.length === 0) return;
@@ -101,8 +101,8 @@ describe('encodings round-trip and are canonical', () => {
     );
   });
 
-  it('certificates, headers, blocks, members', () => {
-    fc.assert(
+  it('certificates, headers, blocks, members', async () => {
+    await fc.assert(
       fc.property(certificate, block, (one, two) => {
         const writer = new ByteWriter();
         writeCertificate(writer, one, table);
@@ -116,8 +116,8 @@ describe('encodings round-trip and are canonical', () => {
     expect(decodeMembers(encodeMembers(table.members))?.table.members).toEqual(table.members);
   });
 
-  it('messages', () => {
-    fc.assert(
+  it('messages', async () => {
+    await fc.assert(
       fc.property(message, (one) => {
         const bytes = encodeMessage(one, table);
         expect(decodeMessage(bytes, shape)).toEqual(one);
@@ -142,8 +142,8 @@ describe('untrusted bytes', () => {
     describeMessage,
   ];
 
-  it('never throws on random bytes', () => {
-    fc.assert(
+  it('never throws on random bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (noise) => {
         for (const decode of decoders) decode(noise);
       }),
@@ -151,9 +151,9 @@ describe('untrusted bytes', () => {
     );
   });
 
-  it('never throws on mutated messages, and accepts only canonical encodings', () => {
+  it('never throws on mutated messages, and accepts only canonical encodings', async () => {
     const change = fc.record({ at: fc.nat(), byte: fc.nat(255), cut: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(message, change, (one, { at, byte, cut }) => {
         const bytes = encodeMessage(one, table);
         const place = at % bytes.length;
@@ -212,9 +212,9 @@ describe('untrusted bytes', () => {
     expect(readStatement(wire(3, -1, new Uint8Array(31)))).toBeNull();
   });
 
-  it('a replica keeps working when it receives random bytes', () => {
+  it('a replica keeps working when it receives random bytes', async () => {
     const cluster = new Cluster(4);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.constantFrom('n2', 'n3', 'nobody'), (bytes, from) => {
         cluster.input('n1', { t: 'message', from, bytes });
       }),

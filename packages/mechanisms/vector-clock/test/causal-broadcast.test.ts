@@ -30,8 +30,8 @@ const moves = fc.array(
 );
 
 describe('causal broadcast', () => {
-  it('delivers each event once and after its causes, despite loss, duplication and reordering', () => {
-    fc.assert(
+  it('delivers each event once and after its causes, despite loss, duplication and reordering', async () => {
+    await fc.assert(
       fc.property(moves, (schedule: readonly Move[]) => {
         const nodes = nodesOf(4);
         const sent: CausalEvent[] = [];
@@ -71,8 +71,8 @@ describe('causal broadcast', () => {
     );
   });
 
-  it('repairs all missing events from any member, with any batch size', () => {
-    fc.assert(
+  it('repairs all missing events from any member, with any batch size', async () => {
+    await fc.assert(
       fc.property(moves, (schedule: readonly Move[]) => {
         const nodes = nodesOf(4);
         const sent: CausalEvent[] = [];

@@ -30,10 +30,10 @@ describe('siblings', () => {
     }
   });
 
-  it('are exactly the values that no other put has observed, in any causal delivery order', () => {
+  it('are exactly the values that no other put has observed, in any causal delivery order', async () => {
     // Three nodes write; each context is some node's knowledge at some time.
     const history = fc.array(fc.record({ author: fc.nat(2), seen: fc.nat(2), all: fc.boolean() }), { maxLength: 25 });
-    fc.assert(
+    await fc.assert(
       fc.property(history, (steps) => {
         const known: Vector[] = [zeroVector(3), zeroVector(3), zeroVector(3)];
         const events: CausalEvent[] = [];

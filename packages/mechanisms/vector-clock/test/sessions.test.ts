@@ -195,8 +195,8 @@ describe('the next epoch', () => {
     expect(values(next.read('d', 'k'))).toEqual(['merged']);
   });
 
-  it('rejects a malformed sealed state', () => {
-    fc.assert(
+  it('rejects a malformed sealed state', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
         expect(plugin.heritage!.image({ kind: 'own', state: bytes }, initOf('a', ['a']))).toBeNull();
       }),

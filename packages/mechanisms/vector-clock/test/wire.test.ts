@@ -55,20 +55,20 @@ describe('messages', () => {
     expect(describeMessage(new Uint8Array([9]))).toContain('not a vector-clock message');
   });
 
-  it('that are mutated or random decode to a well-formed message or are rejected, and never throw', () => {
+  it('that are mutated or random decode to a well-formed message or are rejected, and never throw', async () => {
     const check = (bytes: Uint8Array): void => {
       const got = decodeMessage(bytes, 5, 2);
       if (got !== null) expect(encodeMessage(5, got)).toEqual(bytes); // one encoding per message
       expect(typeof describeMessage(bytes)).toBe('string');
     };
     const good = encodeMessage(5, events());
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(good.length - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
         check(good.with(at, good[at]! ^ flip));
       }),
       { numRuns: 1_000 },
     );
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), check), { numRuns: 1_000 });
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), check), { numRuns: 1_000 });
     check(Uint8Array.from([1, 5, 1, 1, 255, 255, 3])); // a list that claims to be long costs nothing
   });
 });

@@ -133,7 +133,7 @@ describe('a value', () => {
       withSparseArray: true,
       withTypedArray: true,
     });
-    const property = fc.asyncProperty(calls, anything, async (call, value) => {
+    const property = fc.property(calls, anything, async (call, value) => {
       const stored = await store(client, call, value);
       if (stored === undefined) return;
       if (typeof value === 'string') expect(stored.text()).toBe(value);
@@ -145,7 +145,7 @@ describe('a value', () => {
 
   it('that JSON represents is never refused', async () => {
     const client = cluster.client();
-    const property = fc.asyncProperty(calls, fc.jsonValue({ maxDepth: 3 }), async (call, value) => {
+    const property = fc.property(calls, fc.jsonValue({ maxDepth: 3 }), async (call, value) => {
       expect((await store(client, call, [value]))?.json()).toEqual(expectedJson([value]));
     });
     await fc.assert(property, runs(60));

@@ -116,7 +116,7 @@ describe('the options of a call', () => {
       return Object.fromEntries(entries.filter((_, i) => kept.some((index) => index % entries.length === i)));
     });
     const outcomes = new Set<boolean>();
-    const property = fc.asyncProperty(fc.constantFrom(...Object.keys(WRITES)), few, async (name, given) => {
+    const property = fc.property(fc.constantFrom(...Object.keys(WRITES)), few, async (name, given) => {
       await client.kv.put('k', 'before');
       const error = await WRITES[name]!(client, given as never).then(
         () => null,

@@ -3,12 +3,12 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { textBytes, Value } from '../src/value.ts';
 
-it('encodes text like TextEncoder', () => {
+it('encodes text like TextEncoder', async () => {
   const texts = fc.oneof(fc.string({ maxLength: 80, size: 'max' }), fc.string({ unit: 'binary' }));
   const property = fc.property(texts, (text) => {
     expect(textBytes(text)).toEqual(new TextEncoder().encode(text));
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 const parse = (text: string): unknown => new Value(textBytes(text)).json();
@@ -23,7 +23,7 @@ it.each(['0.1', '1.0', '1e3', '-0.0e5', '0.10000000000000001', '2.98023223876953
   (text) => expect(parse(text)).toEqual(JSON.parse(text)),
 );
 
-it('parses every number that JavaScript prints', () => {
+it('parses every number that JavaScript prints', async () => {
   const doubles = fc.double({ noNaN: true, noDefaultInfinity: true });
-  fc.assert(fc.property(doubles, (x) => parse(String(x)) === x && parse(x.toExponential(16)) === x));
+  await fc.assert(fc.property(doubles, (x) => parse(String(x)) === x && parse(x.toExponential(16)) === x));
 });

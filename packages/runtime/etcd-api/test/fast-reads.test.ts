@@ -33,7 +33,7 @@ describe('the hand-written encoder', () => {
       splits: fc.boolean(),
     });
     const answer = { use: () => {} } as unknown as Answer;
-    const property = fc.asyncProperty(fc.array(entry), options, async (entries, { size, keysOnly, splits }) => {
+    const property = fc.property(fc.array(entry), options, async (entries, { size, keysOnly, splits }) => {
       const returned = new ReturnedEntries(entries);
       const source: EntrySource = {
         entryAt: (locator) => returned.entryAt(locator),
@@ -57,7 +57,7 @@ describe('the hand-written encoder', () => {
     await fc.assert(property, { numRuns: 200 });
   });
 
-  it('encodes an event like the protobuf library, and only once', () => {
+  it('encodes an event like the protobuf library, and only once', async () => {
     const property = fc.property(
       entry,
       fc.option(entry, { nil: undefined }),
@@ -74,7 +74,7 @@ describe('the hand-written encoder', () => {
         expect(eventOf(change)).toBe(eventOf(change));
       },
     );
-    fc.assert(property, { numRuns: 200 });
+    await fc.assert(property, { numRuns: 200 });
   });
 });
 

@@ -8,7 +8,7 @@ import { encodeLeaseResponse, encodePutsResponse } from '../src/answers/small-re
 const header = { clusterId: 2n ** 63n, memberId: 5n, revision: 9n, raftTerm: 1n };
 const encodedHeader = encode(etcd.HeaderResponseSchema, { header });
 
-it('encodes the response to a transaction of puts like the generated code', () => {
+it('encodes the response to a transaction of puts like the generated code', async () => {
   const revisions = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
   const property = fc.property(fc.boolean(), fc.nat(5), revisions, (succeeded, length, revision) => {
     const results = Array.from({ length }, (): KeyResult => ({ type: 'put' }));
@@ -22,7 +22,7 @@ it('encodes the response to a transaction of puts like the generated code', () =
       Buffer.from(expected),
     );
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 it.each<KeyResult>([
@@ -34,11 +34,11 @@ it.each<KeyResult>([
   expect(encodePutsResponse(encodedHeader, { type: 'txn', succeeded: true, results }, 1)).toBeNull();
 });
 
-it('encodes the response to a renewal like the generated code', () => {
+it('encodes the response to a renewal like the generated code', async () => {
   const ids = fc.oneof(fc.maxSafeNat().map(BigInt), fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n));
   const property = fc.property(ids, fc.nat(), (id, ttl) => {
     const expected = encode(etcd.LeaseResponseSchema, { header, id, ttl: BigInt(ttl) });
     expect(encodeLeaseResponse(encodedHeader, id, ttl)).toEqual(Buffer.from(expected));
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

@@ -43,9 +43,9 @@ it('a range that reaches beyond the reserved keys keeps exactly its other keys',
   }
 });
 
-it('maps every wide lease ID of etcd to a safe integer above those that the API chooses', () => {
+it('maps every wide lease ID of etcd to a safe integer above those that the API chooses', async () => {
   const wide = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }).filter(isWideLeaseId);
-  fc.assert(
+  await fc.assert(
     fc.property(wide, (id) => {
       expect(narrowLeaseId(id)).toBeGreaterThanOrEqual(FIRST_NARROWED_ID);
       expect(narrowLeaseId(id)).toBeLessThan(Number.MAX_SAFE_INTEGER);

@@ -61,9 +61,9 @@ function receiverHolding(...messages: Uint8Array[]): IncomingOffers {
 }
 
 describe('an offer of chunks', () => {
-  it('yields the original message, whatever parts of it the receiver holds', () => {
+  it('yields the original message, whatever parts of it the receiver holds', async () => {
     const slices = fc.array(fc.tuple(fc.nat(VALUE.length), fc.nat(80_000)), { maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(slices, fc.integer({ min: 500, max: 65_536 }), (held, frameBytes) => {
         const offers = receiverHolding(...held.map(([start, length]) => VALUE.slice(start, start + length)));
         const lane = new Lane(VALUE).offer(offers, 'n1');

@@ -31,7 +31,7 @@ describe('the count of a range', () => {
       to: fc.option(position),
       age: fc.nat(8),
     });
-    const property = fc.asyncProperty(fc.array(action, { minLength: 8, maxLength: 8 }), async (actions) => {
+    const property = fc.property(fc.array(action, { minLength: 8, maxLength: 8 }), async (actions) => {
       const disk = new StoreOnDisk(SMALL);
       const keys = new Set<Key>();
       const history: { readonly revision: number; readonly keys: readonly Key[] }[] = [];

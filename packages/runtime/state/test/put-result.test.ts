@@ -4,13 +4,13 @@ import { decodePlainPut, encodePlainPut } from '../src/kv/commands/put-result.ts
 
 const asJson = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
 
-it('encodes and decodes the result of a plain put as JSON does', () => {
+it('encodes and decodes the result of a plain put as JSON does', async () => {
   const property = fc.property(fc.maxSafeNat(), (revision) => {
     const json = asJson([revision, { type: 'put' }]);
     expect(encodePlainPut(revision)).toEqual(json);
     expect(decodePlainPut(json)).toBe(revision);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 it.each([

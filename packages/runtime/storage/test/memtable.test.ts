@@ -9,7 +9,7 @@ const keyOf = (number: number): string => String(number).padStart(2, '0');
 const appended = (from: number, length: number, value: Uint8Array): StoreOp[] =>
   Array.from({ length }, (_, i) => ({ op: 'put', key: keyOf(from + i), value }));
 
-it('matches a plain map for any mix of appends, overwrites and range deletes', () => {
+it('matches a plain map for any mix of appends, overwrites and range deletes', async () => {
   const [key, value] = [fc.nat(20).map(keyOf), fc.uint8Array({ maxLength: 3 })];
   const write = fc.oneof(
     fc.record({ op: fc.constant('put'), key, value }),
@@ -26,7 +26,7 @@ it('matches a plain map for any mix of appends, overwrites and range deletes', (
     }
     expect([...image.sorted()]).toEqual([...sorted(model)]);
   });
-  fc.assert(property, { numRuns: 2000 });
+  await fc.assert(property, { numRuns: 2000 });
 });
 
 it('frees the buffer of a deleted run at once, unless a view of it was handed out', () => {

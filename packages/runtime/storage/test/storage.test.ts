@@ -171,7 +171,7 @@ describe('durable storage in a directory', () => {
     const result = fc.array(fc.array(write, { maxLength: 4 }), { minLength: 1, maxLength: 30 });
     let images = 0;
     await fc.assert(
-      fc.asyncProperty(fc.array(result, { maxLength: 5 }), async (storageIds) => {
+      fc.property(fc.array(result, { maxLength: 5 }), async (storageIds) => {
         let files = new FakeFiles();
         const model = new Map<string, Uint8Array>();
         for (const batches of storageIds) {

@@ -449,7 +449,7 @@ describe('the end of the epoch', () => {
 });
 
 describe('messages of a series', () => {
-  it('round-trip, and malformed bytes are rejected', () => {
+  it('round-trip, and malformed bytes are rejected', async () => {
     const say = fc.record({
       kind: fc.constant('say' as const),
       round: fc.nat(),
@@ -467,12 +467,12 @@ describe('messages of a series', () => {
         { maxLength: 4 },
       ),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(say, status), (message) => {
         expect(decodeSeriesMessage(encodeSeriesMessage(message), 4, () => 9)).toEqual(message);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (noise) => {
         const decoded = decodeSeriesMessage(noise, 4, () => 9);
         if (decoded !== null) expect(encodeSeriesMessage(decoded)).toEqual(noise);

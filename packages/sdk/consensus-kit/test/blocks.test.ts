@@ -169,7 +169,7 @@ describe('sha256', () => {
     expect(toHex(sha256(million))).toBe('cdc76e5c9914fb9281a1c7e284d73e67f1809a48a497200e046d39ccc7112cd0');
   });
 
-  it('matches two other implementations at block and chunk boundaries, and on random input', () => {
+  it('matches two other implementations at block and chunk boundaries, and on random input', async () => {
     const lengths = [...Array(300).keys(), ...Array.from({ length: 300 }, (_, i) => 3_950 + i), 8_192, 8_193];
     for (const length of lengths) {
       const bytes = Uint8Array.from({ length }, (_, i) => (i * 131 + length) & 255);
@@ -177,7 +177,7 @@ describe('sha256', () => {
       expect(digest).toBe(createHash('sha256').update(bytes).digest('hex'));
       expect(digest).toBe(toHex(audited(bytes)));
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 500 }), (bytes) => {
         expect(toHex(sha256(bytes))).toBe(createHash('sha256').update(bytes).digest('hex'));
       }),

@@ -3,9 +3,9 @@ import * as fc from 'fast-check';
 import { ByteReader, ByteWriter, decodeUtf8, encodeUtf8 } from '../src/index.ts';
 
 describe('byte codec', () => {
-  it('encodes numbers in bulk exactly as it does individually', () => {
+  it('encodes numbers in bulk exactly as it does individually', async () => {
     const edge = fc.tuple(fc.nat(52), fc.nat(2)).map(([bits, above]) => 2 ** bits - 1 + above);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(edge, fc.maxSafeNat())), (values) => {
         const each = values.reduce((writer, value) => writer.varint(value), new ByteWriter());
         expect(new ByteWriter().varints(Float64Array.from(values)).finish()).toEqual(each.finish());
@@ -66,8 +66,8 @@ describe('byte codec', () => {
     expect(reader.done()).toBe(false);
   });
 
-  it('never throws on arbitrary bytes, and accepts only one encoding of a value', () => {
-    fc.assert(
+  it('never throws on arbitrary bytes, and accepts only one encoding of a value', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const reader = new ByteReader(bytes);
         const [number, text, flag] = [reader.varint(), reader.string(20), reader.bool()];
@@ -96,8 +96,8 @@ describe('byte codec', () => {
       expect(() => write(new ByteWriter())).toThrow(RangeError);
   });
 
-  it('round-trips every string, lone surrogates included, as UTF-8 where UTF-8 exists', () => {
-    fc.assert(
+  it('round-trips every string, lone surrogates included, as UTF-8 where UTF-8 exists', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 0xffff }), { maxLength: 12 }), (units) => {
         const text = String.fromCharCode(...units);
         expect(decodeUtf8(encodeUtf8(text))).toBe(text);

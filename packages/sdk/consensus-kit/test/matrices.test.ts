@@ -22,8 +22,8 @@ const sized = fc.integer({ min: 1, max: 6 }).chain((n) => fc.tuple(fc.constant(n
 const far = (a: Matrix, b: Matrix): number => Math.max(...a.map((value, i) => Math.abs(value - b[i]!)));
 
 describe('symmetric matrices', () => {
-  it('are reconstructed from their eigenvalues and orthonormal eigenvectors', () => {
-    fc.assert(
+  it('are reconstructed from their eigenvalues and orthonormal eigenvectors', async () => {
+    await fc.assert(
       fc.property(sized, ([n, m]) => {
         const a = symmetrised(m, n);
         const { values, vectors } = spectrum(a, n);
@@ -44,8 +44,8 @@ describe('symmetric matrices', () => {
     expect(least).toBeCloseTo((1e12 - 1e6) / greatest!, 12);
   });
 
-  it('round-trip through the exponential and the logarithm', () => {
-    fc.assert(
+  it('round-trip through the exponential and the logarithm', async () => {
+    await fc.assert(
       fc.property(sized, ([n, m]) => {
         const a = symmetrised(m, n).map((value) => value / 4);
         const grown = spectralMap(spectrum(a, n), n, exp);
@@ -55,8 +55,8 @@ describe('symmetric matrices', () => {
     );
   });
 
-  it('have a Cholesky factorization if positive definite, and are rejected otherwise', () => {
-    fc.assert(
+  it('have a Cholesky factorization if positive definite, and are rejected otherwise', async () => {
+    await fc.assert(
       fc.property(sized, ([n, m]) => {
         const a = multiply(m, transpose(m, n), n).map((value, i) => value + identity(n)[i]!);
         const lower = cholesky(a, n)!;
@@ -77,8 +77,8 @@ describe('symmetric matrices', () => {
 });
 
 describe('rotations', () => {
-  it('are recovered from nearly orthogonal matrices only', () => {
-    fc.assert(
+  it('are recovered from nearly orthogonal matrices only', async () => {
+    await fc.assert(
       fc.property(square(3), (m) => {
         const near = identity(3).map((value, i) => value + m[i]! / 100);
         const rotation = nearestRotation(near)!;

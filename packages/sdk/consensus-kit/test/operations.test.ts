@@ -52,7 +52,7 @@ describe('certificates of single operations', () => {
 
   it('prove each operation of a batch of any size, and none that is not in it', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: 1, max: 40 }), fc.nat(), async (size, any) => {
+      fc.property(fc.integer({ min: 1, max: 40 }), fc.nat(), async (size, any) => {
         const operations = Array.from({ length: size }, (_, i) => append(`value ${i}`, i, i));
         const place = any % size;
         const one = batch('a', 3, operations);
@@ -91,7 +91,7 @@ describe('certificates of single operations', () => {
 
   it('never throw on arbitrary bytes', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 200 }), async (any) => {
+      fc.property(fc.uint8Array({ maxLength: 200 }), async (any) => {
         expect(await believed(any, any)).toBe(false);
       }),
     );

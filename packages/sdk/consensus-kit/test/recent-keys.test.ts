@@ -5,8 +5,8 @@ import { RecentKeys } from '../src/recent-keys.ts';
 const keys = array(integer({ min: 0, max: 12 }).map(String), { maxLength: 60 });
 
 describe('RecentKeys', () => {
-  it('behaves like a Set that evicts its oldest keys, for any sequence of operations', () => {
-    assert(
+  it('behaves like a Set that evicts its oldest keys, for any sequence of operations', async () => {
+    await assert(
       property(keys, integer({ min: 1, max: 8 }), (stream, most) => {
         const recent = new RecentKeys(most);
         const plain = new Set<string>();

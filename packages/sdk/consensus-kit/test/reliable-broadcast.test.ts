@@ -141,18 +141,18 @@ describe('reliable broadcast', () => {
 });
 
 describe('broadcast statements', () => {
-  it('round-trip, and other bytes are rejected', () => {
+  it('round-trip, and other bytes are rejected', async () => {
     const statement = fc.record({
       step: fc.constantFrom('send' as const, 'echo' as const, 'ready' as const),
       slot: fc.nat(),
       payload: fc.uint8Array({ maxLength: 20 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(statement, (one) => {
         expect(decodeBroadcast(encodeBroadcast(one), 20)).toEqual(one);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (noise) => {
         const decoded = decodeBroadcast(noise, 20);
         if (decoded !== null) expect(encodeBroadcast(decoded)).toEqual(noise);

@@ -11,7 +11,7 @@ const operation = fc.record({
   forgets: fc.boolean(),
 });
 
-it('finds the latest index of each operation within the window, matching a list model', () => {
+it('finds the latest index of each operation within the window, matching a list model', async () => {
   const run = fc.property(fc.array(operation, { maxLength: 400 }), (operations) => {
     let sessions = new Sessions();
     const all: [session: number, sequence: number, decision: number][] = [];
@@ -32,7 +32,7 @@ it('finds the latest index of each operation within the window, matching a list 
     expect(reader.list(SESSION_WINDOW, (r) => [r.varint(), r.varint(), r.varint()])).toEqual(expected);
     expect(reader.done()).toBe(true);
   });
-  fc.assert(run, { numRuns: 200 });
+  await fc.assert(run, { numRuns: 200 });
 });
 
 it('serializes the session table as of an earlier decision', () => {

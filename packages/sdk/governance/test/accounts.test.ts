@@ -22,10 +22,10 @@ function fingerprint(what: { writeTo(state: StateWriter): void }): string {
 }
 
 describe('decay', () => {
-  it('halves exactly once per half-life, never rises and never goes below zero', () => {
+  it('halves exactly once per half-life, never rises and never goes below zero', async () => {
     expect([0, 10, 20, 30].map((elapsed) => decayed(800, elapsed, 10))).toEqual([800, 400, 200, 100]);
     expect([0, 5, 10].map((elapsed) => decayed(800, elapsed, 10))).toEqual([800, 600, 400]);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat(WHOLE),
         fc.nat(100_000),
@@ -83,12 +83,12 @@ describe('reputation', () => {
     expect(tracker.record('a', 'vote-included')).toBe(low);
   });
 
-  it('is bounded, deterministic and recoverable after a crash at any point', () => {
+  it('is bounded, deterministic and recoverable after a crash at any point', async () => {
     const steps = fc.array(
       fc.record({ who: fc.constantFrom('a', 'b', 'c'), what: events, epochs: fc.nat(20), crash: fc.boolean() }),
       { maxLength: 60 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (all) => {
         const steady = new ReputationTracker();
         let crashing = new ReputationTracker();
@@ -208,7 +208,7 @@ describe('stake', () => {
     ]);
   });
 
-  it('is conserved: deposits equal the balance plus payouts plus slashes', () => {
+  it('is conserved: deposits equal the balance plus payouts plus slashes', async () => {
     const amount = fc.bigInt({ min: 0n, max: 3000n });
     const step = fc.oneof(
       fc.record({ kind: fc.constant('deposit' as const), amount }),
@@ -217,7 +217,7 @@ describe('stake', () => {
       fc.record({ kind: fc.constant('epoch' as const) }),
       fc.record({ kind: fc.constant('crash' as const) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         let stakes = new StakeManager({ unbondingEpochs: 2 });
         const image = new Map<string, Uint8Array>();

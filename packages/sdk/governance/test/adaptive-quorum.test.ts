@@ -132,10 +132,10 @@ describe('the quorum', () => {
     }
   });
 
-  it('of any two levels intersects in more than a third of the weight', () => {
+  it('of any two levels intersects in more than a third of the weight', async () => {
     const levels = fc.constantFrom(...THREAT_LEVELS);
     const weights = fc.array(fc.integer({ min: 1, max: 1000 }), { minLength: 4, maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(weights, levels, levels, fc.nat(), fc.nat(), (all, one, other, left, right) => {
         const table = new WeightTable(all.map((weight, i) => ({ id: `n${i}`, weight })));
         const taken = (mask: number): string[] => table.ids.filter((_, i) => ((mask >>> (i % 31)) & 1) === 1);
@@ -165,7 +165,7 @@ describe('the quorum', () => {
 });
 
 describe('persistence and metrics', () => {
-  it('round-trips its state, and rejects other encodings', () => {
+  it('round-trips its state, and rejects other encodings', async () => {
     const manager = managerOf(7, { cooldownEpochs: 3 });
     manager.reportDetection('n000', 'x');
     manager.reportDetection('n001', 'y');
@@ -177,7 +177,7 @@ describe('persistence and metrics', () => {
     for (let epoch = 13; epoch < 30; epoch++)
       expect(copy.evaluateThreatLevel(epoch)).toBe(manager.evaluateThreatLevel(epoch));
     const bytes = manager.encode();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), fc.uint8Array(), (at, flip, any) => {
         const damaged = bytes.slice();
         damaged[at]! ^= flip;

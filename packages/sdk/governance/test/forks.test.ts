@@ -147,8 +147,8 @@ function settled(vertices: readonly Vertex[]): ForkDetector {
 }
 
 describe('the canonical chain', () => {
-  it('does not depend on the arrival order of vertices', () => {
-    fc.assert(
+  it('does not depend on the arrival order of vertices', async () => {
+    await fc.assert(
       fc.property(tree, fc.array(fc.nat(), { minLength: 25, maxLength: 25 }), (shape, keys) => {
         const vertices = verticesOf(shape);
         const [one, other] = [settled(vertices), settled(inSomeOrder(vertices, keys))];
@@ -159,8 +159,8 @@ describe('the canonical chain', () => {
     );
   });
 
-  it('matches the best chain found by a reference implementation', () => {
-    fc.assert(
+  it('matches the best chain found by a reference implementation', async () => {
+    await fc.assert(
       fc.property(tree, (shape) => {
         const vertices = verticesOf(shape);
         const byHash = new Map(vertices.map((vertex) => [vertex.hash, vertex]));
@@ -180,8 +180,8 @@ describe('the canonical chain', () => {
     );
   });
 
-  it('can be reconstructed from the reported rollbacks and replays', () => {
-    fc.assert(
+  it('can be reconstructed from the reported rollbacks and replays', async () => {
+    await fc.assert(
       fc.property(tree, (shape) => {
         const detector = chain({ limits: { maxBranches: 64 } });
         const applied: string[] = ['root'];
@@ -346,8 +346,8 @@ describe('a DAG', () => {
 });
 
 describe('persistence and metrics', () => {
-  it('round-trips its state, and rejects other encodings', () => {
-    fc.assert(
+  it('round-trips its state, and rejects other encodings', async () => {
+    await fc.assert(
       fc.property(tree, fc.nat(), fc.boolean(), (shape, final, settle) => {
         const vertices = verticesOf(shape);
         const detector = chain({ limits: { maxBranches: 64 } });
@@ -371,12 +371,12 @@ describe('persistence and metrics', () => {
     expect(chain().restore(detector.encode())).toBe(true);
   });
 
-  it('rejects corrupt state without throwing', () => {
+  it('rejects corrupt state without throwing', async () => {
     const detector = chain();
     grow(detector, 'root>y1', 'y1>y2', 'root>yy1');
     detector.resolveFork(1);
     const bytes = detector.encode();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), fc.uint8Array(), (at, flip, any) => {
         const damaged = bytes.slice();
         damaged[at]! ^= flip;

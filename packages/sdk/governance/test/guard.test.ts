@@ -228,8 +228,8 @@ describe('replays', () => {
     fc.nat(3 * NONCE_WINDOW),
   );
 
-  it('accepts each nonce of an epoch once, in any order within the window', () => {
-    fc.assert(
+  it('accepts each nonce of an epoch once, in any order within the window', async () => {
+    await fc.assert(
       fc.property(fc.array(nonce, { maxLength: 200 }), (nonces) => {
         const guard = guardOf();
         const seen = new Set<number>();
@@ -305,8 +305,8 @@ describe('accusations', () => {
     expect(guard.accuse(0, 'n3', encodeEvidence(realEvidence('n3', 99)))).not.toBeNull();
   });
 
-  it('with arbitrary bytes never throw, and penalize only their sender', () => {
-    fc.assert(
+  it('with arbitrary bytes never throw, and penalize only their sender', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         const guard = guardOf();
         expect(guard.accuse(0, 'n3', bytes)).toBeNull();
@@ -317,13 +317,13 @@ describe('accusations', () => {
     );
   });
 
-  it('have a canonical encoding', () => {
+  it('have a canonical encoding', async () => {
     const evidence = realEvidence('n1');
     const bytes = encodeEvidence(evidence);
     expect(decodeEvidence(bytes, doubleVote, MAX_PAYLOAD)).toEqual(evidence);
     const swapped = encodeEvidence({ ...evidence, statements: [evidence.statements[1], evidence.statements[0]] });
     expect(decodeEvidence(swapped, doubleVote, MAX_PAYLOAD)).toBeNull();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
         const damaged = bytes.slice();
         damaged[at]! ^= flip;
@@ -435,7 +435,7 @@ describe('committed evidence', () => {
     expect(copy.endEpoch(0)).toMatchObject([{ member: 'n2' }]);
   });
 
-  it('round-trips, and other encodings are rejected', () => {
+  it('round-trips, and other encodings are rejected', async () => {
     const guard = guardOf(7);
     for (const culprit of ['n5', 'n6']) {
       const inquiry = guard.decide(0, 1, 'n3', encodeEvidence(realEvidence(culprit)))!;
@@ -446,7 +446,7 @@ describe('committed evidence', () => {
     guard.decide(0, 6, 'n3', encodeEvidence(realEvidence('n1', 8)));
     const bytes = guard.encodeDecided();
     const empty = guardOf(7).encodeDecided();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
         const damaged = bytes.slice();
         damaged[at]! ^= flip;
@@ -466,7 +466,7 @@ describe('committed evidence', () => {
     late[place('n3') - 1] = 7; // the first of them now comes after the second
     expect(guardOf(7).restoreDecided(bytes)).toBe(true);
     expect(guardOf(7).restoreDecided(late)).toBe(false);
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 100 }), (any) => void guardOf().restoreDecided(any)));
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 100 }), (any) => void guardOf().restoreDecided(any)));
     expect(guardOf().restoreDecided(bytes.slice(0, -1))).toBe(false);
   });
 });
@@ -492,7 +492,7 @@ describe('a fault proven by the mechanism itself', () => {
 });
 
 describe('false accusation by f nodes', () => {
-  it('does not affect the standing or the vote of the accused', () => {
+  it('does not affect the standing or the vote of the accused', async () => {
     const adversaries = ['n4', 'n5'];
     const suspicions: readonly Suspicion[] = ['malformed', 'bad-signature', 'flood', 'silence'];
     const lie = fc.record({
@@ -502,7 +502,7 @@ describe('false accusation by f nodes', () => {
       how: fc.constantFrom('accuse', 'decide', 'half-true'),
       own: fc.constantFrom(...suspicions),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(lie, { maxLength: 60 }), (lies) => {
         const guard = guardOf(7);
         lies.forEach(({ adversary, victim, height, how, own }, i) => {
@@ -559,11 +559,11 @@ describe('the audit trail', () => {
     expect(trail.some((entry) => entry.member === 'n2')).toBe(true);
   });
 
-  it('imports only its own encoding', () => {
+  it('imports only its own encoding', async () => {
     const guard = guardOf();
     guard.suspect(1, 'n2', 'bad-signature');
     const bytes = guard.exportAudit();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (tail) => {
         const copy = guardOf();
         expect(copy.restoreAudit(new Uint8Array([...bytes, ...tail]))).toBe(tail.length === 0);
@@ -572,7 +572,7 @@ describe('the audit trail', () => {
     );
     guard.suspect(2, 'n1', 'malformed');
     const two = guard.exportAudit();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(two.length - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
         const damaged = two.slice();
         damaged[at]! ^= flip;

@@ -262,8 +262,8 @@ describe('the encoding of an aggregate', () => {
     expect(manager.decodeAggregated(bytes)).toEqual(good);
   });
 
-  it('is canonical, and other bytes are rejected without throwing', () => {
-    fc.assert(
+  it('is canonical, and other bytes are rejected without throwing', async () => {
+    await fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), fc.uint8Array(), (at, flip, any) => {
         const damaged = bytes.slice();
         damaged[at]! ^= flip;
@@ -282,7 +282,7 @@ describe('the encoding of an aggregate', () => {
 });
 
 describe('persistence and metrics', () => {
-  it('round-trips its state, and rejects other encodings', () => {
+  it('round-trips its state, and rejects other encodings', async () => {
     const manager = managerOf();
     manager.openAggregation(HASH);
     for (const signer of ['a', 'b', 'c']) add(manager, signer);
@@ -298,7 +298,7 @@ describe('persistence and metrics', () => {
       twice[b] = name.charCodeAt(0); // a signer twice, or one without a key
       expect(managerOf().restore(twice)).toBe(false);
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), fc.uint8Array(), (at, flip, any) => {
         const damaged = bytes.slice();
         damaged[at]! ^= flip;

@@ -55,8 +55,8 @@ describe('weights', () => {
     });
   });
 
-  it('sum to exactly one and respect the cap of 15 % or 1/n', () => {
-    fc.assert(
+  it('sum to exactly one and respect the cap of 15 % or 1/n', async () => {
+    await fc.assert(
       fc.property(members, fc.constantFrom<WeightConfig['scoresPer'][]>('member', 'stake'), (all, scoresPer) => {
         const weights = weightsOf(systemOf(all, { scoresPer }));
         expect(weights.reduce((a, b) => a + b, 0)).toBe(WHOLE);
@@ -67,8 +67,8 @@ describe('weights', () => {
 
   it.each([1, 2, 3, 4, 5, 6])(
     'are equal to within one millionth among %i members, for which a 15 % cap is infeasible',
-    (n) => {
-      fc.assert(
+    async (n) => {
+      await fc.assert(
         fc.property(fc.array(member, { minLength: n, maxLength: n }), (all) => {
           const weights = weightsOf(systemOf(all));
           expect(Math.max(...weights) - Math.min(...weights)).toBeLessThanOrEqual(1);
@@ -79,8 +79,8 @@ describe('weights', () => {
     },
   );
 
-  it('are monotonic in stake when scores are equal', () => {
-    fc.assert(
+  it('are monotonic in stake when scores are equal', async () => {
+    await fc.assert(
       fc.property(members, fc.nat(), (all, at) => {
         const lesser = all[at % all.length]!;
         const greater = { stake: lesser.stake + 1n, reputation: lesser.reputation, uptime: lesser.uptime };
@@ -92,8 +92,8 @@ describe('weights', () => {
     );
   });
 
-  it('do not fall when the inputs of a member improve, up to a rounding error of one millionth', () => {
-    fc.assert(
+  it('do not fall when the inputs of a member improve, up to a rounding error of one millionth', async () => {
+    await fc.assert(
       fc.property(members, fc.nat(), member, (all, at, more) => {
         const i = at % all.length;
         const old = all[i]!;
@@ -121,9 +121,9 @@ describe('weights', () => {
     expect(weightsOf(systemOf(equal))).toEqual([142_858, ...Array<number>(6).fill(142_857)]);
   });
 
-  it('do not depend on the order of registration', () => {
-    fc.assert(
-      fc.property(members, fc.infiniteStream(fc.nat()), (all, random) => {
+  it('do not depend on the order of registration', async () => {
+    await fc.assert(
+      fc.property(members, fc.iterator(fc.nat()), (all, random) => {
         const shuffled = all.map((facts, i) => ({ facts, i, key: random.next().value as number }));
         shuffled.sort((a, b) => a.key - b.key);
         const system = new WeightedVotingSystem({ minimumStake: 1n });
@@ -137,8 +137,8 @@ describe('weights', () => {
     );
   });
 
-  it('by default gain nothing from splitting a stake over many identities', () => {
-    fc.assert(
+  it('by default gain nothing from splitting a stake over many identities', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 2, max: 20 }), fc.integer({ min: 1, max: 50 }), (parts, each) => {
         const honest = Array.from({ length: 30 }, () => ({ stake: 1000n, reputation: 500_000, uptime: 900_000 }));
         const whole = { stake: BigInt(parts * each), reputation: 500_000, uptime: 900_000 };
@@ -261,9 +261,9 @@ describe('votes', () => {
     expect(result.abstain).toBe(weightOf(8));
   });
 
-  it('of two accepted results overlap in more than a third of the weight', () => {
+  it('of two accepted results overlap in more than a third of the weight', async () => {
     const side = fc.array(fc.boolean(), { minLength: 40, maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(members, side, side, (all, left, right) => {
         const system = systemOf(all);
         system.calculateWeights();
@@ -279,8 +279,8 @@ describe('votes', () => {
 });
 
 describe('persistence and metrics', () => {
-  it('round-trips its state, and rejects other encodings', () => {
-    fc.assert(
+  it('round-trips its state, and rejects other encodings', async () => {
+    await fc.assert(
       fc.property(members, (all) => {
         const system = systemOf(all);
         system.calculateWeights();
@@ -294,9 +294,9 @@ describe('persistence and metrics', () => {
       }),
       { numRuns: 30 },
     );
-    fc.assert(fc.property(fc.uint8Array(), (bytes) => void new WeightedVotingSystem().restore(bytes)));
+    await fc.assert(fc.property(fc.uint8Array(), (bytes) => void new WeightedVotingSystem().restore(bytes)));
     const bytes = systemOf([1n, 256n, 3n].map((stake) => ({ stake, reputation: 5, uptime: 5 }))).encode();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
         const damaged = bytes.slice();
         damaged[at]! ^= flip;

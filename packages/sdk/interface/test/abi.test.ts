@@ -166,7 +166,7 @@ const status: fc.Arbitrary<Status> = record({
 const reply: fc.Arbitrary<StepReply> = record({ deadline: nullable(uint), status: nullable(status), effects });
 /** `__proto__` as a key is refused on both sides (a test below), so it is no value that crosses. */
 const crossing = fc
-  .jsonValue({ maxDepth: 4, noUnicodeString: false })
+  .jsonValue({ maxDepth: 4, stringUnit: 'binary' })
   .filter((value) => !JSON.stringify(value).includes('"__proto__":'));
 const config = fc.dictionary(name, crossing, {
   maxKeys: 5,
@@ -174,8 +174,8 @@ const config = fc.dictionary(name, crossing, {
 }) as fc.Arbitrary<Record<string, unknown>>;
 
 describe('round trips are exact', () => {
-  it('inputs', () => {
-    fc.assert(
+  it('inputs', async () => {
+    await fc.assert(
       fc.property(uint, fc.array(input, { maxLength: 6 }), (now, inputs) => {
         expect(decodeInputs(encoded((w) => encodeInputs(w, { now, inputs })))).toStrictEqual({ now, inputs });
       }),
@@ -183,8 +183,8 @@ describe('round trips are exact', () => {
     );
   });
 
-  it('effects', () => {
-    fc.assert(
+  it('effects', async () => {
+    await fc.assert(
       fc.property(reply, (value) => {
         const plain = decodeEffects(encoded((w) => encodeEffects(w, value)));
         expect(plain).toStrictEqual(value);
@@ -193,15 +193,15 @@ describe('round trips are exact', () => {
     );
   });
 
-  it('status', () => {
-    fc.assert(
+  it('status', async () => {
+    await fc.assert(
       fc.property(status, (value) => {
         expect(decodeStatus(encoded((w) => encodeStatus(w, value)))).toStrictEqual(value);
       }),
     );
   });
 
-  it('init with its durable image', () => {
+  it('init with its durable image', async () => {
     const init: fc.Arbitrary<MechanismInit> = record({
       self: name,
       members: fc.array(record({ id: name, weight: uint }), { maxLength: 5 }),
@@ -211,7 +211,7 @@ describe('round trips are exact', () => {
       config,
       applied: uint,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(init, fc.dictionary(key, bytes, { maxKeys: 4, noNullPrototype: true }), (older, kept) => {
         const image = new Map(Object.entries(kept));
         for (const value of [older, { ...older, featureVersion: 3 }])
@@ -220,9 +220,9 @@ describe('round trips are exact', () => {
     );
   });
 
-  it('configurations, problems and plain values', () => {
+  it('configurations, problems and plain values', async () => {
     const problems: fc.Arbitrary<ConfigProblem[]> = fc.array(record({ key: text, allowed: text, reason: text }));
-    fc.assert(
+    await fc.assert(
       fc.property(config, uint, problems, (value, nodes, found) => {
         expect(decodeConfig(encoded((w) => encodeConfig(w, value, nodes)))).toStrictEqual({ config: value, nodes });
         expect(decodeProblems(encoded((w) => encodeProblems(w, found)))).toStrictEqual(found);
@@ -238,10 +238,10 @@ describe('encodings are canonical', () => {
     expect(() => decodeValue(encoded((w) => encodeValue(w, value)))).toThrow(RangeError);
   });
 
-  it('a mutated encoding is either rejected or the canonical encoding of what it decodes to', () => {
+  it('a mutated encoding is either rejected or the canonical encoding of what it decodes to', async () => {
     const numRuns = 2000;
     let acceptedCount = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         uint,
         fc.array(input, { maxLength: 6 }),
@@ -261,15 +261,15 @@ describe('encodings are canonical', () => {
     expect(acceptedCount).toBeGreaterThan(numRuns / 10);
   });
 
-  it('no decoder throws anything but RangeError, on garbage and on every truncation', () => {
+  it('no decoder throws anything but RangeError, on garbage and on every truncation', async () => {
     const decoders = [decodeInputs, decodeEffects, decodeStatus, decodeInit, decodeConfig, decodeProblems, decodeValue];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (garbage) => {
         for (const decode of decoders) attempt(() => decode(garbage));
       }),
       { numRuns: 2000 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(reply, fc.nat(), (value, cut) => {
         const whole = encoded((w) => encodeEffects(w, value));
         const shorter = whole.subarray(0, cut % whole.length);
@@ -367,8 +367,8 @@ describe('strictness', () => {
     }
   });
 
-  it('UTF-8 agrees with the platform', () => {
-    fc.assert(
+  it('UTF-8 agrees with the platform', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (value) => {
         const bytes = encoded((w) => w.text(value));
         expect(new AbiReader(bytes, true).text()).toBe(value);

@@ -8,9 +8,9 @@ import { describe, it } from './test-runner.ts';
 export interface MessageCodec<M extends { readonly t: string }> {
   /**
    * Calls `holds` with many generated messages, each with a natural number. For example:
-   * `fc.assert(fc.property(message, fc.nat(), holds))`.
+   * `fc.assert(fc.property(message, fc.nat(), holds))`. If it returns a promise, the test waits for it.
    */
-  forEach(holds: (message: M, n: number) => void): void;
+  forEach(holds: (message: M, n: number) => void): unknown;
   readonly encode: (message: M) => Uint8Array;
   /** Returns null for bytes that are not a valid message. */
   readonly decode: (bytes: Uint8Array) => M | null;
@@ -26,8 +26,8 @@ export function messageCodecTests<M extends { readonly t: string }>(codec: Messa
   const { encode, decode, readers } = codec;
 
   describe('message codec', () => {
-    it('round-trips every message byte for byte', () => {
-      codec.forEach((message) => {
+    it('round-trips every message byte for byte', async () => {
+      await codec.forEach((message) => {
         const bytes = encode(message);
         const read = decode(bytes);
         assert.ok(read !== null, `A valid ${message.t} message was rejected.`);
@@ -37,8 +37,8 @@ export function messageCodecTests<M extends { readonly t: string }>(codec: Messa
       });
     });
 
-    it('rejects truncated messages and trailing bytes', () => {
-      codec.forEach((message, cut) => {
+    it('rejects truncated messages and trailing bytes', async () => {
+      await codec.forEach((message, cut) => {
         const bytes = encode(message);
         assert.equal(decode(bytes.subarray(0, cut % bytes.length)), null);
         assert.equal(decode(new Uint8Array([...bytes, 0])), null);

@@ -3,7 +3,7 @@ import { relative } from 'node:path';
 
 interface TestRunner {
   readonly describe: (title: string, body: () => void) => void;
-  readonly it: (title: string, body: (context: { skip(reason: string): void }) => void) => void;
+  readonly it: (title: string, body: (context: { skip(reason: string): void }) => void | Promise<void>) => void;
   /** Returns a command that runs the current test again, given a part of its title. */
   readonly commandFor: (title: string) => string;
 }

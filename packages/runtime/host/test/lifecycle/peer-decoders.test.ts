@@ -64,27 +64,27 @@ const damaged = (whole: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Uint8Array> =>
     return bad;
   });
 
-it('peer messages and genesis records survive a round trip', () => {
+it('peer messages and genesis records survive a round trip', async () => {
   const isUnderstood = (message: PeerMessage): void => {
     expect(decodePeerMessage(encodePeerMessage(message))).toEqual(message);
   };
-  fc.assert(fc.property(messages, isUnderstood));
+  await fc.assert(fc.property(messages, isUnderstood));
   const isTheSame = (beginning: Genesis): void => {
     expect(decodeGenesis(encodeGenesis(beginning), 'it')).toEqual(beginning);
   };
-  fc.assert(fc.property(geneses, isTheSame));
+  await fc.assert(fc.property(geneses, isTheSame));
 });
 
-it('arbitrary bytes are either rejected or decode to a message that survives a round trip', () => {
+it('arbitrary bytes are either rejected or decode to a message that survives a round trip', async () => {
   const sent = fc.oneof(bytes, damaged(messages.map(encodePeerMessage)));
   const isPlain = (input: Uint8Array): void => {
     const message = decodePeerMessage(input);
     if (message !== null) expect(decodePeerMessage(encodePeerMessage(message))).toEqual(message);
   };
-  fc.assert(fc.property(sent, isPlain), { numRuns: 5000 });
+  await fc.assert(fc.property(sent, isPlain), { numRuns: 5000 });
 });
 
-it('a damaged genesis is either rejected with HS-2050 or well-formed', () => {
+it('a damaged genesis is either rejected with HS-2050 or well-formed', async () => {
   const isWhole = (input: Uint8Array): void => {
     try {
       const { epoch } = decodeGenesis(input, 'it');
@@ -94,7 +94,7 @@ it('a damaged genesis is either rejected with HS-2050 or well-formed', () => {
       expect(error.code).toBe('HS-2050');
     }
   };
-  fc.assert(fc.property(fc.oneof(bytes, damaged(geneses.map(encodeGenesis))), isWhole), { numRuns: 5000 });
+  await fc.assert(fc.property(fc.oneof(bytes, damaged(geneses.map(encodeGenesis))), isWhole), { numRuns: 5000 });
 });
 
 it('an oversized storage ID is rejected', () => {

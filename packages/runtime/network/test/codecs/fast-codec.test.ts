@@ -18,7 +18,7 @@ const count = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
 const bytes = fc.uint8Array({ maxLength: 300, size: 'max' });
 const position = fc.record({ class: fc.constant('total-order'), epoch: count, index: count });
 
-it('encodes a proposal like the generated code', () => {
+it('encodes a proposal like the generated code', async () => {
   const fields = {
     value: bytes,
     key: fc.string({ unit: 'grapheme' }),
@@ -35,10 +35,10 @@ it('encodes a proposal like the generated code', () => {
     expect(read.requests.map((one) => [one.id, proposeRequest(one.ask.value as Propose)])).toEqual([[number, request]]);
     expect(toBinary(RequestsSchema, read)).toEqual(written);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
-it('encodes the answer to a proposal like the generated code', () => {
+it('encodes the answer to a proposal like the generated code', async () => {
   const answers = fc.record({
     position,
     result: fc.option(bytes),
@@ -51,10 +51,10 @@ it('encodes the answer to a proposal like the generated code', () => {
     expect(read.answers.map((one) => [one.id, committedAnswer(one)])).toEqual([[number, answer]]);
     expect(toBinary(AnswersSchema, read)).toEqual(written);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
-it('encodes a read like the generated code', () => {
+it('encodes a read like the generated code', async () => {
   const fields = {
     key: fc.string({ unit: 'grapheme' }),
     level: fc.constantFrom('linearizable', 'eventual'),
@@ -66,10 +66,10 @@ it('encodes a read like the generated code', () => {
     expect(read.requests.map((one) => [one.id, readRequest(one.ask.value as Read)])).toEqual([[number, request]]);
     expect(toBinary(RequestsSchema, read)).toEqual(written);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
-it('encodes the values of a read like the generated code, including empty ones', () => {
+it('encodes the values of a read like the generated code, including empty ones', async () => {
   const values = fc.array(fc.oneof(bytes, fc.constant(new Uint8Array())));
   const property = fc.property(
     id,
@@ -81,7 +81,7 @@ it('encodes the values of a read like the generated code, including empty ones',
       expect(toBinary(AnswersSchema, read)).toEqual(written);
     },
   );
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 const key = fc.string({ unit: 'grapheme' });
@@ -103,13 +103,13 @@ it.each([
   ['a commit', commits, decodeFrequentAnswer, AnswerSchema],
 ] as const)(
   'decodes %s like the library, and either rejects a corrupted one or agrees with the library',
-  (_, all, decode, schema) => {
+  async (_, all, decode, schema) => {
     const property = fc.property(all, fc.nat(), fc.nat(255), (message, at, byte) => {
       expect(decode(message)).toEqual(fromBinary(schema, message));
       const damaged = [message.with(at % Math.min(message.length, 24), byte), message.subarray(0, at % message.length)];
       const accepted = damaged.filter((one) => decode(one) !== null);
       expect(accepted.map((one) => decode(one))).toEqual(accepted.map((one) => fromBinary(schema, one)));
     });
-    fc.assert(property, { numRuns: 500 });
+    await fc.assert(property, { numRuns: 500 });
   },
 );

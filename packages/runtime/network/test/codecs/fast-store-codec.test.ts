@@ -64,16 +64,16 @@ const keyResult: fc.Arbitrary<KeyResult> = fc.oneof(
 const responsesWith = (results: fc.Arbitrary<StoreResult>): fc.Arbitrary<StoreResponse> =>
   fc.tuple(results, count).map(([result, revision]) => ({ ...result, revision }));
 
-it('encodes a store request like the generated code', () => {
+it('encodes a store request like the generated code', async () => {
   const after = fc.record({ epoch: count, seen: fc.constant({ a: 1 }) });
   const options = fc.record({ session, repeats: fc.nat(), level: fc.string(), after }, { requiredKeys: [] });
   const property = fc.property(id, requests, options, (number, request, given) => {
     expect(encodeExecute(number, request, given)).toEqual(encodeRequest(number, executeAsk(request, given)));
   });
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });
 
-it('encodes a small response like the generated code', () => {
+it('encodes a small response like the generated code', async () => {
   const results = fc.oneof(
     keyResult,
     fc.record({ type: fc.constant('txn'), succeeded: flag, results: few(keyResult) }),
@@ -82,10 +82,10 @@ it('encodes a small response like the generated code', () => {
   const property = fc.property(id, responsesWith(results), (number, response) => {
     expect(encodeExecuted(number, response)).toEqual(encodeAnswer(number, executedOutcome(response)));
   });
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });
 
-it('encodes a page like the generated code', () => {
+it('encodes a page like the generated code', async () => {
   const pages = fc.record(
     { ...page, entries: few(entry, 5), count, revision: count },
     { requiredKeys: ['type', 'entries', 'more', 'revision'] },
@@ -93,10 +93,10 @@ it('encodes a page like the generated code', () => {
   const property = fc.property(id, pages, (number, response) => {
     expect(new Uint8Array(encodePage(number, response))).toEqual(encodeAnswer(number, executedOutcome(response)));
   });
-  fc.assert(property, { numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
 });
 
-it('encodes the changes of a key watch like the generated code, also for the second watch that shares them', () => {
+it('encodes the changes of a key watch like the generated code, also for the second watch that shares them', async () => {
   const type = fc.constantFrom('put', 'delete');
   const change = fc.record({ type, entry, previous: entry }, { requiredKeys: ['type', 'entry'] });
   const property = fc.property(id, id, fc.record({ changes: few(change), revision: count }), (first, second, batch) => {
@@ -107,7 +107,7 @@ it('encodes the changes of a key watch like the generated code, also for the sec
       expect(encoded).toEqual(toBinary(AnswersSchema, list));
     }
   });
-  fc.assert(property, { numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
 });
 
 it('leaves nested transactions and lock claims to the library', () => {
@@ -134,11 +134,11 @@ const encodedAnswers = fc
 it.each([
   ['a put or a read', encodedRequests, decodeFrequentRequest, RequestSchema],
   ['their replies', encodedAnswers, decodeFrequentAnswer, AnswerSchema],
-] as const)('decodes %s like the library, also after any one byte has changed', (_, messages, decode, schema) => {
+] as const)('decodes %s like the library, also after any one byte has changed', async (_, messages, decode, schema) => {
   const property = fc.property(messages, fc.nat(), fc.nat(255), (message, at, byte) => {
     expect(decode(message)).toEqual(fromBinary(schema, message));
     const changed = message.with(at % message.length, byte);
     expect(decode(changed)).toEqual(decode(changed) && fromBinary(schema, changed));
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });

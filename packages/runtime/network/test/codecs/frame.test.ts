@@ -62,8 +62,8 @@ const frames = fc.record({
 });
 
 describe('the frame codec', () => {
-  it('encodes and decodes like the generated code', () => {
-    fc.assert(
+  it('encodes and decodes like the generated code', async () => {
+    await fc.assert(
       fc.property(frames, (frame) => {
         const bytes = byGeneratedCode(frame);
         expect(Buffer.compare(encodeFrame(frame.parts, frame.beat), bytes)).toBe(0);
@@ -72,9 +72,9 @@ describe('the frame codec', () => {
     );
   });
 
-  it('agrees with the generated code on corrupted bytes', () => {
+  it('agrees with the generated code on corrupted bytes', async () => {
     const bent = fc.tuple(frames, fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 3 }), fc.nat(3));
-    fc.assert(
+    await fc.assert(
       fc.property(bent, ([frame, changes, cut]) => {
         const whole = byGeneratedCode(frame);
         const bytes = Uint8Array.from(whole.subarray(0, whole.length - cut));
@@ -92,8 +92,8 @@ describe('the frame codec', () => {
     );
   });
 
-  it('never throws on arbitrary bytes', () => {
-    fc.assert(
+  it('never throws on arbitrary bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(() => read(bytes)).not.toThrow();
       }),
@@ -116,9 +116,9 @@ function drain(outbox: Outbox): Part[][] {
 }
 
 describe('from outbox to inbox', () => {
-  it('every message arrives whole and in order, in frames of bounded size', () => {
+  it('every message arrives whole and in order, in frames of bounded size', async () => {
     const sizes = fc.oneof(fc.nat(100), fc.integer({ min: FRAME_PAYLOAD - 50, max: 3 * FRAME_PAYLOAD }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(sizes, { maxLength: 30 }), (lengths) => {
         const outbox = new Outbox(Number.POSITIVE_INFINITY);
         lengths.forEach((length, i) => outbox.add(i, new Uint8Array(length).fill(i)));

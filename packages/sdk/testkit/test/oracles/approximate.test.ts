@@ -228,13 +228,13 @@ describe('hullDistance', () => {
     expect(hullDistance([[5, 5]], [5, 8])).toBe(3);
   });
 
-  it('places convex combinations inside the hull, and points beyond a supporting plane outside', () => {
+  it('places convex combinations inside the hull, and points beyond a supporting plane outside', async () => {
     const vectors = (d: number) =>
       fc.array(fc.array(fc.integer({ min: -50, max: 50 }), { minLength: d, maxLength: d }), {
         minLength: 1,
         maxLength: 12,
       });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 5 }).chain(vectors), fc.nat(), (points, seed) => {
         const random = new Prng(seed);
         const weights = points.map(() => random.nextInt(100) + 1);

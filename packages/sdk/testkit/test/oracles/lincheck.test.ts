@@ -176,8 +176,8 @@ describe('the checker agrees with the definition', () => {
   it.each([
     ['registers', registerRow],
     ['lists', appendRow],
-  ] as const)('on small histories of %s', (_, row) => {
-    fc.assert(
+  ] as const)('on small histories of %s', async (_, row) => {
+    await fc.assert(
       fc.property(fc.array(row, { minLength: 1, maxLength: 6 }), (history) => {
         const operations = parsed(history.map((one) => ({ key: 'k', ...one })));
         const expected = bruteForce(operations) ? 'linearizable' : 'not-linearizable';
@@ -337,8 +337,8 @@ describe('invalid input is rejected', () => {
     expect(() => parseHistory(huge)).toThrow(/bytes, which exceeds/);
   });
 
-  it('arbitrary bytes cause only HyperSync errors', () => {
-    fc.assert(
+  it('arbitrary bytes cause only HyperSync errors', async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.uint8Array({ maxLength: 60 }),
