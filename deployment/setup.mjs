@@ -1,6 +1,6 @@
 // Installs the dependencies of a checkout, and writes the generated files that Git does not hold. This is plain
-// JavaScript because it runs on the system's Node (20 or newer). Every other script runs on the Node version that the
-// lock file pins.
+// JavaScript because it runs on the system's Node, whatever its version. Every other script runs on the Node
+// version that the lock file pins.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, rmdirSync, statSync } from 'node:fs';
@@ -101,9 +101,15 @@ async function install() {
 }
 
 function checkNode() {
-  const found = existsSync(localNode)
-    ? spawnSync(localNode, ['--version'], { encoding: 'utf8' }).stdout?.trim()
-    : process.version;
+  const node = existsSync(localNode) ? localNode : process.execPath;
+  const { stdout, stderr } = spawnSync(node, ['--version'], { encoding: 'utf8' });
+  if (stderr?.includes('libatomic.so.1')) {
+    fail(
+      'Node needs libatomic.so.1, which this machine lacks.',
+      'Install the package libatomic1 (apt-get, zypper) or libatomic (dnf), then run this again.',
+    );
+  }
+  const found = stdout?.trim();
   if (!found || !atLeast(found, floor)) {
     fail(
       `Node ${floor} or newer is needed; found ${found || 'none'} on ${process.platform}-${process.arch}.`,

@@ -17,7 +17,12 @@ it("a host with RHEL's traits is told what it lacks, then runs a node, and is le
   const before = await host.run(FILES);
   await host.run('mv /usr/bin/gzip /usr/bin/systemd-sysusers /usr/bin/systemd-run /opt');
   expect(await host.attempt(init, ADMIN)).toMatchObject({ code: 78, stderr: expect.stringContaining('tar, gzip.') });
-  await host.run('mv /opt/tar /opt/gzip /usr/bin');
+  await host.run('mv /opt/tar /opt/gzip /usr/bin; mv /usr/lib/*/libatomic.so.1* /opt');
+  expect(await host.attempt(init, ADMIN)).toMatchObject({
+    code: 78,
+    stderr: expect.stringMatching(/needs libatomic\.so\.1.*\n.*install the package libatomic1/),
+  });
+  await host.run('mv /opt/libatomic.so.1* /usr/lib/$(uname -m)-linux-gnu');
   expect(await host.attempt(init, ADMIN)).toMatchObject({
     code: 78,
     stderr: expect.stringContaining('systemd-sysusers, systemd-run.'),

@@ -5,7 +5,7 @@
 set -euo pipefail
 
 readonly SUITE=bookworm
-readonly PACKAGES=systemd,systemd-sysv,dbus,iproute2,procps,curl,ca-certificates,sudo${1:+,$1}
+readonly PACKAGES=systemd,systemd-sysv,dbus,iproute2,procps,curl,ca-certificates,libatomic1,sudo${1:+,$1}
 readonly CACHE="${XDG_CACHE_HOME:-$HOME/.cache}/hypersync-test-tools"
 IMAGE="$CACHE/host-$(printf %s "$PACKAGES" | cat "$0" - | sha256sum | cut -c 1-12)"
 readonly IMAGE

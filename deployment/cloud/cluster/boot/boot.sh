@@ -38,6 +38,16 @@ mount_data_disk() {
   done
 }
 
+# The installer's Node.js needs libatomic, which some images lack. The network may have no route to their packages.
+install_libatomic() {
+  if ldconfig -p | grep -q 'libatomic\.so\.1 '; then return; fi
+  if command -v dnf >/dev/null; then
+    timeout 300 dnf install -qy libatomic
+  else
+    timeout 300 sh -c 'apt-get update -qq && apt-get install -qqy libatomic1'
+  fi || die 69 "Node.js needs libatomic.so.1, which this image lacks and cannot install. Use an image that has the package libatomic1 or libatomic."
+}
+
 has_digest() { [ -f "$1" ] && [ "$(sha256sum <"$1")" = "$installer_sha256  -" ]; }
 
 fetch_installer() {
@@ -145,6 +155,7 @@ staged=$(mktemp -d /run/hypersync-boot.XXXXXX)
 trap 'rm -rf "$staged"' EXIT
 systemd-sysusers
 mount_data_disk
+install_libatomic
 fetch_installer
 fetch_node_files
 write_installer_settings

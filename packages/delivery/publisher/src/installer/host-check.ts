@@ -17,6 +17,15 @@ export const UNPACKING_PROGRAMS: readonly string[] = [
 ];
 
 /**
+ * Shell code that sets `library` if the loader cannot find libatomic, without which Node.js does not start. Asking the
+ * loader to preload it searches the same places as the start of Node.js, and needs no further program.
+ */
+const FIND_LIBATOMIC = `library=
+[ "$libc" = musl ] || case $(LD_PRELOAD=libatomic.so.1 /bin/sh -c : 2>&1 || true) in
+  *libatomic.so.1*) library=' Node.js needs libatomic.so.1, which this host lacks.' ;;
+esac`;
+
+/**
  * Returns shell code that defines `has PROGRAM`, and calls the script's `fail` with everything that the host lacks. A C
  * library that cannot be identified passes.
  */
@@ -29,11 +38,14 @@ case $(getconf GNU_LIBC_VERSION 2>/dev/null || ldd --version 2>&1 || true) in
     minor=$(getconf GNU_LIBC_VERSION); minor=\${minor#*.}; minor=\${minor%%[!0-9]*}
     [ "$minor" -ge ${MIN_GLIBC_MINOR} ] || libc="glibc 2.$minor" ;;
 esac
+${FIND_LIBATOMIC}
 for need in ${programs.map((program) => `'${program}'`).join(' ')}; do
   has "\${need%|*}" || has "\${need#*|}" || absent="\${absent:+$absent, }\${need%|*}"
 done
-lacking=\${absent:+ This host lacks these programs: $absent.}
+lacking=\${absent:+ This host lacks these programs: $absent.}$library
 [ -z "$libc" ] || fail 78 "HyperSync needs glibc 2.${MIN_GLIBC_MINOR} or newer, but this host has $libc.$lacking" \\
   'use another distribution, or the container image.'
+[ -z "$library" ] || fail 78 "\${lacking# }" \\
+  "install \${absent:+those programs and }the package libatomic1 (apt-get, zypper) or libatomic (dnf), and repeat the command."
 [ -z "$absent" ] || fail 78 "\${lacking# }" 'install them with dnf, apt-get or zypper, and repeat the command.'`;
 }
