@@ -21,7 +21,7 @@ jobs:
     timeout-minutes: ${{ inputs.minutes }}
     container:
       # The tests use Debian's packages, and create network and mount namespaces as root.
-      image: node:20-bookworm
+      image: node:26-bookworm
       # The test hosts and containers keep their overlays in /tmp, which therefore must not be on the container's own overlay.
       options: --privileged --init --volume /tmp
     steps:

@@ -1,6 +1,6 @@
 // Starts a program of the npm package on the pinned Node.js. This is plain JavaScript because it runs on the system's
-// Node (18 or newer). The pinned version is used even if the system's is newer, because its compressor determines the
-// bytes of a build.
+// Node, whatever its version. The pinned version is used even if the system's is newer, because its compressor
+// determines the bytes of a build.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';

@@ -6,7 +6,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'rolldown';
-import { create } from 'tar';
+import { createSync } from 'tar';
 import { SOURCES_ARCHIVE } from '../../packages/delivery/publisher/src/build/checkout.ts';
 import { bundleSandbox, SANDBOX_FILE } from '../../packages/delivery/publisher/src/build/plugin-sandbox.ts';
 import { buildInputs } from './build-inputs.ts';
@@ -32,11 +32,11 @@ await build({
   },
 });
 writeFileSync(join(checkout, SANDBOX_FILE), JSON.stringify(await bundleSandbox(checkout)));
-create(
+createSync(
   {
     cwd: checkout,
     file: join(checkout, SOURCES_ARCHIVE),
-    sync: true,
+    strict: true,
     gzip: true,
     portable: true,
     noMtime: true,

@@ -173,7 +173,7 @@ describe('the platform', () => {
 
   it('installs on a development platform, with a warning', async () => {
     const host = new Host(await createFakeVendor({ mechanisms: ['gossip'], tiers: ['core'] }));
-    const machine = { node: 'v24.21.0', cores: 8, memoryBytes: 2 ** 40, home: '/home/u', isAdministrator: true };
+    const machine = { node: 'v26.15.1', cores: 8, memoryBytes: 2 ** 40, home: '/home/u', isAdministrator: true };
     host.overrides = { machine: { ...machine, isForDevelopment: true } };
     const stderr = expect.stringContaining('for development only');
     expect(await host.run('--tier', 'core')).toMatchObject({ code: 0, stderr });
@@ -181,7 +181,7 @@ describe('the platform', () => {
 
   it('if unsupported, allows making a bundle but no installation', async () => {
     const host = new Host(await createFakeVendor({ mechanisms: ['gossip'], tiers: ['core'] }));
-    const machine = { node: 'v24.21.0', cores: 8, memoryBytes: 2 ** 40, home: '/home/u', isAdministrator: true };
+    const machine = { node: 'v26.15.1', cores: 8, memoryBytes: 2 ** 40, home: '/home/u', isAdministrator: true };
     host.overrides = { machine: { ...machine, unsupportedPlatform: 'win32 on x64' } };
     expect((await host.json('--tier', 'core')).json.error.code).toBe('HS-1620');
     expect(host.opened).toEqual([]);

@@ -73,7 +73,7 @@ export class Host {
       clock: this.clock,
       anchor: this.vendor.anchor,
       nodePath: process.execPath,
-      machine: { node: 'v24.21.0', cores: 64, memoryBytes: 2 ** 40, home: '/home/u', isAdministrator: true },
+      machine: { node: 'v26.15.1', cores: 64, memoryBytes: 2 ** 40, home: '/home/u', isAdministrator: true },
       interrupted: new AbortController().signal,
       openRegistry: async (options) => {
         this.opened.push(options);

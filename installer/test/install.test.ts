@@ -305,8 +305,8 @@ describe('preflight and download failures', () => {
     full.disk.freeBytes = () => 1000;
     expect(await full.json('--tier', 'core')).toMatchObject({ code: 73, json: { error: { code: 'HS-1602' } } });
     expect(full.disk.stat(ROOT)).toBeNull();
-    const machine = { node: 'v24.21.0', cores: 64, memoryBytes: 2 ** 40, home: '/home/u', isAdministrator: true };
-    host.overrides = { machine: { ...machine, node: 'v22.3.0' } };
+    const machine = { node: 'v26.15.1', cores: 64, memoryBytes: 2 ** 40, home: '/home/u', isAdministrator: true };
+    host.overrides = { machine: { ...machine, node: 'v24.21.0' } };
     expect(await host.json('--tier', 'core')).toMatchObject({ code: 78, json: { error: { code: 'HS-1601' } } });
     host.overrides = { machine: { ...machine, cores: 0, memoryBytes: 1 } };
     expect(await host.run('--tier', 'core')).toMatchObject({

@@ -37,7 +37,7 @@ describe('the sources of settings', () => {
   });
 
   it('the default root is system-wide for root, and under the XDG data home for others', async () => {
-    const machine = { node: 'v24.21.0', cores: 8, memoryBytes: 2 ** 40, home: '/home/u', isAdministrator: false };
+    const machine = { node: 'v26.15.1', cores: 8, memoryBytes: 2 ** 40, home: '/home/u', isAdministrator: false };
     host.overrides = { machine };
     await host.run('--tier', 'core');
     expect(host.disk.stat('/home/u/.local/share/hypersync/current')).not.toBeNull();

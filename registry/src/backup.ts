@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { codes, HyperSyncError, type Clock } from '@hypersync/base';
 import { flush } from '@hypersync/base/durable-write';
 import { fallbackIf, isMissingFile, systemCodeOf } from '@hypersync/base/system-error';
-import { Pack } from 'tar';
+import { create, type CreateOptions } from 'tar';
 import { fsck, type FsckReport } from './fsck.ts';
 import { treeFingerprint } from './tree/tree-files.ts';
 import { listTree } from './tree/tree-listing.ts';
@@ -150,7 +150,10 @@ async function copyTree(tree: string, to: string): Promise<{ files: number; byte
 async function writeTar(tree: string, to: string): Promise<{ files: number; bytes: number }> {
   const files = await filesOf(tree);
   const archive = await open(to, 'wx', 0o600);
-  const pack = new Pack({
+  // Without entries of their own, the directories would get the umask of whoever unpacks them.
+  const paths = [...foldersOf(files), ...files.map(([path]) => path)];
+  const options = {
+    strict: true,
     cwd: tree,
     portable: true,
     mtime: new Date(0),
@@ -162,12 +165,9 @@ async function writeTar(tree: string, to: string): Promise<{ files: number; byte
       Object.assign(stats, { mode: type | (type === constants.S_IFDIR ? 0o755 : modeOf(path)), nlink: 1 });
       return true;
     },
-  });
-  // Without entries of their own, the directories would get the umask of whoever unpacks them.
-  for (const folder of foldersOf(files)) pack.add(folder);
-  for (const [path] of files) pack.add(path);
+  } satisfies Partial<CreateOptions>;
   try {
-    await pipeline(pack.end(), archive.createWriteStream({ flush: true }));
+    await pipeline(create(options, paths), archive.createWriteStream({ flush: true }));
   } catch (cause) {
     // tar reports EOF if a file's size changes while it is being read.
     const { code, path = tree } = cause as NodeJS.ErrnoException;

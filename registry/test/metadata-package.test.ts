@@ -3,7 +3,7 @@ import { fixedClock, sha512Hex, sha512Integrity } from '@hypersync/base';
 import { writeVendorTree } from '@hypersync/testkit';
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { list } from 'tar';
+import { listSync } from 'tar';
 import { expect, test } from 'vitest';
 import { createRegistryServer } from '../src/index.ts';
 import { openBench, type Bench } from './fixture.ts';
@@ -24,7 +24,7 @@ async function latest(bench: Bench, token: string | null, view = '') {
   const { body } = await bench.get(path, { token });
   expect(sha512Integrity(sha512Hex(body))).toBe(integrity);
   const files: string[] = [];
-  list({ sync: true, onReadEntry: (entry) => void files.push(entry.path.replace('package/', '')) }).end(body);
+  listSync({ input: body, onEntry: (entry) => void files.push(entry.path.replace('package/', '')) });
   const tiers = files.flatMap((file) => /targets\/(.+)\/manifest\.json$/.exec(file)?.[1] ?? []);
   return { version, path, body, files, tiers };
 }

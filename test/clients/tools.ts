@@ -8,8 +8,6 @@ export interface Tools {
   readonly npm: readonly string[];
   readonly pnpm: readonly string[];
   readonly verdaccio: readonly string[];
-  /** The next major version of Node.js. The file may be missing on platforms that have no build of it. */
-  readonly node26: string;
 }
 
 const folder = fileURLToPath(new URL('tools/', import.meta.url));
@@ -22,23 +20,10 @@ export function stockTools(): Tools {
     npm: [process.execPath, join(modules, 'npm/bin/npm-cli.js')],
     pnpm: [join(modules, '.bin/pnpm')],
     verdaccio: [process.execPath, join(modules, 'verdaccio/bin/verdaccio')],
-    node26: join(modules, `node-${process.platform}-${process.arch}/bin/node`),
   };
 }
 
 /** Returns the directory whose node_modules has the npm package etcd3. */
 export function etcdClientHome(): string {
   return installedOnDemand(TOOL_CACHE, readFileSync(join(folder, 'etcd/package.json')));
-}
-
-/** Returns the paths of the oldest Node.js that the client library supports, and of the folder with its types. */
-export function oldestNode(): { readonly program: string; readonly typeRoot: string } {
-  const modules = join(
-    installedOnDemand(TOOL_CACHE, readFileSync(join(folder, 'oldest-node/package.json'))),
-    'node_modules',
-  );
-  return {
-    program: join(modules, `node-${process.platform}-${process.arch}/bin/node`),
-    typeRoot: join(modules, '@types'),
-  };
 }

@@ -117,7 +117,7 @@ describe('a developer with an installation and an empty folder', () => {
     folder = vendor.path('project');
     mkdirSync(folder);
     const typeRoots = [join(CHECKOUT, 'node_modules/@types')];
-    const strict = { module: 'nodenext', lib: ['es2024'], strict: true, noEmit: true, types: ['node'], typeRoots };
+    const strict = { module: 'nodenext', lib: ['es2026'], strict: true, noEmit: true, types: ['node'], typeRoots };
     const files = {
       'package.json': '{ "type": "module" }',
       'tsconfig.json': JSON.stringify({ compilerOptions: strict }),

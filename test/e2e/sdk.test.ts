@@ -121,7 +121,7 @@ describe('a new mechanism', () => {
       '--module',
       'nodenext',
       '--lib',
-      'es2024,dom',
+      'es2026,dom',
       'entries.ts',
     );
     await succeedIn(mechanism, process.execPath, 'entries.ts');

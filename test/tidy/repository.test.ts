@@ -36,8 +36,7 @@ describe('the repository', () => {
   });
 
   it('runs its tests on the Node that the lock file pins', () => {
-    const [major, minor] = process.versions.node.split('.').map(Number) as [number, number];
-    expect(major > 24 || (major === 24 && minor >= 15), process.version).toBe(true);
+    expect(Number.parseInt(process.versions.node), process.version).toBeGreaterThanOrEqual(26);
   });
 
   it('wraps comments at the width of the code', () => {

@@ -3,7 +3,7 @@ import { codes, HyperSyncError, LIMITS, parseJson, sha512Hex } from '@hypersync/
 import { EVIDENCE_TARGET } from '@hypersync/manifest';
 import type { Registry } from '@hypersync/registry-client';
 import { checkOfflineSize, OFFLINE_PATHS, offlineFiles, type OfflineContents } from '@hypersync/trust';
-import { Header } from 'tar';
+import { Header } from 'tar/core/raw';
 import type { Context } from '../context.ts';
 import { readInput } from '../input-file.ts';
 import { unpackTarball } from './unpack.ts';

@@ -1,7 +1,7 @@
 import { codes, HyperSyncError, LIMITS, parseJson, sha512Hex, type JsonValue } from '@hypersync/base';
 import type { ArtifactEntry } from '@hypersync/manifest';
 import { isSafePath } from '@hypersync/store';
-import { Header } from 'tar/header';
+import { Header } from 'tar/core/raw';
 import { gunzipOne } from './gzip.ts';
 
 const BLOCK = 512;

@@ -1,7 +1,7 @@
 // @module-tag slow
 import { gzipSync } from 'node:zlib';
 import { LIMITS } from '@hypersync/base';
-import { Parser } from 'tar';
+import { entriesSync } from 'tar';
 import { describe, expect, it } from 'vitest';
 import { unpackArtifact, unpackTarball } from '@hypersync/installer';
 import { archive, END, entryFor, GOOD, member, packageJson, type Member } from './archives.ts';
@@ -226,14 +226,8 @@ const listing = (files: ReadonlyMap<string, Uint8Array>): string[] =>
 
 function libraryListing(archive: Buffer): string[] {
   const found: string[] = [];
-  const parser = new Parser({
-    onReadEntry: (entry) => {
-      let body = '';
-      entry.on('data', (chunk) => (body += chunk.toString()));
-      entry.on('end', () => entry.type !== 'Directory' && found.push(`${entry.path} ${body}`));
-    },
-  });
-  parser.end(archive);
+  for (const entry of entriesSync(archive))
+    if (entry.type !== 'Directory') found.push(`${entry.path} ${Buffer.from(entry.bytes()).toString()}`);
   return found;
 }
 

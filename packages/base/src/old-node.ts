@@ -4,10 +4,7 @@
  */
 
 /** The oldest supported Node.js version, as major.minor. */
-export const OLDEST_NODE = '24.15';
-
-/** The oldest on which an application can use the client library. */
-export const OLDEST_CLIENT_NODE = '20.0';
+export const OLDEST_NODE = '26.0';
 
 /** The members of `process` that the check uses. */
 interface ProcessLike {

@@ -14,7 +14,7 @@ function refusal(node: string): { readonly code: number | null; readonly output:
   return { code, output };
 }
 
-it.each(['18.19.0', '20.20.2', '24.14.9', '23.99.0'])(
+it.each(['18.19.0', '20.20.2', '24.21.0', '25.99.0'])(
   'rejects Node.js %s with the text of the error table',
   (version) => {
     const { code, output } = refusal(version);
@@ -25,6 +25,6 @@ it.each(['18.19.0', '20.20.2', '24.14.9', '23.99.0'])(
   },
 );
 
-it.each([`${OLDEST_NODE}.0`, '24.21.0', '26.0.0', process.versions.node])('accepts Node.js %s silently', (version) => {
+it.each([`${OLDEST_NODE}.0`, '27.0.0', process.versions.node])('accepts Node.js %s silently', (version) => {
   expect(refusal(version)).toEqual({ code: null, output: '' });
 });

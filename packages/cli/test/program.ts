@@ -35,7 +35,7 @@ export async function programWith(
     anchor: host === null ? null : { vendor: 'v', root: '{}', registry: 'http://localhost', floor: 0 },
     ownRoot: host === null ? null : '/installation',
     self: [],
-    machine: { node: 'v24.21.0' },
+    machine: { node: 'v26.15.1' },
     catalog: () => catalog,
     ...(host === null ? {} : { openHost: async () => host }),
     interrupted: new AbortController().signal,

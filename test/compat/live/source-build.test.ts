@@ -1,32 +1,37 @@
 import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { sha256Hex, toUtf8 } from '@hypersync/base';
+import { sha256Hex } from '@hypersync/base';
 import { expect, it } from 'vitest';
-import { checkOut, CURRENT } from '../harness/checkout.ts';
+import type { TierManifest } from '../../../packages/delivery/manifest/src/index.ts';
+import { checkOut, CURRENT, readJson } from '../harness/checkout.ts';
 import { releasedDeployment, type Deployment } from '../harness/deployment.ts';
 import { Scratch } from '../harness/fixture.ts';
 import { NEWEST } from '../releases.ts';
 
-/** The released publisher escapes a letter of the word "import" in a plugin's comments and strings. */
-const withoutEscapes = (text: string): string => text.replaceAll(String.raw`i\u006dport`, 'import');
+/** Describes a file by what the publisher's version must not change. The bundler and the compiler shape the code. */
+function describeFile(file: string): unknown {
+  if (/\.(mjs|d\.ts)$/.test(file)) return 'code';
+  if (basename(file) !== 'package.json') return sha256Hex(readFileSync(file));
+  // The released publisher gave the client's packages a lower `engines` than the rest.
+  return { ...JSON.parse(readFileSync(file, 'utf8')), engines: null };
+}
 
-/** Returns the digest of each file in the builds, without the types, whose form depends on the publisher. */
-function filesOf({ workspace }: Deployment): Record<string, string> {
-  const digests: Record<string, string> = {};
+/** Describes each file in the builds but the chunks, whose names are hashes of their code. */
+function filesOf({ workspace }: Deployment): Record<string, unknown> {
+  const files: Record<string, unknown> = {};
   for (const tarball of globSync(join(workspace, 'builds/*.tgz'))) {
     using scratch = new Scratch();
     execFileSync('tar', ['-xzf', tarball, '--strip-components=1'], { cwd: scratch.path });
-    for (const path of globSync('**', { cwd: scratch.path })) {
+    for (const path of globSync('**', { cwd: scratch.path, exclude: ['chunk-*'] })) {
       const file = join(scratch.path, path);
-      if (statSync(file).isFile() && !path.endsWith('.d.ts'))
-        digests[join(basename(tarball), path)] = sha256Hex(toUtf8(withoutEscapes(readFileSync(file, 'utf8'))));
+      if (statSync(file).isFile()) files[join(basename(tarball), path)] = describeFile(file);
     }
   }
-  return digests;
+  return files;
 }
 
-it(`build --source reproduces the published files of ${NEWEST.version}, apart from their types`, async () => {
+it(`build --source gives the entry points, descriptors and other data of ${NEWEST.version}`, async () => {
   using copy = (await releasedDeployment(NEWEST)).copy();
   const released = filesOf(copy);
   expect(Object.keys(released)).toContain(`runtime-${NEWEST.version}.tgz/runtime.mjs`);
@@ -36,4 +41,18 @@ it(`build --source reproduces the published files of ${NEWEST.version}, apart fr
   }
   await copy.publish(CURRENT, 'build', '--source', (await checkOut(NEWEST)).root);
   expect(filesOf(copy)).toEqual(released);
+});
+
+it(`a fix of the runtime ${NEWEST.version} runs, and asks for no newer Node.js than that release`, async () => {
+  using copy = (await releasedDeployment(NEWEST)).copy();
+  const nodeRange = () => (readJson(copy.root, 'current/manifest.json') as TierManifest).runtime.node;
+  const before = nodeRange();
+  const version = NEWEST.version.replace(/\d+$/, '99');
+  await copy.publish(CURRENT, 'build', 'runtime', '--version', version, '--source', (await checkOut(NEWEST)).root);
+  await copy.publish(CURRENT, 'publish', `runtime@${version}`);
+  const upgraded = await copy.shell.withRegistry(CURRENT, copy.tree, (url) =>
+    copy.install(copy.installer, 'upgrade', '--registry', url),
+  );
+  expect(upgraded).toMatchObject({ changed: true, selfTest: { ok: true } });
+  expect(nodeRange()).toBe(before);
 });

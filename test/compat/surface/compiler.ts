@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { API, type Project } from 'typescript/unstable/sync';
+import { API, type Project } from 'typescript/sync';
 import { CURRENT } from '../harness/checkout.ts';
 
 /**
@@ -34,7 +34,7 @@ export function withProject<T>(files: readonly string[], use: (project: Project)
   writeFileSync(config, JSON.stringify({ extends: base, compilerOptions, include: [], files }));
   const api = startCompiler(directory);
   try {
-    return use(api.updateSnapshot({ openProjects: [config] }).getProjects()[0]!);
+    return use(api.createSnapshot({ openProjects: [config] }).getProjects()[0]!);
   } finally {
     api.close();
     rmSync(directory, { recursive: true });

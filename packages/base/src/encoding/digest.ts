@@ -1,4 +1,4 @@
-import { createHash, hash } from 'node:crypto';
+import { hash } from 'node:crypto';
 
 /** A SHA-512 digest as 128 lower-case hex digits. */
 export type Sha512Hex = string & { readonly __sha512?: never };
@@ -8,8 +8,6 @@ export function sha512Hex(bytes: Uint8Array): Sha512Hex {
 }
 
 export function sha256Hex(bytes: Uint8Array): string {
-  // The client library also runs on Node.js before 20.12, which lacks the faster function.
-  if (typeof hash !== 'function') return createHash('sha256').update(bytes).digest('hex');
   return hash('sha256', bytes, 'hex');
 }
 

@@ -86,7 +86,7 @@ export class ReplicaLinks {
     socket.setNoDelay(true);
     // Replicas exit one after another at the end of a run, which resets the connections of the others.
     socket.on('error', () => {});
-    socket.on('data', (chunk) => this.#read(peer, session, chunk));
+    socket.on('data', (chunk: Buffer) => this.#read(peer, session, chunk));
     this.#sessions.set(peer, session);
   }
 

@@ -151,7 +151,7 @@ describe('the federation in the runtime that the publisher builds', { tags: ['sl
     const typeRoots = [join(MODULES, '@types')];
     const compilerOptions = {
       module: 'nodenext',
-      lib: ['es2024'],
+      lib: ['es2026'],
       strict: true,
       noEmit: true,
       types: ['node'],

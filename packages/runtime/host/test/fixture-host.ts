@@ -71,7 +71,7 @@ export function runtimeEntry(version: string, featureVersion = FEATURE_VERSION):
   const digest = { size: 1, sha512: '0'.repeat(128) };
   const files = [{ path: capabilityPath(`feature-version-${featureVersion}`), ...digest }];
   const artifact = { name: '@hypersync/runtime', version, tarball: digest, bundle: digest, files };
-  return { ...artifact, entry: 'runtime.mjs', interfaceRange: '^1.0.0', node: '>=24' };
+  return { ...artifact, entry: 'runtime.mjs', interfaceRange: '^1.0.0', node: '>=26' };
 }
 
 /** Returns a host with these plugins, which run on the test's own thread. See also sandboxed-host.ts. */

@@ -48,7 +48,7 @@ it('certifies the IP addresses among the further names, and renews only when the
 });
 
 it("accepts a server's certificate for an IPv6 address without the check of Node.js, and for no other address", () => {
-  // Without the parsed names, the check of Node.js fails as it does in 24.17 to 24.19.
+  // Without the parsed names, the check of Node.js fails as it does in 26.3.1 to 26.5.
   const certificate = { raw: new X509Certificate(first['hs-0.node.crt']!).raw } as PeerCertificate;
   expect(checkHostOrAddress('::1', certificate)).toBeUndefined();
   expect(checkHostOrAddress('::2', certificate)).toMatchObject({ code: 'ERR_TLS_CERT_ALTNAME_INVALID' });

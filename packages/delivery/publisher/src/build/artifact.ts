@@ -1,11 +1,11 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { codes, fromUtf8, HyperSyncError, sha512Hex, toUtf8, type JsonObject } from '@hypersync/base';
-import { OLDEST_CLIENT_NODE, OLDEST_NODE } from '@hypersync/base/old-node';
+import { OLDEST_NODE } from '@hypersync/base/old-node';
 import { formatsOf } from '@hypersync/interface';
 import type { ArtifactFile, CatalogEntry } from '@hypersync/manifest';
 import { capabilityPath, formatFiles } from '@hypersync/manifest/builds';
-import { bundle, isPortable, readSourcePackage, type SourcePackage } from './bundle.ts';
+import { bundle, readSourcePackage, type SourcePackage } from './bundle.ts';
 import type { CompiledTypes } from './declarations.ts';
 import { findRuntimeSource } from './layout.ts';
 import { buildLibraries, type Libraries } from './libraries.ts';
@@ -107,10 +107,7 @@ export async function buildRuntime(
     for (const [name, text] of made.files) code.set(name, text);
   }
   const libraries = await buildLibraries({ ...request, kind: 'program', replace });
-  // `engines` matters only to applications, which install the runtime with npm. The installer reads the Node.js version
-  // from the signed manifest instead.
-  const engines = source.engines ?? { node: `>=${isPortable(source) ? OLDEST_CLIENT_NODE : OLDEST_NODE}` };
-  const files = filesWithLibraries(request, subject, [...modules], libraries, { engines });
+  const files = filesWithLibraries(request, subject, [...modules], libraries);
   for (const [name, text] of code) files.set(name, toUtf8(text));
   for (const [name, path] of copiedFiles(directory, copied)) files.set(name, readSourceFile(path));
   for (const name of capabilities) files.set(capabilityPath(name), toUtf8(`${name}\n`));
@@ -215,12 +212,8 @@ function filesWithLibraries(
   subject: SourcePackage,
   modules: readonly string[],
   { exports, ...libraries }: Libraries,
-  fields: JsonObject = {},
 ): Map<string, Uint8Array> {
-  const files = commonFiles(request, subject, [...modules, ...libraries.modules], {
-    ...fields,
-    ...(exports !== null && { exports }),
-  });
+  const files = commonFiles(request, subject, [...modules, ...libraries.modules], exports === null ? {} : { exports });
   for (const [name, text] of libraries.files) files.set(name, toUtf8(text));
   return files;
 }
@@ -241,7 +234,7 @@ export function commonFiles(
     description: subject.description ?? `HyperSync: ${subject.name.replace('@hypersync/', '')}`,
     license: subject.license ?? 'Apache-2.0',
     type: 'module',
-    engines: { node: `>=${OLDEST_NODE}` },
+    engines: enginesOf(request.checkout),
     ...fields,
   };
   return new Map<string, Uint8Array>([
@@ -250,6 +243,12 @@ export function commonFiles(
     ['README.md', readme(join(request.directory, 'README.md'), subject.name)],
     ['sbom.cdx.json', toUtf8(softwareBillOfMaterials(subject, modules))],
   ]);
+}
+
+/** Returns what a checkout requires, so that a fix for an earlier release still installs on that release's hosts. */
+function enginesOf(checkout: string): JsonObject {
+  const declared = existsSync(join(checkout, 'package.json')) ? readSourcePackage(checkout).engines : undefined;
+  return declared ?? { node: `>=${OLDEST_NODE}` };
 }
 
 /**

@@ -4,24 +4,15 @@ import { isBuiltin } from 'node:module';
 const REQUIRE = '__require(';
 
 const LOADER = 'globalThis.process.getBuiltinModule';
-const PORTABLE_LOADER = '__loadBuiltin';
-/**
- * Defines a loader that also works without `process.getBuiltinModule`. It falls back to `require`, because an import
- * fails if an old Node.js lacks one of the imported names, even a name that this library never uses.
- */
-const PORTABLE_PRELUDE = `import { createRequire as __createBuiltinLoader } from "node:module";
-const ${PORTABLE_LOADER} = ${LOADER} ?? __createBuiltinLoader(globalThis.process.execPath);
-`;
+
+const loadExpression = (id: string): string => `${LOADER}(${JSON.stringify(id)})`;
 
 /**
  * Rewrites imports of Node.js built-ins to `process.getBuiltinModule`, to speed up startup. An ES import evaluates
  * every export of a module, including getters that load many others. Bundled `require` calls are rewritten too, which
  * avoids starting the CommonJS loader. Side-effect imports are left alone.
- *
- * @param isPortable Whether the code must also load on Node.js before 20.16, which lacks that function.
  */
-export async function rewriteBuiltinImports(name: string, code: string, isPortable = false): Promise<string> {
-  const loadExpression = (id: string): string => `${isPortable ? PORTABLE_LOADER : LOADER}(${JSON.stringify(id)})`;
+export async function rewriteBuiltinImports(name: string, code: string): Promise<string> {
   const { parseSync } = await import('rolldown/utils');
   // The parser lists dynamic imports without building the syntax tree, which takes seconds for the runtime. It is
   // therefore given a text of the same length in which each call of `require` is a dynamic import.
@@ -41,7 +32,7 @@ export async function rewriteBuiltinImports(name: string, code: string, isPortab
     const [, , id = ''] = /^(["'])([\w:/]+)\1\s*\)$/.exec(code.slice(moduleRequest.start, end)) ?? [];
     if (isBuiltin(id)) edits.push({ start, end, text: loadExpression(id) });
   }
-  let [text, done] = [isPortable && edits.length > 0 ? PORTABLE_PRELUDE : '', 0];
+  let [text, done] = ['', 0];
   for (const edit of edits.toSorted((a, b) => a.start - b.start)) {
     text += code.slice(done, edit.start) + edit.text;
     done = edit.end;

@@ -35,8 +35,6 @@ export interface BundleRequest {
    * @default false
    */
   readonly readable?: boolean;
-  /** Whether a program's files must load on every Node.js that the client library supports. @default false */
-  readonly portable?: boolean;
   /** Whether a program's files are CommonJS, with the extension `.cjs`. @default false */
   readonly commonjs?: boolean;
   /**
@@ -194,7 +192,7 @@ const COMMONJS_OPTIONS: OutputOptions = {
 
 function rewriteBuiltins(name: string, code: string, request: BundleRequest): Promise<string> | string | null {
   if (request.kind === 'plugin') return null;
-  return request.commonjs === true ? rewriteBuiltinRequires(code) : rewriteBuiltinImports(name, code, request.portable);
+  return request.commonjs === true ? rewriteBuiltinRequires(code) : rewriteBuiltinImports(name, code);
 }
 
 const SOURCE_MAP_OPTIONS: OutputOptions = {
@@ -312,14 +310,6 @@ export function readSourcePackage(directory: string): SourcePackage {
   } catch (cause) {
     throw new HyperSyncError(codes.invalidPackageSource, `Cannot read ${path}: ${(cause as Error).message}`, { cause });
   }
-}
-
-/**
- * Whether a package declares that its libraries load on every Node.js that the client supports. The sources of earlier
- * releases declare nothing, so their builds keep the same bytes.
- */
-export function isPortable(source: SourcePackage): boolean {
-  return (source as { readonly hypersync?: { readonly portable?: boolean } }).hypersync?.portable === true;
 }
 
 /** Lists the subpaths, such as `.` or `./client`, that a package offers to `require` too. */

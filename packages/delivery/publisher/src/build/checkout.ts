@@ -35,11 +35,11 @@ export async function withCheckout<T>(source: string, use: (checkout: string) =>
 }
 
 async function unpack(archive: string, source: string): Promise<string> {
-  const { extract } = await import('tar');
+  const { extractSync } = await import('tar');
   let folder: string | undefined;
   try {
     folder = realpathSync(mkdtempSync(join(tmpdir(), 'hyper-publish-')));
-    extract({ file: archive, cwd: folder, sync: true, strict: true });
+    extractSync({ file: archive, cwd: folder, strict: true });
     const testkit = globSync(TESTKIT_SOURCES, { cwd: source });
     for (const path of testkit) {
       mkdirSync(dirname(join(folder, path)), { recursive: true });

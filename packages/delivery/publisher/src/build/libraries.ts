@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { JsonObject } from '@hypersync/base';
-import { bundle, commonjsEntriesOf, isPortable, readSourcePackage, type BundleRequest } from './bundle.ts';
+import { bundle, commonjsEntriesOf, readSourcePackage, type BundleRequest } from './bundle.ts';
 import { compileTypes, rollUpTypes, type CompiledTypes } from './declarations.ts';
 
 /** The importable libraries of a published package: every source export other than `.`, with type declarations. */
@@ -48,14 +48,13 @@ export async function buildLibraries(
   const groups = kind === 'plugin' ? names.map((name) => ({ [name]: entries[name]! })) : [entries];
   const folder = outside ? directory : undefined;
   const source = readSourcePackage(directory);
-  const portable = isPortable(source);
   const required = Object.fromEntries(
     Object.entries(entries).filter(([name]) => commonjsEntriesOf(source).includes(`./${name}`)),
   );
   const hasRequired = Object.keys(required).length > 0;
   const [compiled, ...made] = await Promise.all([
     request.types ?? compileTypes(checkout, Object.values(entries), folder),
-    ...groups.map((group) => bundle({ checkout, entries: group, replace, kind, outside, readable: true, portable })),
+    ...groups.map((group) => bundle({ checkout, entries: group, replace, kind, outside, readable: true })),
     ...(hasRequired ? [bundle({ checkout, entries: required, replace, kind, readable: true, commonjs: true })] : []),
   ]);
   const types = await rollUpTypes({ checkout, folder, compiled, entries });

@@ -1,8 +1,7 @@
 import { join, sep } from 'node:path';
 import { codes, HyperSyncError, toUtf8, type JsonObject } from '@hypersync/base';
-import { OLDEST_CLIENT_NODE } from '@hypersync/base/old-node';
 import { commonFiles, packArtifact, runtimeInterfaceRange, type BuiltArtifact } from './artifact.ts';
-import { bundle, commonjsEntriesOf, isPortable, type Bundle } from './bundle.ts';
+import { bundle, commonjsEntriesOf, type Bundle } from './bundle.ts';
 import { rollUpTypes, type CompiledTypes } from './declarations.ts';
 import { internalSubpath, sharedSpecifiersOf, specifiersOf, type SdkSource } from './sdk-sources.ts';
 
@@ -54,7 +53,6 @@ async function buildPackage(
     replace: new Map(),
     kind: 'program',
     readable: true,
-    portable: isPortable(manifest),
     commonjs: isCommonjs(source),
     external: new Set([...external, ...renamed.keys(), ...renamed.values()]),
     renamed,
@@ -118,7 +116,6 @@ function fieldsOf(source: SdkSource, dependencies: JsonObject): JsonObject {
   });
   const peers = Object.entries(peerDependencies ?? {});
   return {
-    ...(isPortable(manifest) && { engines: { node: `>=${OLDEST_CLIENT_NODE}` } }),
     ...(isCommonjs(source) && { main: './index.cjs' }),
     types: './index.d.ts',
     exports: { ...Object.fromEntries([...targets, ...internals]), './package.json': './package.json' },

@@ -1,10 +1,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { constants, gzipSync } from 'node:zlib';
 import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import type { ArtifactFile } from '@hypersync/manifest';
-import { create, Parser } from 'tar';
+import { create, entriesSync } from 'tar';
 import { writeFiles } from './write-files.ts';
 
 /** An npm package tarball, in which every file is under `package/`. */
@@ -24,19 +25,17 @@ export async function packTarball(files: ReadonlyMap<string, Uint8Array>): Promi
   const stage = mkdtempSync(join(tmpdir(), 'hyper-publish-'));
   try {
     writeFiles(join(stage, 'package'), files);
-    const chunks: Buffer[] = [];
     const stream = create(
-      { cwd: stage, portable: true, noPax: true, noMtime: true, noDirRecurse: true },
+      { cwd: stage, portable: true, noPax: true, noMtime: true, noDirRecurse: true, strict: true },
       paths.map((path) => `package/${path}`),
     );
-    for await (const chunk of stream) chunks.push(chunk);
-    return { bytes: gzip(Buffer.concat(chunks)), files: paths.map((path) => describe(path, files.get(path))) };
+    return { bytes: gzip(await buffer(stream)), files: paths.map((path) => describe(path, files.get(path))) };
   } finally {
     rmSync(stage, { recursive: true, force: true });
   }
 }
 
-/** Rejects a path that would be silently truncated without extended headers. */
+/** Rejects a path that does not fit an archive without extended headers. */
 function checkName(path: string): void {
   const cut = path.lastIndexOf('/') + 1;
   if (Buffer.byteLength(path.slice(cut)) < 100 && Buffer.byteLength(path.slice(0, cut)) < 140) return;
@@ -63,12 +62,10 @@ export function pluginModuleIn(tarball: Uint8Array): Buffer {
 
 /** Returns a file of a package's tarball, which is empty if there is none. */
 export function fileIn(tarball: Uint8Array, name: string): Buffer {
-  const chunks: Buffer[] = [];
-  const parser = new Parser({
-    filter: (path) => path === `package/${name}`,
-    onReadEntry: (entry) => entry.on('data', (chunk) => chunks.push(chunk)),
-  });
-  parser.on('error', () => (chunks.length = 0));
-  parser.end(Buffer.from(tarball));
-  return Buffer.concat(chunks);
+  try {
+    for (const entry of entriesSync(tarball)) if (entry.path === `package/${name}`) return Buffer.from(entry.bytes());
+  } catch {
+    // The bytes are in memory, so any error means that they are not an archive with that file.
+  }
+  return Buffer.alloc(0);
 }

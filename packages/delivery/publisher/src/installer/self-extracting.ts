@@ -11,6 +11,7 @@ import {
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { codes, HyperSyncError, sha256Hex, toUtf8 } from '@hypersync/base';
 import { writeFiles } from '../build/write-files.ts';
@@ -82,10 +83,9 @@ async function packPayload(files: InstallerFiles, node: Uint8Array): Promise<Uin
     writeFiles(stage, new Map([['node', node]]), ['node']);
     writeFiles(join(stage, 'hyper-install'), files);
     const paths = ['node', 'hyper-install', ...[...files.keys()].map((path) => `hyper-install/${path}`)];
-    const chunks: Buffer[] = [];
-    const stream = create({ cwd: stage, portable: true, noPax: true, noMtime: true, noDirRecurse: true }, paths);
-    for await (const chunk of stream) chunks.push(chunk);
-    return Buffer.concat(chunks);
+    return await buffer(
+      create({ cwd: stage, portable: true, noPax: true, noMtime: true, noDirRecurse: true, strict: true }, paths),
+    );
   } finally {
     rmSync(stage, { recursive: true, force: true });
   }
@@ -106,7 +106,7 @@ digest=${digest}
 offset=${offset}
 fail() { printf 'hyper-install: %s\\nnext: %s\\n' "$2" "$3" >&2; exit "$1"; }
 ${hostCheck(UNPACKING_PROGRAMS)}
-advice='set XDG_CACHE_HOME to a directory of this user that has 200 MB free and is not mounted noexec.'
+advice='set XDG_CACHE_HOME to a directory of this user that has 250 MB free and is not mounted noexec.'
 passed_over=
 # Selects the directory $1 if it is this user's own, and if this user can write programs there and run them.
 choose() {
@@ -130,11 +130,11 @@ if [ ! -x "$home/node" ]; then
   stage=$(mktemp -d "$cache/.unpack-XXXXXXXX") || fail 73 "cannot write in $cache." "$advice"
   trap 'rm -rf "$stage"' EXIT
   trap 'exit 130' INT TERM
-  tail -c +"$offset" "$0" > "$stage/payload" || fail 73 "cannot unpack to $cache." 'free 200 MB there, or set XDG_CACHE_HOME.'
+  tail -c +"$offset" "$0" > "$stage/payload" || fail 73 "cannot unpack to $cache." 'free 250 MB there, or set XDG_CACHE_HOME.'
   if has sha256sum; then found=$(sha256sum < "$stage/payload"); else found=$(openssl dgst -sha256 -r < "$stage/payload"); fi
   [ "\${found%% *}" = "$digest" ] || fail 80 'this file is damaged or was modified.' 'download it from your vendor again.'
   mkdir "$stage/home"
-  tar -xzf "$stage/payload" -C "$stage/home" || fail 73 "cannot unpack to $cache." 'free 200 MB there, or set XDG_CACHE_HOME.'
+  tar -xzf "$stage/payload" -C "$stage/home" || fail 73 "cannot unpack to $cache." 'free 250 MB there, or set XDG_CACHE_HOME.'
   # The rename fails if a concurrent run finished first, but that run unpacked the same files.
   mv -T "$stage/home" "$home" 2>/dev/null || [ -x "$home/node" ] || fail 73 "cannot create $home." 'check the permissions of that directory.'
   rm -rf "$stage"

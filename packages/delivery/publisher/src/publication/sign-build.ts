@@ -74,5 +74,6 @@ function factsOf(build: StoredBuild): PackageFacts {
   if (build.mechanism !== null)
     return { kind: 'plugin', mechanism: build.mechanism, interfaceVersion: build.interface };
   if (build.kind !== 'runtime') return { kind: 'library' };
-  return { kind: 'runtime', entry: 'runtime.mjs', interfaceRange: build.interface, node: `>=${OLDEST_NODE}` };
+  const { node = `>=${OLDEST_NODE}` } = (build.manifest['engines'] ?? {}) as { readonly node?: string };
+  return { kind: 'runtime', entry: 'runtime.mjs', interfaceRange: build.interface, node };
 }

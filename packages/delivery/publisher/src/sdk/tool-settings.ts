@@ -6,8 +6,8 @@ import { REMOVED_GLOBALS } from '../build/missing-globals.ts';
 
 const COMPILER_OPTIONS = {
   module: 'nodenext',
-  target: 'es2024',
-  lib: ['es2024', 'esnext.iterator'],
+  target: 'es2026',
+  lib: ['es2026'],
   strict: true,
   allowImportingTsExtensions: true,
   erasableSyntaxOnly: true,
@@ -30,6 +30,7 @@ const REMOVED_PROPERTIES = [
   { object: 'Math', property: 'random', message: 'Use Prng from @hypersync/consensus-kit, seeded with init.seed.' },
   { object: 'Array', property: 'fromAsync' },
   { object: 'Error', property: 'captureStackTrace' },
+  ...['fromBase64', 'fromHex'].map((property) => ({ object: 'Uint8Array', property })),
   ...['localeCompare', 'toLocaleLowerCase', 'toLocaleString', 'toLocaleUpperCase'].map((property) => ({ property })),
 ];
 

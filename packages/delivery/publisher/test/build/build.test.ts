@@ -266,7 +266,7 @@ describe('libraries', () => {
   function withLibrary(name: string, library: string): string {
     const checkout = join(box, name);
     cpSync(FIRST(), checkout, { recursive: true });
-    const options = { module: 'nodenext', target: 'es2024', strict: true, allowImportingTsExtensions: true, types: [] };
+    const options = { module: 'nodenext', target: 'es2026', strict: true, allowImportingTsExtensions: true, types: [] };
     writeFileSync(join(checkout, 'tsconfig.json'), JSON.stringify({ compilerOptions: options }));
     const path = join(checkout, 'plugin/package.json');
     const exports = { '.': './src/index.ts', './reader': './src/reader.ts', './sizes': './src/sizes.ts' };

@@ -1,5 +1,5 @@
 import { createServer, type AddressInfo, type Server as NetServer, type Socket } from 'node:net';
-import { createServer as createTlsServer, type SecureContextOptions, TLSSocket } from 'node:tls';
+import { createServer as createTlsServer, type SecureContextOptions, Server as TlsServer, TLSSocket } from 'node:tls';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { ClientMemory } from '../memory/client-memory.ts';
 import { formatAddress, listenAddress } from '../primitives/address.ts';
@@ -72,7 +72,7 @@ export async function openSocketServer(options: SocketServerOptions): Promise<So
   await bind(server, wanted, Math.max(connections, MIN_BACKLOG));
   return {
     address: formatAddress({ host: wanted.host, port: (server.address() as AddressInfo).port }),
-    reload: (next) => 'setSecureContext' in server && server.setSecureContext(next),
+    reload: (next) => server instanceof TlsServer && server.setSecureContext(next),
     admit: (socket) => limiter.admit(socket),
     admitAs: (socket, client) => limiter.admitAs(socket, client),
     async close(graceMs) {

@@ -58,7 +58,8 @@ function credentialsOf({ token, user, password, creds }: NatsOptions): NodeConne
   if (creds === undefined) return {};
   try {
     const authenticator = credsAuthenticator(Buffer.from(`${creds}\n`));
-    authenticator('nonce');
+    // This kind of authenticator is synchronous, so it throws here if the file is invalid.
+    void authenticator('nonce');
     return { authenticator };
   } catch {
     throw invalidOptions("The creds file does not contain a user's JWT and NKey seed.");

@@ -2,14 +2,14 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, globSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { OLDEST_CLIENT_NODE, OLDEST_NODE } from '@hypersync/base/old-node';
+import { OLDEST_NODE } from '@hypersync/base/old-node';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { NodeHost } from '../e2e/harness/nodes.ts';
 import { run, Vendor } from '../e2e/harness/vendor.ts';
 import { startInProcess, type NodesInProcess } from './nodes-in-process.ts';
-import { oldestNode } from './tools.ts';
 
 const TSC = fileURLToPath(new URL('../../node_modules/.bin/tsc', import.meta.url));
+const TYPE_ROOT = fileURLToPath(new URL('../../node_modules/@types', import.meta.url));
 
 const APPLICATION = `
 import assert from 'node:assert/strict';
@@ -50,7 +50,7 @@ status.epoch satisfies string;
 // Programs from before these types have casts like this one.
 const { members } = status as { members: { id: string }[]; leader: string; featureVersion: number; state: { bytes: number } };
 client.close();
-console.log(JSON.stringify({ node: process.versions.node, mechanism, nextEpoch, members: members.length, causes }));
+console.log(JSON.stringify({ mechanism, nextEpoch, members: members.length, causes }));
 `;
 
 const COMMONJS_APPLICATION = `
@@ -71,6 +71,9 @@ client.kv.put('format', 'commonjs').then(async () => {
   console.log(JSON.stringify({ text: entry.value.text(), isOneCopy: Object.is(imported.Value, Value) }));
 });
 `;
+
+/** With this flag, Node.js cannot require an ES module. Neither can Jest. */
+const WITHOUT_REQUIRE_ESM = '--no-require-module';
 
 const PACKAGES = ['client', 'base', 'interface'];
 
@@ -104,51 +107,44 @@ afterAll(async () => {
 
 it.each(['runtime', ...PACKAGES])('the package %s declares the Node.js that all its entries need', (name) => {
   const { engines } = JSON.parse(readFileSync(join(installed(name), 'package.json'), 'utf8'));
-  expect(engines).toEqual({ node: `>=${name === 'runtime' ? OLDEST_NODE : OLDEST_CLIENT_NODE}` });
+  expect(engines).toEqual({ node: `>=${OLDEST_NODE}` });
 });
 
-it.each(['@hypersync/client', '@hypersync/runtime/client'])(
-  '%s compiles and runs on the oldest Node.js',
-  async (name) => {
-    const { program, typeRoot } = oldestNode();
-    const compilerOptions = {
-      strict: true,
-      target: 'es2022',
-      lib: ['es2023'],
-      module: 'nodenext',
-      types: ['node'],
-      typeRoots: [typeRoot],
-    };
-    writeFileSync(inFolder('app.mts'), APPLICATION.replace('@hypersync/runtime/client', name));
-    writeFileSync(inFolder('tsconfig.json'), JSON.stringify({ compilerOptions, files: ['app.mts'] }));
-    expect.soft(await run(TSC, ['--project', host.folder])).toMatchObject({ code: 0, stdout: '' });
+it.each(['@hypersync/client', '@hypersync/runtime/client'])('%s compiles and runs as an ES module', async (name) => {
+  const compilerOptions = {
+    strict: true,
+    target: 'es2026',
+    lib: ['es2026'],
+    module: 'nodenext',
+    types: ['node'],
+    typeRoots: [TYPE_ROOT],
+  };
+  writeFileSync(inFolder('app.mts'), APPLICATION.replace('@hypersync/runtime/client', name));
+  writeFileSync(inFolder('tsconfig.json'), JSON.stringify({ compilerOptions, files: ['app.mts'] }));
+  expect.soft(await run(TSC, ['--project', host.folder])).toMatchObject({ code: 0, stdout: '' });
 
-    const { json, stderr } = await run(program, [inFolder('app.mjs'), ...addresses]);
-    expect(stderr).toBe('');
-    expect(json).toEqual({
-      node: `${OLDEST_CLIENT_NODE}.0`,
-      mechanism: 'raft',
-      nextEpoch: 2,
-      members: 3,
-      causes: ['port', 'tls', 'ca'],
-    });
-  },
-);
+  const { json, stderr } = await run(process.execPath, [inFolder('app.mjs'), ...addresses]);
+  expect(stderr).toBe('');
+  expect(json).toEqual({
+    mechanism: 'raft',
+    nextEpoch: 2,
+    members: 3,
+    causes: ['port', 'tls', 'ca'],
+  });
+});
 
 it.each([
-  ['@hypersync/client', 'oldest', true],
-  ['@hypersync/client', 'current', true],
-  // This Node.js is older than the runtime declares, and cannot require an ES module. Neither can Jest.
-  ['@hypersync/runtime/client', 'oldest', false],
-  ['@hypersync/runtime/client', 'current', true],
-])('%s compiles with module node16, and runs as CommonJS on the %s Node.js', async (name, node, isOneCopy) => {
-  const { program, typeRoot } = oldestNode();
-  const compilerOptions = { strict: true, lib: ['es2023'], module: 'node16', types: ['node'], typeRoots: [typeRoot] };
+  ['@hypersync/client', [WITHOUT_REQUIRE_ESM], true],
+  ['@hypersync/client', [], true],
+  ['@hypersync/runtime/client', [WITHOUT_REQUIRE_ESM], false],
+  ['@hypersync/runtime/client', [], true],
+])('%s compiles with module node16, and runs as CommonJS with the flags %j', async (name, flags, isOneCopy) => {
+  const compilerOptions = { strict: true, lib: ['es2026'], module: 'node16', types: ['node'], typeRoots: [TYPE_ROOT] };
   writeFileSync(inFolder('app.cts'), COMMONJS_APPLICATION.replaceAll('@hypersync/runtime/client', name));
   writeFileSync(inFolder('tsconfig.json'), JSON.stringify({ compilerOptions, files: ['app.cts'] }));
   expect.soft(await run(TSC, ['--project', host.folder])).toMatchObject({ code: 0, stdout: '' });
 
-  const ran = await run(node === 'oldest' ? program : process.execPath, [inFolder('app.cjs'), ...addresses]);
+  const ran = await run(process.execPath, [...flags, inFolder('app.cjs'), ...addresses]);
   expect(ran).toMatchObject({ stderr: '', json: { text: 'commonjs', isOneCopy } });
 });
 
@@ -160,7 +156,9 @@ it.each(['runtime', ...PACKAGES])('the CommonJS files of %s have no import(), wh
     expect(parseSync(file, readFileSync(join(installed(name), file), 'utf8')).module.dynamicImports).toEqual([]);
 });
 
-it('the runtime itself refuses that Node.js', async () => {
-  const refused = await run(oldestNode().program, [join(installed('runtime'), 'runtime.mjs'), '--version']);
+it('the runtime refuses an older Node.js', async () => {
+  const pretend = `data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '24.21.0' })`;
+  const runtime = join(installed('runtime'), 'runtime.mjs');
+  const refused = await run(process.execPath, ['--import', pretend, runtime, '--version']);
   expect(refused).toMatchObject({ code: 78, stderr: expect.stringContaining('HS-1601') });
 });
