@@ -543,9 +543,10 @@ export class EpochManager {
     const { phase, epoch } = this.lifecycle;
     if (epoch?.record.number !== genesis.epoch.number || phase.kind === 'switching') return;
     try {
-      // A founder takes only the record, which it has checked.
-      const taken = genesis.epoch.number === 1 ? { ...this.member.genesis, epoch: genesis.epoch } : genesis;
-      await this.#reloader.correctGenesis(this.member, taken);
+      const { member } = this;
+      if (genesis.epoch.number > 1) return await this.#reloader.correctGenesis(member, genesis);
+      await this.#reloader.adoptRecord(member, genesis.epoch);
+      await this.#reload(member).catch((thrown: unknown) => this.failures.onMemberFailed(member, thrown));
     } catch (thrown) {
       this.#runner.dispatch({ kind: 'genesis-unusable' });
       this.failures.report(thrown);

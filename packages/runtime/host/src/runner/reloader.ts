@@ -2,7 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { Application } from '@hypersync/state';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import { CheckpointSnapshots } from '../member/checkpoint-snapshots.ts';
-import { encodeGenesis, type Genesis } from '../epoch/epoch.ts';
+import { encodeGenesis, type Epoch, type Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
 import type { NodeState } from './node-state.ts';
@@ -44,12 +44,20 @@ export class Reloader {
     return null;
   }
 
-  /** Stores the peers' genesis of a member's epoch, and makes the member fail. The epoch's log stays valid. */
+  /** Stores the peers' record of the first epoch, in which the member has not voted. The member must then reload. */
+  async adoptRecord(member: EpochMember, epoch: Epoch): Promise<void> {
+    const { state, storage } = this.#deps;
+    const genesis = { ...member.genesis, epoch };
+    // The checkpoint of the initial state may have another form under that record.
+    await state.discard();
+    await storage.begin({ genesis, offer: null });
+    this.#corrected = genesis;
+  }
+
+  /** Stores the majority's genesis of a member's epoch, and makes the member fail. The epoch's log stays valid. */
   async correctGenesis(member: EpochMember, genesis: Genesis): Promise<void> {
     const { state, storage } = this.#deps;
     if (Buffer.compare(encodeGenesis(member.genesis), encodeGenesis(genesis)) === 0) return;
-    // A founder's checkpoint of the initial state may have another form under its peers' record.
-    if (genesis.epoch.number === 1) await state.discard();
     await storage.begin({ genesis, offer: null });
     this.#corrected = genesis;
     state.invalidate();
