@@ -53,7 +53,10 @@ async function coordination(client) {
 
 async function main([address, ...files]) {
   const [rootCertificate, certChain, privateKey] = files.map((path) => readFileSync(path));
-  const root = new Etcd3({ hosts: `https://${address}`, credentials: { rootCertificate, certChain, privateKey } });
+  // Node.js refuses an IP address as the TLS server name. With a final dot, it still checks the address.
+  const grpcOptions = { 'grpc.ssl_target_name_override': address.replace(/:\d+$/, '.') };
+  const credentials = { rootCertificate, certChain, privateKey };
+  const root = new Etcd3({ hosts: `https://${address}`, credentials, grpcOptions });
   const client = root.namespace('npm/');
   const seen = { ...(await keysAndWatches(client)), lease: await leases(client), ...(await coordination(client)) };
   root.close();

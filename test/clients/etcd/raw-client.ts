@@ -61,8 +61,10 @@ export class RawClient {
         : grpc.credentials.createSsl(...[tls.ca, tls.key, tls.cert].map((path) => readFileSync(path)));
     const { etcdserverpb, v3lockpb, v3electionpb } = grpc.loadPackageDefinition(definition);
     const services = { ...etcdserverpb, ...v3lockpb, ...v3electionpb };
+    // Node.js refuses an IP address as the TLS server name. With a final dot, it still checks the address.
+    const channel = { 'grpc.enable_http_proxy': 0, 'grpc.ssl_target_name_override': address.replace(/:\d+$/, '.') };
     for (const name of ['KV', 'Watch', 'Lease', 'Lock', 'Election'])
-      this.#stubs[name] = new services[name](address, credentials, { 'grpc.enable_http_proxy': 0 });
+      this.#stubs[name] = new services[name](address, credentials, channel);
   }
 
   /** Calls a method such as `KV.Range`. A failure resolves too, to its gRPC code and message. */

@@ -23,7 +23,9 @@ export class TestClient implements Disposable {
 
   constructor(address: string, metadata: Record<string, string> = {}, channel = credentials.createInsecure()) {
     const options = { 'grpc.max_receive_message_length': -1, 'grpc.enable_http_proxy': 0 };
-    this.#client = new Client(address, channel, options);
+    // Node.js refuses an IP address as the TLS server name. With a final dot, it still checks the address.
+    const name = { 'grpc.ssl_target_name_override': address.replace(/:\d+$/, '.') };
+    this.#client = new Client(address, channel, { ...options, ...(/^[\d.]+:/.test(address) && name) });
     this.#metadata = Metadata.fromHttp2Headers(metadata);
   }
 
