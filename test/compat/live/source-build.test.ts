@@ -9,15 +9,15 @@ import { releasedDeployment, type Deployment } from '../harness/deployment.ts';
 import { Scratch } from '../harness/fixture.ts';
 import { NEWEST } from '../releases.ts';
 
-/** Describes a file by what the publisher's version must not change. The bundler and the compiler shape the code. */
+/** Describes a file by what the publisher's version must not change. Its bundler shapes the code. */
 function describeFile(file: string): unknown {
-  if (/\.(mjs|d\.ts)$/.test(file)) return 'code';
+  if (file.endsWith('.mjs')) return 'code';
   if (basename(file) !== 'package.json') return sha256Hex(readFileSync(file));
   // The released publisher gave the client's packages a lower `engines` than the rest.
   return { ...JSON.parse(readFileSync(file, 'utf8')), engines: null };
 }
 
-/** Describes each file in the builds but the chunks, whose names are hashes of their code. */
+/** Describes each file in the builds but the chunks and the types, whose names depend on the publisher. */
 function filesOf({ workspace }: Deployment): Record<string, unknown> {
   const files: Record<string, unknown> = {};
   for (const tarball of globSync(join(workspace, 'builds/*.tgz'))) {
@@ -25,7 +25,7 @@ function filesOf({ workspace }: Deployment): Record<string, unknown> {
     execFileSync('tar', ['-xzf', tarball, '--strip-components=1'], { cwd: scratch.path });
     for (const path of globSync('**', { cwd: scratch.path, exclude: ['chunk-*'] })) {
       const file = join(scratch.path, path);
-      if (statSync(file).isFile()) files[join(basename(tarball), path)] = describeFile(file);
+      if (statSync(file).isFile() && !path.endsWith('.d.ts')) files[join(basename(tarball), path)] = describeFile(file);
     }
   }
   return files;
