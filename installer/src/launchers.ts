@@ -1,4 +1,5 @@
 import { codes, errorFrom } from '@hypersync/base';
+import { isOldNode } from '@hypersync/base/old-node';
 import { newestCatalog, readInstaller, type InstallerBundle, type Launcher } from '@hypersync/store';
 import about from '../package.json' with { type: 'json' };
 import type { Context } from './context.ts';
@@ -30,14 +31,15 @@ export function expectedLauncher(context: Context): Launcher {
 /**
  * Restores the directories, lock files and launchers of an existing installation if any of them is damaged or out of
  * date. A failure is only a warning, because the user may have read-only access.
- * @param node `running` switches the launchers to this process's Node.js even if their own still exists.
+ * @param node `running` switches the launchers to this process's Node.js even if their own still exists. They also
+ * switch if their own is too old, because the copy of this installer could not start on it.
  */
 export async function repairInstallation(context: Context, node: 'recorded' | 'running' = 'recorded'): Promise<void> {
   const { store, report } = context;
   try {
     if (!store.isInstallation()) return;
     const wanted =
-      node === 'recorded'
+      node === 'recorded' && !hasOldNode(context)
         ? expectedLauncher(context)
         : runningLauncher(context, activeManifest(context)?.runtime.entry ?? null);
     if (store.outdatedFiles(wanted).length === 0) return;
@@ -52,6 +54,13 @@ export async function repairInstallation(context: Context, node: 'recorded' | 'r
     if (code === codes.installationLocked) return;
     report.progress({ event: 'warning', message: `could not update the launchers in ${store.root}: ${message}` });
   }
+}
+
+function hasOldNode({ environment, store }: Context): boolean {
+  const recorded = store.launcherNode()?.node;
+  if (recorded === undefined || recorded === environment.nodePath) return false;
+  const version = environment.versionOfNode?.(recorded) ?? null;
+  return version !== null && isOldNode(version);
 }
 
 /** Checks that this installer's anchor verifies the installation, so that another vendor's installer is never kept. */

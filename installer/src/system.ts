@@ -48,6 +48,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
       bringsNode: ['../node', '../../bin/nodejs'].some((path) => process.execPath === join(import.meta.dirname, path)),
       programDirectory: import.meta.dirname,
       canExecute,
+      versionOfNode,
       realPath,
       interrupted: interrupted.signal,
       openRegistry: async (options, unpack) =>
@@ -96,6 +97,12 @@ function canExecute(path: string): boolean {
     if (!isSystemCallError(thrown)) throw thrown;
     return false;
   }
+}
+
+function versionOfNode(path: string): string | null {
+  const options = { encoding: 'utf8', env: {}, timeout: 30_000 } as const;
+  const { status, stdout } = process.getBuiltinModule('node:child_process').spawnSync(path, ['--version'], options);
+  return status === 0 ? (/^v([\d.]+)/.exec(stdout)?.[1] ?? null) : null;
 }
 
 function realPath(path: string): string {

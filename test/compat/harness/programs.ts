@@ -64,6 +64,11 @@ export class Shell {
     return JSON.parse(stdout);
   }
 
+  /** Runs an executable, and resolves whatever its exit code is. */
+  run(program: string, ...args: readonly string[]): Promise<Run> {
+    return run(program, args, this.#surroundings.env);
+  }
+
   /** Runs a program with `--output json` and returns its result. Throws if it fails. */
   async output(script: string, ...args: readonly string[]): Promise<Run['json']> {
     const line = [script, ...withFlags(args, ['--output', 'json'])];
