@@ -21,7 +21,8 @@ export function genesisToAdopt(node: Lifecycle): string | null {
   if (founded.length === 0 && acceptedId(foundingVoteOf(node)) !== null) return null;
   const others = (founded.length > 0 ? founded : firstEpochPeersOf(node)).filter((id) => isMisconfigured(node, id));
   const groups = [...Map.groupBy(others, (id) => peerOf(node, id).announcement!.digest)];
-  // One peer of a founded cluster keeps this node from founding its own, so even a liar gains nothing by being followed.
+  // One peer of a founded cluster keeps this node from founding its own, so even a liar gains nothing by being
+  // followed.
   const fallback = others.length === founded.length ? groups[0] : undefined;
   return (groups.find(([, ids]) => isCredible(node, ids)) ?? fallback)?.[0] ?? null;
 }
@@ -45,7 +46,8 @@ function foundedPeersOf(node: Lifecycle): readonly NodeId[] {
   return firstEpochPeersOf(node).filter((id) => peerOf(node, id).report?.status === 'member');
 }
 
-function configuredPartOf({ featureVersion: _, application: __, ...configured }: Epoch): Uint8Array {
+function configuredPartOf(epoch: Epoch): Uint8Array {
+  const { featureVersion: _version, application: _application, ...configured } = epoch;
   return encodeEpoch({ ...configured, featureVersion: FEATURE_VERSION });
 }
 

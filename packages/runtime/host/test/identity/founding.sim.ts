@@ -79,9 +79,15 @@ it('founders that crash and lose links while they vote choose one ID', async () 
 
 it.for(['raft', 'pbft', 'quorum'])(
   "%s: a late founder of a newer release takes the cluster's feature version",
-  (mechanism) => {
-    const options = { ...NETWORKED, mechanisms: [mechanism], nodes: [...'abcd'], late: ['d'], featureVersion: 5 };
-    return inWorld(options, async (world) => {
+  async (mechanism) => {
+    const options = {
+      ...NETWORKED,
+      mechanisms: [mechanism],
+      nodes: ['a', 'b', 'c', 'd'],
+      late: ['d'],
+      featureVersion: 5,
+    };
+    await inWorld(options, async (world) => {
       await ready(world, 'abc');
       await put(world, 'a', 'blue');
       options.featureVersion = 6;
@@ -96,7 +102,13 @@ it.for(['raft', 'pbft', 'quorum'])(
 );
 
 it('a late founder with other settings stays out', () => {
-  const options = { ...NETWORKED, mechanisms: ['raft'], nodes: [...'abc'], late: ['c'], config: { maxPending: 99 } };
+  const options = {
+    ...NETWORKED,
+    mechanisms: ['raft'],
+    nodes: ['a', 'b', 'c'],
+    late: ['c'],
+    config: { maxPending: 99 },
+  };
   return inWorld(options, async (world) => {
     await ready(world, 'ab');
     options.config = { maxPending: 98 };

@@ -314,7 +314,9 @@ describe.each(['raft', 'pbft'])('founders with different code under %s', (mechan
   it('a late one that lacks the rules of the cluster says so, and joins once it has them', () =>
     withSums({ mechanisms: [mechanism], nodes, late: ['d'], identity: {} }, async ({ world, code, add, sums }) => {
       const codes: string[] = [];
-      world.onEvent = (event) => void (event.type === 'node-failed' && codes.push(event.error.code));
+      world.onEvent = (event) => {
+        if (event.type === 'node-failed') codes.push(event.error.code);
+      };
       await add('a', 100);
       code['d'] = (machine) => (machine.ruleVersions = [2]);
       await world.restart('d');
