@@ -149,6 +149,8 @@ async function copyTree(tree: string, to: string): Promise<{ files: number; byte
 /** Streams the tree into a tar file and fsyncs it. Times, owners and modes are fixed, so the output is reproducible. */
 async function writeTar(tree: string, to: string): Promise<{ files: number; bytes: number }> {
   const files = await filesOf(tree);
+  // tar refuses an empty list. The check that follows explains what such a tree lacks.
+  if (files.length === 0) return { files: 0, bytes: 0 };
   const archive = await open(to, 'wx', 0o600);
   // Without entries of their own, the directories would get the umask of whoever unpacks them.
   const paths = [...foldersOf(files), ...files.map(([path]) => path)];
