@@ -42,7 +42,8 @@ describe('with only the required variables', () => {
     const first = await workspace.start({ ...env, BRH_NODE_ID: 'brh-prod-01' }, 'agent');
     const second = await workspace.start({ ...env, BRH_NODE_ID: 'brh-prod-02' }, 'agent');
     expect(second.url).not.toBe(first.url);
-    // The later start has the higher epoch, unless both fell into the same second.
+    // The later start has the higher epoch, unless both fell into the same second. The first agent then steps down.
+    await expect.poll(async () => (await second.status()).leader, PATIENT).not.toBeNull();
     const { leader, peers } = await second.status();
     expect(leader).toBe(peers[0]!.nodeId);
     expect(await workspace.json(env, 'status')).toMatchObject({
