@@ -325,6 +325,6 @@ const nameOf = ({ number, mechanism }: Epoch): string => `${number} ${mechanism}
 
 /** Returns why a member's requests wait for its application, or null. */
 function restoringProblem({ self, state: { machine } }: EpochMember): string | null {
-  const isRestoring = machine instanceof Application && machine.isRestoring;
+  const isRestoring = machine instanceof Application && !machine.isUsable;
   return isRestoring ? `Node "${self}" waits for the application to restore a snapshot.` : null;
 }

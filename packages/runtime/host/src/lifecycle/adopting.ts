@@ -7,9 +7,10 @@
 import type { NodeId } from '@hypersync/interface';
 import { encodeEpoch, FEATURE_VERSION, type Epoch, type Genesis } from '../epoch/epoch.ts';
 import { featureVersionOf, isOldEpoch } from '../epoch/old-rules.ts';
+import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { acceptedId } from './founding-vote.ts';
 import { foundingVoteOf, updateFounding } from './founding.ts';
-import { connectedOf, isCredible, isMisconfigured } from './knowledge.ts';
+import { connectedOf, isCredible, isMisconfigured, isUnfounded } from './knowledge.ts';
 import { peerOf } from './peer.ts';
 import type { Draft, Lifecycle } from './state.ts';
 
@@ -36,6 +37,17 @@ export function adopt(node: Draft, genesis: Genesis): boolean {
   updateFounding(node, { isAdopting: true });
   node.effects.push({ kind: 'correct', genesis });
   return true;
+}
+
+/** Whether an honest peer has a cluster that has been founded, and is still in its first epoch. */
+export function hasMetFoundedCluster(node: Lifecycle): boolean {
+  return isCredible(node, foundedPeersOf(node));
+}
+
+/** Whether nobody can count on this node's record of an epoch, because it has neither voted nor accepted an ID. */
+export function isUncommitted(node: Lifecycle, epoch: Epoch): boolean {
+  const needsId = isUnfounded(node, epoch) && !commitsLocally(node.setup.descriptorOf(epoch.mechanism));
+  return needsId && node.memory.identity.lostIn === 0 && acceptedId(foundingVoteOf(node)) === null;
 }
 
 function firstEpochPeersOf(node: Lifecycle): readonly NodeId[] {

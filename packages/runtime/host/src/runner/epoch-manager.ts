@@ -1,7 +1,9 @@
+import { isDeepStrictEqual } from 'node:util';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { Lane, NodeId, Sealed } from '@hypersync/interface';
 import type { PeerState, Transport, TransportHandlers } from '@hypersync/network';
+import { firstApplicationRecord } from '@hypersync/state';
 import { EpochCertifier } from '../epoch/certifier.ts';
 import type { ClusterMember, Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
@@ -9,6 +11,7 @@ import { canContinueWith } from '../epoch/lineage.ts';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
 import type { Condition } from '../health/health.ts';
 import { HealthMonitor } from '../health/health-monitor.ts';
+import { hasMetFoundedCluster, isUncommitted } from '../lifecycle/adopting.ts';
 import { announcersOf, genesisAgreement, hasMissedEpoch, membersBehind } from '../lifecycle/catching-up.ts';
 import { absenceOf, conditionOf, refusalOf, waitingErrorOf } from '../lifecycle/explain.ts';
 import { holdsMechanism } from '../lifecycle/founding.ts';
@@ -130,7 +133,8 @@ export class EpochManager {
     const known = await storage.latest();
     this.#runner.dispatch({ kind: 'opened', stored: known?.genesis ?? null, exclusion: await storage.readExclusion() });
     await this.#supervisor.idle();
-    const entry = known ?? (mayBootstrap(this.lifecycle) ? { genesis: bootstrap, offer: null } : null);
+    const first = mayBootstrap(this.lifecycle) ? { genesis: bootstrap, offer: null } : null;
+    const entry = known === null ? first : await this.#withOwnApplication(known);
     if (known === null && entry !== null) await storage.begin(entry);
     this.#offer = entry?.offer ?? null;
     const member = entry === null ? null : await loadMember(entry.genesis, this.#surroundings);
@@ -152,6 +156,19 @@ export class EpochManager {
     else this.#switchTo(member);
     this.health.start();
     this.#runner.startTicking();
+  }
+
+  /** Lets a founder that has taken no part yet start again with other code, which may be the correction. */
+  async #withOwnApplication(known: EpochEntry): Promise<EpochEntry> {
+    const { machine, storage } = this.#deps;
+    const { application: stored, ...configured } = known.genesis.epoch;
+    if (stored === undefined || !isUncommitted(this.lifecycle, known.genesis.epoch)) return known;
+    const application = firstApplicationRecord(machine);
+    if (application === null || isDeepStrictEqual(application, stored)) return known;
+    const entry = { ...known, genesis: { ...known.genesis, epoch: { ...configured, application } } };
+    await this.state.discardStored();
+    await storage.begin(entry);
+    return entry;
   }
 
   /**
@@ -475,7 +492,21 @@ export class EpochManager {
 
   async #onDownloaded(from: NodeId, bytes: Uint8Array): Promise<void> {
     const genesis = await validateGenesis(from, bytes, this.#deps, this.#preloader, this.#events.emit);
-    this.#runner.dispatch(genesis === null ? { kind: 'genesis-unusable' } : { kind: 'downloaded', genesis });
+    const isUsable = genesis !== null && (genesis.epoch.number > 1 || this.#fitsFounder(genesis.epoch));
+    this.#runner.dispatch(isUsable ? { kind: 'downloaded', genesis } : { kind: 'genesis-unusable' });
+  }
+
+  /** Whether a founder's code could run its peers' epoch. It stops if not, unless they may have the wrong code. */
+  #fitsFounder(epoch: Epoch): boolean {
+    try {
+      this.#deps.checkPlugin?.(epoch);
+      this.state.requireFit(epoch);
+      return true;
+    } catch (thrown) {
+      if (hasMetFoundedCluster(this.lifecycle)) this.failures.report(thrown);
+      else this.#events.emit({ type: 'node-failed', node: this.#deps.self, error: errorFrom(thrown) });
+      return false;
+    }
   }
 
   /**

@@ -1,11 +1,9 @@
 /** @file Prepares a genesis for the lifecycle: the one that the node has loaded, and one that a peer has sent. */
 import { errorFrom, sha512Hex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { requireApplication } from '@hypersync/state';
 import type { EpochToCertify } from '../epoch/certifier.ts';
 import { decodeGenesis, encodeEpoch, encodeGenesis, type ClusterMember, type Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
-import { applicationOf } from '../epoch/features.ts';
 import { faultModelOf, votingMembers } from '../epoch/fault-model.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
@@ -63,13 +61,7 @@ export function subjectToCertify(
 export async function validateGenesis(
   from: NodeId,
   bytes: Uint8Array,
-  {
-    self,
-    plugin,
-    admit,
-    checkPlugin,
-    machine,
-  }: Pick<NodeDeps, 'self' | 'plugin' | 'admit' | 'checkPlugin' | 'machine'>,
+  { self, plugin, admit }: Pick<NodeDeps, 'self' | 'plugin' | 'admit'>,
   preloader: Pick<Preloader, 'check'>,
   emit: (event: NodeEvent) => void,
 ): Promise<Genesis | null> {
@@ -87,11 +79,6 @@ export async function validateGenesis(
   if (!epoch.members.some(({ id }) => id === self)) return genesis;
   try {
     admit(epoch, null);
-    // A founder goes on waiting if its code does not fit, because its peers may be the ones with the wrong code.
-    if (epoch.number === 1) {
-      checkPlugin?.(epoch);
-      requireApplication(applicationOf(epoch, machine), machine);
-    }
     await preloader.check(plugin(epoch.mechanism), epoch);
     return genesis;
   } catch (thrown) {

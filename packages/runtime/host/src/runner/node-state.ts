@@ -140,6 +140,11 @@ export class NodeState {
     this.#isDiverged = false;
   }
 
+  /** Deletes the checkpoints on disk. Call it before the first `enter`. */
+  async discardStored(): Promise<void> {
+    await (await this.#open()).log.discard();
+  }
+
   /** @throws HS-2065 if this node's state machine cannot run the epoch. */
   requireFit(epoch: Epoch): void {
     const { machine } = this.#deps;

@@ -125,6 +125,8 @@ export class PeerRouter {
     if (message.t === 'at') return this.#onAnnouncement(from, message);
     if (message.t === 'want') return this.#serveGenesis(from, message.digest, message.offset);
     if (message.t === 'part') return download.receive(from, message);
+    // A peer with another record may run another application. It gets no state, and its own state proves nothing.
+    if (mismatch === 'other-record' && (isTransferMessage(message) || isCallMessage(message))) return;
     if (message.t === 'prepare' || message.t === 'ready' || message.t === 'over') return migration(from, message);
     if (isTransferMessage(message)) return this.#routes.transfer(from, message);
     if (isCallMessage(message)) return this.#routes.call?.(from, message);

@@ -30,6 +30,16 @@ class Sum implements StateMachine {
   }
 }
 
+/** Another application with the same methods. */
+class Billing {
+  apply(this: Sum, command: Uint8Array, context: CommandContext) {
+    return Sum.prototype.apply.call(this, command, context);
+  }
+  restore(this: Sum, snapshot: Uint8Array, context: RulesContext) {
+    Sum.prototype.restore.call(this, snapshot, context);
+  }
+}
+
 interface Application {
   readonly world: World;
   /** The object that each member runs. */
@@ -311,21 +321,41 @@ describe.each(['raft', 'pbft'])('founders with different code under %s', (mechan
       expect(await sums()).toEqual(['100', '100', '100', '100']);
     }));
 
-  it('a late one that lacks the rules of the cluster says so, and joins once it has them', () =>
-    withSums({ mechanisms: [mechanism], nodes, late: ['d'], identity: {} }, async ({ world, code, add, sums }) => {
-      const codes: string[] = [];
-      world.onEvent = (event) => {
-        if (event.type === 'node-failed') codes.push(event.error.code);
-      };
+  it.each([
+    ['lacks the rules of the cluster', (machine: Sum) => Object.assign(machine, { ruleVersions: [2] })],
+    [
+      'runs another application',
+      (machine: Sum) => Object.assign(Object.setPrototypeOf(machine, Billing.prototype), { sum: 7 }),
+    ],
+  ])('a late one that %s stops without any of the state, and joins with the right code', (_, wrong) =>
+    withSums(
+      { mechanisms: [mechanism], nodes, late: ['d'], identity: {} },
+      async ({ world, machines, code, add, sums }) => {
+        await add('a', 100);
+        await sleep(6000);
+        code['d'] = wrong;
+        await world.restart('d');
+        expect(await world.node('d').fatalError).toMatchObject({ code: 'HS-2065' });
+        expect(machines['d']!.sum).toBeLessThan(100);
+        delete code['d'];
+        await world.restart('d');
+        expect(await sums()).toEqual(['100', '100', '100', '100']);
+      },
+    ),
+  );
+
+  it('one with other settings gets none of the state, and is no witness against it', () => {
+    const options = { mechanisms: [mechanism], nodes, late: ['d'], identity: {} };
+    return withSums(options, async ({ world, machines, code, add }) => {
+      const findings = recordFindings(world);
       await add('a', 100);
-      code['d'] = (machine) => (machine.ruleVersions = [2]);
+      code['d'] = (machine) => (machine.sum = 7);
+      world.host('d').file = { ...world.host('d').file, peers: nodes.toReversed().concat('e') };
       await world.restart('d');
-      await expectNoRead(world, 'd');
-      expect(codes).toContain('HS-2065');
-      code['d'] = newer;
-      await world.restart('d');
-      expect(await sums()).toEqual(['100', '100', '100', '100']);
-    }));
+      await sleep(30_000);
+      expect([machines['d']!.sum, findings]).toEqual([7, []]);
+    });
+  });
 });
 
 it('members whose restore loses the state serve nothing, even if they agree', () =>

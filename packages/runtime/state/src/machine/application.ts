@@ -68,8 +68,9 @@ export class Application implements Machine {
     return this.#condition === 'broken';
   }
 
-  get isRestoring(): boolean {
-    return this.#condition === 'restoring';
+  /** False from the start of a restore, or from a failure, until a snapshot has been restored. */
+  get isUsable(): boolean {
+    return this.#condition === 'usable';
   }
 
   /** Refuses every call until a snapshot has been restored. */
