@@ -6,7 +6,7 @@ import type { IdentityReport } from '../../../packages/runtime/host/src/epoch/id
 import { quorumOf } from '../../../packages/runtime/host/src/epoch/quorum.ts';
 import { commitsLocally } from '../../../packages/runtime/host/src/epoch-kinds/kind-of.ts';
 import { identifyEpoch } from '../../../packages/runtime/host/src/lifecycle/admission.ts';
-import { foundingVoteOf } from '../../../packages/runtime/host/src/lifecycle/founding.ts';
+import { foundingVoteOf } from '../../../packages/runtime/host/src/lifecycle/founding-vote.ts';
 import { clusterIdOf, isMemberOf } from '../../../packages/runtime/host/src/lifecycle/knowledge.ts';
 import { updatePeer } from '../../../packages/runtime/host/src/lifecycle/peer.ts';
 import {

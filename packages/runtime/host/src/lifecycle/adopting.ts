@@ -8,11 +8,10 @@ import type { NodeId } from '@hypersync/interface';
 import { encodeEpoch, FEATURE_VERSION, type Epoch, type Genesis } from '../epoch/epoch.ts';
 import { featureVersionOf, isOldEpoch } from '../epoch/old-rules.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
-import { acceptedId } from './founding-vote.ts';
-import { foundingVoteOf, updateFounding } from './founding.ts';
+import { acceptedId, foundingVoteOf } from './founding-vote.ts';
 import { connectedOf, isCredible, isMisconfigured, isUnfounded } from './knowledge.ts';
 import { peerOf } from './peer.ts';
-import type { Draft, Lifecycle } from './state.ts';
+import { updateFounding, type Draft, type Lifecycle } from './state.ts';
 
 /** Returns the digest of the first epoch's genesis that a founder should look at, or null. */
 export function genesisToAdopt(node: Lifecycle): string | null {

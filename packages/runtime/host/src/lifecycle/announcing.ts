@@ -5,7 +5,7 @@ import { encodeVote } from './ballots.ts';
 import { MAX_UNREACHED, type IdentityReport } from '../epoch/identity.ts';
 import { intervalFor } from '../primitives/repeat-interval.ts';
 import { alarmsOf, explainWaiting } from './explain.ts';
-import { foundingVoteOf } from './founding.ts';
+import { foundingVoteOf } from './founding-vote.ts';
 import {
   areEnoughToReadmit,
   awaitsAdmission,

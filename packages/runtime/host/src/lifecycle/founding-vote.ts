@@ -4,7 +4,8 @@
  */
 import { toHex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { compareBallots, decodeVote, type Ballot, type Vote } from './ballots.ts';
+import { NO_VOTE, compareBallots, decodeVote, type Ballot, type Vote } from './ballots.ts';
+import type { Lifecycle } from './state.ts';
 import { isRandomId } from '../epoch/identity.ts';
 
 /** What one founder knows about the votes of all founders. */
@@ -73,4 +74,11 @@ function highestBallot(votes: Votes['votes']): Ballot {
 
 function isSame(a: Ballot | undefined, b: Ballot | undefined): boolean {
   return a !== undefined && b !== undefined && compareBallots(a, b) === 0;
+}
+
+/**
+ * Returns the node's durable vote on the cluster's ID. The other founders must never see a vote that is not durable.
+ */
+export function foundingVoteOf({ saved: { identity } }: Lifecycle): Vote {
+  return (identity.foundingVote === null ? null : parseVote(identity.foundingVote)) ?? NO_VOTE;
 }

@@ -6,10 +6,10 @@
 import { toHex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { parseNonMember } from '@hypersync/network';
-import { encodeVote, NO_VOTE, type Vote } from './ballots.ts';
+import { encodeVote, type Vote } from './ballots.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { remember } from './admission.ts';
-import { acceptedId, chosenId, newBallot, nextVote, parseVote, type Votes } from './founding-vote.ts';
+import { acceptedId, chosenId, foundingVoteOf, newBallot, nextVote, parseVote, type Votes } from './founding-vote.ts';
 import {
   connectedOf,
   isCredible,
@@ -24,7 +24,7 @@ import {
 } from './knowledge.ts';
 import { isVoter, peerOf, reportersOf } from './peer.ts';
 import { withdraw } from './rejoining.ts';
-import { moveTo, updateIdentity, votes, type Draft, type Founding, type Lifecycle } from './state.ts';
+import { moveTo, updateFounding, updateIdentity, votes, type Draft, type Lifecycle } from './state.ts';
 import { ASK_MS, BALLOT_MS, BRIEF_LISTEN_MS, FOUNDING_MS, LISTEN_MS } from './timeouts.ts';
 
 /** The round from which a founder's delay before a ballot stops growing. */
@@ -83,17 +83,6 @@ export function hasSignsOfCluster(node: Lifecycle): boolean {
     return hasHistory || report.clusterId !== null || isObjection(node, report);
   });
   return knowing.length > 0 || node.facts.links.some((link) => (parseNonMember(link).epoch ?? 0) > 1);
-}
-
-/**
- * Returns the node's durable vote on the cluster's ID. The other founders must never see a vote that is not durable.
- */
-export function foundingVoteOf({ saved: { identity } }: Lifecycle): Vote {
-  return (identity.foundingVote === null ? null : parseVote(identity.foundingVote)) ?? NO_VOTE;
-}
-
-export function updateFounding(node: Draft, change: Partial<Founding>): void {
-  node.founding = { ...node.founding, ...change };
 }
 
 /**

@@ -254,6 +254,10 @@ export function updateMemory(node: Draft, change: Partial<Memory>): void {
   node.memory = { ...node.memory, ...change };
 }
 
+export function updateFounding(node: Draft, change: Partial<Founding>): void {
+  node.founding = { ...node.founding, ...change };
+}
+
 export function updateIdentity(node: Draft, change: Partial<StoredIdentity>): void {
   updateMemory(node, { identity: { ...node.memory.identity, ...change } });
 }

@@ -10,12 +10,20 @@ import { hasSuccessorIn, isOldCopy, judgeEntry, remember } from './admission.ts'
 import { announceToAll, restartCatchingUp, retryDownloadLater, startAsking } from './catching-up.ts';
 import { exclusionError } from './errors.ts';
 import { exclude, leave } from './exclusion.ts';
-import { updateFounding } from './founding.ts';
 import { announcedEpochOf, isMemberOf, isUnfounded } from './knowledge.ts';
 import { checkEarlyHandshakes } from './meeting.ts';
 import { updatePeer } from './peer.ts';
 import { waitAfterLoss, withdraw } from './rejoining.ts';
-import { moveTo, updateIdentity, updateMemory, votes, type Draft, type Lifecycle, type LoadedEpoch } from './state.ts';
+import {
+  moveTo,
+  updateFounding,
+  updateIdentity,
+  updateMemory,
+  votes,
+  type Draft,
+  type Lifecycle,
+  type LoadedEpoch,
+} from './state.ts';
 
 /** Takes note of the latest epoch and the exclusion in the data directory. Call it before the node loads that epoch. */
 export function onOpened(node: Draft, stored: Genesis | null, exclusion: StoredExclusion | null): void {
