@@ -48,6 +48,16 @@ function formOf(value: unknown, path = ''): string[] {
   return Object.entries(value).flatMap(([name, field]) => formOf(field, `${path}/${name}`));
 }
 
+/** The bytes in which each response has arrived. Node.js joins the chunks that it reads together. */
+const wires = new WeakMap<IncomingMessage, readonly Buffer[]>();
+
+/** Returns the HTTP chunks that have arrived whole. JSON has no carriage return, so none is part of a chunk. */
+function chunksOf(response: IncomingMessage): string[] {
+  const wire = Buffer.concat(wires.get(response)!).toString();
+  const lines = wire.slice(wire.indexOf('\r\n\r\n') + 4).split('\r\n');
+  return lines.slice(0, -1).filter((line, i) => i % 2 === 1 && line !== '');
+}
+
 describe("HyperSync's JSON gateway and that of real etcd", () => {
   let host: NodeHost;
   let node: NodesInProcess;
@@ -64,7 +74,15 @@ describe("HyperSync's JSON gateway and that of real etcd", () => {
     senders = [`http://${etcd.address}`, `https://${addresses[0]}`].map((url) => async (path, body) => {
       const send = url.startsWith('https') ? requestHttps : requestHttp;
       const request = send(url + path, { method: body === undefined ? 'GET' : 'POST', ...pem }).end(body);
-      return ((await once(request, 'response')) as [IncomingMessage])[0];
+      const wire: Buffer[] = [];
+      const record = (bytes: Buffer) => wire.push(bytes);
+      request.once('socket', (socket) => {
+        socket.on('data', record);
+        request.once('close', () => socket.off('data', record));
+      });
+      const [response] = (await once(request, 'response')) as [IncomingMessage];
+      wires.set(response, wire);
+      return response;
     });
   });
   afterAll(async () => {
@@ -93,9 +111,9 @@ describe("HyperSync's JSON gateway and that of real etcd", () => {
     const [expected, actual] = await Promise.all(
       senders.map(async (send) => {
         const response = await send(path, body);
-        const chunks: string[] = [];
-        response.on('data', (chunk) => chunks.push(String(chunk)));
-        await expect.poll(() => chunks.length).toBeGreaterThanOrEqual(count);
+        response.resume();
+        await expect.poll(() => chunksOf(response).length, { timeout: 20_000 }).toBeGreaterThanOrEqual(count);
+        const chunks = chunksOf(response);
         response.destroy();
         return chunks.slice(0, count).map((chunk) => [response.statusCode, chunk.at(-1), comparable(chunk)]);
       }),

@@ -124,10 +124,13 @@ export class JsonCall implements Call {
     if (!this.#hasWritten && this.#isStream) this.#response.setHeader('x-accel-buffering', 'no');
     this.#hasWritten = true;
     const gathered = Math.min(this.#gathered, this.#text.length);
+    // Clients parse each HTTP chunk as one message, and Node.js would merge the writes of one tick into one chunk.
+    this.#response.cork();
     this.#response.write(this.#text, () => {
       this.#release(gathered);
       taken();
     });
+    this.#response.uncork();
     this.#text = '';
   }
 
