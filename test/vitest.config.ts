@@ -61,7 +61,7 @@ function project(suite: Suite): TestProjectInlineConfiguration {
       // No test replaces a module, so Vitest need not parse each file for calls of `vi.mock`.
       experimental: { viteModuleRunner: false, nodeLoader: false },
       runner: 'test/runner/file-runner.ts',
-      execArgv: [PRELOAD, ...V8_FLAGS],
+      execArgv: [PRELOAD, ...V8_FLAGS, '--no-turbo-fast-api-calls'],
     },
   };
 }

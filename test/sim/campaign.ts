@@ -25,7 +25,11 @@ export class Simulators implements Disposable {
 
   async run(range: Range): Promise<CampaignTotals> {
     const child =
-      this.#idle.pop() ?? fork(WORKER, [], { execArgv: ['--disable-warning=ExperimentalWarning'], stdio: 'inherit' });
+      this.#idle.pop() ??
+      fork(WORKER, [], {
+        execArgv: ['--disable-warning=ExperimentalWarning', '--no-turbo-fast-api-calls'],
+        stdio: 'inherit',
+      });
     const { promise, resolve, reject } = Promise.withResolvers<CampaignTotals>();
     const { mechanism, from, seeds } = range;
     const ended = (why: unknown): void =>

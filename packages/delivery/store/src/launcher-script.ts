@@ -106,6 +106,8 @@ compiler='--invocation-count-for-feedback-allocation=64'
 # By default, V8 discards code that was unused for six full collections. A node that stores large values can run six
 # within seconds, so V8 should go by the time instead.
 compiler="$compiler --flush-code-based-on-time"
+# In Node.js 26, a direct call from optimized code can abort the process.
+compiler="$compiler --no-turbo-fast-api-calls"
 flags="$heap $young $compiler --heap-growing-percent=50 --v8-pool-size=2"
 ${KEEP_KNOWN_FLAGS}
 exec "$node" $known "$program" "$@"

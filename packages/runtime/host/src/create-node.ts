@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
+import { disableFastApiCalls } from '@hypersync/base/fast-api-calls';
 import { planForProcess, type MemoryPlan } from '@hypersync/base/memory-plan';
 import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { PluginLimits } from '@hypersync/sandbox';
@@ -223,6 +224,7 @@ export function createNode(options: CreateNodeOptions): NewNode {
     async start() {
       using lock = new DisposableStack();
       hasStarted = true;
+      disableFastApiCalls();
       // The lock passes to the node only once that has started, because a second attempt may need it.
       let held: Disposable | undefined = undefined;
       if (options.holdsLock !== true) lock.defer(await lockDataFolder(options.dataDir));
