@@ -7,6 +7,8 @@ export interface HttpResponse {
   statusCode: number;
   setHeader(name: string, value: string | number): unknown;
   write(text: string, taken: () => void): unknown;
+  cork(): void;
+  uncork(): void;
   end(text: string): unknown;
   destroy(error: Error): unknown;
   once(event: 'close', listener: () => void): unknown;
