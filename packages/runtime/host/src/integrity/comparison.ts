@@ -143,6 +143,11 @@ export class Comparison {
     const checkpointed = currentCheckpoints(this.#context);
     if (member === null || checkpointed === null || !isStateLoaded(this.#context)) return;
     const own = checkpointed.log.recent.filter(({ epoch }) => epoch === member.genesis.epoch.number);
+    // Without a command in between, a checkpoint repeats the confirmed one, whose head must not be withheld.
+    const repeated = own.findLast(
+      ({ head }) => checkpointed.log.isConfirmed(head) && this.#unconfirmed.hasHead(head.hash),
+    );
+    if (repeated !== undefined) this.#confirm(repeated);
     for (const checkpoint of own.toReversed()) {
       const { hash } = checkpoint.head;
       if (hash === this.#agreedHead) return;

@@ -358,6 +358,19 @@ describe.each(['raft', 'pbft'])('founders with different code under %s', (mechan
   });
 });
 
+it('a checkpoint that repeats the confirmed one is served at once', () =>
+  withSums({}, async ({ world, add, sums }) => {
+    await add('a', 100);
+    await sums();
+    await sleep(10_000);
+    const { integrity, member } = world.node('a');
+    integrity.checkpointRequests.ask(member);
+    await sleep(300);
+    const [before, repeated] = world.node('a').checkpoints.slice(-2);
+    expect(repeated).toMatchObject({ index: before!.index + 1, head: before!.head });
+    expect(integrity.observer.mayServe(repeated!.head.hash)).toBe(true);
+  }));
+
 it('members whose restore loses the state serve nothing, even if they agree', () =>
   withSums({}, async ({ world, code, add, sums }) => {
     await add('a', 100);

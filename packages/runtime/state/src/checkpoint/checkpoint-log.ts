@@ -125,6 +125,11 @@ export class CheckpointLog {
     this.#keptFrom = Math.max(this.#keptFrom, this.#lastUse.get(head.hash) ?? UNKNOWN);
   }
 
+  /** Whether a head is that of the last checkpoint that the members have agreed on. */
+  isConfirmed({ hash }: BlobRef): boolean {
+    return hash === this.#confirmedHead;
+  }
+
   /** Makes the next start ignore the latest checkpoint, and replay from the one that the mechanism knows. */
   forgetLatest(): Promise<void> {
     return this.#enqueue(async () => {
