@@ -38,7 +38,9 @@ describe('with only the required variables', () => {
 
   it('two agents on one machine elect one leader, and the other one succeeds it', async () => {
     const workspace = new FederationWorkspace();
-    const env = await withForge(workspace);
+    // Only the pace is set, because a handover between the two takes several heartbeats.
+    const { BRH_LISTEN: _listen, ...pace } = FAST;
+    const env = { ...(await withForge(workspace)), ...pace };
     const first = await workspace.start({ ...env, BRH_NODE_ID: 'brh-prod-01' }, 'agent');
     const second = await workspace.start({ ...env, BRH_NODE_ID: 'brh-prod-02' }, 'agent');
     expect(second.url).not.toBe(first.url);
