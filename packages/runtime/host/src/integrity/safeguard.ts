@@ -1,6 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { GEOMETRY } from '@hypersync/state';
+import { Application, GEOMETRY } from '@hypersync/state';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import type { Comparison } from './comparison.ts';
@@ -102,11 +102,14 @@ export class Safeguard {
 
   async #confirmState(member: EpochMember): Promise<boolean> {
     const comparison = this.#comparison;
-    const { logIndex, isBetweenEntries } = member.state;
+    const { logIndex, isBetweenEntries, machine } = member.state;
+    const generationOf = (): number | null => (machine instanceof Application ? machine.generation : null);
+    const generation = generationOf();
     const isConfirmed = (): boolean => comparison.isConfirmed(member, logIndex + Number(!isBetweenEntries));
     // A comparison that is under way may be at an earlier position, so there is a second attempt.
     for (let attempts = 0; attempts < 2 && !isConfirmed(); attempts++)
       await (this.#round ??= comparison.compareDigests(member).finally(() => (this.#round = null)));
-    return isConfirmed();
+    // The members' agreement with a state that has been replaced since says nothing about the answer.
+    return isConfirmed() && generationOf() === generation;
   }
 }

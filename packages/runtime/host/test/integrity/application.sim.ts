@@ -371,6 +371,20 @@ it('a checkpoint that repeats the confirmed one is served at once', () =>
     expect(integrity.observer.mayServe(repeated!.head.hash)).toBe(true);
   }));
 
+it('an answer is not confirmed by the state that has replaced its own', () =>
+  withSums({}, async ({ world, add, sums }) => {
+    await add('a', 100);
+    await sums();
+    const { integrity, member } = world.node('a');
+    const { machine } = member.state;
+    integrity.safeguard.startProbation();
+    await integrity.safeguard.confirm(member, null);
+    await add('a', 1);
+    const confirming = integrity.safeguard.confirm(member, null);
+    machine.restore(machine.snapshot());
+    await expect(confirming).rejects.toMatchObject({ code: 'HS-2059' });
+  }));
+
 it('members whose restore loses the state serve nothing, even if they agree', () =>
   withSums({}, async ({ world, code, add, sums }) => {
     await add('a', 100);
