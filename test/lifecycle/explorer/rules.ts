@@ -41,7 +41,7 @@ export const RULES: Readonly<Record<string, Rule>> = {
   },
   'a founder reports only a durable vote': {
     edit: [
-      'lifecycle/founding.ts',
+      'lifecycle/founding-vote.ts',
       'foundingVoteOf({ saved: { identity } }',
       'foundingVoteOf({ memory: { identity } }',
     ],
