@@ -5,15 +5,20 @@ import { currentMember, isStateLoaded, pause, type IntegrityContext } from './co
 
 /** How long a command may stay outside of any checkpoint, unless checkpoints take more than their share of the time. */
 const UNSAVED_MS = 4000;
-const TIME_SHARE = 0.02;
+/** This share keeps a command's wait and a checkpoint of 1.5 s within the ten seconds in which a difference is found. */
+const TIME_SHARE = 0.25;
+const FOLLOWER_DELAY_MS = 1500;
 /** A node that stops asks for a checkpoint only if the last one has held up the members for less than this. */
 const CHEAP_MS = 250;
 const POLL_MS = 5;
 
 /**
- * Has the members save an application's state soon after its commands. A restart replays the commands since the last
- * checkpoint. If most members restart with changed code, or with code that reads the clock, that replay gives other
- * results than the clients got, and no comparison shows it.
+ * Has the members save an application's state soon after its commands, for two reasons:
+ *
+ * - The members compare their checkpoints. That finds a difference which the results hide, at the cost of one snapshot
+ *   for each member, where a comparison of digests takes one for each pair of members.
+ * - A restart replays the commands since the last checkpoint. If most members restart with changed code, or with code
+ *   that reads the clock, that replay gives other results than the clients got, and no comparison shows it.
  */
 export class CheckpointRequests {
   readonly #context: IntegrityContext;
@@ -32,8 +37,8 @@ export class CheckpointRequests {
     if (unsaved === null || this.#isAsking) return;
     const { member, snapshots } = unsaved;
     // The others ask only if the leader does not.
-    const patience = member.driver.lastStatus?.leader === member.self ? 1 : 2;
-    if (snapshots.unsavedMs! > patience * Math.max(UNSAVED_MS, snapshots.costMs / TIME_SHARE)) this.ask(member);
+    const delayMs = member.driver.lastStatus?.leader === member.self ? 0 : FOLLOWER_DELAY_MS;
+    if (snapshots.unsavedMs! > delayMs + Math.max(UNSAVED_MS, snapshots.costMs / TIME_SHARE)) this.ask(member);
   }
 
   /** Saves the state before the node stops, if that is quick. */

@@ -21,8 +21,8 @@ export function genesisToAdopt(node: Lifecycle): string | null {
   if (founded.length === 0 && acceptedId(foundingVoteOf(node)) !== null) return null;
   const others = (founded.length > 0 ? founded : firstEpochPeersOf(node)).filter((id) => isMisconfigured(node, id));
   const groups = [...Map.groupBy(others, (id) => peerOf(node, id).announcement!.digest)];
-  // One peer of a founded cluster keeps this node from founding its own, so even a liar gains nothing by being
-  // followed.
+  // One peer of a founded cluster keeps this node from founding its own, so a Byzantine peer gains nothing by
+  // being followed.
   const fallback = others.length === founded.length ? groups[0] : undefined;
   return (groups.find(([, ids]) => isCredible(node, ids)) ?? fallback)?.[0] ?? null;
 }

@@ -130,6 +130,30 @@ describe.each([5, 6])('at feature version %i', (featureVersion) => {
     }));
 });
 
+it('a member with a large state stops within ten seconds of a command whose result hides the difference', () => {
+  const machine = (id: string) => {
+    const sum = new Sum();
+    sum.mistake = (amount) => void (sum.sum += Number(id === 'c' && amount === 7));
+    const slowly = async function* (snapshot: Uint8Array) {
+      await sleep(1000);
+      yield snapshot;
+    };
+    return Object.assign(sum, {
+      apply: (command: Uint8Array, context: CommandContext) => (Sum.prototype.apply.call(sum, command, context), null),
+      snapshotChunks: (context: RulesContext) => slowly(sum.snapshot(context)),
+      restoreChunks: async (chunks: AsyncIterable<Uint8Array>, context: RulesContext) =>
+        sum.restore(Buffer.concat(await Array.fromAsync(chunks)), context),
+    });
+  };
+  return withSums({ machine }, async ({ world, add, sums }) => {
+    await add('a', 100);
+    await sleep(20_000);
+    await add('a', 7);
+    await eventually(() => !world.node('c').isReady, 10_000);
+    expect(await sums()).toEqual(['107', '107', '107']);
+  });
+});
+
 it('the alarm names the first command that differed, and the repair does not replay it', () =>
   withSums({}, async ({ world, machines, add, sums }) => {
     const alarms: string[] = [];
