@@ -50,7 +50,8 @@ export const PUBLISHER_ERRORS = {
   },
   'HS-1707': {
     title: 'Bundling failed',
-    cause: 'A source file could not be bundled, or an output path is too long for the package archive.',
+    cause:
+      'A source file could not be bundled, an output path is too long for the package archive, or an archive lacks a file.',
     hint: 'Correct or rename the file named in the message, then run hyper-publish build again.',
     exit: 65,
     http: 500,

@@ -55,17 +55,24 @@ function gzip(bytes: Uint8Array): Uint8Array {
   return zipped;
 }
 
-/** Returns the `plugin.mjs` of a plugin's tarball, which is empty if there is none. */
+/** Returns the `plugin.mjs` of a plugin's tarball. */
 export function pluginModuleIn(tarball: Uint8Array): Buffer {
   return fileIn(tarball, 'plugin.mjs');
 }
 
-/** Returns a file of a package's tarball, which is empty if there is none. */
+/**
+ * Returns a file of a package's tarball.
+ * @throws HS-1707 if the tarball is damaged or lacks the file.
+ */
 export function fileIn(tarball: Uint8Array, name: string): Buffer {
+  const hint = 'Delete the files of that package from builds/, and build it again.';
   try {
     for (const entry of entriesSync(tarball)) if (entry.path === `package/${name}`) return Buffer.from(entry.bytes());
-  } catch {
-    // The bytes are in memory, so any error means that they are not an archive with that file.
+  } catch (cause) {
+    throw new HyperSyncError(codes.bundlingFailed, `A package's tarball is damaged, so ${name} cannot be read.`, {
+      cause,
+      hint,
+    });
   }
-  return Buffer.alloc(0);
+  throw new HyperSyncError(codes.bundlingFailed, `A package's tarball lacks ${name}.`, { hint });
 }

@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, LIMITS, readUserFile, type JsonObject } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, LIMITS, readUserFile, type JsonObject } from '@hypersync/base';
 import {
   AbiWriter,
   currentSettings,
@@ -74,10 +74,15 @@ async function loadPrevious(
   { name, nodes }: { readonly name: string; readonly nodes: number },
 ): Promise<{ readonly version: string; readonly module: Uint8Array; readonly config: JsonObject }> {
   const file = readUserFile(path, LIMITS.tarballBytes);
-  const module = path.endsWith('.mjs') ? file : pluginModuleIn(file);
   const wrongFile = new HyperSyncError(codes.invalidUsage, `${path} is not a build of ${name}.`, {
     hint: 'Name the tarball of its package, or the plugin.mjs in it.',
   });
+  let module: Uint8Array = file;
+  try {
+    if (!path.endsWith('.mjs')) module = pluginModuleIn(file);
+  } catch (thrown) {
+    throw isHyperSyncError(thrown) ? wrongFile : thrown;
+  }
   if (module.length === 0) throw wrongFile;
   const realm = await worker.open(path, module);
   const descriptor = decodeValue(await realm.call('descriptor', new Uint8Array())) as unknown as Descriptor;
