@@ -30,18 +30,18 @@ export interface NodeFlags {
 }
 
 /**
- * Returns the REST API named by the flags or the environment, or else that of the locally configured node, accessed
- * with its certificate.
+ * Returns the REST API named by the flags or the environment, or else that of the locally configured node. That node's
+ * certificate goes to a named API only if `--config` names its file too.
  * @throws HS-1002 if there is neither.
  */
 export function remoteOf(context: Context, flags: NodeFlags): Remote {
   const { environment } = context;
   const named = namedApis(context, flags)?.[0];
-  const configuration = named === undefined ? ownNode(context, flags) : null;
+  const configuration = named === undefined || flags.config !== undefined ? ownNode(context, flags) : null;
   const address = named ?? configuration?.apiAddress;
   if (address == null) throw noNode(configuration, 'neither --api nor a configuration with api_address');
-  const isTls = configuration?.tls != null && !configuration.isApiOpen;
-  const api = named === undefined ? `${isTls ? 'https' : 'http'}://${reachable(address)}` : urlOf(named);
+  const scheme = configuration?.tls != null && !configuration.isApiOpen ? 'https' : 'http';
+  const api = named === undefined ? `${scheme}://${reachable(address)}` : urlOf(named, scheme);
   const token = tokenOf(context, flags);
   const namesCertificate = flags.cert !== undefined;
   return new Remote({
@@ -55,11 +55,11 @@ export function remoteOf(context: Context, flags: NodeFlags): Remote {
 }
 
 /**
- * Validates an API URL. The scheme may be omitted for loopback addresses and is then http.
+ * Validates an API URL. A loopback address may omit the scheme.
  * @throws HS-1002 for an invalid URL.
  */
-function urlOf(named: string): string {
-  const url = /^(localhost|127(\.\d{1,3}){3}|\[::1\]):\d+$/.test(named) ? `http://${named}` : named;
+function urlOf(named: string, defaultScheme: string): string {
+  const url = /^(localhost|127(\.\d{1,3}){3}|\[::1\]):\d+$/.test(named) ? `${defaultScheme}://${named}` : named;
   if (/^https?:\/\//i.test(url) && URL.canParse(url)) return url;
   throw usageError(
     `--api ${JSON.stringify(named)} is not a valid URL.`,
@@ -139,7 +139,7 @@ function credentialsOf(
   const ca = textOf(context, flags.ca) ?? own?.ca;
   const sources = { ca: flags.ca || 'ca_file', certificate: flags.cert ?? '', key: flags.key ?? '' };
   if (certificate === null || key === null)
-    return own ?? (ca === undefined ? null : readClientCredentials({ ca }, sources));
+    return flags.ca === undefined || ca === undefined ? own : { ...own, ...readClientCredentials({ ca }, sources) };
   if (ca === undefined) throw usageError('--cert requires --ca, the CA certificate of the cluster.');
   return readClientCredentials({ ca, certificate, key }, sources);
 }
@@ -155,7 +155,7 @@ function credentialFilesOf(
   const credentialFiles =
     cert && key
       ? { ca: authority, certificate: absolute(environment, cert), key: absolute(environment, key) }
-      : (own ?? { ca: authority });
+      : { ...own, ca: authority };
   return Object.values(credentialFiles).every(isRereadable) ? { credentialFiles } : null;
 }
 
