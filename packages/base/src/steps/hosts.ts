@@ -32,6 +32,17 @@ export const PROCESS_STEPS: Steps = {
   installer: [],
 };
 
+/** An application has no flags of `serve`, and `hypersync recover` cannot run its state machine. */
+export const EMBEDDED_STEPS: Steps = {
+  ...PROCESS_STEPS,
+  inspect: 'check that the application which embeds the node is running',
+  enable: (setting) => `start it with the option ${setting}s: true of createNode`,
+  rejoin: ({ forgets } = {}) => `stop it, run ${wipeCommand(forgets)}, and ${EMBEDDED_STEPS.enable('join')}`,
+  joinOther: () => EMBEDDED_STEPS.rejoin({ forgets: true }),
+  recover: (survivor) =>
+    `stop node "${survivor}", and have its application call recover() once before start(), with the other members of the new cluster as its peers`,
+};
+
 /** @param configuration Null if commands find the node by themselves. */
 export function serviceSteps(node: string, configuration: string | null): Steps {
   const where = (name: string): string => (name === node ? '' : ` on the host of "${name}"`);

@@ -7,31 +7,41 @@ import type { HyperSyncError } from '../error.ts';
 import { codes } from '../errors/codes.ts';
 import { describeError, type ErrorCode } from '../errors/table.ts';
 import { composeSteps, podSteps, withContainerSettings } from './containers.ts';
-import { enrolledSteps, PROCESS_STEPS, serviceSteps } from './hosts.ts';
+import { EMBEDDED_STEPS, enrolledSteps, PROCESS_STEPS, serviceSteps } from './hosts.ts';
 import type { Site } from './site.ts';
 import type { Steps } from './steps.ts';
 
 export { LOST_ISSUER } from './hosts.ts';
 export { findSite, type Site } from './site.ts';
 
-let find = (): Site => ({ kind: 'process' });
+/** The last one is in force. The nodes of one process can stop in any order, so each use removes only itself. */
+const uses = new Set<{ readonly lookUp: () => Site }>();
 let found: Site | null = null;
 
 /** Sets the site of this process, until the result is disposed of. It is looked up when a message first needs it. */
 export function useSite(lookUp: () => Site): Disposable {
-  const before = find;
-  [find, found] = [lookUp, null];
-  return { [Symbol.dispose]: () => void ([find, found] = [before, null]) };
+  const use = { lookUp };
+  uses.add(use);
+  found = null;
+  return {
+    [Symbol.dispose]() {
+      uses.delete(use);
+      found = null;
+    },
+  };
 }
 
+/** The site of a node that runs in an application's process. */
+export const EMBEDDED_SITE: Site = { kind: 'process', isEmbedded: true };
+
 /** Returns the site of this process. */
-export const site = (): Site => (found ??= find());
+export const site = (): Site => (found ??= [...uses].at(-1)?.lookUp() ?? { kind: 'process' });
 
 /** Returns the operator's steps for a site. */
 export function steps(at: Site = site()): Steps {
   switch (at.kind) {
     case 'process':
-      return PROCESS_STEPS;
+      return at.isEmbedded === true ? EMBEDDED_STEPS : PROCESS_STEPS;
     case 'service':
       return serviceSteps(at.node, at.configuration);
     case 'enrolled':

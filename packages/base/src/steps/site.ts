@@ -6,8 +6,8 @@ import { isReadable } from '../node-service/unit-file.ts';
 
 /** How a node is run, which decides the commands that its operator has. */
 export type Site =
-  /** Started with `hypersync serve`, or by an application. */
-  | { readonly kind: 'process' }
+  /** Started with `hypersync serve`, or by an application with `createNode`. */
+  | { readonly kind: 'process'; readonly isEmbedded?: boolean }
   /** A systemd service that was set up by hand. `node` is the instance of its unit. */
   | { readonly kind: 'service'; readonly node: string; readonly configuration: string }
   /** A host from `hypersync init` or `join`. */

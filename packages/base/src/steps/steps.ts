@@ -17,7 +17,7 @@ export interface Steps {
   /** Starts a member that is stopped. */
   readonly start: (name: string) => string;
   /** Starts this node with a boolean setting turned on. */
-  readonly enable: (setting: string) => string;
+  readonly enable: (setting: 'join' | 'rejoin') => string;
   readonly addMember: string;
   /** Gives the place of a member whose host is lost to a new node. */
   readonly replaceMember: (name: string) => string;

@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { checkOptions, type OptionRules } from '@hypersync/base/options';
+import { EMBEDDED_SITE } from '@hypersync/base/steps';
 import {
   CREATE_NODE_OPTIONS,
   createNode as createFromOptions,
@@ -66,10 +67,10 @@ const SERVE_OPTIONS: OptionRules<ServeOptions & { configFile?: string }> = {
  */
 export function createNode(options: CreateNodeOptions | WithConfigFile<CreateNodeOptions>): NewNode {
   checkOptions('createNode', options, hasFile(options) ? CREATE_OPTIONS_WITH_FILE : CREATE_OPTIONS);
-  if (!hasFile(options)) return createFromOptions(options);
+  if (!hasFile(options)) return createFromOptions({ ...options, site: EMBEDDED_SITE });
   const { configFile, ...given } = options;
-  const configuration = readFile(options);
-  return createFromOptions({ ...embeddedNodeOptions(configuration, configFile, given), ...withoutUndefined(given) });
+  const configured = embeddedNodeOptions(readFile(options), configFile, given);
+  return createFromOptions({ ...configured, ...withoutUndefined(given), site: EMBEDDED_SITE });
 }
 
 /**

@@ -2,6 +2,7 @@ import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFil
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '@hypersync/base';
+import { steps } from '@hypersync/base/steps';
 import { connect, type PemCredentials } from '@hypersync/client';
 import { freePort } from '@hypersync/network';
 import { newSigningKey, publicKeyOf } from '@hypersync/server/configuration';
@@ -12,6 +13,7 @@ import { programWith } from '../program.ts';
 
 const IDS = ['n1', 'n2', 'n3', 'n4'];
 const ANY = '127.0.0.1:0';
+const LISTENERS = { clientAddress: ANY, apiAddress: ANY };
 const PATIENT = { timeoutMs: 30_000 };
 const root = mkdtempSync(join(tmpdir(), 'hypersync embedded files '));
 let host: Host;
@@ -84,7 +86,7 @@ it("serveNode takes the file's credentials, and options override the file", asyn
   const folder = await certs(['n1'], '--clients', 'app=write');
   const configFile = join(folder, 'n1', 'node.yaml');
   const node = await start({ host, configFile });
-  const services = await serveNode(node, { host, configFile, clientAddress: ANY, apiAddress: ANY });
+  const services = await serveNode(node, { host, configFile, ...LISTENERS });
   onTestFinished(() => services.close());
   expect(services.apiUrl).toMatch(/^https:/);
   const [ca, certificate, key] = ['ca.crt', 'client.crt', 'client.key'].map((name) =>
@@ -100,10 +102,38 @@ it("serveNode takes the file's credentials, and options override the file", asyn
   expect(existsSync(join(folder, 'n1', 'data', 'audit'))).toBe(true);
 });
 
+it('--api uses the credentials of --config, and --ca replaces only their CA', async () => {
+  const configFile = join(await certs(['n1']), 'n1', 'node.yaml');
+  const services = await serveNode(await start({ host, configFile }), { host, configFile, ...LISTENERS });
+  onTestFinished(() => services.close());
+  const members = (...flags: readonly string[]) =>
+    programWith({ clock: systemClock }, null, 'members', '--config', configFile, ...flags);
+  for (const api of [services.apiUrl!, new URL(services.apiUrl!).host])
+    expect(await members('--api', api)).toMatchObject({ code: 0, out: expect.stringContaining('n1') });
+  const foreign = await members('--api', services.apiUrl!, '--ca', join(await certs(['x']), 'ca.crt'));
+  expect(foreign).toMatchObject({ out: '', err: expect.stringContaining('certificate') });
+});
+
+it('the advice for an embedded node names no flag of serve and no command that cannot open its data', async () => {
+  const folder = await certs(['n1', 'n2']);
+  const fileOf = (id: string): string => join(folder, id, 'node.yaml');
+  const [first, second] = await Promise.all(['n1', 'n2'].map((id) => start({ host, configFile: fileOf(id) })));
+  const services = await serveNode(first!, { host, configFile: fileOf('n1'), ...LISTENERS });
+  onTestFinished(() => services.close());
+  await second!.propose({ key: 'kept', value: 'yes' }, PATIENT);
+  await second!.stop();
+  const status = async (api: string): Promise<string> =>
+    (await programWith({ clock: systemClock }, null, 'status', '--config', fileOf('n1'), '--api', api)).err;
+  await expect.poll(() => status(services.apiUrl!), { timeout: 20_000 }).toContain('call recover() once');
+  expect(steps().rejoin()).toContain('joins: true');
+  await first!.stop();
+  expect(steps().rejoin()).toContain('--join true');
+});
+
 it('serveNode opens the API if the file says so, and refuses the file of another member', async () => {
   const configFile = join(await certs(['n1'], '--open-api'), 'n1', 'node.yaml');
   const node = await start({ host, configFile });
-  const services = await serveNode(node, { host, configFile, clientAddress: ANY, apiAddress: ANY });
+  const services = await serveNode(node, { host, configFile, ...LISTENERS });
   onTestFinished(() => services.close());
   expect((await fetch(`${services.apiUrl}/v1/cluster`)).status).toBe(200);
   const other = join(await certs(['n2']), 'n2', 'node.yaml');

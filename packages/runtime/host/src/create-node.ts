@@ -3,6 +3,7 @@ import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/bas
 import { disableFastApiCalls } from '@hypersync/base/fast-api-calls';
 import { planForProcess, type MemoryPlan } from '@hypersync/base/memory-plan';
 import { checkOptions, type OptionRules } from '@hypersync/base/options';
+import { useSite, type Site } from '@hypersync/base/steps';
 import type { PluginLimits } from '@hypersync/sandbox';
 import { openTransport, type Credentials, type DiscoverySource, type GrpcTransport } from '@hypersync/network';
 import { CertificateCheck } from '@hypersync/network/server';
@@ -111,6 +112,8 @@ export interface CreateNodeOptions extends BootstrapOptions {
    * return quickly and must not throw. Without it, a state machine's faults are printed as warnings of the process.
    */
   readonly witness?: (event: NodeEvent) => void;
+  /** @internal The site whose commands the advice of this process names while the node runs. */
+  readonly site?: Site;
   /** @internal */
   readonly random?: Random;
   /** @internal Exports request spans to an OpenTelemetry collector. */
@@ -189,6 +192,7 @@ export const CREATE_NODE_OPTIONS: OptionRules<CreateNodeOptions> = {
   limits: { stepTimeoutMs: 'positive?', loadTimeoutMs: 'positive?', memoryMb: 'positive?', buffersMb: 'positive?' },
   eventBuffer: 'positive?',
   witness: 'function?',
+  site: 'object?',
   random: 'object?',
   traces: 'object?',
   relayTo: 'function?',
@@ -225,6 +229,8 @@ export function createNode(options: CreateNodeOptions): NewNode {
       using lock = new DisposableStack();
       hasStarted = true;
       disableFastApiCalls();
+      const { site } = options;
+      if (site !== undefined) lock.use(useSite(() => site));
       // The lock passes to the node only once that has started, because a second attempt may need it.
       let held: Disposable | undefined = undefined;
       if (options.holdsLock !== true) lock.defer(await lockDataFolder(options.dataDir));

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import { NEW_CA_STEPS } from '@hypersync/base/enrollment';
-import { hintHere, rebuildSteps, sentence, site, steps } from '@hypersync/base/steps';
+import { EMBEDDED_SITE, hintHere, rebuildSteps, sentence, site, steps } from '@hypersync/base/steps';
 import type { Unreadiness } from '@hypersync/host';
 import { firstToExpire } from '@hypersync/network';
 import { readBackupStatus, readCredentials } from '@hypersync/server/configuration';
@@ -178,10 +178,10 @@ function remedyFor({ kind }: Unreadiness, running: Running): string {
 /** The mechanisms whose cluster one member can continue. */
 const RECOVERABLE = new Set(['raft', 'paxos']);
 
-function lastResort({ node, mechanism, members }: Running): string {
+function lastResort({ node, mechanism, members, isEmbedded }: Running): string {
   if (!RECOVERABLE.has(mechanism.id)) return rebuildSteps(mechanism.id, members.length);
   const left = members.filter(({ connected }) => connected).map(({ id }) => id);
-  return `${steps().recover(node, `--members ${left.join(',')}`)}. That loses the writes that only they had`;
+  return `${steps(isEmbedded ? EMBEDDED_SITE : site()).recover(node, `--members ${left.join(',')}`)}. That loses the writes that only they had`;
 }
 
 /** Adds the remedy for a node that is waiting to join, the only case in which a running node has no epoch to report. */

@@ -39,6 +39,8 @@ type ReportedFields = Required<
 /** What the running node reports. */
 export interface Running extends ReportedFields {
   readonly generation: number;
+  /** Whether the node runs in an application's process. */
+  readonly isEmbedded: boolean;
   readonly mechanism: Pick<Cluster['mechanism'], 'id' | 'version'>;
   readonly ready: boolean;
   /** Why the node is not ready; null if it is. */
@@ -79,6 +81,7 @@ export async function runningOf(remote: Remote): Promise<Running> {
   return {
     node,
     generation: installation.generation,
+    isEmbedded: cluster.upgrades === null,
     epoch,
     mechanism: { id: mechanism.id, version: mechanism.version },
     leader,
