@@ -5,7 +5,7 @@ import { currentMember, isStateLoaded, pause, type IntegrityContext } from './co
 
 /** How long a command may stay outside of any checkpoint, unless checkpoints take more than their share of the time. */
 const UNSAVED_MS = 4000;
-/** This share keeps a command's wait and a checkpoint of 1.5 s within the ten seconds in which a difference is found. */
+/** With this share, a state that takes 1.5 s to save is still compared within ten seconds of a command. */
 const TIME_SHARE = 0.25;
 const FOLLOWER_DELAY_MS = 1500;
 /** A node that stops asks for a checkpoint only if the last one has held up the members for less than this. */

@@ -38,9 +38,10 @@ export function adopt(node: Draft, genesis: Genesis): boolean {
   return true;
 }
 
-/** Whether an honest peer has a cluster that has been founded, and is still in its first epoch. */
-export function hasMetFoundedCluster(node: Lifecycle): boolean {
-  return isCredible(node, foundedPeersOf(node));
+/** Whether an honest peer has founded a cluster with this genesis, and is still in its first epoch. */
+export function isFoundedWith(node: Lifecycle, digest: string): boolean {
+  const founders = foundedPeersOf(node).filter((id) => peerOf(node, id).announcement!.digest === digest);
+  return isCredible(node, founders);
 }
 
 /** Whether nobody can count on this node's record of an epoch, because it has neither voted nor accepted an ID. */

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, sha512Hex } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { Lane, NodeId, Sealed } from '@hypersync/interface';
 import type { PeerState, Transport, TransportHandlers } from '@hypersync/network';
@@ -11,7 +11,7 @@ import { canContinueWith } from '../epoch/lineage.ts';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
 import type { Condition } from '../health/health.ts';
 import { HealthMonitor } from '../health/health-monitor.ts';
-import { hasMetFoundedCluster, isUncommitted } from '../lifecycle/adopting.ts';
+import { isFoundedWith, isUncommitted } from '../lifecycle/adopting.ts';
 import { announcersOf, genesisAgreement, hasMissedEpoch, membersBehind } from '../lifecycle/catching-up.ts';
 import { absenceOf, conditionOf, refusalOf, waitingErrorOf } from '../lifecycle/explain.ts';
 import { holdsMechanism } from '../lifecycle/founding.ts';
@@ -29,7 +29,7 @@ import { Connections } from './connections.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import { EpochReports } from './epoch-reports.ts';
 import { Failures } from './failures.ts';
-import { describeEpoch, subjectToCertify, validateGenesis } from './genesis.ts';
+import { otherFounderError, describeEpoch, subjectToCertify, validateGenesis } from './genesis.ts';
 import { LifecycleRunner, type EpochEffect } from './lifecycle-runner.ts';
 import { createCleanUp, createFormerMember, loadMember, type MemberSurroundings } from './load-member.ts';
 import { NodeState } from './node-state.ts';
@@ -492,19 +492,24 @@ export class EpochManager {
 
   async #onDownloaded(from: NodeId, bytes: Uint8Array): Promise<void> {
     const genesis = await validateGenesis(from, bytes, this.#deps, this.#preloader, this.#events.emit);
-    const isUsable = genesis !== null && (genesis.epoch.number > 1 || this.#fitsFounder(genesis.epoch));
+    const isUsable = genesis !== null && (genesis.epoch.number > 1 || this.#fitsFounder(from, genesis.epoch, bytes));
     this.#runner.dispatch(isUsable ? { kind: 'downloaded', genesis } : { kind: 'genesis-unusable' });
   }
 
-  /** Whether a founder's code could run its peers' epoch. It stops if not, unless they may have the wrong code. */
-  #fitsFounder(epoch: Epoch): boolean {
+  /** Whether a founder's code could run a peer's epoch. It stops if not, unless that peer may have the wrong code. */
+  #fitsFounder(peer: NodeId, epoch: Epoch, genesis: Uint8Array): boolean {
     try {
       this.#deps.checkPlugin?.(epoch);
       this.state.requireFit(epoch);
       return true;
     } catch (thrown) {
-      if (hasMetFoundedCluster(this.lifecycle)) this.failures.report(thrown);
-      else this.#events.emit({ type: 'node-failed', node: this.#deps.self, error: errorFrom(thrown) });
+      if (isFoundedWith(this.lifecycle, sha512Hex(genesis))) this.failures.report(thrown);
+      else
+        this.#events.emit({
+          type: 'node-failed',
+          node: this.#deps.self,
+          error: otherFounderError(peer, epoch, thrown),
+        });
       return false;
     }
   }

@@ -1,8 +1,16 @@
 /** @file Prepares a genesis for the lifecycle: the one that the node has loaded, and one that a peer has sent. */
-import { errorFrom, sha512Hex } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, sha512Hex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
+import { describeApplication } from '@hypersync/state';
 import type { EpochToCertify } from '../epoch/certifier.ts';
-import { decodeGenesis, encodeEpoch, encodeGenesis, type ClusterMember, type Genesis } from '../epoch/epoch.ts';
+import {
+  decodeGenesis,
+  encodeEpoch,
+  encodeGenesis,
+  type ClusterMember,
+  type Epoch,
+  type Genesis,
+} from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { faultModelOf, votingMembers } from '../epoch/fault-model.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
@@ -85,4 +93,18 @@ export async function validateGenesis(
     emit({ type: 'node-failed', node: self, error: errorFrom(thrown) });
     return null;
   }
+}
+
+/** Explains why this node cannot run a peer's first epoch. That peer has founded nothing, so either may be wrong. */
+export function otherFounderError(peer: NodeId, { application }: Epoch, thrown: unknown): HyperSyncError {
+  const cause = errorFrom(thrown);
+  if (cause.code !== codes.applicationMismatch) return cause;
+  const state =
+    application === undefined
+      ? 'the built-in store'
+      : `version ${application.version} of ${describeApplication(application)}`;
+  const message = `Node "${peer}" would found the cluster with ${state}, which this node cannot run, so they ignore each other.`;
+  const hint =
+    'Restart the one that has the wrong code with the right code. A quorum of the others does not wait for it.';
+  return new HyperSyncError(cause.code, message, { hint, cause });
 }

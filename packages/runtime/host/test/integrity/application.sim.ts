@@ -382,6 +382,25 @@ describe.each(['raft', 'pbft'])('founders with different code under %s', (mechan
   });
 });
 
+it('a founder of another application stops no other founder, not even one that is still fetching its epoch', () =>
+  withSums({ late: THREE, identity: {} }, async ({ world, code, add }) => {
+    const reported: string[] = [];
+    world.onEvent = (event) => {
+      if (event.type === 'node-failed' && event.node !== 'a') reported.push(event.error.message);
+    };
+    code['a'] = (machine) => Object.setPrototypeOf(machine, Billing.prototype);
+    for (const id of ['a', 'b']) await world.restart(id);
+    await eventually(() => reported.length > 0);
+    // The next download of b from a ends after b and c have founded the cluster.
+    world.network.impair('b', 'a', { delayMs: 2000 });
+    await sleep(1000);
+    await world.restart('c');
+    expect(await world.node('a').fatalError).toMatchObject({ code: 'HS-2065' });
+    await sleep(10_000);
+    expect(await add('b', 100)).toBe('100');
+    for (const message of reported) expect(message).toMatch(/^Node "a" would found .* "Billing"/);
+  }));
+
 it('a checkpoint that repeats the confirmed one is served at once', () =>
   withSums({}, async ({ world, add, sums }) => {
     await add('a', 100);
