@@ -167,6 +167,7 @@ it("an application's scheduled backup is taken, shown in the metrics and restore
   };
 
   await node.propose('saved', PATIENT);
+  expect(await run('status')).toContain('version 1 of the rules of the application "register"');
   await run('backups', 'schedule', '--every', '1h');
   expect(await run('backups', 'run', '--if-due')).toContain('verified: the state of register at version 1');
   expect(await run('backups', 'run', '--if-due')).not.toContain('saved');

@@ -29,6 +29,7 @@ type ReportedFields = Required<
     | 'pendingDefaults'
     | 'settingsProblem'
     | 'crashingOn'
+    | 'application'
     | 'state'
     | 'transfer'
     | 'security'
@@ -106,6 +107,7 @@ export async function runningOf(remote: Remote): Promise<Running> {
     pendingDefaults: cluster.pendingDefaults ?? [],
     settingsProblem: cluster.settingsProblem ?? null,
     crashingOn: cluster.crashingOn ?? [],
+    application: cluster.application ?? null,
     state: cluster.state ?? null,
     transfer: cluster.transfer ?? null,
     damage: cluster.integrity?.damage ?? [],

@@ -109,6 +109,7 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
     mayStillFail < 0 ? style.red(NO_QUORUM_TEXT) : `The cluster tolerates ${moreFailures(mayStillFail)}.`,
     ...lostHostLines(running),
     ...transferLines(running.transfer),
+    ...applicationLines(running),
     ...stateLines(running, style),
     ...formatLines(running),
     ...settingsLines(running.mechanism.id, running.pendingDefaults, running.settingsProblem).map(style.yellow),
@@ -147,6 +148,12 @@ const FIX_PLUGIN =
 const leavePlugin = (node: string): string =>
   `To leave it, stop the other members. Then ${steps().recover(plain(node), '--to MECHANISM')}.`;
 const CRASH_MANUAL = 'See "A plugin that crashes" in the manual.';
+
+function applicationLines({ application }: Running): readonly string[] {
+  if (application === null) return [];
+  const name = application.name === null ? 'its application' : `the application "${plain(application.name)}"`;
+  return [`It runs version ${application.version} of the rules of ${name}.`];
+}
 
 function formatLines({ mechanism, formats: { current, available } }: Running): readonly string[] {
   const inUse = plain(`It uses format ${current} of ${mechanism.id}.`);

@@ -22,11 +22,13 @@ export const getCluster: Handler = async (_call, { node, clock }) => clusterAsJs
 async function clusterAsJson(node: Node, clock: Clock): Promise<object> {
   const report = await reportOf(node);
   const { members, integrity } = report;
+  const { application } = node.epoch;
   return {
     ...report,
     at: timeOf(clock.now()),
     members: members.map(memberAsJson),
     integrity: integrityAsJson(integrity),
+    application: application === undefined ? null : { name: application.name ?? null, version: application.version },
     upgrades: node.upgrades?.status ?? null,
     multiSignatures: node.multiSignatures,
     security: node.security?.report ?? null,
