@@ -11,7 +11,7 @@ export const NODE_ERRORS = {
     http: 500,
   },
   'HS-2051': {
-    title: 'Data directory belongs to another node',
+    title: 'Data directory belongs to another node or state machine',
     cause: 'The data directory was written by a node with a different name, cluster or state machine.',
     hint: 'Set data_dir to the directory that this node wrote.',
     exit: 78,

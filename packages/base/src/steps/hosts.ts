@@ -16,7 +16,7 @@ export const PROCESS_STEPS: Steps = {
     `run hypersync certs --clients ${shellWord(name)}=${role} --out DIRECTORY, ${WITH_CA}, and give the client its new files`,
   issueClient: `run hypersync certs --clients NAME=ROLE --out DIRECTORY, ${WITH_CA}`,
   renewLicense: 'run hyper-install license FILE on each member',
-  inspect: 'check that the node is running (hypersync serve)',
+  inspect: 'check that the node is running (hypersync serve, or the application that embeds it)',
   start: (name) => `start node "${name}"`,
   enable: (setting) => `start it with --${setting} true`,
   addMember: 'create a node with hypersync certs, start it, and run the hypersync members add command that was printed',
@@ -35,7 +35,6 @@ export const PROCESS_STEPS: Steps = {
 /** An application has no flags of `serve`, and `hypersync recover` cannot run its state machine. */
 export const EMBEDDED_STEPS: Steps = {
   ...PROCESS_STEPS,
-  inspect: 'check that the application which embeds the node is running',
   enable: (setting) => `start it with the option ${setting}s: true of createNode`,
   rejoin: ({ forgets } = {}) => `stop it, run ${wipeCommand(forgets)}, and ${EMBEDDED_STEPS.enable('join')}`,
   joinOther: () => EMBEDDED_STEPS.rejoin({ forgets: true }),

@@ -15,7 +15,7 @@ export async function check(context: Context, flags: CheckFlags): Promise<number
   const { report } = context;
   const timeoutMs = 1000 * secondsFlag(flags.timeout ?? '5m', '--timeout', { least: 1, most: 3600 });
   const remote = remoteOf(context, flags);
-  report.note('The members are verifying their files.');
+  report.note('Asking the members to verify their files.');
   const result = await remote.withExtraTime(timeoutMs).call('checkCluster', { query: { timeoutMs } });
   report.result({ schemaVersion: 1, kind: 'check', ...result }, checkText(result, report.style));
   const problem = problemOf(result);

@@ -57,7 +57,7 @@ export function refuseEmpty({ name }: SnapshotInput, entries: number, { force }:
     codes.restoreNeedsConsent,
     `${name} holds no keys, or an application's initial state. Nothing was restored.`,
     {
-      hint: 'Name an earlier backup. To restore the empty state, which with --exact deletes every key, pass --force.',
+      hint: "Name an earlier backup. To restore the empty state, pass --force. That deletes an application's whole state, and with --exact every key.",
     },
   );
 }

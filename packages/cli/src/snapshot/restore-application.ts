@@ -95,7 +95,9 @@ async function restoreThrough(
     );
   if (savedTo !== undefined)
     report.note(
-      plain(`Each member has saved the state that was replaced, as in ${savedTo}. Delete it if it is not needed.`),
+      plain(
+        `Each member that took part has saved the state that was replaced, as in ${savedTo}. Delete it if it is not needed.`,
+      ),
     );
   return { ...source, outcome: 'was restored', fields: { exact: true, atomic: true, security, savedTo } };
 }

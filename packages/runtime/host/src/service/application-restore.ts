@@ -96,7 +96,7 @@ export async function restoreBackup(node: Node, backup: UploadedBackup): Promise
     }
   }
   await untilLoaded(node);
-  if (node.ended !== null) throw errorAfterEnd(node.ended);
+  if (node.ended !== null) throw errorAfterEnd(node.ended, rejections.has(backup.restored.hash));
   const unchecked = Object.entries(plan?.members ?? {}).flatMap(([id, problem]) => (problem === '' ? [] : id));
   return {
     summary: { restored: backup.entries, deleted: 0, untyped: 0, flattened: 0, kept: 0, skipped: 0 },
@@ -105,12 +105,18 @@ export async function restoreBackup(node: Node, backup: UploadedBackup): Promise
   };
 }
 
-/** A member stops if its application cannot read a backup that a quorum restores. */
-function errorAfterEnd(ended: HyperSyncError): HyperSyncError {
+/**
+ * A member stops if its application cannot read a backup that a quorum restores, or cannot return to the former state
+ * after a backup that was rejected.
+ */
+function errorAfterEnd(ended: HyperSyncError, isRejected: boolean): HyperSyncError {
   const { cause } = ended;
   if (!isApplicationFault(cause)) return ended;
-  const message = `${ended.message} The other members may have restored the backup.`;
-  return new HyperSyncError(cause.code, message, { hint: 'Read the state from another member.', cause });
+  const outcome = isRejected
+    ? 'The backup was not restored, and the former state is still on disk.'
+    : 'The other members may have restored the backup.';
+  const hint = 'Correct the code, and restart each member that has stopped. Then read the state.';
+  return new HyperSyncError(cause.code, `${ended.message} ${outcome}`, { hint, cause });
 }
 
 function backupsOf({ heldBackups, id }: Node): HeldBackups {

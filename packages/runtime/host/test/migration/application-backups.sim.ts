@@ -383,6 +383,28 @@ it('a backup that only the asked member can read is refused, and all members kee
     await expectSum(members, 102);
   }));
 
+it('a restore method that keeps old state stops the members, and corrected code has the former state', () => {
+  let isFixed = false;
+  class MergingSum extends Sum {
+    override restore(snapshot: Uint8Array, context: RulesContext): void {
+      const before = isFixed ? 0 : this.sum;
+      super.restore(snapshot, context);
+      this.sum += before;
+    }
+  }
+  return inCluster({ machine: () => new MergingSum() }, async ({ world, members }) => {
+    world.oracle.allowApplicationFaults();
+    await add(members[0], 100);
+    await members[0].cli('snapshot save saved');
+    await add(members[0], 1);
+    await expect(members[0].cli('snapshot restore saved')).rejects.toThrow('The backup was not restored');
+    isFixed = true;
+    for (const member of members) await member.kill();
+    for (const member of members) await member.start();
+    await expectSum(members, 101);
+  });
+});
+
 it.each(['n1', 'n2'])('if only %s cannot read a backup, it stops, and takes the restored state with new code', (id) => {
   const weak = new Set([id]);
   return withWeakMembers(weak, async (cluster) => {
