@@ -3,7 +3,7 @@ import { planForProcess, type MemoryPlan } from '@hypersync/base/memory-plan';
 import type { Descriptor, DurableImage, NodeId } from '@hypersync/interface';
 import { rebuiltRevision } from '@hypersync/kv-model';
 import { MemoryNetwork } from '@hypersync/network';
-import { Store, type BlobStore, type StateMachine } from '@hypersync/state';
+import { KeyValue, Store, type BlobStore, type StateMachine } from '@hypersync/state';
 import { MemoryDisk } from '@hypersync/storage';
 import { claimForMachine, durableStorage } from '../datadir/durable-storage.ts';
 import { memoryStorage, type NodeStorage } from '../datadir/node-storage.ts';
@@ -176,11 +176,11 @@ export async function commitWholeLog(
     await node.start();
     for (const driver of simulated) await driver.start();
     let isOver = false;
-    const last = node.propose(new Uint8Array(), { timeoutMs: DECIDE_MS }).finally(() => (isOver = true));
-    // If the log ends with a stop sign, the majority was lost during a migration, and the proposal will never commit.
+    const last = followLog(node, survivor.machine).finally(() => (isOver = true));
+    // If the log ends with a stop sign, the majority was lost during a migration, and the request will never end.
     // Nor will it if the member waits for a checkpoint and has no blobs, because simulated members serve none.
     const isDone = (): boolean => isOver || node.member.sealed || (hasNoBlobs && node.member.state.isLoading);
-    // A failure of the last proposal is thrown further down, unless the epoch turns out to be sealed.
+    // A failure of the request is thrown further down, unless the epoch turns out to be sealed.
     await Promise.race([failure, last.catch(() => {}), node.until(() => isDone() || node.fault !== null, DECIDE_MS)]);
     if (node.fault !== null) throw node.fault;
     if (node.member.state.isLoading) throw missingState();
@@ -191,6 +191,15 @@ export async function commitWholeLog(
     for (const driver of simulated) driver.stop(finished());
     await node.stop({ drainMs: 0 });
   }
+}
+
+/**
+ * Makes a request that comes after every entry of the log, all of which a quorum now has. The built-in store ignores an
+ * empty write, which every mechanism offers. An application would apply that write, so it needs a linearizable read.
+ */
+function followLog(node: Node, machine: StateMachine): Promise<unknown> {
+  if (machine instanceof KeyValue) return node.propose(new Uint8Array(), { timeoutMs: DECIDE_MS });
+  return node.readBarrier({ level: 'linearizable', timeoutMs: DECIDE_MS });
 }
 
 /**
@@ -214,7 +223,7 @@ function missingForQuorum(descriptor: Descriptor, epoch: Epoch, self: NodeId): r
   return here.slice(1).map(({ id }) => id);
 }
 
-/** A node that also commits in an old epoch. Its only proposal is the empty one that decides the log's tail. */
+/** A node that also answers in an old epoch. Its only request is the one that follows the log's tail. */
 class SalvagingNode extends Node {
   override get isInOldEpoch(): boolean {
     return false;

@@ -44,6 +44,28 @@ describe.each(['raft', 'paxos'])('salvaging a cluster of %s', (mechanism) => {
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
+  it("gives an application's state machine exactly the commands of the log", async () => {
+    const alone = peers.slice(0, 1);
+    const prepare = () => {
+      let log = '';
+      const prepared = create('a', join(folder, 'application'), alone);
+      prepared.registerStateMachine({
+        apply: (command, { key }) => ((log += `${key}=${text(command)};`), null),
+        read: () => [Buffer.from(log)],
+        snapshot: () => Buffer.from(log),
+        restore: (snapshot) => void (log = text(snapshot)),
+      });
+      return prepared;
+    };
+    const first = await prepare().start();
+    await first.propose({ key: 'k', value: 'v' }, { timeoutMs: 20_000 });
+    await first.stop({ drainMs: 0 });
+    await prepare().recover();
+    const node = await prepare().start();
+    onTestFinished(() => node.stop({ drainMs: 0 }));
+    expect(text((await node.read('', { timeoutMs: 20_000 })).values[0])).toBe('k=v;');
+  });
+
   /** Recovers a copy of a member's directory as a cluster of one, and returns the value that it serves. */
   const salvaged = async (id: string): Promise<string> => {
     const dataDir = join(mkdtempSync(join(folder, 'copy-')), 'data');
