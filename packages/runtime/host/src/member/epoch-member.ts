@@ -425,7 +425,7 @@ export class EpochMember {
     };
     const finish = (): Work | null => this.#prepareCheckpoint(entry.value, packed?.length ?? 1);
     try {
-      yield* state.applyInSteps({ index, proposer, writes, decided, finish });
+      yield* state.applyInSteps({ index, proposer, writes, decided, finish, canPause: this.#isSliced });
     } catch (cause) {
       if (cause instanceof InvariantError || isHyperSyncError(cause)) throw cause;
       const message = `Node "${this.self}" cannot apply decision ${index}: ${(cause as Error).message}.`;

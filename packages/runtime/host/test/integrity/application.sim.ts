@@ -154,6 +154,27 @@ it('a member with a large state stops within ten seconds of a command whose resu
   });
 });
 
+it('an asynchronous snapshot that reads the state late still has the state of its position', () => {
+  const machine = () => {
+    const sum = new Sum();
+    const late = async function* (context: RulesContext) {
+      await sleep(100);
+      yield sum.snapshot(context);
+    };
+    return Object.assign(sum, {
+      snapshotChunks: (context: RulesContext) => late(context),
+      restoreChunks: async (chunks: AsyncIterable<Uint8Array>, context: RulesContext) =>
+        sum.restore(Buffer.concat(await Array.fromAsync(chunks)), context),
+    });
+  };
+  return withSums({ machine }, async ({ world, add, sums }) => {
+    const findings = recordFindings(world);
+    for (let i = 0; i < 150; i++) await Promise.all([add('a', 1), sleep(40)]);
+    for (const id of THREE) await world.restart(id);
+    expect([await sums(), findings]).toEqual([['150', '150', '150'], []]);
+  });
+});
+
 it('the alarm names the first command that differed, and the repair does not replay it', () =>
   withSums({}, async ({ world, machines, add, sums }) => {
     const alarms: string[] = [];

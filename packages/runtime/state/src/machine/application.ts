@@ -11,7 +11,7 @@ import { decodeApplicationCommand, isCheckpointRequest } from './application-com
 import { isStreaming, type Machine, type StateMachine } from './state-machine.ts';
 
 export const CHUNK_BYTES: number = 4 * 1024 * 1024;
-/** This much of a streamed snapshot is copied at once, so that later commands cannot change it. */
+/** This much of a streamed snapshot is copied before the next command, so that later commands cannot change it. */
 const COPIED_BYTES = 16 * 1024 * 1024;
 
 /** How an epoch uses an application's state machine. */
@@ -49,6 +49,7 @@ export class Application implements Machine {
   generation = 0;
   #rules: ApplicationRules;
   #condition: 'usable' | 'restoring' | 'broken' = 'usable';
+  readonly #copying = new Set<Promise<void>>();
 
   constructor(own: StateMachine, rules: Partial<ApplicationRules> = {}) {
     this.own = own;
@@ -71,6 +72,11 @@ export class Application implements Machine {
   /** False from the start of a restore, or from a failure, until a snapshot has been restored. */
   get isUsable(): boolean {
     return this.#condition === 'usable';
+  }
+
+  /** What the next command must wait for while the start of an asynchronous snapshot is copied; otherwise null. */
+  get copying(): Promise<void> | null {
+    return this.#copying.size === 0 ? null : this.#copying.values().next().value!;
   }
 
   /** Refuses every call until a snapshot has been restored. */
@@ -137,7 +143,7 @@ export class Application implements Machine {
     if (!rules.streams) return cut(this.snapshot(rules));
     return this.#query('snapshotChunks', () => {
       const chunks = awaitless(this.own.snapshotChunks!({ version: rules.version }));
-      if (!(Symbol.iterator in chunks)) return copyChunks([], chunks);
+      if (!(Symbol.iterator in chunks)) return this.#copyAhead(copyChunks([], chunks), copiedBytes);
       const rest = Iterator.from(chunks);
       const copied: Uint8Array[] = [];
       for (let bytes = 0; bytes < copiedBytes; bytes += copied.at(-1)!.length) {
@@ -201,6 +207,18 @@ export class Application implements Machine {
     } finally {
       roundTrip(present, this.#rules);
     }
+  }
+
+  #copyAhead(chunks: AsyncGenerator<Uint8Array>, copiedBytes: number): Chunks {
+    const first = takeBytes(chunks, copiedBytes);
+    // The reader of the chunks gets the error.
+    const copying: Promise<void> = Promise.allSettled([first]).then(() => void this.#copying.delete(copying));
+    this.#copying.add(copying);
+    return (async function* (): AsyncGenerator<Uint8Array> {
+      await using rest = chunks;
+      yield* await first;
+      yield* rest;
+    })();
   }
 
   async #restoreChunks(chunks: Chunks, { version }: ApplicationRules): Promise<void> {
@@ -331,6 +349,16 @@ function copyChunk(chunk: unknown): Uint8Array {
   const bytes = bytesOf(chunk);
   if (bytes.length > 0 && bytes.length <= CHUNK_BYTES) return copyOf(bytes);
   throw new RangeError(`a chunk has ${bytes.length} bytes instead of 1 to ${CHUNK_BYTES}`);
+}
+
+async function takeBytes(chunks: AsyncIterator<Uint8Array, unknown>, atLeast: number): Promise<readonly Uint8Array[]> {
+  const taken: Uint8Array[] = [];
+  for (let bytes = 0; bytes < atLeast; bytes += taken.at(-1)!.length) {
+    const next = await chunks.next();
+    if (next.done === true) break;
+    taken.push(next.value);
+  }
+  return taken;
 }
 
 async function* copyChunks(copied: readonly Uint8Array[], rest: Chunks): AsyncGenerator<Uint8Array> {

@@ -24,6 +24,8 @@ export interface LogEntry {
   readonly decided: (write: PackedWrite, applied: boolean) => void;
   /** Returns work that belongs to the entry and follows its writes, if there is any. */
   readonly finish?: () => Work | null;
+  /** Whether the caller waits for the promises that the work yields. */
+  readonly canPause?: boolean;
 }
 
 /**
@@ -194,11 +196,12 @@ export class ReplicatedState {
     this.#logIndex = index;
   }
 
-  *#applyWrites({ proposer, writes, decided, finish }: LogEntry): Work {
+  *#applyWrites({ proposer, writes, decided, finish, canPause }: LogEntry): Work {
     const { machine } = this;
     const now = performance.now();
     while (this.#entryOffset < writes.length) {
       if (this.#entryOffset > 0) yield;
+      if (canPause === true && machine instanceof Application) while (machine.copying !== null) yield machine.copying;
       const write = writes[this.#entryOffset]!;
       const { session, sequence, value } = write;
       if (this.indexOf(session, sequence) > 0) {
