@@ -8,7 +8,7 @@ import { freePort } from '@hypersync/network';
 import { newSigningKey, publicKeyOf } from '@hypersync/server/configuration';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { hostWith } from '../../../runtime/api/test/running.ts';
-import { createNode, serveNode, type Host, type Node } from '../../src/library/host.ts';
+import { createNode, serveNode, type Host, type Node, type StateMachine } from '../../src/library/host.ts';
 import { programWith } from '../program.ts';
 
 const IDS = ['n1', 'n2', 'n3', 'n4'];
@@ -37,6 +37,17 @@ async function start(options: Parameters<typeof createNode>[0]): Promise<Node> {
   const node = await createNode(options).start();
   onTestFinished(() => node.stop({ drainMs: 0 }));
   return node;
+}
+
+function register(): StateMachine {
+  let state: Uint8Array = Buffer.from('first');
+  return {
+    applicationName: 'register',
+    apply: (command) => (state = command),
+    read: () => [state],
+    snapshot: () => state,
+    restore: (snapshot) => void (state = snapshot),
+  };
 }
 
 async function expectMigration(node: Node): Promise<void> {
@@ -147,15 +158,8 @@ it("an application's scheduled backup is taken, shown in the metrics and restore
     .replace(/api_address: .*/, `api_address: "${api!.address}"`)
     .replace(/client_address: .*/, `client_address: "${clients!.address}"`);
   writeFileSync(configFile, text);
-  let state: Uint8Array = Buffer.from('first');
   const prepared = createNode({ host, configFile });
-  prepared.registerStateMachine({
-    applicationName: 'register',
-    apply: (command) => (state = command),
-    read: () => [state],
-    snapshot: () => state,
-    restore: (snapshot) => void (state = snapshot),
-  });
+  prepared.registerStateMachine(register());
   const node = await prepared.start();
   onTestFinished(() => node.stop({ drainMs: 0 }));
   const services = await serveNode(node, { host, configFile });
@@ -178,6 +182,24 @@ it("an application's scheduled backup is taken, shown in the metrics and restore
   expect(await run('backups', 'verify', 'latest')).toContain('is intact');
   expect(await run('backups', 'restore', 'latest')).toContain('was restored');
   expect((await node.read('', PATIENT)).values.map(String)).toEqual(['saved']);
+});
+
+it('a founder that was first started without the application joins once it has that', async () => {
+  const folder = await certs(['n1', 'n2']);
+  const fileOf = (id: string): string => join(folder, id, 'node.yaml');
+  const startApplication = async (id: string): Promise<Node> => {
+    const prepared = createNode({ host, configFile: fileOf(id) });
+    prepared.registerStateMachine(register());
+    const node = await prepared.start();
+    onTestFinished(() => node.stop({ drainMs: 0 }));
+    return node;
+  };
+  await (await start({ host, configFile: fileOf('n1') })).stop();
+  const [node] = await Promise.all(['n1', 'n2'].map(startApplication));
+  await node!.propose('saved', PATIENT);
+  expect((await node!.read('', PATIENT)).values.map(String)).toEqual(['saved']);
+  await node!.stop();
+  await expect(start({ host, configFile: fileOf('n1') })).rejects.toMatchObject({ code: 'HS-2051' });
 });
 
 it('createNode refuses a file that it cannot honor', async () => {

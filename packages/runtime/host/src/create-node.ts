@@ -17,6 +17,7 @@ import { keyRingFrom } from './driver/key-ring.ts';
 import { checkStateMachine } from './embedded/check-machine.ts';
 import { reserveMachine, untilCurrent, warnOfApplication } from './embedded/start-application.ts';
 import type { Epoch, Genesis } from './epoch/epoch.ts';
+import { namesApplication } from './epoch/features.ts';
 import { firstRecord } from './epoch/first-epoch.ts';
 import type { GovernanceSettings } from './epoch/governance-record.ts';
 import type { NodeEvent } from './epoch/node-event.ts';
@@ -309,7 +310,11 @@ async function start(
   const { epoch, ledger } = first;
   // `admit` skips the minimum size of a cluster if it gets null, which stands for an epoch that has already started.
   admit(isJoining ? aloneIn(epoch, self) : epoch, isFounding && !isJoining ? epoch.members.length : null);
-  await claimForMachine(options.dataDir, machine, { isNew: latest === null });
+  // A founder may have been started without its application by mistake. Its epoch's record refuses the application
+  // unless the founder has taken no part yet, so the directory is claimed only after that check.
+  const isUnfounded = latest !== null && epoch.number === 1 && storage.storageIds.identity.clusterId === null;
+  const claimsLater = isApplication && isUnfounded && namesApplication(epoch);
+  if (!claimsLater) await claimForMachine(options.dataDir, machine, { isNew: latest === null });
   const opened = new DisposableStack();
   opened.defer(release);
   const node: Node = new Node(
@@ -353,6 +358,7 @@ async function start(
     await raiseOldEpochs(node, epoch, options.dataDir, opened);
     if (isApplication) opened.use(followApplication(node, machine));
     await node.start();
+    if (claimsLater) await claimForMachine(options.dataDir, machine, { isNew: true });
     // The caller of a node that joins may be the one who adds it.
     if (isApplication && !isJoining) await untilCurrent(node, !isFounding);
   });

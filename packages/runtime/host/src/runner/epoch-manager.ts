@@ -6,6 +6,7 @@ import type { PeerState, Transport, TransportHandlers } from '@hypersync/network
 import { firstApplicationRecord } from '@hypersync/state';
 import { EpochCertifier } from '../epoch/certifier.ts';
 import type { ClusterMember, Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
+import { namesApplication } from '../epoch/features.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { canContinueWith } from '../epoch/lineage.ts';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
@@ -162,7 +163,7 @@ export class EpochManager {
   async #withOwnApplication(known: EpochEntry): Promise<EpochEntry> {
     const { machine, storage } = this.#deps;
     const { application: stored, ...configured } = known.genesis.epoch;
-    if (stored === undefined || !isUncommitted(this.lifecycle, known.genesis.epoch)) return known;
+    if (!namesApplication(known.genesis.epoch) || !isUncommitted(this.lifecycle, known.genesis.epoch)) return known;
     const application = firstApplicationRecord(machine);
     if (application === null || isDeepStrictEqual(application, stored)) return known;
     const entry = { ...known, genesis: { ...known.genesis, epoch: { ...configured, application } } };

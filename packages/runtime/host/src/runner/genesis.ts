@@ -102,7 +102,7 @@ export function otherFounderError(peer: NodeId, { application }: Epoch, thrown: 
   const state =
     application === undefined
       ? 'the built-in store'
-      : `version ${application.version} of ${describeApplication(application)}`;
+      : `version ${application.version} of ${describeApplication(application)}${application.streams === true ? ' and streamed snapshots' : ''}`;
   const message = `Node "${peer}" would found the cluster with ${state}, which this node cannot run, so they ignore each other.`;
   const hint =
     'Restart the one that has the wrong code with the right code. A quorum of the others does not wait for it.';
