@@ -106,7 +106,7 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
     ...members
       .filter(({ lag, connected }) => lag !== null && lag > 0 && (!connected || leader === null))
       .map(({ id, lag }) => `Node "${id}" is ${lag === 1 ? '1 update' : `${lag} updates`} behind.`),
-    mayStillFail < 0 ? style.red(NO_QUORUM_TEXT) : `The cluster tolerates ${moreFailures(mayStillFail)}.`,
+    ...toleranceLines(running, style),
     ...lostHostLines(running),
     ...transferLines(running.transfer),
     ...applicationLines(running),
@@ -121,6 +121,12 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
     ...releaseLines(running, style),
     ...quarantineLines(running, style),
   ];
+}
+
+/** In a dispute, members that count toward the quorum may serve nothing, so no tolerance is claimed. */
+function toleranceLines({ mayStillFail, damage }: Running, style: Style): readonly string[] {
+  if (mayStillFail < 0) return [style.red(NO_QUORUM_TEXT)];
+  return damage.some(({ kind }) => kind === 'dispute') ? [] : [`The cluster tolerates ${moreFailures(mayStillFail)}.`];
 }
 
 /** A node cannot tell that a member is down if it has no quorum itself, or if a clone holds a connection. */

@@ -1,6 +1,6 @@
 /** @file Switches a cluster to the newest version of its application's rules, once every member has it. */
 import { isDeepStrictEqual } from 'node:util';
-import { codes, errorFrom, parseJson, toUtf8 } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, parseJson, toUtf8 } from '@hypersync/base';
 import type { Backoff } from '@hypersync/base/backoff';
 import {
   applicationBuildOf,
@@ -47,7 +47,9 @@ async function switchIfShared(node: Node, machine: StateMachine, own: Applicatio
     const error = errorFrom(thrown);
     // Another change has come first, or the node has stopped.
     if (node.ended !== null || node.epoch.number > fromEpoch || error.code === codes.migrationSuperseded) return true;
-    node.emit({ type: 'migration-failed', node: node.id, to: mechanism, error });
+    const message = `The cluster could not switch to version ${application.version} of the application's rules. ${error.message}`;
+    const failure = new HyperSyncError(error.code, message, { hint: error.hint, cause: error });
+    node.emit({ type: 'migration-failed', node: node.id, to: mechanism, error: failure });
     return false;
   }
 }
