@@ -11,6 +11,7 @@ import { KeyValue, type StateMachine } from '@hypersync/state';
 import { auditScrub } from './audit/scrub-audit.ts';
 import { clusterFileOf, openClusterFile, readClusterFile } from './datadir/cluster-file.ts';
 import { claimForMachine, durableStorage, lockDataFolder } from './datadir/durable-storage.ts';
+import type { NodeStorage } from './datadir/node-storage.ts';
 import { isLogLost } from './datadir/recovery-steps.ts';
 import { canRejoin, isBeingSetAside, setAside, withSetAside } from './datadir/set-aside.ts';
 import { keyRingFrom } from './driver/key-ring.ts';
@@ -295,12 +296,7 @@ async function start(
   const addresses = new Map(options.peers.map(({ id, address }) => [id, address]));
   const realms = realmSource(host.parts, options.limits ?? {}, 'per-node', plan.limit);
   const admit = admission(host);
-  const storage = await durableStorage(options.dataDir, self, {
-    random,
-    logSegmentBytes: plan.logSegmentBytes,
-    onCut: (cut) => node.emit({ type: 'log-cut', node: self, ...cut }),
-    scrubOthers: auditScrub(join(options.dataDir, 'audit')),
-  });
+  const storage = await openStorage(options, (event) => node.emit(event));
   // Prefer the stored epoch: the mechanism that the cluster was bootstrapped with may no longer be installed.
   const latest = await storage.latest();
   const isJoining = latest === null && options.joins === true;
@@ -310,10 +306,7 @@ async function start(
   const { epoch, ledger } = first;
   // `admit` skips the minimum size of a cluster if it gets null, which stands for an epoch that has already started.
   admit(isJoining ? aloneIn(epoch, self) : epoch, isFounding && !isJoining ? epoch.members.length : null);
-  // A founder may have been started without its application by mistake. Its epoch's record refuses the application
-  // unless the founder has taken no part yet, so the directory is claimed only after that check.
-  const isUnfounded = latest !== null && epoch.number === 1 && storage.storageIds.identity.clusterId === null;
-  const claimsLater = isApplication && isUnfounded && namesApplication(epoch);
+  const claimsLater = isApplication && latest !== null && mayChangeMachine(epoch, storage);
   if (!claimsLater) await claimForMachine(options.dataDir, machine, { isNew: latest === null });
   const opened = new DisposableStack();
   opened.defer(release);
@@ -362,6 +355,24 @@ async function start(
     // The caller of a node that joins may be the one who adds it.
     if (isApplication && !isJoining) await untilCurrent(node, !isFounding);
   });
+}
+
+function openStorage(options: StartOptions, emit: (event: NodeEvent) => void): Promise<NodeStorage> {
+  const { dataDir, nodeId: self, plan, random = systemRandom } = options;
+  return durableStorage(dataDir, self, {
+    random,
+    logSegmentBytes: plan.logSegmentBytes,
+    onCut: (cut) => emit({ type: 'log-cut', node: self, ...cut }),
+    scrubOthers: auditScrub(join(dataDir, 'audit')),
+  });
+}
+
+/**
+ * Whether the directory is that of a founder which may have been started without its application by mistake. Its
+ * epoch's record refuses the application unless it has taken no part yet, so it is claimed only after that check.
+ */
+function mayChangeMachine(stored: Epoch, { storageIds }: NodeStorage): boolean {
+  return stored.number === 1 && namesApplication(stored) && storageIds.identity.clusterId === null;
 }
 
 /**
