@@ -320,14 +320,14 @@ export async function claimForMachine(
       codes.dataDirectoryMismatch,
       `The data directory ${directory} belongs to an application with a custom state machine.`,
       {
-        hint: 'Only that application can open it. After registerStateMachine(), it calls start(), or recover() if a majority is permanently lost.',
+        hint: 'Only that application can open it. After registerStateMachine(), it calls start(), or recover() if a majority is permanently lost. If the cluster uses the built-in store, and the application has failed to start here, move the directory away. The node then joins by itself.',
       },
     );
   throw new HyperSyncError(
     codes.dataDirectoryMismatch,
     `The data directory ${directory} belongs to the built-in key-value store, not to a custom state machine.`,
     {
-      hint: `Do not register a state machine, or bootstrap a new cluster with empty data directories. If the directory does belong to this state machine, it has lost the file ${marker}: create it empty.`,
+      hint: `Do not register a state machine. To discard that cluster and its data instead, run hypersync wipe --force --forget-cluster for every member. Only if this application has served from the directory before, it has lost the file ${marker}: create it empty.`,
     },
   );
 }

@@ -130,20 +130,28 @@ describe.each([5, 6])('at feature version %i', (featureVersion) => {
     }));
 });
 
+/** Gives a state machine an asynchronous stream. With `isLate`, the stream reads the state only after its delay. */
+function streaming(sum: Sum, delayMs: number, isLate = false): StateMachine {
+  const stream = async function* (context: RulesContext, snapshot: Uint8Array) {
+    await sleep(delayMs);
+    yield isLate ? sum.snapshot(context) : snapshot;
+  };
+  return Object.assign(sum, {
+    snapshotChunks: (context: RulesContext) => stream(context, sum.snapshot(context)),
+    restoreChunks: async (chunks: AsyncIterable<Uint8Array>, context: RulesContext) =>
+      sum.restore(Buffer.concat(await Array.fromAsync(chunks)), context),
+  });
+}
+
 it('a member with a large state stops within ten seconds of a command whose result hides the difference', () => {
   const machine = (id: string) => {
     const sum = new Sum();
     sum.mistake = (amount) => void (sum.sum += Number(id === 'c' && amount === 7));
-    const slowly = async function* (snapshot: Uint8Array) {
-      await sleep(1000);
-      yield snapshot;
-    };
-    return Object.assign(sum, {
-      apply: (command: Uint8Array, context: CommandContext) => (Sum.prototype.apply.call(sum, command, context), null),
-      snapshotChunks: (context: RulesContext) => slowly(sum.snapshot(context)),
-      restoreChunks: async (chunks: AsyncIterable<Uint8Array>, context: RulesContext) =>
-        sum.restore(Buffer.concat(await Array.fromAsync(chunks)), context),
-    });
+    const apply = (command: Uint8Array, context: CommandContext) => (
+      Sum.prototype.apply.call(sum, command, context),
+      null
+    );
+    return Object.assign(streaming(sum, 1000), { apply });
   };
   return withSums({ machine }, async ({ world, add, sums }) => {
     await add('a', 100);
@@ -154,26 +162,20 @@ it('a member with a large state stops within ten seconds of a command whose resu
   });
 });
 
-it('an asynchronous snapshot that reads the state late still has the state of its position', () => {
-  const machine = () => {
-    const sum = new Sum();
-    const late = async function* (context: RulesContext) {
-      await sleep(100);
-      yield sum.snapshot(context);
-    };
-    return Object.assign(sum, {
-      snapshotChunks: (context: RulesContext) => late(context),
-      restoreChunks: async (chunks: AsyncIterable<Uint8Array>, context: RulesContext) =>
-        sum.restore(Buffer.concat(await Array.fromAsync(chunks)), context),
-    });
-  };
-  return withSums({ machine }, async ({ world, add, sums }) => {
+it('an asynchronous snapshot that reads the state late still has the state of its position', () =>
+  withSums({ machine: () => streaming(new Sum(), 100, true) }, async ({ world, add, sums }) => {
     const findings = recordFindings(world);
     for (let i = 0; i < 150; i++) await Promise.all([add('a', 1), sleep(40)]);
     for (const id of THREE) await world.restart(id);
     expect([await sums(), findings]).toEqual([['150', '150', '150'], []]);
-  });
-});
+  }));
+
+it('a slow asynchronous snapshot holds a command back for only a moment', () =>
+  withSums({ machine: () => streaming(new Sum(), 8000) }, async ({ world, add }) => {
+    await add('a', 1);
+    for (let i = 0; i < 100; i++) await Promise.all([world.node('a').propose('1', { timeoutMs: 4000 }), sleep(200)]);
+    expect(await add('a', 1)).toBe('102');
+  }));
 
 it('the alarm names the first command that differed, and the repair does not replay it', () =>
   withSums({}, async ({ world, machines, add, sums }) => {

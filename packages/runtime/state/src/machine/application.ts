@@ -13,6 +13,8 @@ import { isStreaming, type Machine, type StateMachine } from './state-machine.ts
 export const CHUNK_BYTES: number = 4 * 1024 * 1024;
 /** This much of a streamed snapshot is copied before the next command, so that later commands cannot change it. */
 const COPIED_BYTES = 16 * 1024 * 1024;
+/** Commands wait for that copy at most this long, because all members pause together, and a stream may never end. */
+const COPY_MS = 1000;
 
 /** How an epoch uses an application's state machine. */
 export interface ApplicationRules {
@@ -211,9 +213,16 @@ export class Application implements Machine {
 
   #copyAhead(chunks: AsyncGenerator<Uint8Array>, copiedBytes: number): Chunks {
     const first = takeBytes(chunks, copiedBytes);
-    // The reader of the chunks gets the error.
-    const copying: Promise<void> = Promise.allSettled([first]).then(() => void this.#copying.delete(copying));
+    const { promise: copying, resolve } = Promise.withResolvers<void>();
+    const release = (): void => {
+      clearTimeout(timer);
+      this.#copying.delete(copying);
+      resolve();
+    };
+    const timer = setTimeout(release, COPY_MS);
     this.#copying.add(copying);
+    // The reader of the chunks gets the error.
+    first.then(release, release);
     return (async function* (): AsyncGenerator<Uint8Array> {
       await using rest = chunks;
       yield* await first;
