@@ -21,6 +21,8 @@ interface Suspect {
   /** Since when it has also been ready with a wrong state. */
   servingSince: number;
   node: unknown;
+  /** The process that last made a mistake or loaded a wrong state. */
+  wrongNode: unknown;
 }
 
 const placeOf = ({ epoch, index }: LogPosition): string => `command ${index} of epoch ${epoch}`;
@@ -185,8 +187,10 @@ export class Reference {
 
   #suspect(host: string): void {
     const { now } = this.#site;
-    const known = this.#suspects.get(host) ?? { exposedSince: now, servingSince: now, node: this.#site.nodeOf(host) };
-    this.#suspects.set(host, { ...known, wrongAt: Date.now() });
+    const [node, last] = [this.#site.nodeOf(host), this.#suspects.get(host)];
+    // A process has nothing to notice before its first mistake. Further mistakes give it no more time.
+    const known = last !== undefined && last.wrongNode === node ? last : { exposedSince: now, servingSince: now, node };
+    this.#suspects.set(host, { ...known, wrongAt: Date.now(), wrongNode: node });
     this.#membership.differing.add(host);
   }
 
