@@ -38,7 +38,11 @@ export class CheckpointRequests {
     const { member, snapshots } = unsaved;
     // The others ask only if the leader does not.
     const delayMs = member.driver.lastStatus?.leader === member.self ? 0 : FOLLOWER_DELAY_MS;
-    if (snapshots.unsavedMs! > delayMs + Math.max(UNSAVED_MS, snapshots.costMs / TIME_SHARE)) this.ask(member);
+    if (snapshots.unsavedMs! <= delayMs + Math.max(UNSAVED_MS, snapshots.costMs / TIME_SHARE)) return;
+    // A checkpoint compacts the log. A member whose transfer takes longer than the interval would find the entries
+    // after its checkpoint gone, and start again for ever. Such a member counts as failed, and then as behind.
+    const { members } = this.#context.epochs().health.judge();
+    if (!members.some(({ state }) => state === 'behind' || state === 'failed')) this.ask(member);
   }
 
   /** Saves the state before the node stops, if that is quick. */
