@@ -198,11 +198,23 @@ function isGraceOver(node: Lifecycle, digest: string): boolean {
 function majorityGenesisOf(node: Lifecycle): string | null {
   const { epoch } = node;
   if (epoch?.hasCheckpoint !== true || awaitsAdmission(node)) return null;
-  const claims = new Map<NodeId, string>();
-  for (const [id, { announcement }] of node.peers)
-    if (announcement?.epoch === epoch.record.number && isOwnCluster(node, id)) claims.set(id, announcement.digest);
-  const digest = majorityClaim(knownClusterOf(node), claims);
+  const digest = majorityClaim(knownClusterOf(node), announcedDigestsOf(node, epoch.record.number));
   return digest === epoch.digest ? null : digest;
+}
+
+/** Whether a majority, with this node, has started the epoch from this node's genesis. */
+export function isGenesisShared(node: Lifecycle): boolean {
+  const { epoch, setup } = node;
+  if (epoch === null) return false;
+  const claims = announcedDigestsOf(node, epoch.record.number).set(setup.self, epoch.digest);
+  return majorityClaim(knownClusterOf(node), claims) === epoch.digest;
+}
+
+function announcedDigestsOf(node: Lifecycle, epoch: number): Map<NodeId, string> {
+  const digests = new Map<NodeId, string>();
+  for (const [id, { announcement }] of node.peers)
+    if (announcement?.epoch === epoch && isOwnCluster(node, id)) digests.set(id, announcement.digest);
+  return digests;
 }
 
 /** Returns the members of the node's epoch that have not announced it or a later one. */

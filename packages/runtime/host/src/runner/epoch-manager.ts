@@ -13,7 +13,13 @@ import type { PeerMessage } from '../epoch/peer-messages.ts';
 import type { Condition } from '../health/health.ts';
 import { HealthMonitor } from '../health/health-monitor.ts';
 import { isFoundedWith, isUncommitted } from '../lifecycle/adopting.ts';
-import { announcersOf, genesisAgreement, hasMissedEpoch, membersBehind } from '../lifecycle/catching-up.ts';
+import {
+  announcersOf,
+  genesisAgreement,
+  hasMissedEpoch,
+  isGenesisShared,
+  membersBehind,
+} from '../lifecycle/catching-up.ts';
 import { absenceOf, conditionOf, refusalOf, waitingErrorOf } from '../lifecycle/explain.ts';
 import { holdsMechanism } from '../lifecycle/founding.ts';
 import { awaitsAdmission, statusOf } from '../lifecycle/knowledge.ts';
@@ -279,7 +285,7 @@ export class EpochManager {
 
   /** Returns the encoded genesis of this node's epoch if it has this digest. */
   genesisOf(digest: string): Uint8Array | null {
-    if (this.#events.observer?.doubtsGenesis() === true) return null;
+    if (this.#events.observer?.doubtsGenesis() === true && !isGenesisShared(this.lifecycle)) return null;
     return this.lifecycle.epoch?.digest === digest && !awaitsAdmission(this.lifecycle) ? this.#genesis : null;
   }
 
