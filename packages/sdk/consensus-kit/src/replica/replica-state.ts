@@ -156,13 +156,14 @@ export abstract class ReplicaState<Setup extends ReplicaSetup = ReplicaSetup, Me
   /**
    * Applies a decided bundle. Delivers each new operation to the application, and resolves local clients' tickets.
    * @param proof Returns the proof that the bundle was decided. It is called only if an operation is delivered.
+   * Without it, the decisions have empty certificates.
    */
-  deliver(bundle: SignedBatch, proof: () => Uint8Array): readonly Applied[] {
+  deliver(bundle: SignedBatch, proof?: () => Uint8Array): readonly Applied[] {
     const results = this.ledger.apply(bundle);
     let certify: ReturnType<typeof certifierOf> | undefined;
     for (const { operation, place, index, result } of results) {
       if (result !== 'delivered' || index <= this.floor) continue;
-      certify ??= certifierOf(proof(), bundle);
+      if (proof) certify ??= certifierOf(proof(), bundle);
       this.fx.deliver({
         position: { class: 'total-order', epoch: this.setup.epoch, index },
         proposer: bundle.origin,
@@ -170,7 +171,7 @@ export abstract class ReplicaState<Setup extends ReplicaSetup = ReplicaSetup, Me
         sequence: operation.sequence,
         key: '',
         value: operation.value,
-        certificate: certify(place),
+        certificate: certify?.(place) ?? new Uint8Array(),
       });
       this.delivered = true;
     }
