@@ -29,6 +29,7 @@ export {
   SignedBatchPool,
   certifierOf,
   isProven,
+  tookEffect,
   type DecisionClaim,
   type ProofRules,
   batchSignature,

@@ -34,6 +34,7 @@ export {
   encodeStopSign,
   Inbox,
   isProven,
+  tookEffect,
   Ledger,
   makeSignedBatch,
   QuorumReads,

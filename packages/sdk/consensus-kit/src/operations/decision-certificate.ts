@@ -1,12 +1,14 @@
 import { assertOptions, booleanFrom, type OptionRules } from '@hypersync/base/options';
 import type { Epoch, Member, NodeId } from '@hypersync/interface';
+import { hashTree, rootFrom, type HashTree } from '@hypersync/interface/hash-tree';
+import { decodeAttestation, decodeReceipt, rootOf, statementOf } from '@hypersync/interface/receipt';
 import { MAX_ID_BYTES, signedBytes, type Signed } from '../authenticator.ts';
 import { ByteReader, ByteWriter } from '../codec.ts';
+import { sha256 } from '../sha256.ts';
 import { WeightTable } from '../weights.ts';
 import { attestedStatement, readAttestations } from './attested-certificate.ts';
 import { computeBatchId, leavesOf, MAX_OPERATIONS, operationLeaf, type SignedBatch } from './signed-batch.ts';
 import { hashKey } from './hash-key.ts';
-import { pathsOf, rootFrom } from './hash-tree.ts';
 
 /**
  * Returns a function that builds the certificate for the operation at an index of a decided batch. A certificate
@@ -16,9 +18,9 @@ import { pathsOf, rootFrom } from './hash-tree.ts';
 export function certifierOf(proof: Uint8Array, batch: SignedBatch): (place: number) => Uint8Array {
   if (proof.length === 0) return () => proof;
   const { origin, incarnation, number, operations } = batch;
-  let pathOf: ReturnType<typeof pathsOf> | null = null;
+  let tree: HashTree | null = null;
   return (place) => {
-    pathOf ??= pathsOf(leavesOf(batch));
+    tree ??= hashTree(sha256, leavesOf(batch));
     const { session, sequence } = operations[place]!;
     return new ByteWriter(proof.length + 512)
       .bytes(proof)
@@ -29,7 +31,7 @@ export function certifierOf(proof: Uint8Array, batch: SignedBatch): (place: numb
       .varint(place)
       .varint(session)
       .varint(sequence)
-      .list(pathOf(place), (w, hash) => void w.raw(hash))
+      .list(tree.pathOf(place), (w, hash) => void w.raw(hash))
       .finish();
   };
 }
@@ -47,7 +49,7 @@ export interface ProofRules {
     members: WeightTable,
   ): { readonly bundleIds: readonly Uint8Array[]; readonly statements: readonly Signed[] } | null;
   /** Whether these signers include an honest member. By default, they need more than a third of the weight. */
-  attests?(signers: readonly NodeId[], members: WeightTable): boolean;
+  readonly attests?: (signers: readonly NodeId[], members: WeightTable) => boolean;
 }
 
 /** A claim that a cluster decided a value, with the data needed to check it. */
@@ -77,11 +79,40 @@ const MAX_DEPTH = 16;
 
 const PROOF_RULES: OptionRules<ProofRules> = { domain: 'function', read: 'function', attests: 'function?' };
 
-/** Verifies a decision certificate using only the epoch's membership. Malformed bytes yield false and never throw. */
+/**
+ * Resolves to true if `claim.certificate` is a receipt, signed in `claim.epoch`, for a write of `claim.value` that took
+ * effect. Malformed bytes yield false and never throw.
+ *
+ * @param attests Whether the signers include an honest member. By default, they need more than a third of the weight.
+ */
+export async function tookEffect(claim: DecisionClaim, attests?: ProofRules['attests']): Promise<boolean> {
+  assertOptions('isDecided', claim, CLAIM);
+  const members = new WeightTable(claim.members);
+  const receipt = decodeReceipt(claim.certificate);
+  if (receipt?.applied.tookEffect !== true || hashKey(receipt.applied.digest) !== hashKey(sha256(claim.value)))
+    return false;
+  const [root, attestation] = [rootOf(sha256, receipt), decodeAttestation(receipt.attestation)];
+  if (root === null || attestation?.epoch !== claim.epoch) return false;
+  const { record, signatures } = attestation;
+  if (record.members.length !== members.size || !record.members.every(({ id }) => members.has(id))) return false;
+  const signers = [...new Set(signatures.map(({ member }) => member))];
+  if (!signers.every((id) => members.has(id)) || !(attests?.(signers, members) ?? members.hasOneThird(signers)))
+    return false;
+  const statement = statementOf('receipt', attestation, root);
+  for (const { member, ed25519 } of signatures)
+    if (!booleanFrom('verify', await claim.verify(member, statement, ed25519))) return false;
+  return true;
+}
+
+/**
+ * Verifies a certificate that proves only order, using the epoch's membership. The value may have had no effect.
+ * A receipt for which `tookEffect` holds passes too. Malformed bytes yield false and never throw.
+ */
 export async function isProven(rules: ProofRules, claim: DecisionClaim): Promise<boolean> {
   assertOptions('isProven', rules, PROOF_RULES);
   assertOptions('isDecided', claim, CLAIM);
   const { epoch, certificate, value } = claim;
+  if (decodeReceipt(certificate) !== null) return tookEffect(claim, rules.attests);
   const verify: DecisionClaim['verify'] = async (...signed) => booleanFrom('verify', await claim.verify(...signed));
   const members = new WeightTable(claim.members);
   const attestations = readAttestations(certificate, members);
@@ -100,7 +131,7 @@ export async function isProven(rules: ProofRules, claim: DecisionClaim): Promise
   const [session, sequence] = [reader.varint(), reader.varint()];
   const path = reader.list(MAX_DEPTH, (r) => r.raw(32));
   if (!reader.done()) return false;
-  const root = rootFrom(operationLeaf({ kind: 'append', session, sequence, value }), place, count, path);
+  const root = rootFrom(sha256, operationLeaf({ kind: 'append', session, sequence, value }), { place, count, path });
   const read = root === null ? null : rules.read(proof, members);
   if (root === null || read === null) return false;
   const id = hashKey(computeBatchId({ origin, incarnation, number }, count, root));

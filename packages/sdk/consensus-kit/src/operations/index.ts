@@ -17,7 +17,7 @@ export {
   type Operation,
   type OperationKind,
 } from './signed-batch.ts';
-export { certifierOf, isProven, type DecisionClaim, type ProofRules } from './decision-certificate.ts';
+export { certifierOf, isProven, tookEffect, type DecisionClaim, type ProofRules } from './decision-certificate.ts';
 export { SignedBatchPool } from './signed-batch-pool.ts';
 export { QuorumReads, type QuorumReadsOptions, type ReadingReplica, type ReadProgress } from './quorum-reads.ts';
 export { describeReadMessage, readReadMessage, writeReadMessage, type ReadMessage } from './read-messages.ts';

@@ -1,9 +1,10 @@
 import { concatBytes } from '@hypersync/base';
 import { NO_SESSION_ID, type NodeId } from '@hypersync/interface';
+import { hashTree } from '@hypersync/interface/hash-tree';
 import { MAX_ID_BYTES, MAX_SIGNATURE, type Signed } from '../authenticator.ts';
 import { ByteReader, ByteWriter } from '../codec.ts';
+import { sha256 } from '../sha256.ts';
 import { hashKey, shortKey } from './hash-key.ts';
-import { rootOf } from './hash-tree.ts';
 
 /**
  * The kinds of operation in a log.
@@ -90,7 +91,7 @@ export function makeSignedBatch(
   writeBody(writer, { origin, incarnation, number, operations });
   const size = writer.length + signature.length + 2;
   const leaves = operations.map(operationLeaf);
-  const id = computeBatchId({ origin, incarnation, number }, operations.length, rootOf(leaves));
+  const id = computeBatchId({ origin, incarnation, number }, operations.length, hashTree(sha256, leaves).root);
   const batch = { origin, incarnation, number, operations, id, key: hashKey(id), size, signature };
   LEAVES.set(batch, concatBytes(leaves));
   return batch;
