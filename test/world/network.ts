@@ -295,7 +295,7 @@ export class SimulatedNetwork {
       callee.handlers.unexpected?.({ id, address, listedIn: caller.peer.listedIn ?? 0, clusterId, isConnected });
     const link = callee.links.get(id);
     if (link === undefined)
-      return `${codes.peerNotAMember}: ${describeNonMember(callee.self, id, callee.epoch, callee.clusterId)}`;
+      return `${codes.peerNotAMember}: ${describeNonMember(callee.self, id, callee.epoch, callee.clusterId, callee.handlers.expulsionOf?.(id))}`;
     if (dials(caller)) this.#join(caller, link);
     else if (link.outgoing === null) {
       // The named address takes turns with the known one.

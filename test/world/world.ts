@@ -22,6 +22,7 @@ import { withGovernance } from '../../packages/runtime/host/src/governance/reque
 import type { IdentitySettings } from '../../packages/runtime/host/src/lifecycle/settings.ts';
 import { requiredAuthorizers } from '../../packages/runtime/host/src/migration/compatibility.ts';
 import type { Migration, MigrationTarget } from '../../packages/runtime/host/src/migration/coordinator.ts';
+import { admission } from '../../packages/runtime/host/src/node/bootstrap.ts';
 import { Node } from '../../packages/runtime/host/src/node/node.ts';
 import { requireFeatureSupport } from '../../packages/runtime/host/src/node/plugin-support.ts';
 import { Raise } from '../../packages/runtime/host/src/old-epochs/raise.ts';
@@ -89,6 +90,8 @@ export interface WorldOptions extends Partial<Conditions>, Tuning {
   readonly reporting?: true;
   /** Makes the nodes found their cluster and rejoin it, as networked nodes do. By default, they have cluster files. */
   readonly identity?: Partial<Omit<IdentitySettings, 'clusterFile'>> & { readonly hasFiles?: boolean };
+  /** Makes the nodes check the sizes and keys of epochs, as networked nodes do. */
+  readonly checksLimits?: true;
   /** The founders that are not running at first. `join` starts them. */
   readonly late?: readonly NodeId[];
   /** Wraps the mechanism on the nodes that are Byzantine. */
@@ -419,7 +422,7 @@ export class World {
         joins: file.joins,
         ...(this.#options.identity && { identity: this.#identityOf(host, nodeRun) }),
         plugin: (wanted) => installed.host.plugin(wanted),
-        admit: (next) => requireFeatureSupport(installed.host, next),
+        admit: this.#options.checksLimits ? admission(installed.host) : (next) => requireFeatureSupport(installed.host, next),
         openRealm: (plugin) => openRealm(simulation, installed.plugins.get(plugin.id)!, faulty?.[name]),
         storage: await directory.open(nodeRun),
         addressOf: this.#options.addressOf ?? (() => ''),

@@ -53,7 +53,8 @@ function requireResources({ host, nodeOrNull }: ApiContext, id: string, members:
         details: { nodes, minNodes, maxNodes: entry.profile.maxNodes },
       },
     );
-  checkNodes(nodes ?? present, entry, host.limits);
+  const keepsSize = node?.isMember === true && node.epoch.mechanism === id && (nodes ?? present) >= present;
+  checkNodes(nodes ?? present, entry, host.limits, keepsSize ? 'present' : 'work');
 }
 
 function replacementHint(present: readonly Named[], staying: readonly Named[]): string {

@@ -304,8 +304,8 @@ async function start(
   const isFounding = latest === null && identity.clusterFile.found === null;
   const first = latest?.genesis ?? firstEpoch({ ...options, machine }, isFounding && options.joins !== true);
   const { epoch, ledger } = first;
-  // `admit` skips the minimum size of a cluster if it gets null, which stands for an epoch that has already started.
-  admit(isJoining ? aloneIn(epoch, self) : epoch, isFounding && !isJoining ? epoch.members.length : null);
+  const founding = { mostMembersSoFar: epoch.members.length, needsMinimum: true };
+  admit(isJoining ? aloneIn(epoch, self) : epoch, isFounding && !isJoining ? founding : null);
   const claimsLater = isApplication && latest !== null && mayChangeMachine(epoch, storage);
   if (!claimsLater) await claimForMachine(options.dataDir, machine, { isNew: latest === null });
   const opened = new DisposableStack();

@@ -6,8 +6,9 @@ export type {
   Transport,
   TransportHandlers,
   UnexpectedCall,
+  Expulsion,
 } from './peer/transport.ts';
-export { parseNonMember } from './peer/non-member.ts';
+export { parseExpulsion, parseNonMember } from './peer/non-member.ts';
 export { NOT_CONNECTED_YET } from './peer/transport.ts';
 export { MemoryNetwork } from './peer/memory-network.ts';
 export { openTransport, type GrpcTransport, type TransportOptions } from './peer/open-transport.ts';

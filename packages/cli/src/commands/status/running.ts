@@ -48,7 +48,7 @@ export interface Running extends ReportedFields {
   readonly reason: Unreadiness | null;
   readonly members: readonly RunningMember[];
   readonly fault: string | null;
-  /** What to do about a fault of the stored data; otherwise null. */
+  /** What to do about a fault of the stored data, or an expulsion; otherwise null. */
   readonly remedy: string | null;
   readonly quarantined: readonly Quarantine[];
   /** The members whose licenses need attention. */

@@ -1,7 +1,8 @@
 /** @file The `excluded` file of a data directory, which keeps a node out of service across restarts. */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { count, decode, encode, oneOf, record } from '@hypersync/base/shape';
+import { count, decode, encode, nullable, oneOf, optional, record, textUpTo } from '@hypersync/base/shape';
+import type { Expulsion } from '@hypersync/network';
 import { writeDurably } from '@hypersync/storage';
 import { readExpendable } from './guarded-file.ts';
 
@@ -16,12 +17,15 @@ export interface StoredExclusion {
   readonly kind: 'removed' | 'refused' | 'superseded' | 'outdated';
   /** The exclusion ends when the node enters a later epoch than this. */
   readonly epoch: number;
+  /** Present if a conviction is the reason for the removal. */
+  readonly expulsion?: Expulsion;
 }
 
 const FILE = 'excluded';
 const isExclusion = record<StoredExclusion>({
   kind: oneOf('removed', 'refused', 'superseded', 'outdated'),
   epoch: count,
+  expulsion: optional(record<Expulsion>({ offence: textUpTo(64), epoch: count, requiredStake: nullable(count) })),
 });
 
 /**

@@ -7,10 +7,11 @@ import { parseNonMember } from '@hypersync/network';
 import type { Genesis } from '../epoch/epoch.ts';
 import { EPOCH_JUMP } from '../epoch/identity.ts';
 import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
-import { exclusionError, presumedRemovedError, removedError } from './errors.ts';
+import { expulsionOf } from '../governance/expulsion.ts';
+import { exclusionError, expelledError, presumedRemovedError, removedError } from './errors.ts';
 import { connectedOf, expectedOf, isCredible, isForeign, isObjection } from './knowledge.ts';
 import { peerOf, peersWhere, reportersOf, updatePeer } from './peer.ts';
-import { isRefusal, isRefusedBy, isRefusedByLaterEpoch } from './refusals.ts';
+import { confirmedExpulsionOf, isRefusal, isRefusedBy, isRefusedByLaterEpoch } from './refusals.ts';
 import { withdraw } from './rejoining.ts';
 import {
   basePhase,
@@ -39,8 +40,12 @@ export function leave(node: Draft, genesis: Genesis): void {
   const { epoch, phase, setup } = node;
   if (epoch === null || (phase.kind === 'excluded' && phase.cause === 'removed')) return;
   const { number } = epoch.record;
-  updateMemory(node, { exclusion: { kind: 'removed', epoch: number } });
-  moveTo(node, { kind: 'leaving', error: removedError(setup.self, number, genesis), from: phase });
+  const latest = expulsionOf(genesis, setup.self);
+  // The node has been a member again since an earlier conviction.
+  const expulsion = latest !== null && latest.epoch >= number ? latest : null;
+  updateMemory(node, { exclusion: { kind: 'removed', epoch: number, ...(expulsion && { expulsion }) } });
+  const error = expulsion === null ? removedError(setup.self, genesis.epoch.number) : expelledError(node, expulsion);
+  moveTo(node, { kind: 'leaving', error, from: phase });
 }
 
 /**
@@ -69,8 +74,10 @@ export function judgeRefusals(node: Draft): void {
   if (due.length === 0 || epoch === null) return;
 
   if (isRefusedByLaterEpoch(node)) {
-    updateMemory(node, { exclusion: { kind: 'refused', epoch: epoch.record.number } });
-    exclude(node, 'refused', presumedRemovedError(setup.self));
+    const expulsion = confirmedExpulsionOf(node);
+    const exclusion = { kind: 'refused', epoch: epoch.record.number, ...(expulsion && { expulsion }) } as const;
+    updateMemory(node, { exclusion });
+    exclude(node, 'refused', exclusionError(node, exclusion));
   } else if (connectedOf(node).length === 0 && isRefusedBy(node, facts.links))
     exclude(node, 'presumed', presumedRemovedError(setup.self));
 }
@@ -102,8 +109,9 @@ export function checkForOlderCluster(node: Draft): void {
     updateIdentity(node, { clusterId: null });
     return withdraw(node);
   }
-  updateMemory(node, { exclusion: { kind: 'superseded', epoch: record.number } });
-  exclude(node, 'superseded', exclusionError(node.setup.self, 'superseded'));
+  const exclusion = { kind: 'superseded', epoch: record.number } as const;
+  updateMemory(node, { exclusion });
+  exclude(node, 'superseded', exclusionError(node, exclusion));
 }
 
 /**

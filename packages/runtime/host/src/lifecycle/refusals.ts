@@ -1,6 +1,6 @@
 /** @file What it means when peers refuse a node's calls because they do not list it as a member. */
 import { codes } from '@hypersync/base';
-import { parseNonMember } from '@hypersync/network';
+import { parseExpulsion, parseNonMember, type Expulsion } from '@hypersync/network';
 import { includesHonestMember } from '../epoch/fault-model.ts';
 import { refusalCodeOf } from '../primitives/link-problems.ts';
 import { clusterIdOf, knownClusterOf, lastEpochOf } from './knowledge.ts';
@@ -33,4 +33,14 @@ export function isRefusedByLaterEpoch(node: Lifecycle, links = node.facts.links)
 export function isRefusedBy(node: Lifecycle, links: readonly Link[]): boolean {
   const refusing = links.filter((link) => isRefusal(node, link)).map(({ id }) => id);
   return refusing.length > 0 && includesHonestMember(knownClusterOf(node), ({ id }) => refusing.includes(id));
+}
+
+/** Returns the conviction in this node's last epoch or a later one that a credible set of refusals names, or null. */
+export function confirmedExpulsionOf(node: Lifecycle): Expulsion | null {
+  const groups = Map.groupBy(node.facts.links, (link) => JSON.stringify(parseExpulsion(link)));
+  for (const links of groups.values()) {
+    const expulsion = parseExpulsion(links[0]!);
+    if (expulsion !== null && expulsion.epoch >= lastEpochOf(node) && isRefusedBy(node, links)) return expulsion;
+  }
+  return null;
 }

@@ -73,6 +73,8 @@ export const TRANSITIONS: Readonly<Record<Phase['kind'], readonly Phase['kind'][
 /** What stays the same while the node's process runs. */
 export interface Setup {
   readonly self: NodeId;
+  /** Where the peers reach the node, as far as its configuration tells. */
+  readonly address?: string | undefined;
   /** Distinguishes this process from others with the same name. */
   readonly process: string;
   /** The first epoch according to the configuration. */

@@ -149,7 +149,7 @@ function choosePhase(node: Draft, { record, logEpoch }: LoadedEpoch, isResumed: 
   else if (isResumed && exclusion === null && isOldCopy(node, record)) moveTo(node, { kind: 'old-copy' });
   else moveTo(node, { kind: isUnfounded(node, record) ? 'founding' : 'voting' });
   if (exclusion !== null && exclusion.kind !== 'outdated')
-    exclude(node, exclusion.kind, exclusionError(node.setup.self, exclusion.kind));
+    exclude(node, exclusion.kind, exclusionError(node, exclusion));
 }
 
 function logRejoined(node: Draft, before: Epoch | null, epoch: Epoch): void {

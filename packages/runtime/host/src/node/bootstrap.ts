@@ -39,13 +39,12 @@ export interface BootstrapOptions {
  * and has the public keys that it needs.
  */
 export function admission(host: Host): NodeDeps['admit'] {
-  return (epoch, mostMembersSoFar) => {
+  return (epoch, change) => {
     const { mechanism, members } = epoch;
     const plugin = host.plugin(mechanism);
     requireFeatureSupport(host, epoch);
-    const hasStarted = mostMembersSoFar === null;
-    if (!hasStarted && members.length > mostMembersSoFar) checkGrowth(host.limits, systemTime.wall().at / 1000);
-    checkNodes(members.length, plugin.entry, host.limits, hasStarted ? 'present' : 'work');
+    if (change !== null && members.length > change.mostMembersSoFar) checkGrowth(host.limits, systemTime.wall().at / 1000);
+    checkNodes(members.length, plugin.entry, host.limits, change?.needsMinimum === true ? 'work' : 'present');
     const keyless = members.filter(({ publicKey }) => publicKey === '').map(({ id }) => id);
     requirePublicKeys(plugin.descriptor, keyless);
   };

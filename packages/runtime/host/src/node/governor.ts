@@ -116,7 +116,10 @@ export class Governor {
     round.isBusy = true;
     // After a failure, a later tick tries again.
     void this.#endEpochIfDue(round)
-      .catch(this.#onStepFailed)
+      .catch((thrown: unknown) => {
+        // A node that has been expelled meanwhile has reported that itself.
+        if (this.#node.ended === null) this.#onStepFailed(thrown);
+      })
       .finally(() => (round.isBusy = false));
   }
 

@@ -41,7 +41,7 @@ export interface NodeReport {
   readonly leader: NodeId | null;
   /** The mechanism's status; null while it is not running. */
   readonly status: Status | null;
-  /** Why the mechanism is not running, or null if it is. For damaged data, `hint` gives the steps to take. */
+  /** Why the mechanism is not running, or null if it is. For damaged data or an expulsion, `hint` gives the steps to take. */
   readonly fault: { readonly code: string; readonly message: string; readonly hint?: string } | null;
   /** Under total order, the number of this epoch's decisions applied to the state machine. */
   readonly applied: number;
@@ -177,8 +177,9 @@ export function setupOf({ member, epoch, descriptor }: Node): {
   return { settings, format: formatOf(epoch), newestFormat: formatsOf(descriptor).max };
 }
 
-function describeFault({ code, message, hint }: HyperSyncError): NodeReport['fault'] {
-  return code === codes.storageCorrupt ? { code, message, hint } : { code, message };
+/** The hint is included where it has steps that only the node knows: after damage, and after an expulsion. */
+function describeFault({ code, message, hint, details }: HyperSyncError): NodeReport['fault'] {
+  return code === codes.storageCorrupt || 'offence' in details ? { code, message, hint } : { code, message };
 }
 
 function withCondition(peer: PeerState, { state, problem }: MemberHealth): PeerState {

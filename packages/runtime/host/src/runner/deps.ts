@@ -23,6 +23,16 @@ import type { Time } from '../primitives/time.ts';
 import type { RetryPolicy } from '../requests/retry.ts';
 import type { Traces } from '../telemetry/traces.ts';
 
+/** How an epoch that has not started yet relates to the sizes that the cluster has had. */
+interface SizeChange {
+  readonly mostMembersSoFar: number;
+  /**
+   * Whether the epoch must have the mechanism's minimum size. An expulsion can leave fewer members, and such a cluster
+   * must still be able to change, and to grow back.
+   */
+  readonly needsMinimum: boolean;
+}
+
 /** The dependencies and settings of a node. */
 export interface NodeDeps {
   readonly self: NodeId;
@@ -36,9 +46,9 @@ export interface NodeDeps {
   /**
    * Throws if this installation may not take part in the epoch.
    *
-   * @param from The most members that the cluster has had; null if the epoch has already started.
+   * @param change Null if the epoch has already started.
    */
-  readonly admit: (epoch: Epoch, from: number | null) => void;
+  readonly admit: (epoch: Epoch, change: SizeChange | null) => void;
   /**
    * Throws if the installed plugin cannot run the epoch among other versions of it. `admit` includes this check, but
    * does not apply to an epoch that the node reaches through its own log.

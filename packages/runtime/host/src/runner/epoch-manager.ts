@@ -11,6 +11,7 @@ import type { EpochMember } from '../member/epoch-member.ts';
 import { canContinueWith } from '../epoch/lineage.ts';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
 import type { Condition } from '../health/health.ts';
+import { expulsionOf } from '../governance/expulsion.ts';
 import { HealthMonitor } from '../health/health-monitor.ts';
 import { isFoundedWith, isUncommitted } from '../lifecycle/adopting.ts';
 import {
@@ -155,6 +156,7 @@ export class EpochManager {
       },
       changed: (peer) => this.#onPeer(peer),
       unexpected: (call) => this.#runner.dispatch({ kind: 'called', call }),
+      expulsionOf: (id) => this.#member && expulsionOf(this.#member.genesis, id),
       ...this.links.createHandlers(() => this.#member?.genesis.epoch),
       greeting: () => this.#runner.handshake,
     };

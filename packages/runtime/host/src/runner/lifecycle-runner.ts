@@ -55,8 +55,9 @@ export class LifecycleRunner {
     const process = identity === null ? '' : toHex(random.bytes(16));
     const descriptorOf = (mechanism: string): EpochMember['descriptor'] => plugin(mechanism).descriptor;
     const defaultsOf = (mechanism: string): PlainConfig => plainConfig(plugin(mechanism).entry.config);
+    const [address, configured] = [deps.addressOf(self) || deps.reporting?.address, bootstrap.epoch];
     this.#state = initialState(
-      { self, process, configured: bootstrap.epoch, configuredPeers, joins, identity, descriptorOf, defaultsOf },
+      { self, address, process, configured, configuredPeers, joins, identity, descriptorOf, defaultsOf },
       { identity: storage.storageIds.identity, cluster: identity?.clusterFile.found ?? null, exclusion: null },
       storage.storageIds.seen,
     );

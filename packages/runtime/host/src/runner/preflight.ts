@@ -31,7 +31,8 @@ export async function preflight(
   const plugin = pluginOf(epoch.mechanism);
   const { descriptor } = plugin;
   const next = successorOf(epoch, descriptor);
-  admit(epoch, largestSize(current?.genesis ?? { epoch }));
+  const mostMembersSoFar = largestSize(current?.genesis ?? { epoch });
+  admit(epoch, { mostMembersSoFar, needsMinimum: current !== null && needsMinimum(current.genesis.epoch, epoch) });
   requireApplication(applicationOf(epoch, machine), machine);
   if (current !== null && current.descriptor.id !== plugin.id) requireKnownSettings(plugin, epoch);
   const method = current?.kind.methodNeededFor(next.kind) ?? null;
@@ -52,6 +53,15 @@ export async function preflight(
   const keepsLog = current !== null && canContinueWith(current, epoch);
   await preloader.preload(plugin, epoch, { keepsLog, current: current?.genesis.epoch });
   if (entries !== null) await preloader.requireImport(plugin, epoch, entries);
+}
+
+/**
+ * Whether a change shrinks the cluster or takes another mechanism. A node that has missed epochs cannot tell, and leaves
+ * the check to the present members.
+ */
+function needsMinimum(current: Epoch, next: Epoch): boolean {
+  if (next.number !== current.number + 1) return false;
+  return next.mechanism !== current.mechanism || next.members.length < current.members.length;
 }
 
 /**

@@ -60,13 +60,10 @@ it('below feature version 4, a peer counts toward the quorum only once it has sh
   expect([conditionOf(node.state, 'b'), conditionOf(node.state, 'c')?.state]).toEqual([null, 'failed']);
 });
 
-it('a removal is an error if it is only presumed, or follows a conviction in the last epoch of the node', () => {
+it('a removal is an error if it is only presumed', () => {
   const levelOf = (error: HyperSyncError): string => describeEvent({ type: 'node-failed', node: 'e', error }).level;
-  const convictions = [{ member: 'e', offence: 'double-vote', publicKey: '', epoch: 2, index: 7 }];
-  const genesis = { epoch: epochOf(5, 'abcd'), transferred: { kind: 'nothing' }, convictions } as const;
   expect(levelOf(presumedRemovedError('e'))).toBe('error');
-  expect(levelOf(removedError('e', 2, genesis))).toBe('error');
-  expect(levelOf(removedError('e', 4, genesis))).toBe('info');
+  expect(levelOf(removedError('e', 5))).toBe('info');
 });
 
 describe('a member of a rebuilt cluster that meets a member of the former one', () => {

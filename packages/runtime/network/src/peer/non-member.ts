@@ -4,12 +4,31 @@
  */
 import { codes } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import type { PeerState } from './transport.ts';
+import type { Expulsion, PeerState } from './transport.ts';
 
 /** Returns the text of the refusal. */
-export function describeNonMember(refuser: NodeId, refused: NodeId, epoch?: number, clusterId?: string): string {
+export function describeNonMember(
+  refuser: NodeId,
+  refused: NodeId,
+  epoch?: number,
+  clusterId?: string,
+  expulsion?: Expulsion | null,
+): string {
   const where = `${epoch === undefined ? '' : ` of epoch ${epoch}`}${clusterId === undefined ? '' : ` in cluster ${clusterId}`}`;
-  return `node "${refuser}" does not list node "${refused}" as a member${where}`;
+  return `node "${refuser}" does not list node "${refused}" as a member${where}${expulsion == null ? '' : describeExpulsion(expulsion)}`;
+}
+
+function describeExpulsion({ offence, epoch, requiredStake }: Expulsion): string {
+  const stake = requiredStake === null ? '' : ` and needs a stake of ${requiredStake}`;
+  return `; it was convicted of ${offence} in epoch ${epoch}${stake}`;
+}
+
+/** Returns the conviction that a peer's refusal names, or null if it names none. */
+export function parseExpulsion({ problem }: Pick<PeerState, 'problem'>): Expulsion | null {
+  const pattern = /; it was convicted of ([\w-]{1,64}) in epoch (\d{1,15})(?: and needs a stake of (\d{1,15}))?/;
+  const [, offence, epoch, stake] = pattern.exec(problem ?? '') ?? [];
+  if (offence === undefined) return null;
+  return { offence, epoch: Number(epoch), requiredStake: stake === undefined ? null : Number(stake) };
 }
 
 /**

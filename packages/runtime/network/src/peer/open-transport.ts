@@ -466,7 +466,7 @@ class MemberTransport implements GrpcTransport {
   }
 
   #describeNonMember(id: NodeId): string {
-    return describeNonMember(this.self, id, this.#epoch, this.#clusterId);
+    return describeNonMember(this.self, id, this.#epoch, this.#clusterId, this.#context.handlers.expulsionOf?.(id));
   }
 
   /**

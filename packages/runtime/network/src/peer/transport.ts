@@ -31,6 +31,16 @@ export interface UnexpectedCall {
   readonly isConnected: boolean;
 }
 
+/** Why a former member has lost its seat, and what it needs in order to return. */
+export interface Expulsion {
+  /** The name of the proven misbehavior: up to 64 letters, digits, hyphens and underscores. */
+  readonly offence: string;
+  /** The epoch in which the node was convicted. */
+  readonly epoch: number;
+  /** The amount to which its stake must be raised; null if it has enough, or needs none. */
+  readonly requiredStake: number | null;
+}
+
 /** Callbacks of a transport. They run on the transport's thread and, except for `greeting`, never inside `send`. */
 export interface TransportHandlers {
   /**
@@ -49,6 +59,8 @@ export interface TransportHandlers {
   changed(peer: PeerState): void;
   /** Called before an unknown node is refused. The handler can prevent the refusal by making the node a peer. */
   unexpected?(call: UnexpectedCall): void;
+  /** Returns why a non-member was expelled, or null if it was not. The refusal of its calls tells it. */
+  expulsionOf?(id: NodeId): Expulsion | null;
   /**
    * Returns the handshake message, which a peer must receive before anything else. Called inside `send`. It is sent
    * before the first message on each lane of each connection, and again whenever a different object is returned. If it

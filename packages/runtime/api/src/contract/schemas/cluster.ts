@@ -190,7 +190,7 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
     {
       code: text('Error code, of the form HS-nnnn.'),
       message: text('Error message.'),
-      hint: text('For damaged data, the steps to take.'),
+      hint: text('For damaged data or an expulsion, the steps to take.'),
     },
     ['hint'],
   ),
