@@ -7,6 +7,7 @@ import { codes, type Random } from '@hypersync/base';
 import { SUSPECT_PHI, type Lane, type NodeId } from '@hypersync/interface';
 import { NOT_CONNECTED_YET } from '@hypersync/network';
 import type { HandshakeMessage, PeerAddress, PeerState, Transport, TransportHandlers } from '@hypersync/network';
+import { describeDuplicate, type Duplicate } from '../../packages/runtime/network/src/peer/duplicate.ts';
 import { describeNonMember } from '../../packages/runtime/network/src/peer/non-member.ts';
 import { retryDelay } from '../../packages/runtime/network/src/primitives/backoff.ts';
 import type { Simulation } from './simulation.ts';
@@ -17,6 +18,7 @@ const TIMEOUT_MS = 10_000;
 /** How long a call waits for a host that does not answer, and the least delay of a request to dial back. */
 const CALL_MS = 5000;
 const DIAL_BACK_MS = 250;
+const HEARTBEAT_MS = 1000;
 const TIMED_OUT = 'the connection timed out';
 
 /** What is wrong with the path from one host to another: it resets connections, drops packets or delays them. */
@@ -49,6 +51,8 @@ interface Link {
   connectedAt: number;
   /** Counts the plans to call the peer. Only the latest is carried out. */
   plans: number;
+  /** When each process that has been refused as a duplicate first called. */
+  readonly refusedAt: Map<End, number>;
 }
 
 /** The transport of one process. */
@@ -290,12 +294,16 @@ export class SimulatedNetwork {
   #answer(callee: End, caller: Link): string | null {
     const { self: id, host: address, clusterId = null } = caller.end;
     const known = callee.links.get(id);
-    const isConnected = !dials(caller) && known?.outgoing != null;
-    if (isConnected || known === undefined)
-      callee.handlers.unexpected?.({ id, address, listedIn: caller.peer.listedIn ?? 0, clusterId, isConnected });
+    const duplicate = known === undefined ? null : this.#checkCaller(known, caller.end);
+    const isDuplicate = duplicate === 'proven';
+    if (isDuplicate || known === undefined)
+      callee.handlers.unexpected?.({ id, address, listedIn: caller.peer.listedIn ?? 0, clusterId, isDuplicate });
     const link = callee.links.get(id);
     if (link === undefined)
       return `${codes.peerNotAMember}: ${describeNonMember(callee.self, id, callee.epoch, callee.clusterId, callee.handlers.expulsionOf?.(id))}`;
+    if (duplicate !== null) return `${codes.duplicateProcess}: ${describeDuplicate(callee.self, id, duplicate)}`;
+    if (link.incoming !== null && link.incoming.from.end !== caller.end)
+      this.#lose(link.incoming, 'the peer has restarted');
     if (dials(caller)) this.#join(caller, link);
     else if (link.outgoing === null) {
       // The named address takes turns with the known one.
@@ -303,6 +311,17 @@ export class SimulatedNetwork {
       this.#planCall(link, 0);
     }
     return null;
+  }
+
+  /** Returns null unless another process than the caller holds the link, and keeps it. */
+  #checkCaller(link: Link, caller: End): Duplicate | null {
+    const { incoming, outgoing, end, refusedAt } = link;
+    if (incoming === null || incoming.from.end === caller || link.isSuspected) return null;
+    if (caller.handlers.votes?.(caller.self) === true && end.handlers.votes?.(caller.self) === false) return null;
+    const now = this.#simulation.ms;
+    const isDue = now - refusedAt.getOrInsert(caller, now) >= HEARTBEAT_MS;
+    const answers = this.#isCurrent(incoming.from) && incoming.silentSince === null && outgoing?.silentSince === null;
+    return isDue && answers ? 'proven' : 'unproven';
   }
 
   #join(caller: Link, callee: Link): void {
@@ -331,7 +350,8 @@ const dials = ({ end, peer }: Link): boolean => end.self < peer.id;
 
 function newLink(end: End, peer: PeerAddress): Link {
   const connection = { movedTo: null, outgoing: null, incoming: null, connectedAt: 0, problem: NOT_CONNECTED_YET };
-  return { end, peer, ...connection, isHeard: false, isSuspected: false, dropped: 0, attempts: 0, plans: 0 };
+  const counts = { dropped: 0, attempts: 0, plans: 0 };
+  return { end, peer, ...connection, ...counts, isHeard: false, isSuspected: false, refusedAt: new Map() };
 }
 
 function stateOf({ peer, outgoing, isHeard, isSuspected, dropped, problem }: Link): PeerState {

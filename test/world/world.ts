@@ -422,7 +422,9 @@ export class World {
         joins: file.joins,
         ...(this.#options.identity && { identity: this.#identityOf(host, nodeRun) }),
         plugin: (wanted) => installed.host.plugin(wanted),
-        admit: this.#options.checksLimits ? admission(installed.host) : (next) => requireFeatureSupport(installed.host, next),
+        admit: this.#options.checksLimits
+          ? admission(installed.host)
+          : (next) => requireFeatureSupport(installed.host, next),
         openRealm: (plugin) => openRealm(simulation, installed.plugins.get(plugin.id)!, faulty?.[name]),
         storage: await directory.open(nodeRun),
         addressOf: this.#options.addressOf ?? (() => ''),

@@ -281,7 +281,7 @@ export class Cluster {
     const [from, to] = [caller.host.name, called.host.name];
     const record = caller.host.node.epoch?.record;
     const listedIn = record !== undefined && isMemberOf(record, to) ? record.number : 0;
-    const call = { id: from, address: '', listedIn, clusterId: clusterIdOf(caller.host.node), isConnected: false };
+    const call = { id: from, address: '', listedIn, clusterId: clusterIdOf(caller.host.node), isDuplicate: false };
     let callee = called;
     if (!lists(callee, caller))
       callee = this.#change(callee, JSON.stringify(call), (host) => apply(host, { kind: 'called', call }));

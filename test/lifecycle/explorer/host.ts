@@ -101,7 +101,7 @@ export function meetForeigner(before: Host): Host {
   const members = [...setup.configured.members, { ...setup.configured.members[0]!, id: 'z' }];
   foreigner.disk = { ...blankDisk(foreigner), latest: { ...setup.configured, ...FOREIGN, members } };
   const messages = messagesFor(setLink(start(foreigner, setup), before.name, null), before.name);
-  const call = { id: 'z', address: '', listedIn: FOREIGN.number, clusterId: FOREIGN.clusterId, isConnected: false };
+  const call = { id: 'z', address: '', listedIn: FOREIGN.number, clusterId: FOREIGN.clusterId, isDuplicate: false };
   const host = setLink(apply(before, { kind: 'called', call }), 'z', null);
   return apply(host, ...messages.map((message) => ({ kind: 'message', from: 'z', message }) as const));
 }

@@ -8,6 +8,7 @@ export type {
   UnexpectedCall,
   Expulsion,
 } from './peer/transport.ts';
+export { parseDuplicate } from './peer/duplicate.ts';
 export { parseExpulsion, parseNonMember } from './peer/non-member.ts';
 export { NOT_CONNECTED_YET } from './peer/transport.ts';
 export { MemoryNetwork } from './peer/memory-network.ts';

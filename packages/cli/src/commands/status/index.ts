@@ -121,7 +121,9 @@ function problemOf(running: Running): HyperSyncError | null {
   if (reason === null) return null;
   if (reason.kind === 'removed')
     return new HyperSyncError(codes.nodeNotRunning, reason.message, {
-      hint: running.remedy ?? `Point the clients of this node at a current member. If it has missed its removal, it may have writes that the cluster lacks, so copy its data directory. To destroy its data, ${steps().retire}.`,
+      hint:
+        running.remedy ??
+        `Point the clients of this node at a current member. If it has missed its removal, it may have writes that the cluster lacks, so copy its data directory. To destroy its data, ${steps().retire}.`,
     });
   if (running.identity?.waiting != null)
     return new HyperSyncError(codes.nodeNotReady, running.identity.waiting, {

@@ -207,7 +207,7 @@ export const ALARM_KINDS = ['foreign-cluster', 'duplicate-member', 'unproven-epo
 
 /**
  * A peer belongs to another cluster with the same names, two processes run under its name, or it claims a later epoch
- * that too few known members confirm.
+ * that too few known members confirm. A process that is itself the duplicate names its own node as the peer.
  */
 export interface IdentityAlarm {
   readonly kind: (typeof ALARM_KINDS)[number];

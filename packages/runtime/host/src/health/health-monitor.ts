@@ -44,7 +44,7 @@ export interface MonitoredNode {
 
 export interface MonitorDeps
   extends
-    Pick<ProgressDeps, 'self' | 'onPeerOutdated' | 'onOutdated' | 'onArrivalChanged'>,
+    Pick<ProgressDeps, 'self' | 'isVoter' | 'onPeerOutdated' | 'onOutdated' | 'onArrivalChanged'>,
     Pick<ExchangeDeps, 'now' | 'send'>,
     Pick<SelfCheckDeps, 'emit' | 'isCongested' | 'onAbsenceChanged'> {
   readonly node: MonitoredNode;

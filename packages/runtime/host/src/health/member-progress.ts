@@ -38,6 +38,8 @@ export interface ProgressDeps {
   readonly exchange: StatusExchange;
   readonly send: (to: NodeId, notice: OutdatedNotice) => void;
   readonly reachOf: (peer: NodeId) => Reach;
+  /** Whether a peer's connected process votes. */
+  readonly isVoter: (peer: NodeId) => boolean;
   readonly storageIds: StorageIds;
   /** Null if the node sends no reports, so that it could never find that it has caught up. */
   readonly catchUpMarks: Pick<NodeStorage, 'isCatchingUp' | 'markCatchingUp'> | null;
@@ -241,6 +243,8 @@ export class MemberProgress {
     const { progress, starts } = this.#deps.exchange.of(peer);
     if (progress === undefined || progress.epoch !== this.#epoch?.number) return;
     if (!this.#epoch.model.members.some(({ id }) => id === peer)) return;
+    // The log of an idle copy says nothing about the member's, and its mark would make the member look outdated.
+    if (!this.#deps.isVoter(peer)) return;
     const wasOutdated = this.isOutdated(peer);
     this.#epoch.marks.observe(peer, progress, starts, isInOrder);
     if (!this.isOutdated(peer)) return;

@@ -9,6 +9,7 @@ import type { Condition } from '../health/health.ts';
 import { refusalCodeOf } from '../primitives/link-problems.ts';
 import type { TransferProgress } from '../transfer/progress.ts';
 import { hasMissedEpoch, isOwnCluster, laterGenesisOf } from './catching-up.ts';
+import { isProvenCopy, witnessesOfDuplicate } from './duplicates.ts';
 import { waitingError } from './errors.ts';
 import { isForeignRefusal, isRefusedByLaterEpoch } from './refusals.ts';
 import { hasSignsOfCluster } from './founding.ts';
@@ -31,7 +32,7 @@ import {
 } from './knowledge.ts';
 import { isVoter, peerOf, peersWhere, reportersOf } from './peer.ts';
 import { basePhase, votes, type Lifecycle, type Phase } from './state.ts';
-import { STEADY_MS } from './timeouts.ts';
+import { REFUSAL_MS, STEADY_MS } from './timeouts.ts';
 
 const COPY_FIRST = 'copy its data directory if you need writes that only it has';
 
@@ -112,8 +113,13 @@ export function explainWaiting(node: Lifecycle): string | null {
   if (basePhase(node).kind === 'old-copy') return explainOldCopy(node);
   if (statusOf(node) === 'founding') return explainFounder(node);
   if (!awaitsAdmission(node)) return null;
+  if (isProvenCopy(node)) return explainCopy(node);
   if (lastEpochOf(node) === 0 && reportersOf(node, (report) => isObjection(node, report)).length === 0) return null;
   return `Node "${self}" has lost its data, and waits to rejoin its cluster. ${nextStep(node)}`;
+}
+
+function explainCopy(node: Lifecycle): string {
+  return `Node "${node.setup.self}" is a duplicate, so it neither votes nor signs. Another process runs under its name, and holds the connections to ${witnessesOfDuplicate(node).join(', ')}. Stop this one, and delete its keys and data. If you stop the other one instead, the members readmit this one.`;
 }
 
 function explainReplaced({ setup, replacedIn }: Lifecycle): string {
@@ -268,11 +274,14 @@ function unprovenPeers(node: Lifecycle): readonly NodeId[] {
 
 /** Returns the peers that are not who they should be, or whose claims the node cannot verify. */
 export function alarmsOf(node: Lifecycle): readonly IdentityAlarm[] {
-  const { links } = node.facts;
+  const { links, now } = node.facts;
+  // A node that has restarted quickly is refused until its former process is suspected.
+  const isCopy = isProvenCopy(node) || now - (node.contestedSince ?? now) >= REFUSAL_MS;
+  const duplicated = [...(isCopy ? [node.setup.self] : []), ...peersWhere(node, (_, id) => isDuplicated(node, id))];
   const foreign = links.filter((link) => (link.connected ? isForeign(node, link.id) : isForeignRefusal(node, link)));
   return [
     ...foreign.map(({ id: peer }) => ({ kind: 'foreign-cluster', peer }) as const),
-    ...peersWhere(node, (_, id) => isDuplicated(node, id)).map((peer) => ({ kind: 'duplicate-member', peer }) as const),
+    ...duplicated.map((peer) => ({ kind: 'duplicate-member', peer }) as const),
     ...unprovenPeers(node).map((peer) => ({ kind: 'unproven-epoch', peer }) as const),
   ];
 }

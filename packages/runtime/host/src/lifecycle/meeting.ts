@@ -26,11 +26,6 @@ import { DUPLICATE_MS } from './timeouts.ts';
 
 const MAX_CALLERS = 64;
 const PROCESSES_KEPT = 8;
-/**
- * A peer asks to be dialed only while it is disconnected. So many requests during a connection must come from a second
- * process.
- */
-const DUPLICATE_CALLS = 4;
 
 /** The messages that a node accepts from a non-member. None of them asks for data or for a change. */
 const CALLER_MESSAGES: ReadonlySet<PeerMessage['t']> = new Set([
@@ -48,9 +43,9 @@ const CALLER_MESSAGES: ReadonlySet<PeerMessage['t']> = new Set([
  * Connects to a non-member that has called, if the caller knows a later epoch or another cluster. Any other caller has
  * been removed, and stays refused. Unless this node waits for admission, it also refuses every former member.
  */
-export function onCall(node: Draft, { id, address, listedIn, clusterId = null, isConnected }: UnexpectedCall): void {
+export function onCall(node: Draft, { id, address, listedIn, clusterId = null, isDuplicate }: UnexpectedCall): void {
   if (node.setup.identity === null) return;
-  if (isConnected) return countCall(node, id);
+  if (isDuplicate) return updatePeer(node, id, { duplicateUntil: node.facts.now + DUPLICATE_MS });
   const isAhead = listedIn > Math.max(1, announcedEpochOf(node));
   const hasOtherId = listedIn > 0 && clusterId !== null && clusterId !== clusterIdOf(node);
   if (!isAhead && !(hasOtherId && statusOf(node) === 'member')) return;
@@ -60,13 +55,6 @@ export function onCall(node: Draft, { id, address, listedIn, clusterId = null, i
   if (isRemoved || callersOf(node).length >= MAX_CALLERS) return;
   updatePeer(node, id, { callerAddress: address });
   node.effects.push({ kind: 'connect' });
-}
-
-function countCall(node: Draft, id: NodeId): void {
-  const { calls, hasReportedSinceCall } = peerOf(node, id);
-  if (!hasReportedSinceCall) return;
-  updatePeer(node, id, { calls: calls + 1, hasReportedSinceCall: false });
-  if (calls + 1 >= DUPLICATE_CALLS) updatePeer(node, id, { duplicateUntil: node.facts.now + DUPLICATE_MS });
 }
 
 /**
@@ -98,6 +86,13 @@ export function acceptsVotesOf(node: Lifecycle, id: NodeId): boolean {
   const { mismatch, introduction, callerAddress } = peerOf(node, id);
   const mayVote = introduction === null || isVoter(introduction);
   return mismatch === null && callerAddress === null && mayVote && !isForeign(node, id);
+}
+
+/** Whether this node serves as a member, or a peer's connected process has not said that it does not vote. */
+export function claimsSeat(node: Lifecycle, id: NodeId): boolean {
+  if (id === node.setup.self) return votes(node) && node.phase.kind !== 'excluded';
+  const { introduction } = peerOf(node, id);
+  return introduction === null || isVoter(introduction);
 }
 
 /** Returns the message that precedes all others, so that a peer knows whether to accept this node's votes. */
@@ -160,7 +155,7 @@ export function onLossReported(node: Draft, from: NodeId, epoch: number): void {
 /** Records a peer's report, and notices if two processes report under the peer's name. */
 export function recordReport(node: Draft, from: NodeId, report: IdentityReport): void {
   const { processes } = peerOf(node, from);
-  updatePeer(node, from, { report, hasReportedSinceCall: true });
+  updatePeer(node, from, { report });
   if (processes.at(-1) === report.process) return;
 
   updatePeer(node, from, { processes: [...processes, report.process].slice(-PROCESSES_KEPT) });

@@ -62,12 +62,6 @@ export interface Peer {
 
   /** The last processes that have reported under its name, oldest first. */
   readonly processes: readonly string[];
-  /**
-   * The peer's requests to be dialed since the connection last changed, and whether a report has followed the last
-   * request.
-   */
-  readonly calls: number;
-  readonly hasReportedSinceCall: boolean;
   /** Until when two processes count as running under its name. */
   readonly duplicateUntil: number;
 
@@ -94,8 +88,6 @@ const UNKNOWN: Peer = {
   refusedSince: null,
   refusalDueAt: null,
   processes: [],
-  calls: 0,
-  hasReportedSinceCall: false,
   duplicateUntil: NEVER,
   request: null,
   budget: { fullAt: NEVER, storageId: '' },

@@ -185,6 +185,8 @@ export interface Lifecycle {
   readonly replacedIn: number | null;
   /** Until when a restarted member may wait for its peers' epochs; null once it has stopped asking. */
   readonly asksUntil: number | null;
+  /** Since when the node sends no votes because a peer has refused it as a duplicate; otherwise null. */
+  readonly contestedSince: number | null;
   /** When a peer last connected. */
   readonly connectedAt: number;
   /** When each alarm last held, and when the present reason for waiting is due in the log. */
@@ -218,6 +220,7 @@ export function initialState(setup: Setup, memory: Memory, seen: SeenStorageIds)
     download: null,
     replacedIn: null,
     asksUntil: null,
+    contestedSince: null,
     connectedAt: Number.NEGATIVE_INFINITY,
     alarmsSeenAt: new Map(),
     waiting: { message: null, dueAt: 0 },

@@ -17,6 +17,7 @@ import {
   onAnnouncement,
   retryDownloadLater,
 } from './catching-up.ts';
+import { isProvenCopy, noteContest } from './duplicates.ts';
 import type { Effect } from './effects.ts';
 import { checkForOlderCluster, exclude, judgeRefusals, noteRefusal } from './exclusion.ts';
 import { advanceFounding } from './founding.ts';
@@ -30,7 +31,7 @@ import {
   onLossReported,
   recordReport,
 } from './meeting.ts';
-import { peerOf, updatePeer } from './peer.ts';
+import { peerOf } from './peer.ts';
 import { onVerified, readmitPeers } from './readmitting.ts';
 import { awaitAdmission, finishWithdrawal, inspectLog, withdraw } from './rejoining.ts';
 import {
@@ -145,6 +146,7 @@ function decide(node: Draft): void {
     phase = node.phase;
     advance(node);
   }
+  noteContest(node);
   finishAsking(node);
   if (mayChangeEpoch(node)) catchUp(node);
   readmitPeers(node);
@@ -163,6 +165,7 @@ function advance(node: Draft): void {
       break;
     case 'voting':
       if (isUnfounded(node, node.epoch!.record)) advanceFounding(node);
+      else if (isProvenCopy(node)) withdraw(node);
       else checkForOlderCluster(node);
       break;
     case 'awaiting-admission':
@@ -292,7 +295,6 @@ function onMessage(node: Draft, from: NodeId, message: LifecycleMessage): void {
 }
 
 function onLinkChanged(node: Draft, link: Link): void {
-  updatePeer(node, link.id, { calls: 0 });
   noteRefusal(node, link);
   if (!link.connected) return onDisconnected(node, link.id);
   node.connectedAt = node.facts.now;

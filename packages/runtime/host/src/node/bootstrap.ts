@@ -43,7 +43,8 @@ export function admission(host: Host): NodeDeps['admit'] {
     const { mechanism, members } = epoch;
     const plugin = host.plugin(mechanism);
     requireFeatureSupport(host, epoch);
-    if (change !== null && members.length > change.mostMembersSoFar) checkGrowth(host.limits, systemTime.wall().at / 1000);
+    if (change !== null && members.length > change.mostMembersSoFar)
+      checkGrowth(host.limits, systemTime.wall().at / 1000);
     checkNodes(members.length, plugin.entry, host.limits, change?.needsMinimum === true ? 'work' : 'present');
     const keyless = members.filter(({ publicKey }) => publicKey === '').map(({ id }) => id);
     requirePublicKeys(plugin.descriptor, keyless);

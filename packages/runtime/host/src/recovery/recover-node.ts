@@ -65,7 +65,7 @@ export async function recoverNode(options: RecoverOptions, machine: StateMachine
   const members = recoveredMembers(salvaged, options, options.members ?? 'peers');
   const leftOut = salvaged.epoch.members.map(({ id }) => id).filter((id) => !members.some((one) => one.id === id));
   const bootstrap = { ...next, members };
-  admission(host)(bootstrap, members.length);
+  admission(host)(bootstrap, { mostMembersSoFar: members.length, needsMinimum: true });
   const audit = await openAuditLog({ ...nodeAuditPaths(dataDir), node: self });
   opened.defer(() => audit.close());
   const facts = { from: salvaged.epoch.number, mechanism: bootstrap.mechanism, members: members.map(({ id }) => id) };

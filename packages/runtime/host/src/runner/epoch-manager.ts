@@ -11,6 +11,8 @@ import type { EpochMember } from '../member/epoch-member.ts';
 import { canContinueWith } from '../epoch/lineage.ts';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
 import type { Condition } from '../health/health.ts';
+import { maySign } from '../lifecycle/duplicates.ts';
+import { claimsSeat } from '../lifecycle/meeting.ts';
 import { expulsionOf } from '../governance/expulsion.ts';
 import { HealthMonitor } from '../health/health-monitor.ts';
 import { isFoundedWith, isUncommitted } from '../lifecycle/adopting.ts';
@@ -25,7 +27,7 @@ import { absenceOf, conditionOf, refusalOf, waitingErrorOf } from '../lifecycle/
 import { holdsMechanism } from '../lifecycle/founding.ts';
 import { awaitsAdmission, statusOf } from '../lifecycle/knowledge.ts';
 import { peerOf } from '../lifecycle/peer.ts';
-import { hasEnded, hasServed, votes, type Facts, type Lifecycle } from '../lifecycle/state.ts';
+import { hasEnded, hasServed, type Facts, type Lifecycle } from '../lifecycle/state.ts';
 import { mayBootstrap } from '../lifecycle/switching.ts';
 import { GRACE_MS } from '../lifecycle/timeouts.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
@@ -156,6 +158,7 @@ export class EpochManager {
       },
       changed: (peer) => this.#onPeer(peer),
       unexpected: (call) => this.#runner.dispatch({ kind: 'called', call }),
+      votes: (id) => claimsSeat(this.lifecycle, id),
       expulsionOf: (id) => this.#member && expulsionOf(this.#member.genesis, id),
       ...this.links.createHandlers(() => this.#member?.genesis.epoch),
       greeting: () => this.#runner.handshake,
@@ -368,7 +371,10 @@ export class EpochManager {
       node: this,
       random: this.#randomSeed,
       now: () => deps.time.monotonic() / 1000,
-      send: (to, message, lane) => this.send(to, message, lane),
+      // A peer would take the length of a possible copy's log for that of the member's.
+      send: (to, message, lane) =>
+        (message.t !== 'progress' || this.lifecycle.contestedSince === null) && this.send(to, message, lane),
+      isVoter: (peer) => claimsSeat(this.lifecycle, peer),
       emit: this.#events.emit,
       stateProblem: () => this.#events.observer?.absence() ?? null,
       dispute: () => this.#events.observer?.dispute() ?? null,
@@ -443,7 +449,7 @@ export class EpochManager {
       preloader: this.#preloader,
       reports: this.#reports,
       send: (to, channel, bytes, lane) => {
-        if (!votes(this.lifecycle)) return false;
+        if (!maySign(this.lifecycle)) return false;
         this.health.exchange.introduce(to, lane);
         return this.#transport?.send(to, channel, bytes, lane) ?? false;
       },

@@ -87,7 +87,7 @@ export function memberIn(epoch: Epoch, { newcomers = [], clusterFile }: Options 
     },
     /** Returns whether the node accepts the call of a node that it does not list. */
     isCalledBy(id: string, listedIn: number, clusterId: string | null = CLUSTER_ID) {
-      node.apply({ kind: 'called', call: { id, address: '', listedIn, clusterId, isConnected: false } });
+      node.apply({ kind: 'called', call: { id, address: '', listedIn, clusterId, isDuplicate: false } });
       const isAccepted = node.state.peers.get(id)?.callerAddress === '';
       if (isAccepted) node.link(id, null);
       return isAccepted;

@@ -82,6 +82,8 @@ export class LaneStream implements FrameReader {
   #ping: number | null = null;
   /** Round-trip time of the last answered heartbeat, in microseconds. */
   roundTrip: number | null = null;
+  /** When the last answered heartbeat was sent, in microseconds. The peer has run since then. */
+  answeredAt = Number.NEGATIVE_INFINITY;
   /**
    * Heartbeats sent since the last incoming frame. A count rather than a duration, so that a pause of this process is
    * not blamed on the peer.
@@ -158,6 +160,11 @@ export class LaneStream implements FrameReader {
     this.#writer.wake();
   }
 
+  /** Makes the next heartbeat ask for an answer. */
+  askWithNextBeat(): void {
+    this.#beats = 0;
+  }
+
   sendMark(): void {
     this.#needsMark = true;
     this.#writer.wake();
@@ -192,6 +199,7 @@ export class LaneStream implements FrameReader {
 
   pong(stamp: number): void {
     this.roundTrip = ((this.#now() >>> 0) - stamp) >>> 0;
+    this.answeredAt = this.#now() - this.roundTrip;
     const onPassed = this.#onProbePassed;
     this.#onProbePassed = null;
     onPassed?.();

@@ -29,6 +29,7 @@ import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 import { PROCESS_HEADER, processIn } from './lane-link.ts';
 import { PeerLink, type PeerContext, type Purpose } from './peer-link.ts';
 import { listenerOf } from '../primitives/address.ts';
+import { describeDuplicate } from './duplicate.ts';
 import { describeNonMember } from './non-member.ts';
 import { Refusals, type Refusal } from '../primitives/refusals.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
@@ -325,6 +326,7 @@ class MemberTransport implements GrpcTransport {
         'hypersync-lane': purpose,
         'hypersync-address': this.address,
         [PROCESS_HEADER]: this.#context.process,
+        'hypersync-votes': String(this.#context.handlers.votes?.(this.self) === true),
         'hypersync-epoch': String(peer.listedIn ?? 0),
         ...(this.#clusterId !== undefined && { 'hypersync-cluster-id': this.#clusterId }),
         ...(peer.announcesMove === true && { 'hypersync-moved': 'true' }),
@@ -406,23 +408,23 @@ class MemberTransport implements GrpcTransport {
     if (refusal !== null) return refuse(refusal.code, refusal.message);
 
     const address = listenerOf(header('address'), socket.remoteAddress);
-    const isDuplicate = this.#links.get(from)?.isHeldByOtherProcess(processIn(call.metadata)) === true;
-    const isConnected = isDuplicate || (lane === 'knock' && this.#links.get(from)?.state.connected === true);
-    if (named.id === from && (isConnected || !this.#links.has(from)))
+    const takesOver = header('votes') === 'true' && this.#context.handlers.votes?.(from) === false;
+    const duplicate = takesOver ? null : (this.#links.get(from)?.checkCaller(processIn(call.metadata)) ?? null);
+    const isDuplicate = duplicate === 'proven';
+    if (named.id === from && (isDuplicate || !this.#links.has(from)))
       this.#context.handlers.unexpected?.({
         id: from,
         address: address ?? '',
         // Epochs start at 1, so 0 means that the peer has named no epoch.
         listedIn: Number(header('epoch')) || 0,
         clusterId: header('cluster-id') || null,
-        isConnected,
+        isDuplicate,
       });
 
     // The handler may have made the caller a peer, so the link is looked up only now.
     const link = this.#links.get(named.id ?? '');
     if (link === undefined) return refuse(codes.peerNotAMember, this.#describeNonMember(from));
-    if (isDuplicate)
-      return refuse(codes.duplicateProcess, `another process of node "${from}" is connected to node "${this.self}"`);
+    if (duplicate !== null) return refuse(codes.duplicateProcess, describeDuplicate(this.self, from, duplicate));
     if (lane === 'knock' && from > this.self) {
       call.end();
       this.#discovery?.miss();

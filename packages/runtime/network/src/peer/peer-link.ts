@@ -3,6 +3,7 @@ import type { ChunkExchange } from '../chunks/chunk-exchange.ts';
 import type { Dialled } from '../grpc/dialer.ts';
 import type { Call } from '../grpc/listener.ts';
 import { DialBack } from './dial-back.ts';
+import type { Duplicate } from './duplicate.ts';
 import { FLAGS } from './frame.ts';
 import { LaneLink, TIMED_OUT, type LaneContext, type LaneOwner } from './lane-link.ts';
 import { PhiAccrual } from './phi-accrual.ts';
@@ -36,6 +37,9 @@ const STEPS = [1 / 8, 1 / 4, 1 / 2, 1, 2];
 /** Dial-back requests without a connection after which the other of a peer's two addresses is tried. */
 const REQUESTS_PER_ADDRESS = 2;
 
+/** The number of refused processes that a link remembers. */
+const MAX_REFUSED = 8;
+
 const RESTARTED = 'the peer has restarted';
 const STALLED =
   'data stopped arriving although both nodes run; the likely cause is a wrong MTU or a firewall that drops large packets';
@@ -67,6 +71,8 @@ export class PeerLink {
   /** The address that the peer has named, while it is used in place of the known one. */
   #movedTo: string | null = null;
   #unansweredRequests = 0;
+  /** When each process that has been refused as a duplicate first called. */
+  readonly #refusedAt = new Map<string, number>();
   #heard = false;
   /** Whether a heartbeat has arrived on the current connection, so that the next interval is a valid sample. */
   #steady = false;
@@ -198,19 +204,31 @@ export class PeerLink {
     this.#lanes[lane].accept(call, hangUp);
   }
 
-  /** Whether a live process other than the given one holds the link. The given process may then be a clone. */
-  isHeldByOtherProcess(process: string | null): boolean {
+  /**
+   * Checks a call against the process that holds the link, and asks that process to prove that it still runs. Returns
+   * null unless another process than the caller holds the link, and is not suspected.
+   */
+  checkCaller(process: string | null): Duplicate | null {
     const { connected, suspected } = this.state;
-    return connected && !suspected && this.#lanes.control.leadsElsewhere(process);
+    const { control } = this.#lanes;
+    if (process === null || !connected || suspected || !control.leadsElsewhere(process)) return null;
+    if (this.#refusedAt.size >= MAX_REFUSED && !this.#refusedAt.has(process)) this.#refusedAt.clear();
+    const firstCall = this.#refusedAt.getOrInsert(process, this.#context.time.monotonic());
+    if (control.stream !== null && control.stream.answeredAt > firstCall) return 'proven';
+    control.stream?.askWithNextBeat();
+    return 'unproven';
   }
 
   /**
    * Handles a dial-back request by dialing both lanes immediately.
    * @param named Where the peer says that it listens.
-   * @param process The process that asks, which replaces a silent one.
+   * @param process The process that asks, which replaces the connected one. `checkCaller` decides whether it may.
    */
   onDialBack(named: string | null = null, hasMoved = false, process: string | null = null): void {
-    if (this.state.suspected) this.#closeLanesExceptTo(process);
+    const { connected, suspected } = this.state;
+    if (connected || suspected) this.#closeLanesExceptTo(process);
+    // A live process has lost the link, and may be the one that listens at the known address.
+    if (connected && !suspected && !this.#connected) this.#unansweredRequests = REQUESTS_PER_ADDRESS;
     const { address, fallbackAddress, mayMove = false } = this.peer;
     const isOnlyAddress = named === address && fallbackAddress === undefined;
     if ((mayMove || hasMoved) && !this.#connected) this.#chooseAddress(isOnlyAddress ? null : named);

@@ -19,7 +19,7 @@ export interface PeerAddress {
   readonly isEager?: boolean;
 }
 
-/** An authenticated call from a node that is not a peer, or from a peer that is already connected. */
+/** An authenticated call from a node that is not a peer, or from a second process of a connected peer. */
 export interface UnexpectedCall {
   readonly id: NodeId;
   /** Where the caller listens; empty if it does not say. */
@@ -28,7 +28,8 @@ export interface UnexpectedCall {
   readonly listedIn: number;
   /** The ID of the caller's cluster; null if it names none. */
   readonly clusterId?: string | null;
-  readonly isConnected: boolean;
+  /** Whether the caller is proven to run beside the connected process of the same name. */
+  readonly isDuplicate: boolean;
 }
 
 /** Why a former member has lost its seat, and what it needs in order to return. */
@@ -59,6 +60,11 @@ export interface TransportHandlers {
   changed(peer: PeerState): void;
   /** Called before an unknown node is refused. The handler can prevent the refusal by making the node a peer. */
   unexpected?(call: UnexpectedCall): void;
+  /**
+   * Returns whether this node, or the connected process of a peer, takes part in its epoch. A process that does takes
+   * the link from one of the same name that does not.
+   */
+  votes?(id: NodeId): boolean;
   /** Returns why a non-member was expelled, or null if it was not. The refusal of its calls tells it. */
   expulsionOf?(id: NodeId): Expulsion | null;
   /**

@@ -1,16 +1,22 @@
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import type { PeerState } from '../../src/index.ts';
+import { parseDuplicate, type PeerState } from '../../src/index.ts';
 import { allConnected, eventually, openMember, type Member } from '../members.ts';
 
-async function member(self: string, heartbeatInterval: number, changes: PeerState[] = []): Promise<Member> {
+async function member(
+  self: string,
+  heartbeatInterval: number,
+  changes: PeerState[] = [],
+  votes: (id: string) => boolean = () => true,
+): Promise<Member> {
   const received: Member['received'] = [];
   const opened = await openMember(self, {
     heartbeatInterval,
     handlers: {
       message: (from, channel, bytes, lane) => void received.push({ from, channel, bytes, lane }),
       suspicion: () => {},
+      votes,
       changed: (peer) => void changes.push(peer),
     },
   });
@@ -80,14 +86,41 @@ it('a new process that asks to be dialed replaces a silent one, but not one that
 it.for(['n1', 'n2'])('a clone of %s is refused, and the link of the original stays', async (cloned) => {
   const changes: PeerState[] = [];
   const [n1, n2, clone] = await Promise.all([
-    member('n1', 1000, changes),
-    member('n2', 1000, changes),
-    member(cloned, 1000),
+    member('n1', 200, changes),
+    member('n2', 200, changes),
+    member(cloned, 200),
   ]);
   await connectThroughProxy(n1, n2);
   changes.length = 0;
   const { self: id, address } = (cloned === 'n1' ? n2 : n1).transport;
   clone.transport.connect([{ id, address, isEager: true }]);
-  await eventually(() => expect(clone.transport.peers()[0]?.problem).toContain('HS-2216'));
+  await eventually(() => expect(parseDuplicate(clone.transport.peers()[0]!)).toBe('proven'));
   expect(changes).toEqual([]);
+});
+
+it('a process whose predecessor has ended unnoticed is refused without proof', async () => {
+  const changes: PeerState[] = [];
+  const [n1, n2, next] = await Promise.all([member('n1', 500), member('n2', 500), member('n2', 500, changes)]);
+  const endN2 = await connectThroughProxy(n1, n2);
+  await endN2([0, 1]);
+  n1.transport.connect([{ id: 'n2', address: next.transport.address }]);
+  next.transport.connect([{ id: 'n1', address: n1.transport.address, isEager: true }]);
+  await eventually(() => expect(allConnected(next)).toBe(true));
+  expect(changes.map(parseDuplicate)).not.toContain('proven');
+});
+
+it.for(['n1', 'n2'])('a process of %s that votes takes the link from one that does not', async (id) => {
+  const other = id === 'n1' ? 'n2' : 'n1';
+  const holders: PeerState[] = [];
+  const [peer, idle, voter] = await Promise.all([
+    member(other, 1000, holders, () => holders.filter(({ connected }) => connected).length > 1),
+    member(id, 1000, [], () => false),
+    member(id, 1000),
+  ]);
+  const toPeer = [{ id: other, address: peer.transport.address, isEager: true }];
+  peer.transport.connect([{ id, address: idle.transport.address, mayMove: true }]);
+  idle.transport.connect(toPeer);
+  await eventually(() => expect([peer, idle].map(allConnected)).toEqual([true, true]));
+  voter.transport.connect(toPeer);
+  await eventually(() => expect([voter, idle].map(allConnected)).toEqual([true, false]));
 });
