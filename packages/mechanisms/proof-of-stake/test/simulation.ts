@@ -1,3 +1,4 @@
+import type { Prng } from '@hypersync/consensus-kit';
 import {
   type ComplianceOptions,
   convictionsAgree,
@@ -43,6 +44,7 @@ export const simulation: ComplianceOptions<'total-order'> = {
   ],
   workload,
   ownAttacker: corrupting,
+  ownScenario: changingWeights,
   invariants: [honestAreNeverSlashable(), weightsComeFromFinality(), boostEndsWithItsSlot(), convictionsAgree()],
   worlds: [
     { ...MESSAGES, budget: { timeouts: 0, proposals: 2 } },
@@ -60,9 +62,32 @@ export const simulation: ComplianceOptions<'total-order'> = {
     { name: 'finality stalls for three epochs', seen: (node) => Number(node.status?.detail['stalledEpochs']) >= 3 },
     { name: 'a vote taken away', seen: (node) => textOf(node, 'convicted') !== '' },
     { name: 'weights that differ', seen: (node) => new Set(weightsOf(node)).size > 1 },
+    { name: 'a member has exited', seen: (node) => node.status?.detail['validating'] === false },
     { name: 'a peer in quarantine', seen: (node) => textOf(node, 'quarantined') !== '' },
   ],
 };
+
+/**
+ * Draws a run whose weights change during a long partition. Some members exit. They tend to have the large stakes, and
+ * to be on one side. If weights are capped, the members that are cut off or down also lose reputation.
+ */
+function changingWeights(random: Prng) {
+  const ids = Array.from({ length: random.between(5, 8) }, (_, i) => `n${i + 1}`);
+  const candidates = random.chance(3, 4) ? ids : random.shuffle([...ids]);
+  const leaving = candidates.slice(-random.between(1, ids.length - 4));
+  const cutAt = random.between(100_000, 1_400_000);
+  return {
+    members: ids.map((id) => ({ id, weight: random.between(1, leaving.includes(id) ? 40 : 4) })),
+    config: {
+      standby: leaving.join(','),
+      exitDelayEpochs: random.between(1, 10),
+      weighting: random.chance(1, 4) ? 'capped' : 'stake',
+      ...(random.chance(2, 3) && BY_THE_CLOCK),
+    },
+    faults: random.pick([{ reorder: 0.02 }, { loss: 0.05, crash: 2 }, { 'partition-asymmetric': 3, pause: 2 }]),
+    cutHonest: [cutAt, cutAt + random.between(1_000_000, 2_800_000)] as const,
+  };
+}
 
 /** One run in which the last member exits during the faults. Weights then also depend on the timing of the exit. */
 export const leaving: Omit<SimulationOptions<'total-order'>, 'seed'> = {

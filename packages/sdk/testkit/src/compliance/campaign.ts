@@ -17,6 +17,7 @@ import { COMPLIANCE_OPTIONS, attackersOf, simulationOf, type ComplianceOptions }
  */
 const CAMPAIGN_STREAM = 97;
 const VARIATION_STREAM = 98;
+const SCENARIO_STREAM = 96;
 
 /** The largest voting weight that is drawn. The smallest is 1. */
 const MAX_WEIGHT = 5;
@@ -84,6 +85,20 @@ export interface CampaignRun<G extends Guarantee = Guarantee> {
  */
 export function campaignRun<G extends Guarantee>(options: ComplianceOptions<G>, seed: number): CampaignRun<G> {
   assertOptions('campaignRun', options, COMPLIANCE_OPTIONS);
+  return scenarioRun(options, seed) ?? standardRun(options, seed);
+}
+
+/** Returns a run of the mechanism's `ownScenario`, or null if the seed is for a standard run. */
+function scenarioRun<G extends Guarantee>(options: ComplianceOptions<G>, seed: number): CampaignRun<G> | null {
+  const random = new Prng(seed, SCENARIO_STREAM);
+  if (options.ownScenario === undefined || !random.chance(1, 5)) return null;
+  const scenario = options.ownScenario(random);
+  const { nodes: _equal, ...base } = simulationOf(options, scenario.members.length, seed);
+  const config = { ...base.config, ...scenario.config };
+  return { mix: 'own scenario', variation: [], options: { ...base, ...scenario, config } };
+}
+
+function standardRun<G extends Guarantee>(options: ComplianceOptions<G>, seed: number): CampaignRun<G> {
   const random = new Prng(seed, CAMPAIGN_STREAM);
   const { capabilities, faults } = options.plugin.descriptor;
   const size = random.pick(sizesOf(options));

@@ -1,4 +1,5 @@
 import { assertOptions, type OptionRules } from '@hypersync/base/options';
+import type { Prng } from '@hypersync/consensus-kit';
 import { formatsOf, type Complexity, type Guarantee, type Micros } from '@hypersync/interface';
 import { ATTACKERS, type AttackerName } from '../attackers/attackers.ts';
 import { misreporting } from '../attackers/misreporting.ts';
@@ -26,6 +27,10 @@ export type SmallWorld = Pick<
   ExploreOptions,
   'nodes' | 'budget' | 'proposers' | 'timers' | 'atOnce' | 'order' | 'config' | 'operations'
 >;
+
+/** A run that a mechanism draws for itself. Its `config` is merged over the mechanism's. */
+export type Scenario = Required<Pick<SimulationOptions, 'members' | 'config' | 'faults'>> &
+  Pick<SimulationOptions, 'cutHonest'>;
 
 /** Describes how to test a mechanism, for the conformance suite, the long searches and the explorer. */
 export interface ComplianceOptions<G extends Guarantee = Guarantee> extends Shared<G> {
@@ -71,6 +76,12 @@ export interface ComplianceOptions<G extends Guarantee = Guarantee> extends Shar
   readonly byzantine?: readonly AttackerName[];
   /** An additional, protocol-specific attacker, for messages that wrapping the honest code cannot produce. */
   readonly ownAttacker?: Attacker;
+  /**
+   * Draws a protocol-specific run, for situations that the standard mixes cannot produce. One campaign seed in five
+   * uses it.
+   * @internal
+   */
+  readonly ownScenario?: (random: Prng) => Scenario;
   /** Whether the mechanism uses the kit's `QuorumReads`. It then also faces an attacker that falsifies its replies. */
   readonly quorumReads?: boolean;
   /**
@@ -142,6 +153,7 @@ export const COMPLIANCE_OPTIONS: OptionRules<ComplianceOptions> = {
   short: 'boolean?',
   byzantine: 'array?',
   ownAttacker: 'object?',
+  ownScenario: 'function?',
   quorumReads: 'boolean?',
   namesAfterFork: ['none', 'some', 'third', undefined],
   byteCost: ['O(1)', 'O(log n)', 'O(n log n)', 'O(n)', 'O(n^2)', 'O(n^3)', undefined],
