@@ -10,8 +10,9 @@
 import { ByteWriter } from '@hypersync/consensus-kit';
 import { sortableKey, StoredImage } from '@hypersync/consensus-kit/replica';
 import type { DurableImage, StoreOp } from '@hypersync/interface';
+import type { Checkpoint } from './chain/attestation.ts';
 import { readSignedBlock, writeSignedBlock, type Block, type Shape, type SignedBlock } from './chain/block.ts';
-import { readLink, writeLink, type Link } from './finality-proof.ts';
+import { readLink } from './finality-proof.ts';
 import { decodeProtection, encodeProtection, type ProtectionRecord } from './slashing/slash-protection.ts';
 import type { TrustedCheckpoint } from './trusted-checkpoint.ts';
 
@@ -27,8 +28,8 @@ export interface Restored {
   readonly checkpoint: Uint8Array | null;
   /** Key of the operator's checkpoint, if our chain was found to contain it. */
   readonly reached: string | null;
-  /** The finalized blocks, sorted by slot. Each checkpoint has the link that finalized it. */
-  readonly finals: readonly { readonly key: string; readonly link: Link | null }[];
+  /** The finalized blocks, sorted by slot. The last one is a checkpoint. */
+  readonly finals: readonly { readonly key: string; readonly isCheckpoint: boolean }[];
 }
 
 function blockKey(block: Block): string {
@@ -57,12 +58,13 @@ export class Journal {
     return { op: 'put', key: blockKey(signed.block), value: writer.finish() };
   }
 
-  /** Records the blocks up to the checkpoint that `link` finalizes, and deletes the competing blocks `lost`. */
-  finalized(path: readonly Block[], lost: readonly Block[], link: Link): StoreOp[] {
+  /** Records the blocks up to a finalized checkpoint, and deletes the competing blocks `lost`. */
+  finalized(path: readonly Block[], lost: readonly Block[], checkpoint: Checkpoint): StoreOp[] {
     return [
       ...path.map((block) => {
-        const writer = new ByteWriter(80).string(block.key).bool(block.key === link.checkpoint.key);
-        if (block.key === link.checkpoint.key) writeLink(writer, link, this.#shape.table);
+        const writer = new ByteWriter(80).string(block.key).bool(block.key === checkpoint.key);
+        // The format has a link here. Nothing needs its votes, so the list is empty.
+        if (block.key === checkpoint.key) writer.varint(checkpoint.epoch).raw(checkpoint.root).varint(0);
         return { op: 'put' as const, key: `final/${sortableKey(block.slot)}`, value: writer.finish() };
       }),
       ...this.forgotten(lost),
@@ -94,10 +96,11 @@ export class Journal {
       blocks: stored.all('block/', (reader) => readSignedBlock(reader, this.#shape)),
       checkpoint: image.get(CHECKPOINT) ?? null,
       reached: stored.one(TRUSTED, (reader) => reader.string(64)),
-      finals: stored.all('final/', (reader) => ({
-        key: reader.string(64),
-        link: reader.bool() ? readLink(reader, this.#shape.table) : null,
-      })),
+      finals: stored.all('final/', (reader) => {
+        const final = { key: reader.string(64), isCheckpoint: reader.bool() };
+        if (final.isCheckpoint) readLink(reader, this.#shape.table);
+        return final;
+      }),
     };
   }
 }

@@ -1,5 +1,5 @@
 import { snapshots, startAt } from './compacting.ts';
-import { advanceFinality, deliver, appendToLog, proofOf } from './finality.ts';
+import { advanceFinality, deliver } from './finality.ts';
 import type { SignedBlock } from './chain/block.ts';
 import type { Restored } from './journal.ts';
 import type { State } from './state.ts';
@@ -31,24 +31,16 @@ export function restore(s: State): void {
 function replay(s: State, { finals, blocks }: Restored): void {
   const known = new Map(blocks.map((signed) => [signed.block.key, signed]));
   let { state } = s.tree.root;
-  const run: SignedBlock[] = [];
-  for (const { key, link } of finals) {
+  for (const { key } of finals) {
     const signed = known.get(key);
     if (signed === undefined) throw corrupt();
     const next = applyBlock(state, signed.block, s.rules);
     if (next.kind === 'invalid') throw corrupt();
     state = next.state;
-    run.push(signed);
     feedSlasher(s, signed);
-    if (link === null) continue;
-    const path = run.splice(0);
-    for (const [i, one] of path.entries()) {
-      const above = path.slice(i).map(({ block }) => block);
-      deliver(s, one.block, proofOf(s, link, above));
-      appendToLog(s, one);
-    }
+    deliver(s, signed);
   }
-  if (run.length > 0) throw corrupt();
+  if (finals.at(-1)?.isCheckpoint === false) throw corrupt();
   if (finals.length > 0) startAt(s, state);
 }
 

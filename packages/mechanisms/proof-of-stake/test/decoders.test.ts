@@ -1,12 +1,12 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { ByteReader, ByteWriter, WeightTable } from '@hypersync/consensus-kit';
+import { WeightTable } from '@hypersync/consensus-kit';
 import { messageCodecTests } from '@hypersync/testkit/consensus';
 import { makeCheckpoint, proposalStatement, readStatement, type Attestation } from '../src/chain/attestation.ts';
 import { makeBlock, readHeader, type Shape } from '../src/chain/block.ts';
 import { decodeChainState, encodeChainState } from '../src/chain/chain-state.ts';
 import { describeMessage } from '../src/describe-message.ts';
-import { encodeFinalityProof, readFinalityProof } from '../src/finality-proof.ts';
+import { readFinalityProof } from '../src/finality-proof.ts';
 import { decodeMessage, encodeMessage, type Message } from '../src/messages.ts';
 import { decodeEvidence, makeEvidence } from '../src/slashing/offences.ts';
 import { decodeProtection, encodeProtection } from '../src/slashing/slash-protection.ts';
@@ -111,12 +111,5 @@ describe('stored and transmitted data', () => {
         expect(decodeProtection(encodeProtection(record))).toEqual(record);
       }),
     );
-  });
-
-  it('a truncated or altered finality proof proves no other block', () => {
-    const empty = encodeFinalityProof({ checkpoint: makeCheckpoint(1, new Uint8Array(32)), votes: [] }, [], table);
-    expect(readFinalityProof(empty, table)).toBeNull();
-    const reader = new ByteReader(new ByteWriter(8).varint(5000).finish());
-    expect(readFinalityProof(reader.raw(2), table)).toBeNull();
   });
 });

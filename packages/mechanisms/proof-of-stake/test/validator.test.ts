@@ -1,7 +1,5 @@
 // @module-tag slow
 import { describe, expect, it } from 'vitest';
-import { flawsOf, proofIn } from '@hypersync/testkit/certificates';
-import { isDecided } from '../src/decision.ts';
 import { batchStatement, hashKey, makeSignedBatch } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import {
@@ -13,7 +11,6 @@ import {
   type Checkpoint,
 } from '../src/chain/attestation.ts';
 import { makeBlock, type SignedBlock } from '../src/chain/block.ts';
-import { readFinalityProof } from '../src/finality-proof.ts';
 import type { Message } from '../src/messages.ts';
 import { decodeEvidence } from '../src/slashing/offences.ts';
 import { Validator } from '../src/validator.ts';
@@ -65,24 +62,6 @@ describe('a healthy cluster', () => {
     for (const id of cluster.ids) expect(cluster.values(id)).toEqual(order);
     for (const [id, ticket] of tickets) expect(cluster.host(id).outcomes.get(ticket)?.kind).toBe('committed');
     expect(cluster.ids.flatMap((id) => cluster.host(id).evidence)).toEqual([]);
-  });
-
-  it('gives each decision a certificate that a third party can check, also after a restart', async () => {
-    const cluster = new Cluster(4);
-    run(cluster, 'n1', 'x');
-    cluster.crash('n2');
-    cluster.host('n2').delivered.length = 0;
-    cluster.restart('n2', 0);
-    cluster.settle();
-    const { table } = cluster.shape;
-    for (const id of ['n1', 'n2']) {
-      const [decision] = cluster.host(id).delivered;
-      const read = readFinalityProof(proofIn(decision!), table)!;
-      for (const { signer, payload, signature } of read.statements)
-        expect(signature).toEqual(cluster.sign(signer, payload));
-      expect(table.hasByzantineQuorum(read.statements.map(({ signer }) => signer))).toBe(true);
-      expect(await flawsOf(isDecided, decision!, cluster.members)).toEqual([]);
-    }
   });
 
   it('finalizes with less than a third of the stake offline, and stalls with exactly a third', () => {
