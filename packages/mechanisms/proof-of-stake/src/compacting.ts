@@ -31,7 +31,7 @@ class GasperSnapshots extends Snapshots<State, Savepoint> {
   }
 
   protected decode(s: State, { place, chain, ledger }: Snapshot): Savepoint | null {
-    const state = decodeChainState(chain, s.setup.table);
+    const state = decodeChainState(chain, s.rules);
     return state !== null && placeOf(state.slot) === place ? { ledger: ledger.clone(), state } : null;
   }
 

@@ -23,7 +23,7 @@ export interface Config {
    */
   readonly standby: string;
   /**
-   * Staking epochs from scheduling a finalized activation request until it takes effect. Likewise `exitDelayEpochs`.
+   * Minimum number of staking epochs from scheduling an activation until it takes effect. Likewise `exitDelayEpochs`.
    */
   readonly activationDelayEpochs: number;
   readonly exitDelayEpochs: number;

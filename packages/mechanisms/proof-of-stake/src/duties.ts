@@ -121,7 +121,7 @@ export function attest(s: State): void {
   const head = s.fork.head(s.tree, s.slot);
   const state = advance(head.state, s.slot, s.rules);
   const { self, journal } = s.setup;
-  if (!isValidating(state.registry, self, state.epoch)) return;
+  if (!isValidating(state, self, state.epoch)) return;
   const data: AttestationData = {
     slot: s.slot,
     head: head.state.root,

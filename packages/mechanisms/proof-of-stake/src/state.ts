@@ -20,7 +20,7 @@ import { AttestationPool } from './attestation-pool.ts';
 import { makeCheckpoint, type Attestation, type AttestationData } from './chain/attestation.ts';
 import { domainOf, genesisRoot, type Block, type Shape, type SignedBlock } from './chain/block.ts';
 import type { ChainState, Rules } from './chain/chain-state.ts';
-import { isRequestDue, nextRequest, type Request } from './chain/registry.ts';
+import { awaitsDynasty, isRequestDue, nextRequest, type Request } from './chain/registry.ts';
 import { advance, epochOf, genesisState } from './chain/transition.ts';
 import { mergeConfig, type Config } from './config.ts';
 import { ForkChoice } from './fork-choice.ts';
@@ -158,7 +158,7 @@ export class State extends ReplicaState<Setup, Message> {
 
   /** Whether an operation or request is pending. Otherwise the chain is idle and produces no blocks or attestations. */
   get isActive(): boolean {
-    return (this.pool.size > 0 || this.requests.size > 0 || awaitsEpoch(this)) && this.ledger.sealed === null;
+    return (this.pool.size > 0 || this.requests.size > 0 || awaitsChange(this)) && this.ledger.sealed === null;
   }
 
   /** Whether the configuration lets this member validate. */
@@ -166,11 +166,15 @@ export class State extends ReplicaState<Setup, Message> {
     return !this.setup.config.standby.split(',').includes(this.setup.self);
   }
 
-  /** Sequence number of the exit or activation request that we need to make; null if none. */
+  /** Sequence number of the exit or activation request that the configuration calls for; null if none. */
+  get neededRequest(): number | null {
+    return nextRequest(this.tree.root.state.registry, this.setup.self, this.wantsToValidate);
+  }
+
+  /** `neededRequest`, if we can make it now. Without dynasties we never can, because it could fork the chain. */
   get ownRequest(): number | null {
-    const { registry } = this.tree.root.state;
-    const sequence = nextRequest(registry, this.setup.self, this.wantsToValidate);
-    if (sequence === null) return null;
+    const sequence = this.neededRequest;
+    if (sequence === null || !this.rules.hasDynasties) return null;
     return this.wantsRequest({ validator: this.setup.self, sequence, signature: new Uint8Array(0) }) ? sequence : null;
   }
 
@@ -230,11 +234,12 @@ export class State extends ReplicaState<Setup, Message> {
   }
 }
 
-/** Whether an exit or activation is scheduled for a staking epoch that only further blocks can bring about. */
-function awaitsEpoch({ pacemaker, tree, slot, rules }: State): boolean {
-  if (pacemaker === null || tree.root.state.registry.size === 0) return false;
-  const { registry, epoch } = advance(tree.root.state, slot, rules);
-  return registry.values().some(({ due }) => due !== null && due > epoch);
+/** Whether a scheduled exit or activation needs further blocks, to reach its staking epoch or to end a dynasty. */
+function awaitsChange({ pacemaker, tree, slot, rules }: State): boolean {
+  if (tree.root.state.registry.size === 0) return false;
+  const state = advance(tree.root.state, slot, rules);
+  if (awaitsDynasty(state)) return true;
+  return pacemaker !== null && state.registry.values().some(({ due }) => due !== null && due > state.epoch);
 }
 
 /** The inactivity leak and the age of a trusted checkpoint measure time in staking epochs, so they need the clock. */
@@ -262,6 +267,7 @@ export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
     weighting,
     activationDelayEpochs,
     exitDelayEpochs,
+    hasDynasties: (init.featureVersion ?? 0) >= MECHANISM_FEATURES.dynasties,
     memo: new WeakMap(),
   };
   const shared = replicaSetup(init, new StoredImage('proof-of-stake', image), { config, table, votes });

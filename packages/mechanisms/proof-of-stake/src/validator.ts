@@ -1,11 +1,12 @@
-import type {
-  ConsensusMechanism,
-  DurableImage,
-  Input,
-  MechanismInit,
-  Micros,
-  NodeId,
-  Status,
+import {
+  MECHANISM_FEATURES,
+  type ConsensusMechanism,
+  type DurableImage,
+  type Input,
+  type MechanismInit,
+  type Micros,
+  type NodeId,
+  type Status,
 } from '@hypersync/interface';
 import type { Signed, SignedBatch } from '@hypersync/consensus-kit';
 import { ByzantineReplica, type CheckedMessage } from '@hypersync/consensus-kit/replica';
@@ -23,6 +24,8 @@ import { makeSetup, State } from './state.ts';
 import { isValidating } from './chain/registry.ts';
 import { fetchWanted, sendStatus } from './sync.ts';
 import { advance, convictedIn, proposerOf } from './chain/transition.ts';
+
+const STANDBY_REFUSED = `Exits and activations need feature version ${MECHANISM_FEATURES.dynasties}. Once every member runs this release, run hypersync feature-version raise.`;
 
 /**
  * A Gasper validator (Buterin et al., 2020). Adapts the `ConsensusMechanism` interface to the rules in the other
@@ -116,11 +119,13 @@ export class Validator extends ByzantineReplica<State, Message> implements Conse
         finalizedRoot: tree.root.key,
         stalledEpochs: head.state.stalled,
         leaking: head.state.leaked.size > 0,
-        validating: isValidating(present.registry, s.setup.self, present.epoch),
+        validating: isValidating(present, s.setup.self, present.epoch),
         validators: present.stakes.size,
         weights: [...present.stakes].map(([id, stake]) => `${id}:${stake}`).join(','),
         weightsFrom: `${present.epoch}/${present.finalized.key}`,
+        dynastyAge: present.epoch - (present.dynasty ?? present).epoch,
         requests: s.requests.size,
+        ...(s.neededRequest !== null && !s.rules.hasDynasties && { standbyRefused: STANDBY_REFUSED }),
         convicted: convictedIn(present).join(','),
         quarantined: s.guard.quarantined(s.now).join(','),
         checkpoint: s.anchoring,

@@ -24,6 +24,7 @@ export function world(weights: Record<string, number> | number, leakAfterEpochs 
     weighting: 'stake',
     activationDelayEpochs: 2,
     exitDelayEpochs: 3,
+    hasDynasties: true,
     memo: new WeakMap(),
     ...change,
   };

@@ -14,13 +14,13 @@ export const EPOCH = 4 * SLOT;
 /** What the wall clocks show beyond the monotonic ones. */
 const WALL = 900_000_000;
 
-/** A cluster at the last feature version whose slots follow the clock. */
+/** A cluster whose slots follow the clock, because it has a weak subjectivity period. That period never ends. */
 export class Cluster extends testkit.SignedCluster<Message> {
   /** Configuration of one node that differs from the others'; counts from its next start. */
   readonly overrides = new Map<NodeId, Record<string, unknown>>();
 
   constructor(weights: Readonly<Record<NodeId, number>> | number, config: Record<string, unknown> = {}) {
-    super(weights, { slotMs: SLOT / 1000, heartbeatMs: 100, ...config });
+    super(weights, { slotMs: SLOT / 1000, heartbeatMs: 100, weakSubjectivityEpochs: 1e12, ...config });
     this.now = 1_008_000;
     this.begin();
   }
@@ -30,7 +30,7 @@ export class Cluster extends testkit.SignedCluster<Message> {
   }
 
   protected override init(id: NodeId, applied: number): MechanismInit {
-    return { ...super.init(id, applied), featureVersion: 4, config: { ...this.config, ...this.overrides.get(id) } };
+    return { ...super.init(id, applied), config: { ...this.config, ...this.overrides.get(id) } };
   }
 
   protected encode(message: Message): Uint8Array {

@@ -75,7 +75,7 @@ messageCodecTests<Message>({
   describe: describeMessage,
   readers: [
     (bytes) => decodeEvidence(bytes),
-    (bytes) => decodeChainState(bytes, table),
+    (bytes) => decodeChainState(bytes, { ...world(4).rules, table }),
     (bytes) => readFinalityProof(bytes, table),
     (bytes) => readStatement(bytes),
     (bytes) => readHeader(bytes),
@@ -92,12 +92,12 @@ describe('stored and transmitted data', () => {
       requests: [{ validator: 'n5', sequence: 1, signature: new Uint8Array([1]) }],
     });
     const bytes = encodeChainState(state, w.table);
-    expect(encodeChainState(decodeChainState(bytes, w.table)!, w.table)).toEqual(bytes);
+    expect(encodeChainState(decodeChainState(bytes, w.rules)!, w.table)).toEqual(bytes);
     await fc.assert(
       fc.property(fc.nat({ max: bytes.length - 1 }), fc.integer({ min: 1, max: 255 }), (at, change) => {
         const damaged = bytes.slice();
         damaged[at]! ^= change;
-        const read = decodeChainState(damaged, w.table);
+        const read = decodeChainState(damaged, w.rules);
         if (read !== null) expect(encodeChainState(read, w.table)).not.toEqual(bytes);
       }),
       { numRuns: 300 },

@@ -96,9 +96,9 @@ describe('justification and finalization (Casper FFG)', () => {
     const w = world(4, 1);
     const state = at(w, epochWith(w, epochWith(w, w.genesis, 2, w.ids), 3, ['n2', 'n1']), 4);
     const bytes = encodeChainState(state, w.table);
-    expect(encodeChainState(decodeChainState(bytes, w.table)!, w.table)).toEqual(bytes);
-    expect(decodeChainState(bytes.slice(1), w.table)).toBeNull();
-    expect(decodeChainState(bytes, world({ x: 1 }).table)).toBeNull();
+    expect(encodeChainState(decodeChainState(bytes, w.rules)!, w.table)).toEqual(bytes);
+    expect(decodeChainState(bytes.slice(1), w.rules)).toBeNull();
+    expect(decodeChainState(bytes, world({ x: 1 }).rules)).toBeNull();
   });
 });
 

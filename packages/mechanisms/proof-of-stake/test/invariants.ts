@@ -46,19 +46,27 @@ export function honestAreNeverSlashable(): Invariant {
 }
 
 /**
- * Weights depend only on what was finalized when the epoch began, and a member slashed on the finalized chain has none.
- * This holds only without exits, whose timing also depends on when a block was finalized, and without the inactivity
- * leak, which depends on unfinalized votes.
+ * Weights depend only on what was finalized when their dynasty began, and a member slashed in that chain has none. This
+ * holds only without exits, whose timing also depends on when a block was finalized, and without the inactivity leak,
+ * which depends on unfinalized votes.
  */
 export function weightsComeFromFinality(): Invariant {
   return {
     name: 'weights come from what is final',
     start(config) {
-      const { leakAfterEpochs } = mergeConfig(config);
+      const { leakAfterEpochs, standby } = mergeConfig(config);
       const known = new Map<string, string>();
       return (_nodes, changed) => {
-        const { weights, weightsFrom: from, convicted, leaking, stalledEpochs } = changed.status?.detail ?? {};
+        const {
+          weights,
+          weightsFrom: from,
+          convicted,
+          leaking,
+          stalledEpochs,
+          dynastyAge,
+        } = changed.status?.detail ?? {};
         if (typeof weights !== 'string' || typeof from !== 'string' || typeof convicted !== 'string') return null;
+        if (standby !== '' || dynastyAge !== 0) return null;
         if (leaking === true || (leakAfterEpochs > 0 && Number(stalledEpochs) >= leakAfterEpochs)) return null;
         const other = known.get(from);
         if (other !== undefined && other !== weights) return `${changed.id} weighs ${weights}, another ${other}`;

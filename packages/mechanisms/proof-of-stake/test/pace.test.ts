@@ -7,9 +7,9 @@ import { HISTORY_EPOCHS } from '../src/slashing/slasher.ts';
 import { makeSetup } from '../src/state.ts';
 import { Cluster, EPOCH, SLOT } from './cluster.ts';
 
-class Version5 extends Cluster {
-  protected override init(id: NodeId, applied: number): MechanismInit {
-    return { ...super.init(id, applied), featureVersion: 5 };
+class Paced extends Cluster {
+  constructor(weights: Readonly<Record<NodeId, number>> | number, config: Record<string, unknown> = {}) {
+    super(weights, { weakSubjectivityEpochs: 0, ...config });
   }
 
   /** Returns the proposer of a slot, as long as the weights are the initial ones. */
@@ -47,7 +47,15 @@ class Version5 extends Cluster {
   }
 }
 
-class WithoutClocks extends Version5 {
+function atVersion(featureVersion: number): typeof Paced {
+  return class extends Paced {
+    protected override init(id: NodeId, applied: number): MechanismInit {
+      return { ...super.init(id, applied), featureVersion };
+    }
+  };
+}
+
+class WithoutClocks extends Paced {
   protected override clock(): Input<'total-order'> {
     return { t: 'clock', earliest: 0, latest: 1000 * SLOT };
   }
@@ -55,7 +63,7 @@ class WithoutClocks extends Version5 {
 
 describe('slots that follow messages', () => {
   it.each([1, 2, 4, 7])('finalize the operations of %i members without any time passing, and then rest', (n) => {
-    const cluster = new Version5(n);
+    const cluster = new Paced(n);
     for (const text of ['a', 'b', 'c']) expect(cluster.decide('n1', text)?.kind).toBe('committed');
     for (const id of cluster.ids) expect(cluster.values(id)).toEqual(['a', 'b', 'c']);
     cluster.sent.length = 0;
@@ -71,13 +79,13 @@ describe('slots that follow messages', () => {
   });
 
   it.each(['n1', 'n2', 'n3', 'n4'])('do not wait for %s if it is reported as unreachable', (down) => {
-    const cluster = new Version5(4);
+    const cluster = new Paced(4);
     cluster.kill(down);
     for (let i = 0; i < 40; i++) expect(cluster.decide(down === 'n1' ? 'n2' : 'n1', `${i}`)?.kind).toBe('committed');
   });
 
   it('give a silent proposer one slot', () => {
-    const cluster = new Version5(4);
+    const cluster = new Paced(4);
     const silent = cluster.proposerAt(4);
     const writer = cluster.ids.find((id) => id !== silent)!;
     cluster.crash(silent);
@@ -90,7 +98,7 @@ describe('slots that follow messages', () => {
   });
 
   it('do not let a member that is cut off run ahead, so it counts again when it returns', () => {
-    const cluster = new Version5(4);
+    const cluster = new Paced(4);
     cluster.passes = ({ from, to }) => from !== 'n1' && to !== 'n1';
     cluster.propose('n1', 'a');
     cluster.advance(50 * EPOCH);
@@ -101,7 +109,7 @@ describe('slots that follow messages', () => {
   });
 
   it('follow more than a third of the stake into a later epoch, but no less', () => {
-    const cluster = new Version5(6);
+    const cluster = new Paced(6);
     for (const from of ['n5', 'n6']) cluster.announce(from, 'n1', 1000);
     expect(cluster.epochOf('n1')).toBe(1);
     cluster.announce('n4', 'n1', 50);
@@ -112,7 +120,7 @@ describe('slots that follow messages', () => {
     [7, 'count only from their slot on', 1],
     [12, 'are dropped beyond the next epoch', 0],
   ])('blocks that come early (slot %i) %s', (slot, _, stored) => {
-    const cluster = new Version5(4);
+    const cluster = new Paced(4);
     const proposer = cluster.proposerAt(slot);
     const victim = cluster.ids.find((id) => id !== proposer)!;
     const empty = { bundles: [], attestations: [], evidence: [], requests: [] };
@@ -126,7 +134,7 @@ describe('slots that follow messages', () => {
   });
 
   it('fetch no block that is merely slower than the word of it', () => {
-    const cluster = new Version5(4);
+    const cluster = new Paced(4);
     const slow = cluster.ids.find((id) => id !== cluster.proposerAt(4))!;
     cluster.inject(cluster.proposerAt(4), slow, {
       t: 'status',
@@ -146,7 +154,7 @@ describe('slots that follow messages', () => {
 
   it('resume after all members have lost power at any point of a write', () => {
     for (let passed = 0; passed < 70; passed += 3) {
-      const cluster = new Version5(4);
+      const cluster = new Paced(4);
       let left = passed;
       cluster.passes = () => left-- > 0;
       cluster.decide('n1', 'a');
@@ -159,7 +167,7 @@ describe('slots that follow messages', () => {
   });
 
   it('bring a member back that has missed many epochs', () => {
-    const cluster = new Version5(4);
+    const cluster = new Paced(4);
     cluster.kill('n4');
     for (let i = 0; i < 30; i++) cluster.decide('n1', `${i}`);
     cluster.restart('n4');
@@ -171,13 +179,20 @@ describe('slots that follow messages', () => {
   });
 
   it('go on until an exit has taken effect', () => {
-    const cluster = new Version5(5, { standby: 'n5' });
+    const cluster = new Paced(5, { standby: 'n5' });
     expect(cluster.detail('n1', 'validators')).toBe(4);
     expect(cluster.detail('n1', 'resting')).toBe(true);
   });
 
+  it('go on until a large holder has left both validator sets, so that it can be switched off', () => {
+    const cluster = new Paced({ a: 1, b: 1, c: 1, d: 1, e: 10 }, { weighting: 'stake', standby: 'e' });
+    expect(cluster.detail('e', 'validating')).toBe(false);
+    cluster.kill('e');
+    cluster.decideWithin(EPOCH, 'a', 'x');
+  });
+
   it('expose double voters although one side of the fork is further ahead than the slasher remembers', () => {
-    const [ahead, behind] = [new Version5(4), new Version5(4)];
+    const [ahead, behind] = [new Paced(4), new Paced(4)];
     ahead.kill('n2');
     behind.kill('n1');
     for (let i = 0; i < HISTORY_EPOCHS; i++) ahead.decide('n1', `${i}`);
@@ -195,13 +210,21 @@ describe('slots that follow messages', () => {
 });
 
 it.each([
-  ['feature version 4', () => new Cluster(4)],
-  ['the inactivity leak', () => new Version5(4, { leakAfterEpochs: 8 })],
-  ['a weak subjectivity period', () => new Version5(4, { weakSubjectivityEpochs: 1_000_000 })],
+  ['feature version 4', () => new (atVersion(4))(4)],
+  ['the inactivity leak', () => new Paced(4, { leakAfterEpochs: 8 })],
+  ['a weak subjectivity period', () => new Paced(4, { weakSubjectivityEpochs: 1_000_000 })],
 ])('slots follow the clock with %s, and a status has the fields of release 0.4.0', (_, create) => {
   const cluster = create();
   expect(cluster.decide('n1', 'a')).toBeUndefined();
   cluster.until(() => cluster.values('n1').length === 1);
   expect(cluster.detail('n1', 'slot')).toBe(cluster.slot);
   expect(cluster.sent.filter(({ message }) => 'epoch' in message)).toEqual([]);
+});
+
+it('a member refuses to exit at feature version 5, and advises to raise it', () => {
+  const cluster = new (atVersion(5))(5, { standby: 'n5', exitDelayEpochs: 1 });
+  for (const text of ['a', 'b', 'c']) cluster.decideWithin(EPOCH, 'n5', text);
+  expect(cluster.sent.filter(({ message }) => message.t === 'requests')).toEqual([]);
+  expect(cluster.detail('n1', 'validators')).toBe(5);
+  expect(cluster.detail('n5', 'standbyRefused')).toContain('hypersync feature-version raise');
 });

@@ -86,8 +86,8 @@
     justified checkpoint, so their votes do not count and finality stops.
 - id: weights-from-the-unfinalized-state
   file: src/chain/transition.ts
-  anchor: "stakes: stakesInForce({ slashed: state.slashed, leaked, registry, finalized, epoch }, rules),"
-  replacement: "stakes: stakesInForce({ slashed: state.slashed, leaked, registry, finalized: { ...finalized, participation }, epoch }, rules),"
+  anchor: "const basis = { slashed: state.slashed, registry, finalized, epoch };"
+  replacement: "const basis = { slashed: state.slashed, registry, finalized: { ...finalized, participation }, epoch };"
   story: >-
     Weights come from an unfinalized branch, so two branches disagree about the weights of one epoch.
   run: { nodes: 7 }
@@ -99,8 +99,8 @@
   run: { nodes: 4, attackers: [double-voting], duration: 800000, faults: { partition-symmetric: 4, loss: 0.05 } }
 - id: slashing-removes-no-stake
   file: src/chain/transition.ts
-  anchor: "const whole = isConvicted(id) ? 0 : (capped?.get(id) ?? weight);"
-  replacement: "const whole = capped?.get(id) ?? weight;"
+  anchor: "[id, isConvicted(id) ? 0 : (capped?.get(id) ?? weight)]"
+  replacement: "[id, capped?.get(id) ?? weight]"
   story: >-
     Slashing is recorded but removes no stake.
 - id: delivered-again-after-restart
@@ -167,7 +167,7 @@
   run: { test: { file: test/pace.test.ts, name: follow more than a third of the stake } }
 - id: times-out-alone
   file: src/pace/by-messages.ts
-  anchor: "if (pacemaker.commonEpoch(present.stakes) >= present.epoch) pacemaker.slotBegan ??= s.now;"
+  anchor: "if (pacemaker.commonEpoch(votingSets(present)) >= present.epoch) pacemaker.slotBegan ??= s.now;"
   replacement: "pacemaker.slotBegan ??= s.now;"
   story: >-
     Slots time out without a supermajority in the epoch. A member that is cut off attests far ahead of the others, and

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { ByteReader } from '@hypersync/consensus-kit';
-import { totalStake, type ChainState } from '../src/chain/chain-state.ts';
+import { ByteReader, hashKey, sha256 } from '@hypersync/consensus-kit';
+import { decodeChainState, encodeChainState, totalStake, type ChainState } from '../src/chain/chain-state.ts';
 import { isValidating, readRequest, type Request } from '../src/chain/registry.ts';
 import { trackerOf } from '../src/chain/participation.ts';
 import { at, blockOn, epochWith, extend, faultOf, SLOTS, signature, vote, world, type World } from './chain.ts';
@@ -80,20 +80,40 @@ describe('exit and activation', () => {
     state = epochWith(w, state, 3, w.ids);
     const due = at(w, state, 4).registry.get('n5')!.due!;
     expect(due).toBe(4 + 3);
-    for (let epoch = 4; epoch < due; epoch++) {
-      expect(isValidating(at(w, state, epoch).registry, 'n5', epoch)).toBe(true);
-      state = epochWith(w, state, epoch, w.ids);
-    }
-    const left = at(w, state, due);
-    expect([...left.stakes.keys()]).toEqual(rest);
-    const block = extend(w, state, due * SLOTS);
-    const late = blockOn(w, block, due * SLOTS + 1, { attestations: [vote(block, 'n5')] });
+    // Dynasties begin in even epochs here. The member leaves the forward set with one, and the rear set with the next.
+    state = epochsWith(w, state, [4, 5, 6, 7], w.ids);
+    expect([...state.stakes.keys()]).toEqual(w.ids);
+    expect([...at(w, state, 8).stakes.keys()]).toEqual(rest);
+    expect(isValidating(at(w, state, 8), 'n5', 8)).toBe(true);
+    state = epochsWith(w, state, [8, 9], w.ids);
+    const block = extend(w, state, 10 * SLOTS);
+    const late = blockOn(w, block, 10 * SLOTS + 1, { attestations: [vote(block, 'n5')] });
     expect(faultOf(block, late, w.rules)).toBe('bad-attestation');
-    state = epochWith(w, state, due, rest);
-    const back = extend(w, state, (due + 1) * SLOTS, { requests: [request('n5', 2)] });
-    let again = extend(w, back, (due + 1) * SLOTS + 3, { attestations: rest.map((id) => vote(back, id)) });
-    for (const epoch of [due + 2, due + 3, due + 4]) again = epochWith(w, again, epoch, rest);
-    expect([...at(w, again, due + 5).stakes.keys()]).toEqual(w.ids);
+    const back = extend(w, state, 10 * SLOTS, { requests: [request('n5', 2)] });
+    const again = epochsWith(w, back, [11, 12, 13, 14, 15, 16], rest);
+    expect([...at(w, again, 17).stakes.keys()]).toEqual(w.ids);
+  });
+
+  it('the members that stay are no quorum until a checkpoint without the leaving one is finalized', () => {
+    const w = world({ a: 1, b: 1, c: 1, d: 1, e: 10 });
+    const rest = ['a', 'b', 'c', 'd'];
+    const asked = extend(w, w.genesis, SLOTS, { requests: [request('e', 1)] });
+    const scheduled = epochsWith(w, asked, [2, 3], w.ids);
+    expect(at(w, epochsWith(w, scheduled, [20, 21, 22], rest), 23).justified.epoch).toBe(3);
+    const joint = epochsWith(w, scheduled, [20, 21], w.ids);
+    expect([...at(w, joint, 22).stakes.keys()]).toEqual(rest);
+    expect(at(w, epochsWith(w, joint, [22, 23, 24], rest), 25).justified.epoch).toBe(21);
+    const left = epochsWith(w, joint, [22, 23], w.ids);
+    expect(at(w, epochsWith(w, left, [24, 25], rest), 26).finalized.epoch).toBe(24);
+  });
+
+  it('before feature version 6, exits and reputation lead to the same state as in release 0.5.0', () => {
+    const w = world(10, 0, { weighting: 'capped', hasDynasties: false });
+    const asked = extend(w, w.genesis, SLOTS, { requests: [request('n5', 1)] });
+    const state = at(w, epochsWith(w, asked, [2, 3, 4, 5, 6], w.ids.slice(0, 8)), 9);
+    const bytes = encodeChainState(state, w.table);
+    expect(hashKey(sha256(bytes))).toBe('3a67b0fe2fac8d5cbd0b1dad6b2ed10e9a92309399fd5bfb16cf6e8ba756d70f');
+    expect(decodeChainState(bytes, w.rules)?.stakes).toEqual(state.stakes);
   });
 
   it('rejects duplicate, stale and out-of-order requests, and those of convicted members', () => {

@@ -18,4 +18,6 @@ export const MECHANISM_FEATURES = {
   slotsFollowMessages: 5,
   /** The host passes the mechanism's own format. */
   ownFormats: 5,
+  /** While a chain's voting weights change, a quorum must hold under both the old and the new weights. */
+  dynasties: 6,
 } as const;

@@ -1,7 +1,7 @@
 import { formatsOf, MECHANISM_FEATURES, type Descriptor, type MechanismInit } from '@hypersync/interface';
 
 /** Returns what a host adds to a mechanism's initialization at a feature version. The default is the newest. */
-export function featuresAt(featureVersion = 5): Pick<MechanismInit, 'featureVersion'> {
+export function featuresAt(featureVersion = 6): Pick<MechanismInit, 'featureVersion'> {
   return featureVersion >= MECHANISM_FEATURES.featureVersionInInit ? { featureVersion } : {};
 }
 

@@ -18,6 +18,8 @@ export interface Rules {
   readonly weighting: 'capped' | 'stake';
   readonly activationDelayEpochs: number;
   readonly exitDelayEpochs: number;
+  /** Whether weights change by dynasties. Before feature version 6, they may change in any staking epoch. */
+  readonly hasDynasties: boolean;
   /**
    * Caches the last result of `advance` per state, because the head's state in the current slot is needed repeatedly.
    */
@@ -29,7 +31,7 @@ export interface RegistryEntry {
   readonly sequence: number;
   /** Slot of the block that contains it. */
   readonly slot: number;
-  /** The staking epoch in which it takes effect; null while it is queued. */
+  /** The first staking epoch in which it may take effect; null while it is queued. */
   readonly due: number | null;
 }
 
@@ -38,6 +40,25 @@ export type Registry = ReadonlyMap<NodeId, RegistryEntry>;
 
 /** Stake units per unit of weight. The inactivity leak removes one per staking epoch. */
 export const STAKE_UNITS = 16;
+
+/** Each validator's weight before the inactivity leak. A slashed validator has 0, and an exited one is omitted. */
+export type Weights = ReadonlyMap<NodeId, number>;
+
+/**
+ * A run of staking epochs with the same weights, in which a link needs a supermajority of both the forward and the rear
+ * set, as in Casper FFG. It ends once one of its own checkpoints is finalized on the branch.
+ *
+ * That checkpoint's chain fixes the forward set, which becomes the next rear set. Every branch that justifies a later
+ * checkpoint descends from it, whether or not that branch holds the finalizing votes. Two such branches are therefore
+ * at most one dynasty apart and have one set in common, in which their supermajorities overlap by more than a third.
+ */
+export interface Dynasty {
+  /** The staking epoch in which it began. */
+  readonly epoch: number;
+  readonly forward: Weights;
+  /** The forward set of the previous dynasty. */
+  readonly rear: Weights;
+}
 
 /** A checkpoint of this branch, with its block's slot and the validators' participation at that block. */
 export interface Anchor extends Checkpoint {
@@ -89,7 +110,9 @@ export interface ChainState {
   readonly justifiedBits: readonly [boolean, boolean, boolean, boolean];
   /** Members that the chain has evidence against. */
   readonly slashed: ReadonlyMap<NodeId, Verdict>;
-  /** The stakes in effect during this staking epoch, derived from what was finalized when it began. */
+  /** Null unless the rules have dynasties. */
+  readonly dynasty: Dynasty | null;
+  /** The forward set's stakes in this staking epoch, after the leak. They determine the duties and the fork choice. */
   readonly stakes: Stakes;
   /** Number of consecutive active staking epochs in which finality did not advance. */
   readonly stalled: number;
@@ -123,9 +146,19 @@ export function stakeOf(stakes: Stakes, ids: Iterable<NodeId>): number {
   return sum;
 }
 
-/** Returns whether `ids` hold strictly more than 2/3 of the stake. Sums stay below 2^44, so the products are exact. */
-export function isSupermajority(stakes: Stakes, ids: Iterable<NodeId>): boolean {
-  return 3 * stakeOf(stakes, ids) > 2 * totalStake(stakes);
+/** Converts weights to stakes, and deducts what has leaked. */
+export function stakesOf(weights: Weights, leaked: ChainState['leaked']): Stakes {
+  return new Map(weights.entries().map(([id, weight]) => [id, weight * (STAKE_UNITS - (leaked.get(id) ?? 0))]));
+}
+
+/** Returns the stakes of each validator set in which a link needs a supermajority. */
+export function votingSets({ stakes, dynasty, leaked }: ChainState): readonly Stakes[] {
+  return dynasty === null ? [stakes] : [stakes, stakesOf(dynasty.rear, leaked)];
+}
+
+/** Returns whether `ids` hold strictly more than 2/3 of each voting set. Sums stay below 2^44, so products are exact. */
+export function isSupermajority(state: ChainState, ids: ReadonlySet<NodeId>): boolean {
+  return votingSets(state).every((stakes) => 3 * stakeOf(stakes, ids) > 2 * totalStake(stakes));
 }
 
 const MAX_OFFENCE = 64;
@@ -154,16 +187,23 @@ export function encodeChainState(state: ChainState, table: WeightTable): Uint8Ar
   }
   const verdicts = [...state.slashed].sort(byId);
   writer.list(verdicts, (w, [id, { offence, slot }]) => void w.string(id).string(offence).varint(slot));
-  for (const map of [[...state.stakes], [...state.leaked]]) {
-    writer.list(map.toSorted(byId), (w, [id, value]) => void w.string(id).varint(value));
-  }
+  for (const amounts of [state.stakes, state.leaked]) writeAmounts(writer, amounts);
   writeParticipation(writer, state.participation, table);
   const entries = [...state.registry].sort(([a], [b]) => (a < b ? -1 : 1));
   writer.list(entries, (w, [id, { sequence, slot: at, due }]) => {
     w.string(id).varint(sequence).varint(at);
     w.varint(due === null ? 0 : due + 1);
   });
-  return writer.list(state.finalizedHistory, writeCheckpoint).finish();
+  writer.list(state.finalizedHistory, writeCheckpoint);
+  if (state.dynasty !== null) {
+    writer.varint(state.dynasty.epoch);
+    for (const weights of [state.dynasty.forward, state.dynasty.rear]) writeAmounts(writer, weights);
+  }
+  return writer.finish();
+}
+
+function writeAmounts(writer: ByteWriter, amounts: ReadonlyMap<NodeId, number>): void {
+  writer.list([...amounts].sort(byId), (w, [id, value]) => void w.string(id).varint(value));
 }
 
 function writeCheckpoint(writer: ByteWriter, { epoch, root, slot }: FinalizedCheckpoint): void {
@@ -178,7 +218,7 @@ function readCheckpoint(reader: ByteReader): FinalizedCheckpoint {
 }
 
 /** Decodes a chain state, or returns null if the bytes are malformed. Its size is bounded by the member count. */
-export function decodeChainState(bytes: Uint8Array, table: WeightTable): ChainState | null {
+export function decodeChainState(bytes: Uint8Array, { table, hasDynasties }: Rules): ChainState | null {
   const reader = new ByteReader(bytes);
   const slot = reader.varint() - 1;
   const root = reader.raw(32);
@@ -192,13 +232,15 @@ export function decodeChainState(bytes: Uint8Array, table: WeightTable): ChainSt
   const justifiedBits = [reader.bool(), reader.bool(), reader.bool(), reader.bool()] as const;
   const votes = (): Set<NodeId> => new Set(reader.list(table.size, (r) => memberId(r, table)));
   const [currentVotes, previousVotes] = [votes(), votes()];
-  const map = (): [NodeId, number][] => reader.list(table.size, (r) => [memberId(r, table), r.varint()]);
+  const amounts = (): Map<NodeId, number> =>
+    new Map(reader.list(table.size, (r) => [memberId(r, table), r.varint()] as const));
   const verdict = (r: ByteReader): Verdict => ({ offence: r.string(MAX_OFFENCE), slot: r.varint() });
   const slashed = new Map(reader.list(table.size, (r) => [memberId(r, table), verdict(r)] as const));
-  const [stakes, leaked] = [new Map(map()), new Map(map())];
+  const [stakes, leaked] = [amounts(), amounts()];
   const participation = readParticipation(reader, table);
   const registry = new Map(reader.list(table.size, (r) => [memberId(r, table), readEntry(r)] as const));
   const finalizedHistory = reader.list(FINALIZED_HISTORY, readCheckpoint);
+  const dynasty = hasDynasties ? { epoch: reader.varint(), forward: amounts(), rear: amounts() } : null;
   if (!reader.done()) return null;
   return {
     slot,
@@ -217,6 +259,7 @@ export function decodeChainState(bytes: Uint8Array, table: WeightTable): ChainSt
     finalized,
     justifiedBits,
     slashed,
+    dynasty,
     stakes,
     stalled,
     leaked,

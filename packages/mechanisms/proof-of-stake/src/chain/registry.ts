@@ -54,12 +54,24 @@ export function readRequest(reader: ByteReader, table: WeightTable): Request {
   return request;
 }
 
-/** Returns whether a member is a validator in `epoch`. */
-export function isValidating(registry: Registry, id: NodeId, epoch: number): boolean {
+/** Returns whether a member's requests put it in a validator set that is formed in `epoch`. */
+export function isRegistered(registry: Registry, id: NodeId, epoch: number): boolean {
   const entry = registry.get(id);
   if (entry === undefined) return true;
   const hasTakenEffect = entry.due !== null && epoch >= entry.due;
   return isExit(entry.sequence) ? !hasTakenEffect : hasTakenEffect;
+}
+
+/** Returns whether a member's vote for a target in `epoch` counts in this state. */
+export function isValidating({ dynasty, registry }: ChainState, id: NodeId, epoch: number): boolean {
+  return dynasty === null ? isRegistered(registry, id, epoch) : dynasty.forward.has(id) || dynasty.rear.has(id);
+}
+
+/** Returns whether an exit or activation is due, but has not reached both sets of the dynasty. */
+export function awaitsDynasty({ dynasty, registry, epoch }: ChainState): boolean {
+  if (dynasty === null) return false;
+  const { forward, rear } = dynasty;
+  return registry.keys().some((id) => [forward, rear].some((set) => set.has(id) !== isRegistered(registry, id, epoch)));
 }
 
 /** Returns the sequence number of the request that makes a member `active` or inactive, or null if none is needed. */
@@ -80,7 +92,7 @@ export function isRequestDue(state: ChainState, { validator, sequence }: Request
   const staying = rules.table.ids.filter((id) => {
     const other = state.registry.get(id);
     const isLeaving = isExit(other?.sequence ?? 0);
-    return id !== validator && !state.slashed.has(id) && !isLeaving && isValidating(state.registry, id, state.epoch);
+    return id !== validator && !state.slashed.has(id) && !isLeaving && isRegistered(state.registry, id, state.epoch);
   });
   return staying.length >= MIN_VALIDATORS;
 }

@@ -6,14 +6,17 @@ import {
   isSupermajority,
   makeAnchor,
   STAKE_UNITS,
+  stakesOf,
   type Anchor,
   type ChainState,
+  type Dynasty,
   type FinalizedCheckpoint,
   type Rules,
   type Verdict,
+  type Weights,
 } from './chain-state.ts';
-import { isRequestDue, isValidating, schedule } from './registry.ts';
-import { committees, proposerAt, seedOf, type Stakes } from './schedule.ts';
+import { isRegistered, isRequestDue, isValidating, schedule } from './registry.ts';
+import { committees, proposerAt, seedOf } from './schedule.ts';
 import { cappedWeights, genesisParticipation, scoreEpoch } from './participation.ts';
 
 /** Returns the state of the chain before its first block. */
@@ -22,6 +25,7 @@ export function genesisState(rules: Rules): ChainState {
   const participation = genesisParticipation(rules.table);
   const genesis = makeAnchor(0, root, -1, participation);
   const [slashed, leaked, registry] = [new Map<NodeId, Verdict>(), new Map<NodeId, number>(), new Map()];
+  const weights = weightsFrom({ slashed, registry, finalized: genesis, epoch: 0 }, rules);
   return {
     slot: -1,
     root,
@@ -39,7 +43,8 @@ export function genesisState(rules: Rules): ChainState {
     finalized: genesis,
     justifiedBits: [false, false, false, false],
     slashed,
-    stakes: stakesInForce({ slashed, leaked, registry, finalized: genesis, epoch: 0 }, rules),
+    dynasty: rules.hasDynasties ? { epoch: 0, forward: weights, rear: weights } : null,
+    stakes: stakesOf(weights, leaked),
     stalled: 0,
     leaked,
     participation,
@@ -83,15 +88,15 @@ function endEpochs(state: ChainState, target: number, rules: Rules): ChainState 
 export function justify(
   state: ChainState,
 ): Pick<ChainState, 'justified' | 'previousJustified' | 'finalized' | 'justifiedBits'> {
-  const { epoch, current, previous, stakes } = state;
+  const { epoch, current, previous } = state;
   const [b0, b1, b2] = state.justifiedBits;
   let justified = state.justified;
   const bits: [boolean, boolean, boolean, boolean] = [b0, b1, b2, state.justifiedBits[3]];
-  if (previous.epoch < current.epoch && isSupermajority(stakes, state.previousVotes)) {
+  if (previous.epoch < current.epoch && isSupermajority(state, state.previousVotes)) {
     bits[1] = true;
     if (previous.epoch > justified.epoch) justified = previous;
   }
-  if (isSupermajority(stakes, state.currentVotes)) {
+  if (isSupermajority(state, state.currentVotes)) {
     bits[0] = true;
     if (current.epoch > justified.epoch) justified = current;
   }
@@ -139,6 +144,8 @@ function endEpoch(state: ChainState, rules: Rules): ChainState {
   const participation = isScored
     ? scoreEpoch(state.participation, state.previousVotes, rules.table)
     : state.participation;
+  const basis = { slashed: state.slashed, registry, finalized, epoch };
+  const dynasty = state.dynasty && nextDynasty(state.dynasty, basis, rules);
   const [b0, b1, b2] = decided.justifiedBits;
   return {
     ...state,
@@ -159,8 +166,18 @@ function endEpoch(state: ChainState, rules: Rules): ChainState {
     finalizedHistory: moved
       ? [...state.finalizedHistory, checkpointOf(finalized)].slice(-FINALIZED_HISTORY)
       : state.finalizedHistory,
-    stakes: stakesInForce({ slashed: state.slashed, leaked, registry, finalized, epoch }, rules),
+    dynasty,
+    stakes: stakesOf(dynasty?.forward ?? weightsFrom(basis, rules), leaked),
   };
+}
+
+/** What determines the weights at the start of a staking epoch. */
+type Basis = Pick<ChainState, 'slashed' | 'registry' | 'finalized' | 'epoch'>;
+
+/** Returns the dynasty of the staking epoch that begins. Every change of weights but the leak takes effect here. */
+function nextDynasty(dynasty: Dynasty, basis: Basis, rules: Rules): Dynasty {
+  if (basis.finalized.epoch < dynasty.epoch) return dynasty;
+  return { epoch: basis.epoch, forward: weightsFrom(basis, rules), rear: dynasty.forward };
 }
 
 /**
@@ -181,29 +198,15 @@ function leak(state: ChainState, stalled: number, { leakAfterEpochs, table }: Ru
 }
 
 /**
- * Derives the effective stakes from finalized data: the participation at the finalized checkpoint, and the evidence and
- * exits in finalized blocks. Exited members are omitted, and slashed members have a stake of 0.
+ * Derives the weights from finalized data: the participation at the finalized checkpoint, and the evidence and requests
+ * in finalized blocks.
  */
-export function stakesInForce(
-  {
-    slashed,
-    leaked,
-    registry,
-    finalized,
-    epoch,
-  }: Pick<ChainState, 'slashed' | 'leaked' | 'registry' | 'finalized' | 'epoch'>,
-  rules: Rules,
-): Stakes {
+function weightsFrom({ slashed, registry, finalized, epoch }: Basis, rules: Rules): Weights {
   const isConvicted = (id: NodeId): boolean => (slashed.get(id)?.slot ?? Infinity) <= finalized.slot;
-  const present = rules.table.members.filter(({ id }) => isValidating(registry, id, epoch));
+  const present = rules.table.members.filter(({ id }) => isRegistered(registry, id, epoch));
   const eligible = present.filter(({ id }) => !isConvicted(id));
   const capped = rules.weighting === 'capped' ? cappedWeights(finalized.participation, eligible) : null;
-  return new Map(
-    present.map(({ id, weight }) => {
-      const whole = isConvicted(id) ? 0 : (capped?.get(id) ?? weight);
-      return [id, whole * (STAKE_UNITS - (leaked.get(id) ?? 0))] as const;
-    }),
-  );
+  return new Map(present.map(({ id, weight }) => [id, isConvicted(id) ? 0 : (capped?.get(id) ?? weight)]));
 }
 
 /** Returns the members whose slashing is in a block that was finalized when the staking epoch began. */
@@ -230,7 +233,7 @@ export function isIncludable(state: ChainState, { data, validator }: Attestation
   if (data.slot >= slot || epochOf(data.slot, rules.slotsPerEpoch) !== target.epoch) return false;
   const votes = isCurrent ? state.currentVotes : state.previousVotes;
   if (votes.has(validator) || !rules.table.has(validator)) return false;
-  if (!isValidating(state.registry, validator, target.epoch)) return false;
+  if (!isValidating(state, validator, target.epoch)) return false;
   const expectedTarget = isCurrent ? state.current : state.previous;
   const expectedSource = isCurrent ? state.justified : state.previousJustified;
   return sameCheckpoint(target, expectedTarget) && sameCheckpoint(source, expectedSource);

@@ -4,7 +4,7 @@
  * epoch ends with the block that justifies it. The rules of the chain and of slashing are those of slots by the clock.
  */
 import type { Micros } from '@hypersync/interface';
-import { isSupermajority, type ChainState } from '../chain/chain-state.ts';
+import { isSupermajority, votingSets, type ChainState } from '../chain/chain-state.ts';
 import { proposerOf } from '../chain/transition.ts';
 import {
   attest,
@@ -48,7 +48,7 @@ function nextSlot(s: State, pacemaker: Pacemaker): number {
   }
 
   const { present } = s;
-  if (pacemaker.commonEpoch(present.stakes) >= present.epoch) pacemaker.slotBegan ??= s.now;
+  if (pacemaker.commonEpoch(votingSets(present)) >= present.epoch) pacemaker.slotBegan ??= s.now;
   const waited = pacemaker.slotBegan === null ? null : s.now - pacemaker.slotBegan;
   const proposer = proposerOf(present, s.slot, s.rules);
   const isBlockDue = (): boolean => (waited ?? 0) >= proposerPatience(s) || hasVotesToPropose(s, present);
@@ -88,7 +88,7 @@ function hasVotesToPropose(s: State, present: ChainState): boolean {
   const voters = s.attestations
     .select(present, s.slot, s.rules)
     .flatMap(({ validator, data }) => (data.target.epoch === present.epoch ? [validator] : []));
-  return isSupermajority(present.stakes, [...present.currentVotes, ...voters]);
+  return isSupermajority(present, new Set([...present.currentVotes, ...voters]));
 }
 
 function enter(s: State, pacemaker: Pacemaker, slot: number): void {

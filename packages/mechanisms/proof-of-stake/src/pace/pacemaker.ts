@@ -31,9 +31,9 @@ export class Pacemaker {
     return this.#latestEpoch(stakes, 1);
   }
 
-  /** Returns the latest staking epoch that a supermajority has entered. */
-  commonEpoch(stakes: Stakes): number {
-    return this.#latestEpoch(stakes, 2);
+  /** Returns the latest staking epoch that a supermajority of each set has entered. */
+  commonEpoch(sets: readonly Stakes[]): number {
+    return Math.min(...sets.map((stakes) => this.#latestEpoch(stakes, 2)));
   }
 
   /** Returns the latest staking epoch that more than `thirds` thirds of the stake have reached, or 0. */

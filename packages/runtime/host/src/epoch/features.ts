@@ -1,6 +1,6 @@
 /** @file The fields of an epoch record that depend on its feature version. `FEATURES` lists what each version adds. */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import { FEATURES, hasFeature, OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
+import { FEATURES, hasFeature, OLDEST_SERVED_VERSION, type Feature } from '@hypersync/kv-model';
 import {
   DEFAULT_STORE_SETTINGS,
   firstApplicationRecord,
@@ -105,8 +105,19 @@ export function withApplication(next: Epoch, current: ApplicationRecord | null, 
 
 /** @throws HS-2019, with the advice to raise the feature version, if the epoch's record cannot name an application. */
 export function requireApplicationRecords(epoch: Epoch, what: string): void {
-  if (namesApplication(epoch)) return;
-  const needed = FEATURES.applicationRecords;
+  requireFeature(epoch, 'applicationRecords', what);
+}
+
+/** @throws HS-2019 if `next` newly puts members of proof of stake on standby, while their exit could fork the chain. */
+export function requireSafeStandby(next: Epoch, current: Epoch): void {
+  const { standby = '' } = next.config;
+  if (next.mechanism === 'proof-of-stake' && standby !== '' && standby !== current.config['standby'])
+    requireFeature(next, 'dynasties', 'Members on standby');
+}
+
+function requireFeature(epoch: Epoch, feature: Feature, what: string): void {
+  if (hasFeature(epoch.featureVersion, feature)) return;
+  const needed = FEATURES[feature];
   throw new HyperSyncError(codes.unsupportedOperation, `${what} need feature version ${needed}.`, {
     hint: `Once every member runs this release, run hypersync feature-version raise, or call node.migration.start({ mechanism: '${epoch.mechanism}', featureVersion: ${needed} }).`,
   });

@@ -10,7 +10,14 @@ import { withCredentials } from '../epoch/credentials.ts';
 import type { Epoch, Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { includesHonestMember } from '../epoch/fault-model.ts';
-import { applicationOf, nextFeatures, withApplication, withSecurity, withUpgradePolicy } from '../epoch/features.ts';
+import {
+  applicationOf,
+  nextFeatures,
+  requireSafeStandby,
+  withApplication,
+  withSecurity,
+  withUpgradePolicy,
+} from '../epoch/features.ts';
 import { featureVersionOf } from '../epoch/old-rules.ts';
 import { formatOf, nextFormat, raisesFormat } from '../epoch/format.ts';
 import { withIdentity } from '../epoch/identity.ts';
@@ -154,6 +161,7 @@ export function requestEpoch(
   const changed = nextSettings({ descriptor, defaults }, base, changesIn(target));
   const settings = raisesFormat(current, { mechanism, ...format }) ? withCurrentNames(descriptor, changed) : changed;
   const plain = { number: current.number + 1, mechanism, ...settings, members, ...features, ...format };
+  requireSafeStandby(plain, current);
   const governed = withGovernance(withIdentity(plain, current), descriptor, genesis, target.governance);
   const secured = withSecurity(withUpgradePolicy(governed, current, target.unattended), current, target.security);
   const application = current.application ?? (machine === undefined ? null : applicationOf(current, machine));

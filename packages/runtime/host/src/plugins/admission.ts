@@ -66,9 +66,13 @@ export function admitPlugin(verified: VerifiedPlugin, interfaceRange: string): A
   };
 }
 
+/** The mechanisms whose rules change at feature version 6. A build that predates the change would disagree there. */
+const CHANGED_RULES: ReadonlySet<string> = new Set(['proof-of-stake']);
+
 /** Returns the newest feature version at which a plugin can run, or infinity if it has no limit. */
 export function pluginFeatureVersion({ id, entry, descriptor }: AdmittedPlugin): number {
-  return sandboxedUpTo(descriptor.capabilities.maxFeatureVersion ?? releasedPluginFeatureVersion(id, entry));
+  const declared = descriptor.capabilities.maxFeatureVersion ?? releasedPluginFeatureVersion(id, entry);
+  return CHANGED_RULES.has(id) ? declared : sandboxedUpTo(declared);
 }
 
 /**
