@@ -102,10 +102,12 @@ function standardRun<G extends Guarantee>(options: ComplianceOptions<G>, seed: n
   const random = new Prng(seed, CAMPAIGN_STREAM);
   const { capabilities, faults } = options.plugin.descriptor;
   const size = random.pick(sizesOf(options));
-  const { mix, plan } = drawMix(random, capabilities.snapshot === 'log');
+  const snapshots = capabilities.snapshot === 'log';
+  const eclipse = faults.model === 'byzantine' && snapshots && new Prng(seed, SCENARIO_STREAM).chance(1, 8);
+  const { mix, plan } = eclipse ? ({ mix: 'eclipse', plan: 'none' } as const) : drawMix(random, snapshots);
   const core = random.chance(1, 3);
   const seals = capabilities.stop !== 'none' && random.chance(1, 6);
-  const attack = faults.model === 'byzantine' && random.chance(1, 2) ? drawAttack(options, random) : null;
+  const attack = eclipse || (faults.model === 'byzantine' && random.chance(1, 2)) ? drawAttack(options, random) : null;
   const nodes = attack === null ? size : sizeWithFaulty(options, attack.length);
   const { variant, members } = drawVariation(options, seed, nodes, attack?.length ?? 0);
   const { nodes: _equal, ...rest } = simulationOf(
@@ -114,7 +116,7 @@ function standardRun<G extends Guarantee>(options: ComplianceOptions<G>, seed: n
     seed,
   );
   const base = { ...rest, ...(members === null ? { nodes } : { members }) };
-  const absent = mix === 'absence' ? { workload: { readPercent: 10, ...base.workload } } : {};
+  const absent = mix === 'absence' || eclipse ? { workload: { readPercent: 10, ...base.workload } } : {};
   return {
     mix: attack === null ? mix : `${mix}, ${attack[0]!.name}`,
     variation: [
@@ -127,6 +129,7 @@ function standardRun<G extends Guarantee>(options: ComplianceOptions<G>, seed: n
       faults: plan,
       // A cluster that has not raised its feature version orders its reads.
       ...(options.quorumReads === true && seed % 5 === 0 ? { featureVersion: 2 } : {}),
+      ...(eclipse ? { eclipse } : {}),
       ...(core ? { core } : {}),
       ...(seals ? { seal: true } : {}),
       ...(attack === null ? {} : { attackers: attack }),

@@ -11,6 +11,7 @@ type Counter =
   | 'seal'
   | 'seal without the lost'
   | 'loss after an outage'
+  | 'eclipse'
   | 'rejection'
   | 'hand-over'
   | 'reconfiguration'

@@ -19,6 +19,7 @@ import { featuresAt, formatAt } from '../feature-version.ts';
 import type { Administration } from './administration.ts';
 import type { Clients } from './clients.ts';
 import { Coverage } from './coverage.ts';
+import type { EclipseScenario } from './eclipse.ts';
 import { EVENT } from './environment/event-queue.ts';
 import { InvariantChecks } from './invariant-checks.ts';
 import type { SimNode } from './node.ts';
@@ -39,6 +40,7 @@ const TRACED = { delivery: 16, resolution: 17, write: 18, message: 19 } as const
 interface DriverContext<G extends Guarantee> extends WorldContext<G> {
   readonly administration: Administration<G>;
   readonly clients: Clients<G>;
+  readonly eclipse: EclipseScenario<G> | null;
   readonly recovery: Recovery<G>;
   readonly scheduled: ScheduledFaults<G>;
 }
@@ -120,6 +122,7 @@ export class Driver<G extends Guarantee> {
   arrive(node: SimNode<G>, from: SimNode<G>, bytes: Uint8Array): void {
     if (!node.up) return;
     this.#world.log(() => `node ${node.id} receives from node ${from.id}: ${node.plugin.describeMessage(bytes)}`);
+    this.#world.eclipse?.received(node, bytes);
     this.offer(node, { t: 'message', from: from.id, bytes });
   }
 
@@ -256,6 +259,7 @@ export class Driver<G extends Guarantee> {
       this.coverage.count('snapshot install');
       this.#world.log(() => `node ${node.id} installs a snapshot of index ${effects.install!.index}`);
       oracle.install(node, effects.install);
+      this.#world.eclipse?.installed(node, effects.install.index);
     }
     if (effects.deliver.length > 0) this.#world.recovery.delivered(node);
     for (const decision of effects.deliver) {

@@ -201,6 +201,13 @@ export interface SimulationOptions<G extends Guarantee = Guarantee> {
    * Use it with `faults: 'none'`.
    */
   readonly outage?: Outage;
+  /**
+   * Keeps one member down until it needs a snapshot. From the installation to the end of the fault phase, the member
+   * hears only the first attacker, which replays old messages. In most runs, the member also restarts. Only campaigns
+   * set this option, always with an attacker.
+   * @internal
+   */
+  readonly eclipse?: boolean;
   readonly invariants?: readonly Invariant[];
   /** Coverage goals. The report's `coverage` shows which ones the run reached. */
   readonly sometimes?: readonly Sometimes[];
@@ -229,7 +236,7 @@ export interface SimulationOptions<G extends Guarantee = Guarantee> {
   readonly reportsCrashes?: boolean;
   /**
    * The cluster's feature version, for `MechanismInit.featureVersion`.
-   * @default 5
+   * @default 6
    */
   readonly featureVersion?: number;
   /** The mechanism's own format, for `MechanismInit.format`. The default is the newest that it declares. */

@@ -26,6 +26,7 @@ const SIMULATION_OPTIONS: OptionRules<SimulationOptions> = {
   },
   attackers: 'array?',
   cutHonest: 'array?',
+  eclipse: 'boolean?',
   outage: {
     kind: ['down', 'inbound-cut', 'isolated', 'isolated-then-restarted', 'others-paused', 'outbound-cut', 'paused'],
     member: ['follower', 'leader'],

@@ -24,6 +24,7 @@ export interface WorldContext<G extends Guarantee> extends ObservedWorld<G> {
   readonly oracle: Oracle<G>;
   readonly driver: {
     readonly coverage: Coverage<G>;
+    arrive(node: SimNode<G>, from: SimNode<G>, bytes: Uint8Array): void;
     offer(node: SimNode<G>, input: Input<G>): void;
     later(node: SimNode<G>, input: Input<G>): void;
   };

@@ -19,6 +19,7 @@ import { LocalClock } from './environment/clock.ts';
 import { SignatureOracle } from './environment/crypto.ts';
 import { Disk } from './environment/disk.ts';
 import { Driver } from './driver.ts';
+import { EclipseScenario } from './eclipse.ts';
 import { EVENT, EventQueue, type SimEvent } from './environment/event-queue.ts';
 import { MessageFaults, noFaults, swarmPlan, type FaultCounts } from './faults.ts';
 import { Network } from './environment/network.ts';
@@ -62,6 +63,7 @@ export class World<G extends Guarantee = Guarantee> implements WorldContext<G> {
   readonly administration: Administration<G>;
   readonly scheduled: ScheduledFaults<G>;
   readonly recovery: Recovery<G>;
+  readonly eclipse: EclipseScenario<G> | null;
   /** The application's random stream, which decides how much applied state survives a crash. */
   readonly random: Prng;
   now: Micros = 0;
@@ -103,6 +105,8 @@ export class World<G extends Guarantee = Guarantee> implements WorldContext<G> {
     this.administration = new Administration(this);
     this.scheduled = new ScheduledFaults(this);
     this.recovery = new Recovery(this);
+    const attacker = this.nodes.find((node) => !node.honest);
+    this.eclipse = options.eclipse === true && attacker !== undefined ? new EclipseScenario(this, attacker) : null;
   }
 
   #makeNodes(): SimNode<G>[] {
@@ -159,6 +163,7 @@ export class World<G extends Guarantee = Guarantee> implements WorldContext<G> {
     this.scheduled.plan();
     this.administration.plan();
     if (this.options.outage !== undefined) new OutageScenario(this, this.options.outage).plan();
+    this.eclipse?.plan();
     this.at(this.duration, () => this.#heal());
     const most = this.options.maxEvents ?? MAX_EVENTS;
     while (!this.done) {
@@ -291,6 +296,7 @@ export class World<G extends Guarantee = Guarantee> implements WorldContext<G> {
 
   compact(node: SimNode<G>, index: number, state: Uint8Array): void {
     this.driver.later(node, { t: 'compact', index, state });
+    this.eclipse?.compacted(index, state);
   }
 
   log(sentence: () => string): void {
