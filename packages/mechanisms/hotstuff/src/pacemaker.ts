@@ -73,7 +73,7 @@ export function timeOutRound(s: State): void {
   // would still be quarantined when it returns.
   if (!s.proposals.has(s.round) && !s.unreachable.has(leader)) s.guard.suspect(s.now, leader, 'silence');
   s.repeatAt = s.now + s.setup.base;
-  const record = s.safety.timeOut(s.round);
+  const record = s.safety.timeOut(s.round, s.highQc.round);
   const token = s.fx.persist([s.setup.journal.safety(record), ...s.takeUnsavedCertificates()]);
   s.ownTimeout = { round: s.round, highQc: s.highQc, signature: new Uint8Array(0), token };
   sign(s, { kind: 'timeout', round: s.round, highRound: s.highQc.round }, token);

@@ -5,6 +5,7 @@ import type { QuorumCertificate } from './chain/certificate.ts';
 import { snapshots } from './checkpointing.ts';
 import { commitBy } from './committing.ts';
 import { onFork } from './faults/forensics.ts';
+import type { Restored } from './journal.ts';
 import type { State } from './state.ts';
 import { sign } from './voting.ts';
 
@@ -21,8 +22,7 @@ export function restore(s: State): void {
     verifyPendingEvidence(s);
   }
   if (stored.safety !== null) s.safety.restore(stored.safety);
-  // The QC of the last commit can be higher than the one stored with the last vote.
-  for (const qc of [stored.highQc, stored.committedBy]) if (qc !== null && qc.round > s.highQc.round) s.highQc = qc;
+  s.highQc = highestQc(stored) ?? s.highQc;
   s.highTc = stored.highTc;
   s.saved = { qc: stored.highQc?.round ?? 0, tc: s.highTc?.round ?? 0 };
   for (const tc of stored.justifications) s.justifications.set(tc.round, tc);
@@ -41,6 +41,18 @@ export function restore(s: State): void {
   if (!s.broken) resendVote(s);
   s.pool.prune(s.ledger);
   s.persistRunNumber();
+}
+
+/**
+ * Returns the highest stored QC. That of the last commit can be higher than the one stored with the last vote. So can
+ * the QC in the voted block, if HotStuff 1.0.4 or older cast that vote right after a snapshot.
+ */
+function highestQc({ highQc, committedBy, blocks, safety }: Restored): QuorumCertificate | undefined {
+  const voted = blocks.find(({ block }) => block.round === safety?.lastVote?.round)?.block.qc ?? null;
+  return [highQc, committedBy, voted]
+    .filter((qc) => qc !== null)
+    .sort((a, b) => b.round - a.round)
+    .at(0);
 }
 
 function hasGap(s: State, qc: QuorumCertificate): boolean {

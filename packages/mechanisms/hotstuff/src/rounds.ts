@@ -14,8 +14,12 @@ export const KEPT_ROUNDS = 8;
 /** Number of recent QCs kept to detect conflicting ones. */
 const REMEMBERED_QCS = 512;
 
-/** Returns whether a QC certifies a new block or conflicts with a known QC. */
+/**
+ * Returns whether a QC is higher than ours, certifies a new block or conflicts with a known QC. A snapshot comes
+ * without a QC, so even the QC of a committed block can be higher than ours.
+ */
 export function isNewQc(s: State, qc: QuorumCertificate): boolean {
+  if (qc.round > s.highQc.round) return true;
   return (qc.round > s.tree.tip.round && !s.tree.isCertified(qc)) || rivalOf(s, qc) !== null;
 }
 

@@ -66,8 +66,14 @@ export class SafetyRules {
     return this.#record;
   }
 
-  /** Records a timeout, which forbids further votes in this round and earlier ones. */
-  timeOut(round: number): SafetyRecord {
+  /**
+   * Records a timeout, which forbids further votes in this round and earlier ones.
+   * @param highRound The round of the QC that the timeout reports.
+   * @throws InvariantError if we voted for a block with a higher QC. The timeout would be proof against us.
+   */
+  timeOut(round: number, highRound: number): SafetyRecord {
+    const votedRound = this.#record.lastVote?.parentRound ?? 0;
+    invariant(highRound >= votedRound, 'a timeout reports the QC of the last vote', { highRound, votedRound });
     this.#record = { ...this.#record, lastVotedRound: Math.max(this.#record.lastVotedRound, round) };
     return this.#record;
   }

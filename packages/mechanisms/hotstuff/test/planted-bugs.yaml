@@ -194,3 +194,10 @@
     duration: 400000
     faults: { loss: 0.2 }
     workload: { clients: 8, readPercent: 85, think: [50, 2000] }
+- id: qc-of-the-snapshot-ignored
+  file: src/rounds.ts
+  anchor: if (qc.round > s.highQc.round) return true;
+  replacement: ''
+  story: >-
+    A member that restarts from a snapshot takes the QC of the snapshot's block for old news. It votes for that block's
+    child and then times out with a lower QC, which convicts it. Aptos guards against this in `safe_to_timeout`.

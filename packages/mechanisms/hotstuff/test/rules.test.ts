@@ -42,10 +42,10 @@ describe('safety rules', () => {
     rules.vote(first, null);
     expect(rules.allows(first, null)).toBe(false);
     expect(() => rules.vote(first, null)).toThrow(RangeError);
-    rules.timeOut(2);
+    rules.timeOut(2, 1);
     expect(rules.allows(child(first, 2), null)).toBe(false);
     expect(rules.record).toMatchObject({ lastVotedRound: 2, lastVote: { round: 1 } });
-    rules.timeOut(1);
+    rules.timeOut(1, 0);
     expect(rules.record.lastVotedRound).toBe(2);
   });
 
@@ -78,7 +78,7 @@ describe('safety rules', () => {
   it('are restored from disk', () => {
     const rules = new SafetyRules(3);
     for (const block of chainOf([1, 2, 3])) rules.vote(block, null);
-    rules.timeOut(7);
+    rules.timeOut(7, 6);
     expect(decodeSafety(encodeSafety(rules.record))).toEqual(rules.record);
     expect(decodeSafety(encodeSafety(new SafetyRules(2).record))).toEqual(new SafetyRules(2).record);
     expect(decodeSafety(encodeSafety(rules.record).subarray(1))).toBeNull();

@@ -42,7 +42,7 @@ export class EclipseScenario<G extends Guarantee> {
   plan(): void {
     const world = this.#world;
     const tenth = Math.floor(world.duration / 10);
-    world.at(this.#random.between(3000, 3000 + tenth), () => world.crash(this.#victim, this.#random));
+    world.at(3000 + this.#random.between(0, tenth), () => world.crash(this.#victim, this.#random));
     world.at(3000 + this.#random.between(3 * tenth, 5 * tenth), () => world.start(this.#victim));
   }
 
