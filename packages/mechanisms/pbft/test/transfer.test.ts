@@ -144,6 +144,22 @@ describe('a replica that lags behind', () => {
     expect(cluster.host('n4').delivered[0]!.position.index).toBe(13);
   });
 
+  it('gives the primary a whole timeout for the requests that are pending after a snapshot', () => {
+    const cluster = new Cluster();
+    withoutN4(cluster);
+    cluster.propose('n4', 'pending');
+    decideMany(cluster, 12);
+    cluster.compact(12);
+    cluster.advance(2 * TIMEOUT);
+    expect(cluster.detail('n4', 'complaint')).toBe('timeout');
+    cluster.passes = ({ from, message }) => from !== 'n4' || message.t !== 'REQUEST';
+    cluster.until(() => cluster.host('n4').installed === 12);
+    cluster.advance(TIMEOUT / 2);
+    expect(cluster.detail('n4', 'complaint')).toBe('');
+    cluster.advance(TIMEOUT);
+    expect(cluster.detail('n4', 'complaint')).toBe('timeout');
+  });
+
   it('does not blame the primary for forwarded requests that a snapshot resolved', () => {
     const cluster = new Cluster(4, { viewChangeTimeoutMs: 5000 });
     cluster.passes = ({ from, to, message }) => from !== 'n4' && (to !== 'n4' || message.t === 'REQUEST');

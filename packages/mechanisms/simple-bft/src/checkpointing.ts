@@ -6,6 +6,7 @@ import { finalizeChain } from './finalizing.ts';
 import { WITHOUT_SYNC } from './journal.ts';
 import { encodeMessage } from './messages.ts';
 import { makeGuard, type Savepoint, type State } from './state.ts';
+import { enterIteration } from './voting.ts';
 
 const HASH_BYTES = 32;
 
@@ -56,7 +57,7 @@ class SimplexSnapshots extends Snapshots<State, Savepoint> {
   }
 
   protected onInstalled(s: State, { tip: { height } }: Savepoint): void {
-    s.iteration = Math.max(s.iteration, height + 1);
+    if (height >= s.iteration) enterIteration(s, height + 1);
     s.ballots.forgetUpTo(height);
     s.votes.forgetUpTo(height);
     s.unverified.forgetUpTo(height);

@@ -50,7 +50,6 @@ export function proposalSigned(s: State, statement: Signed): void {
   const made = { block, signature: statement.signature };
   sendProposal(s, made, pending.token);
   if (!s.proposals.has(block.height)) s.proposals.set(block.height, made);
-  voteOnProposal(s);
 }
 
 /** Sends our proposal with the certificates that justify its parent, once `token` is durable. */

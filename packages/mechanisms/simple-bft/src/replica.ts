@@ -8,7 +8,7 @@ import { snapshots } from './checkpointing.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { encodeMessage } from './messages.ts';
 import { nextTimerDeadline, runTimers, iterationTimeout, sendStatus } from './timers.ts';
-import { proposalSigned } from './proposing.ts';
+import { proposalSigned, voteOnProposal } from './proposing.ts';
 import { receive, onChecked } from './receiving.ts';
 import { restore } from './restoring.ts';
 import { makeSetup, State, type InboxEntry } from './state.ts';
@@ -55,6 +55,8 @@ export class Replica extends QuorumReplica<State, InboxEntry> implements Consens
   protected advance(): void {
     const s = this.state;
     reportMisbehaviour(s, !s.broken);
+    // The certificates or the snapshot that justify a proposal may arrive after it.
+    voteOnProposal(s);
     runTimers(s);
     relayCertificate(s);
     fetchMissing(s);

@@ -100,15 +100,20 @@ function onNotarized(s: State, certificate: Certificate): void {
   if (s.ballots.allows(vote)) castVote(s, vote);
 }
 
+/** Enters a later iteration with fresh timers. */
+export function enterIteration(s: State, iteration: number): void {
+  s.iteration = iteration;
+  s.workSince = null;
+  s.forwarded = false;
+  for (const height of s.proposals.keys()) if (height < iteration - PROPOSAL_HORIZON) s.proposals.delete(height);
+}
+
 /**
  * Enters the iteration after a certified height. The paper broadcasts the certificate now. But every member gets the
  * votes for a block, and normally shows at once by its finalize vote that it has formed the notarization itself.
  */
 function enterNextIteration(s: State, certificate: Certificate): void {
-  s.iteration = certificate.height + 1;
-  s.workSince = null;
-  s.forwarded = false;
-  for (const height of s.proposals.keys()) if (height < s.iteration - PROPOSAL_HORIZON) s.proposals.delete(height);
+  enterIteration(s, certificate.height + 1);
   if (certificate.kind === 'dummy') {
     // The next leader builds on the block before the dummy block, so it needs both certificates.
     if (s.relay !== null) sendToLaggards(s, s.relay.certificate);

@@ -71,6 +71,8 @@ class PbftSnapshots extends Snapshots<State, Savepoint> {
 
   protected onInstalled(s: State): void {
     s.inFlight.clear();
+    // The timers measured this replica's absence, and say nothing about the primary.
+    s.requestTimers.clear();
     s.forwardedAt.clear();
     s.fetched.clear();
     verifyPendingEvidence(s);
