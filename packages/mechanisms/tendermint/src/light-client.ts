@@ -64,6 +64,12 @@ export interface LightClientOptions {
    */
   readonly trustingPeriod?: Micros;
   /**
+   * How far a header's time may be ahead of the current time, in microseconds. A header from the future would stay
+   * trusted for longer than the trusting period.
+   * @default 10000000
+   */
+  readonly maxClockDrift?: Micros;
+  /**
    * The starting header, obtained from a trusted source.
    * @default the genesis
    */
@@ -76,7 +82,9 @@ export interface LightClientOptions {
  */
 export type LightVerdict = 'trusted' | 'not-enough-trust' | { readonly refused: string };
 
+const HASH_BYTES = 32;
 const MAX_MEMBER_BYTES = 1 << 20;
+const DEFAULT_CLOCK_DRIFT: Micros = 10_000_000;
 
 interface Anchor {
   readonly height: number;
@@ -91,6 +99,7 @@ const LIGHT_CLIENT_OPTIONS: OptionRules<LightClientOptions> = {
   verify: 'function',
   trustLevel: { numerator: 'number', denominator: 'number' },
   trustingPeriod: 'positive?',
+  maxClockDrift: 'positive?',
   trusted: 'object?',
 };
 
@@ -152,7 +161,8 @@ export class LightClient {
 
   /**
    * Verifies the block of the `wanted` height and advances the trusted header as far as possible.
-   * @param now The current time in microseconds since the Unix epoch. Needed only with a `trustingPeriod`.
+   * @param now The current time in microseconds since the Unix epoch. It is required with a `trustingPeriod`.
+   * Without it, the client cannot tell that a header is from the future.
    */
   offer(block: LightBlock, now?: Micros): LightVerdict {
     const target = this.#targets.at(-1);
@@ -191,11 +201,13 @@ export class LightClient {
 
   /** Verifies a block against the latest trusted header without changing the client's state. */
   check(block: LightBlock, now?: Micros): LightVerdict {
-    if (this.#options.trustingPeriod !== undefined && !Number.isFinite(now))
+    if (this.#options.trustingPeriod !== undefined && now === undefined)
       throw new RangeError('A light client with a trustingPeriod needs the current time. Pass it after the block.');
+    if (now !== undefined && !Number.isFinite(now))
+      throw new RangeError('The current time must be a number of microseconds since the Unix epoch.');
     const anchor = this.#anchor;
     const { header, commit } = block;
-    const problem = shapeProblem(block) ?? this.#orderProblem(header, now ?? 0);
+    const problem = shapeProblem(block) ?? this.#orderProblem(header, now);
     if (problem !== null) return { refused: problem };
     const validators = new ValidatorSet(block.validators);
     const signers = signersOf(commit);
@@ -215,11 +227,13 @@ export class LightClient {
       : { refused: 'a signature in the commit is invalid' };
   }
 
-  #orderProblem(header: Header, now: Micros): string | null {
+  #orderProblem(header: Header, now: Micros | undefined): string | null {
     const { height, time } = this.#anchor;
     if (header.height <= height) return `height ${header.height} is not above the trusted height ${height}`;
     if (header.time <= time) return 'the block time does not increase';
-    const { trustingPeriod } = this.#options;
+    if (now === undefined) return null;
+    const { trustingPeriod, maxClockDrift = DEFAULT_CLOCK_DRIFT } = this.#options;
+    if (header.time >= now + maxClockDrift) return 'the block time is in the future';
     const expired = trustingPeriod !== undefined && height > 0 && now > time + trustingPeriod;
     return expired ? 'the trusted header is older than the trusting period' : null;
   }
@@ -233,8 +247,13 @@ export class LightClient {
 function shapeProblem({ header, commit, validators }: LightBlock): string | null {
   const set = decodeMembers(encodeMembers(validators));
   if (set === null || !sameBytes(set.hash, header.validatorsHash)) return 'the validator set does not match the header';
-  const fits = commit.type === 'precommit' && commit.height === header.height;
-  return fits && commit.key === hashKey(sha256(encodeHeader(header))) ? null : 'the commit does not match the header';
+  // Hashes of other lengths could encode to the signed bytes and still say something else.
+  const hashes = [header.parent, header.nextValidatorsHash, header.payloadHash, header.evidenceHash];
+  if (hashes.some(({ length }) => length !== HASH_BYTES)) return 'the header is malformed';
+  // The signatures cover `commit.id`, and not `commit.key`.
+  const id = sha256(encodeHeader(header));
+  const fits = commit.type === 'precommit' && commit.height === header.height && sameBytes(commit.id, id);
+  return fits && commit.key === hashKey(id) ? null : 'the commit does not match the header';
 }
 
 /**
@@ -249,7 +268,7 @@ export function divergence(
   theirs: LightBlock,
   parent: LightBlock | null = null,
 ): { readonly proven: readonly Misbehaviour[]; readonly suspects: readonly NodeId[] } {
-  if (ours.header.height !== theirs.header.height || ours.commit.key === theirs.commit.key)
+  if (ours.header.height !== theirs.header.height || sameBytes(ours.commit.id, theirs.commit.id))
     return { proven: [], suspects: [] };
   const before = new Map(certificateStatements(ours.commit).map((statement) => [statement.signer, statement]));
   const parentHeader = parent === null ? null : encodeHeader(parent.header);

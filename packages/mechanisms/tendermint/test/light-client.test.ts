@@ -1,5 +1,6 @@
+import { hashKey, sha256 } from '@hypersync/consensus-kit';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { makeBlock } from '../src/chain/block.ts';
+import { encodeHeader, makeBlock } from '../src/chain/block.ts';
 import { contradiction } from '../src/evidence.ts';
 import {
   decodeLightBlock,
@@ -58,7 +59,7 @@ function client(options: Partial<ConstructorParameters<typeof LightClient>[0]> =
 }
 
 /** Offers the wanted blocks until the target is trusted or refused, and records the requested heights. */
-function follow(light: LightClient, target: number, now = 0): { asked: number[]; verdict: unknown } {
+function follow(light: LightClient, target: number, now?: number): { asked: number[]; verdict: unknown } {
   const asked: number[] = [];
   let verdict: unknown = 'trusted';
   light.aim(target);
@@ -82,6 +83,7 @@ describe('a light client', () => {
   it('refuses an asynchronous verifier, and a trusting period without the time', () => {
     expect(() => follow(client({ verify: (async () => false) as never }), 1)).toThrow('it returned a Promise');
     expect(() => client({ trustingPeriod: 1 }).check(blocks[0]!)).toThrow('needs the current time');
+    expect(() => client().check(blocks[0]!, Number.NaN)).toThrow('must be a number of microseconds');
   });
 
   it('bisects when too few trusted validators have signed', () => {
@@ -121,6 +123,21 @@ describe('a light client', () => {
       'a changed header',
       (block: LightBlock) => ({ ...block, header: { ...block.header, time: block.header.time + 1 } }),
     ],
+    [
+      'a changed header that only the unsigned key of the commit names',
+      (block: LightBlock) => {
+        const header = { ...block.header, payloadHash: new Uint8Array(32) };
+        return { ...block, header, commit: { ...block.commit, key: hashKey(sha256(encodeHeader(header))) } };
+      },
+    ],
+    [
+      'a header that splits the signed bytes into other hashes',
+      (block: LightBlock) => {
+        const { payloadHash, evidenceHash } = block.header;
+        const joined = Uint8Array.of(...payloadHash, ...evidenceHash);
+        return { ...block, header: { ...block.header, payloadHash: joined, evidenceHash: new Uint8Array(0) } };
+      },
+    ],
   ])('refuses %s', (_name, change) => {
     const light = client();
     light.aim(10);
@@ -141,6 +158,15 @@ describe('a light client', () => {
     light.aim(3);
     expect(light.wanted()).toBeNull();
     expect(light.offer(blocks[11]!)).toHaveProperty('refused');
+  });
+
+  it.each([
+    [{}, 10_000_000],
+    [{ maxClockDrift: 500, trustingPeriod: 1_000_000 }, 500],
+  ])('with the options %j refuses a header that is %i microseconds in the future', (options, drift) => {
+    const { time } = blocks[9]!.header;
+    expect(follow(client(options), 10, time - drift).verdict).toEqual({ refused: 'the block time is in the future' });
+    expect(follow(client(options), 10, time - drift + 1).verdict).toBe('trusted');
   });
 
   it('rejects a fabricated validator set, even if all of it signed (phantom validators, F4)', () => {
