@@ -124,8 +124,8 @@
   run: { faults: { crash: 12, power-cut: 4 }, diskLatency: [2000, 20000], workload: { readPercent: 0 } }
 - id: committing-qc-forgotten-on-restart
   file: src/restoring.ts
-  anchor: 'for (const qc of [stored.highQc, stored.committedBy])'
-  replacement: 'for (const qc of [stored.highQc])'
+  anchor: 'return [highQc, committedBy, voted]'
+  replacement: 'return [highQc, voted]'
   story: >-
     The QC of the last commit is restored for the commit but not as the highest QC. It is then never treated as new, so
     the member stays one round behind forever.
