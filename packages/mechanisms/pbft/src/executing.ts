@@ -31,7 +31,7 @@ export function executeReady(s: State): void {
     const slot = s.slots.peek(number);
     const batch = readyBatch(s, number, slot);
     if (batch === null) return;
-    if (slot?.committed == null) execute(s, number, batch, null);
+    if (slot?.committed == null) execute(s, number, batch, s.plan?.commits[number - s.plan.first] ?? null);
     else {
       keepBody(s, slot, batch);
       execute(s, number, batch, slot.committed.commit);
@@ -66,7 +66,7 @@ function execute(s: State, number: number, batch: Batch, commit: Certificate<Com
   s.batches.hold(batch);
   s.fetched.delete(batch.key);
   if (s.slots.peek(number)?.bodies.has(batch.key) !== true) s.writes.push(...s.setup.journal.batch(number, batch));
-  s.writes.push(s.setup.journal.executed(number, batch));
+  s.writes.push(s.setup.journal.executed(number, batch, commit));
   noteProgress(s, number, batch, fresh);
   const sealsNow = s.ledger.sealed !== null && !sealedBefore;
   if (number % s.setup.config.checkpointInterval === 0 || sealsNow) takeCheckpoint(s, number, chain);

@@ -8,7 +8,7 @@
  */
 import type { NodeId } from '@hypersync/interface';
 import type { State } from './state.ts';
-import { sizeOf, viewChangeStatement, type NewView, type ViewChange } from './views/view-change.ts';
+import { sizeOf, sizeOfCertificates, viewChangeStatement, type NewView, type ViewChange } from './views/view-change.ts';
 import { ACCOUNT, encodeMessage, type Message } from './wire/messages.ts';
 import { certificateStatements, encodeStatement, type Certificate } from './wire/statements.ts';
 
@@ -32,8 +32,9 @@ export function sendAccount(s: State, peer: NodeId): void {
 
 function accountOf(s: State): Account {
   const proofs = s.log.proofs.slice(-ACCOUNT.proofs);
-  const isSmall = ({ changes }: NewView): boolean =>
-    changes.reduce((sum, change) => sum + sizeOf(change), 0) < MAX_INCLUDED_NEW_VIEW_BYTES;
+  const isSmall = ({ changes, certificates }: NewView): boolean =>
+    changes.reduce((sum, change) => sum + sizeOf(change), sizeOfCertificates(certificates)) <
+    MAX_INCLUDED_NEW_VIEW_BYTES;
   const newViews = s.newViews.filter(isSmall).slice(-ACCOUNT.newViews);
   return { t: 'ACCOUNT', proofs, commits: ownCommits(s).slice(-ACCOUNT.commits), newViews };
 }

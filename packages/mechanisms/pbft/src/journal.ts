@@ -2,9 +2,9 @@
  * @file A replica's persistent state, by key:
  * - `view`: the current view.
  * - `new-view`: the NEW-VIEW that started it.
- * - `slot/<number>`: our P and Q entries.
+ * - `slot/<number>`: our P and Q entries, and with `Shape.proves` the signatures behind them.
  * - `batch/<number>/<digest>`: batch bodies.
- * - `executed/<number>`: the executed log.
+ * - `executed/<number>`: the executed log, and with `Shape.proves` its commit certificates.
  * - `stable/<number>`: stable checkpoint certificates.
  * - `snapshot`: the snapshot at which the log starts.
  * - `readmissions/<member>`: how often the view was changed for that member alone. PBFT 1.0.1 and older ignore it.
@@ -17,7 +17,21 @@ import { sortableKey, StoredImage } from '@hypersync/consensus-kit/replica';
 import { NULL_KEY, readBatch, writeBatch, type Batch } from './wire/batch.ts';
 import type { Shape } from './wire/messages.ts';
 import type { Slot } from './slots.ts';
-import { readCertificate, writeCertificate, type Claim, type StableCheckpoint } from './wire/statements.ts';
+import {
+  readPrepareCertificate,
+  writePrepareCertificate,
+  type PrepareCertificate,
+} from './wire/prepare-certificate.ts';
+import {
+  MAX_SIGNATURE,
+  NO_SIGNATURE,
+  readCertificate,
+  writeCertificate,
+  type Certificate,
+  type Claim,
+  type Commit,
+  type StableCheckpoint,
+} from './wire/statements.ts';
 import { readNewView, writeNewView, type NewView } from './views/view-change.ts';
 
 const VIEW = 'view';
@@ -30,6 +44,16 @@ export interface StoredSlot {
   readonly number: number;
   readonly prePrepared: readonly Claim[];
   readonly prepared: Claim | null;
+  readonly certificate: PrepareCertificate | null;
+  /** The primary's signature for the latest Q entry, if there is one. */
+  readonly signature: Uint8Array;
+}
+
+/** One stored entry of the executed log. */
+interface StoredEntry {
+  readonly number: number;
+  readonly key: string;
+  readonly commit: Certificate<Commit> | null;
 }
 
 /** The decoded persistent state. Lists are sorted by sequence number. */
@@ -40,7 +64,7 @@ export interface Restored {
   readonly snapshot: Uint8Array | null;
   readonly slots: readonly StoredSlot[];
   readonly batches: readonly { readonly number: number; readonly batch: Batch }[];
-  readonly executed: readonly { readonly number: number; readonly key: string }[];
+  readonly executed: readonly StoredEntry[];
   readonly proofs: readonly StableCheckpoint[];
   readonly readmissions: readonly { readonly member: NodeId; readonly count: number }[];
 }
@@ -67,13 +91,18 @@ export class Journal {
 
   newView(newView: NewView): StoreOp {
     const writer = new ByteWriter(4096);
-    writeNewView(writer, newView, this.#shape.table);
+    writeNewView(writer, newView, this.#shape);
     return { op: 'put', key: NEW_VIEW, value: writer.finish() };
   }
 
-  slot({ number, prePreparedClaims, preparedClaim }: Slot): StoreOp {
+  slot({ number, prePreparedClaims, preparedClaim, prepareCertificate, accepted }: Slot): StoreOp {
+    const { table, proves } = this.#shape;
     const writer = new ByteWriter(128).list([...prePreparedClaims.values()], writeClaim);
     writer.list(preparedClaim === null ? [] : [preparedClaim], writeClaim);
+    if (proves) {
+      writer.bytes(accepted?.signature ?? NO_SIGNATURE);
+      if (prepareCertificate !== null) writePrepareCertificate(writer, prepareCertificate, table);
+    }
     return { op: 'put', key: `slot/${sortableKey(number)}`, value: writer.finish() };
   }
 
@@ -88,8 +117,11 @@ export class Journal {
     return { op: 'delete', key: batchKey(number, key) };
   }
 
-  executed(number: number, batch: Batch): StoreOp {
-    return { op: 'put', key: `executed/${sortableKey(number)}`, value: batch.digest };
+  executed(number: number, batch: Batch, commit: Certificate<Commit> | null): StoreOp {
+    const { table, proves } = this.#shape;
+    const writer = new ByteWriter(512).raw(batch.digest);
+    if (proves) writer.list(commit === null ? [] : [commit], (w, one) => writeCertificate(w, one, table));
+    return { op: 'put', key: `executed/${sortableKey(number)}`, value: writer.finish() };
   }
 
   /** Stores a stable checkpoint and deletes the P and Q entries that it covers. */
@@ -132,20 +164,20 @@ export class Journal {
    * @throws RangeError if it is corrupt or from another cluster. A replica that forgot its statements could equivocate.
    */
   restore(image: DurableImage): Restored {
-    const { table, limits, maxBatchBytes, window } = this.#shape;
+    const { table, limits, maxBatchBytes } = this.#shape;
     const stored = new StoredImage('pbft', image);
     const view = stored.one(VIEW, (r) => ({ view: r.varint(), active: r.bool(), attempts: r.varint() }));
     return {
       broken: stored.isBroken,
       view: view ?? { view: 0, active: true, attempts: 0 },
-      newView: stored.one(NEW_VIEW, (r) => readNewView(r, table, window)),
+      newView: stored.one(NEW_VIEW, (r) => readNewView(r, this.#shape)),
       snapshot: image.get(SNAPSHOT) ?? null,
-      slots: stored.all('slot/', (r, key) => readSlot(r, numberIn(key))),
+      slots: stored.all('slot/', (r, key) => readSlot(r, numberIn(key), this.#shape)),
       batches: stored.all('batch/', (r, key) => ({
         number: numberIn(key.slice(0, key.lastIndexOf('/'))),
         batch: readBatch(r, limits, maxBatchBytes),
       })),
-      executed: stored.all('executed/', (r, key) => ({ number: numberIn(key), key: hashKey(r.raw(32)) })),
+      executed: stored.all('executed/', (r, key) => readEntry(r, numberIn(key), this.#shape)),
       proofs: stored.all('stable/', (r) => readCertificate(r, 'CHECKPOINT', table)),
       readmissions: stored.all(READMISSIONS, (r, key) => ({
         member: key.slice(READMISSIONS.length),
@@ -163,12 +195,21 @@ function writeClaim(writer: ByteWriter, { view, digest }: Claim): void {
   writer.varint(view).raw(digest);
 }
 
-function readSlot(reader: ByteReader, number: number): StoredSlot {
+function readEntry(reader: ByteReader, number: number, { table, proves }: Shape): StoredEntry {
+  const key = hashKey(reader.raw(32));
+  const [commit = null] = proves ? reader.list(1, (r) => readCertificate(r, 'COMMIT', table)) : [];
+  return { number, key, commit };
+}
+
+function readSlot(reader: ByteReader, number: number, { table, proves }: Shape): StoredSlot {
   const claims = (most: number): Claim[] =>
     reader.list(most, (r) => {
       const [view, digest] = [r.varint(), r.raw(32)];
       return { number, view, digest, key: hashKey(digest) };
     });
   const prePrepared = claims(1024);
-  return { number, prePrepared, prepared: claims(1)[0] ?? null };
+  const prepared = claims(1)[0] ?? null;
+  const signature = proves ? reader.bytes(MAX_SIGNATURE) : NO_SIGNATURE;
+  const certificate = proves && prepared !== null ? readPrepareCertificate(reader, table) : null;
+  return { number, prePrepared, prepared, certificate, signature };
 }

@@ -10,7 +10,7 @@ export interface LogEntry {
   readonly chain: Uint8Array;
   /** Index of the last decision in or before this batch. */
   readonly endIndex: number;
-  /** The commit certificate; null if the batch came from state transfer or with channel authentication. */
+  /** The commit certificate; null with channel authentication, or if something else confirmed the batch. */
   readonly commit: Certificate<Commit> | null;
 }
 

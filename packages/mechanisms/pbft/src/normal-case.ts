@@ -6,12 +6,21 @@ import { tallyVotes, type Accepted, type Slot, type Vote } from './slots.ts';
 import type { State } from './state.ts';
 import { makeBatch, NULL_BATCH, type Batch } from './wire/batch.ts';
 import { encodeMessage, type Message, type VoteMessage } from './wire/messages.ts';
+import type { PrepareCertificate, PrepareVote } from './wire/prepare-certificate.ts';
 import { encodeStatement, makeCertificate, NO_SIGNATURE, type Certificate, type Commit } from './wire/statements.ts';
 
 type PrePrepare = Extract<Message, { t: 'PRE-PREPARE' }>;
 
 /** The bytes charged to a voter's inbox quota while one of its votes is verified. */
 const VOTE_BYTES = 160;
+
+/**
+ * Returns whether the primary has voted for a batch by proposing it. A NEW-VIEW has no signature for a single batch, so
+ * with `Shape.proves` the primary votes for those batches with a PREPARE, like a backup.
+ */
+export function isPrimaryVoteImplied(s: State, { ids }: Accepted): boolean {
+  return ids !== null || !s.setup.shape.proves;
+}
 
 /** Returns whether this replica is the primary and may assign the next sequence number. */
 export function mayPropose(s: State): boolean {
@@ -136,7 +145,7 @@ function prePrepare(s: State, slot: Slot, batch: Batch): void {
   for (const { key } of batch.bundles) if (slot.number > s.executed) s.inFlight.add(key);
   slot.claimPrePrepared();
   s.writes.push(s.setup.journal.slot(slot));
-  if (!s.isPrimary && s.maySign) {
+  if (!(s.isPrimary && isPrimaryVoteImplied(s, slot.accepted!)) && s.maySign) {
     const { view, digest, key } = slot.accepted!;
     s.outbox.push({ t: 'PREPARE', view, number: slot.number, digest });
     // Our PREPARE counts at once, because the COMMIT that it leads to waits for the same write or a later one.
@@ -156,7 +165,8 @@ export function admitRequest(s: State, bundle: SignedBatch): void {
 export function onVote(s: State, from: NodeId, message: VoteMessage): void {
   const { view, number } = message;
   if (!s.slots.isInWindow(number)) return s.drop('watermark', from);
-  if (message.t === 'PREPARE' && (view !== s.view || from === s.primaryOf(view))) return s.drop('view', from);
+  const mayPrepare = s.setup.shape.proves || from !== s.primaryOf(view);
+  if (message.t === 'PREPARE' && (view !== s.view || !mayPrepare)) return s.drop('view', from);
   const slot = s.slots.ensure(number)!;
   const votes = votesOf(slot, message);
   const earlier = votes.get(from);
@@ -221,17 +231,31 @@ export function progress(s: State, slot: Slot, hint?: VoteMessage): void {
 /** Sends COMMIT once the PRE-PREPARE and the matching PREPAREs represent over 2/3 of the weight. */
 function becomePrepared(s: State, slot: Slot, accepted: Accepted): void {
   const { table } = s.setup;
-  const primary = table.weightOf(s.primaryOf(accepted.view));
+  const isImplied = isPrimaryVoteImplied(s, accepted);
+  // A faulty primary must not count twice.
+  if (isImplied) slot.prepares.delete(s.primaryOf(accepted.view));
+  const primary = isImplied ? table.weightOf(s.primaryOf(accepted.view)) : 0;
   const tally = tallyVotes(slot.prepares, accepted, table);
   if (!table.isByzantineQuorum(primary + tally.good))
     return verifyHeldVotes(s, slot.number, 'PREPARE', primary + tally.good + tally.asked, tally.held);
   if (slot.batch === null || !s.maySign) return;
   slot.prepared = true;
   s.highestPrepared = Math.max(s.highestPrepared, slot.number);
+  if (s.setup.shape.proves) slot.prepareCertificate = prepareCertificate(s, slot, accepted);
   slot.claimPrepared();
   s.writes.push(s.setup.journal.slot(slot));
   const { view, digest } = accepted;
   s.outbox.push({ t: 'COMMIT', view, number: slot.number, digest });
+}
+
+/** Collects the verified votes for the accepted batch. Ours may not be signed yet, and our Q entry stands in for it. */
+function prepareCertificate(s: State, slot: Slot, { view, digest, key, signature }: Accepted): PrepareCertificate {
+  const votes: PrepareVote[] = signature.length > 0 ? [{ t: 'PRE-PREPARE', signer: s.primaryOf(view), signature }] : [];
+  for (const [signer, vote] of slot.prepares) {
+    if (signer !== s.setup.self && vote.state === 'good' && vote.view === view && vote.key === key)
+      votes.push({ t: 'PREPARE', signer, signature: vote.signature });
+  }
+  return { claim: { number: slot.number, view, digest, key }, votes };
 }
 
 /** Commits a slot once over 2/3 of the weight sent matching COMMITs in one view, even if it is not prepared locally. */

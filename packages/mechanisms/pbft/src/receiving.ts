@@ -15,8 +15,10 @@ import {
 import { snapshots } from './recovery/snapshots.ts';
 import type { Conflict, InboxEntry, State } from './state.ts';
 import { onStatus } from './recovery/status.ts';
-import { filterData, isMetaDataWanted, onData, onFetch, onMetaData } from './recovery/transfer.ts';
+import { filterData, filterMetaData, onData, onFetch, onMetaData } from './recovery/transfer.ts';
+import { filterPrepared, onPrepared, onProve } from './views/proving.ts';
 import {
+  considerNewView,
   isChangeWanted,
   isNewViewWanted,
   newViewStatements,
@@ -25,6 +27,7 @@ import {
 } from './views/view-change-handlers.ts';
 import { viewChangeStatements } from './views/view-change.ts';
 import { decodeMessage, isVote, type Message, type VoteMessage } from './wire/messages.ts';
+import { prepareStatements } from './wire/prepare-certificate.ts';
 import { certificateStatements, encodeStatement } from './wire/statements.ts';
 
 /** Decodes and filters a peer's message, and handles it once all its signatures are verified. */
@@ -40,8 +43,13 @@ export function receive(s: State, from: NodeId, bytes: Uint8Array): void {
   const tag = s.inbox.enter(from, useful, bytes.length);
   if (tag === null) return s.drop('flood', from);
   if (useful.t === 'DATA') s.checking = true;
+  if (hasCommits(useful)) s.checkingCommits = true;
   const checked = s.takeChecked(s.authenticator.verifyGroup(s.fx, from, tag, statementsOf(s, from, useful)));
   if (checked !== null) onChecked(s, checked);
+}
+
+function hasCommits(message: InboxEntry): boolean {
+  return message.t === 'META-DATA' && (message.commits ?? []).length > 0;
 }
 
 /** Removes the parts of a message that are already known or out of range. Returns null if nothing is left. */
@@ -60,13 +68,16 @@ function filterMessage(s: State, from: NodeId, message: Exclude<Message, VoteMes
     case 'NEW-VIEW':
       return isNewViewWanted(s, message.newView) ? message : null;
     case 'META-DATA':
-      return isMetaDataWanted(s, message) ? message : null;
+      return filterMetaData(s, message);
     case 'DATA':
       return filterData(s, from, message);
     case 'SNAPSHOT':
       return s.compaction.wants(message.message, s.ledger.index) ? message : null;
     case 'ACCOUNT':
       return admitAccount(s, from) ? message : null;
+    case 'PREPARED':
+      return filterPrepared(s, from, message);
+    case 'PROVE':
     case 'STATUS':
     case 'FETCH':
     case 'READ':
@@ -92,13 +103,16 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
     case 'NEW-VIEW':
       return newViewStatements(s, message.newView);
     case 'META-DATA':
-      return certificateStatements(message.proof);
+      return [message.proof, ...(message.commits ?? [])].flatMap(certificateStatements);
     case 'DATA':
       return message.batches.flatMap(({ bundles }) => bundles.map(batchSignature));
     case 'SNAPSHOT':
       return s.compaction.statements(from, message.message);
     case 'ACCOUNT':
       return accountStatements(s, message);
+    case 'PREPARED':
+      return message.certificates.flatMap(prepareStatements);
+    case 'PROVE':
     case 'STATUS':
     case 'FETCH':
     case 'READ':
@@ -109,6 +123,7 @@ function statementsOf(s: State, from: NodeId, message: Message): Signed[] {
 /** Handles a message whose signatures the host has checked. */
 export function onChecked(s: State, { from, message, valid }: CheckedMessage<InboxEntry>): void {
   if (message.t === 'DATA') s.checking = false;
+  if (hasCommits(message)) s.checkingCommits = false;
   if (message.t === 'inquiry') return void s.guard.answer(s.now, message.id, valid);
   if (!valid) s.drop('signature', from);
   if (isVote(message)) voteVerified(s, from, message, valid);
@@ -128,6 +143,11 @@ function dispatch(s: State, from: NodeId, message: Exclude<Message, VoteMessage>
       return onViewChange(s, message.change);
     case 'NEW-VIEW':
       return onNewView(s, message.newView);
+    case 'PROVE':
+      return onProve(s, from, message);
+    case 'PREPARED':
+      onPrepared(s, from, message);
+      return considerNewView(s);
     case 'STATUS':
       return onStatus(s, from, message);
     case 'FETCH':

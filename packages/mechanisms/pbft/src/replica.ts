@@ -152,12 +152,15 @@ export class Replica extends QuorumReplica<State, InboxEntry> implements Consens
   /** Returns the state of the slots between the watermarks. Used by invariant checks. */
   observe(): Observation {
     const s = this.state;
-    const slots = [...s.slots.all()].map(({ number, prePreparedClaims, own: { COMMIT: own }, committed }) => ({
-      number,
-      prePrepared: [...prePreparedClaims.values()],
-      prepared: own !== null && own.token <= s.fx.durable ? { view: own.view, key: hashKey(own.digest) } : null,
-      committed: committed === null ? null : { view: committed.view, key: committed.key },
-    }));
+    const slots = [...s.slots.all()].map(
+      ({ number, prePreparedClaims, own: { COMMIT: own }, committed, accepted }) => ({
+        number,
+        impliesPrimary: !s.setup.shape.proves || (accepted?.ids != null && accepted.view === own?.view),
+        prePrepared: [...prePreparedClaims.values()],
+        prepared: own !== null && own.token <= s.fx.durable ? { view: own.view, key: hashKey(own.digest) } : null,
+        committed: committed === null ? null : { view: committed.view, key: committed.key },
+      }),
+    );
     const { number, digest } = s.stable.statement;
     return {
       slots,
@@ -181,6 +184,8 @@ export interface Observation {
     readonly prePrepared: readonly { readonly view: number; readonly key: string }[];
     /** The value for which this replica may send COMMIT; null until that is durable. */
     readonly prepared: { readonly view: number; readonly key: string } | null;
+    /** Whether `prepared` counts the primary without a PREPARE from it. */
+    readonly impliesPrimary: boolean;
     readonly committed: { readonly view: number; readonly key: string } | null;
   }[];
   readonly stable: { readonly number: number; readonly digest: Uint8Array };

@@ -1,7 +1,7 @@
 import { WeightTable } from '@hypersync/consensus-kit';
 import { bundleLimits, replicaSetup, StoredImage, type ReplicaSetup } from '@hypersync/consensus-kit/replica';
 import { ByzantineGuard } from '@hypersync/governance';
-import type { DurableImage, MechanismInit } from '@hypersync/interface';
+import { MECHANISM_FEATURES, type DurableImage, type MechanismInit } from '@hypersync/interface';
 import { mergeConfig, type Config } from './config.ts';
 import { genesisOf } from './genesis.ts';
 import { Journal } from './journal.ts';
@@ -23,7 +23,9 @@ export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
   const config = mergeConfig(init.config);
   const table = new WeightTable(init.members);
   const { maxBatchBytes, watermarkWindow: window } = config;
-  const shape = { epoch: init.epoch, table, limits: bundleLimits(config), maxBatchBytes, window };
+  const proves =
+    config.authentication === 'signatures' && (init.featureVersion ?? 0) >= MECHANISM_FEATURES.provenClaims;
+  const shape = { epoch: init.epoch, table, limits: bundleLimits(config), maxBatchBytes, window, proves };
   const shared = replicaSetup(init, new StoredImage('pbft', image), { config, table });
   return { ...shared, genesis: genesisOf(init.epoch, table.members), shape, journal: new Journal(shape), image };
 }

@@ -1,6 +1,7 @@
 import type { NodeId, Token } from '@hypersync/interface';
 import { invariant, type StateWriter, type WeightTable } from '@hypersync/consensus-kit';
 import { NULL_BATCH, NULL_KEY, type Batch } from './wire/batch.ts';
+import type { PrepareCertificate } from './wire/prepare-certificate.ts';
 import type { Certificate, Claim, Commit } from './wire/statements.ts';
 import { MAX_DIGESTS_PER_NUMBER } from './views/view-change.ts';
 
@@ -25,7 +26,7 @@ export interface Accepted {
   readonly ids: readonly Uint8Array[] | null;
   /**
    * The primary's signature, kept as evidence. It is empty on the primary itself, with channel authentication, and if
-   * the slot came from a NEW-VIEW or from disk.
+   * the slot came from a NEW-VIEW. Without `Shape.proves`, a restart loses it.
    */
   readonly signature: Uint8Array;
 }
@@ -70,6 +71,8 @@ export class Slot {
   readonly prePreparedClaims = new Map<string, Claim>();
   /** This slot's P entry. */
   preparedClaim: Claim | null = null;
+  /** The other members' votes behind the P entry; null without `Shape.proves`. */
+  prepareCertificate: PrepareCertificate | null = null;
   /** Keys of the batches that this slot retains, in memory and on disk. */
   readonly bodies = new Set<string>();
 
@@ -128,6 +131,7 @@ export class Slot {
     copy.committed = this.committed;
     for (const [key, claim] of this.prePreparedClaims) copy.prePreparedClaims.set(key, claim);
     copy.preparedClaim = this.preparedClaim;
+    copy.prepareCertificate = this.prepareCertificate;
     for (const key of this.bodies) copy.bodies.add(key);
     return copy;
   }

@@ -12,7 +12,14 @@ import { Stragglers } from './views/stragglers.ts';
 import type { NewView, ViewChange } from './views/view-change.ts';
 import type { Batch } from './wire/batch.ts';
 import { encodeMessage, type Message, type StatusReport } from './wire/messages.ts';
-import { makeCertificate, type Phase, type StableCheckpoint } from './wire/statements.ts';
+import type { PrepareCertificate } from './wire/prepare-certificate.ts';
+import {
+  makeCertificate,
+  type Certificate,
+  type Commit,
+  type Phase,
+  type StableCheckpoint,
+} from './wire/statements.ts';
 
 /**
  * A pending request to give up the role of primary. The primary stops proposing, lets its batches finish and sends an
@@ -38,13 +45,15 @@ export interface Resignation {
 export type ComplaintReason = 'timeout' | 'slow' | 'unreachable' | 'straggler';
 
 /**
- * Digests of the batches that this replica still has to execute. They are confirmed by a stable checkpoint or by over
- * 1/3 of the weight.
+ * Digests of the batches that this replica still has to execute. They are confirmed by a stable checkpoint, by commit
+ * certificates or, without `Shape.proves`, by over 1/3 of the weight.
  */
 export interface TransferPlan {
   /** Sequence number of the first digest. */
   readonly first: number;
   readonly digests: readonly Uint8Array[];
+  /** The certificate of each digest, if certificates confirm them. */
+  readonly commits: readonly Certificate<Commit>[];
 }
 
 /** An outstanding FETCH. */
@@ -134,6 +143,9 @@ export class State extends QuorumState<Setup, InboxEntry> {
   offered: NewView | null = null;
   /** New primary only: keys of the batches that the view will start with. */
   chosen: readonly string[] = [];
+  /** New primary only: the certificates that peers have sent for their claims, and when each peer was last asked. */
+  prepareCertificates: readonly PrepareCertificate[] = [];
+  proofRequestedAt = new Map<NodeId, Micros>();
   /** The NEW-VIEW that started the current view; null in view 0. */
   newView: NewView | null = null;
   /** The most recent NEW-VIEWs, oldest first, kept for forensics. */
@@ -175,6 +187,8 @@ export class State extends QuorumState<Setup, InboxEntry> {
   fetch: Fetch | null = null;
   /** Whether fetched batches are being verified. No further FETCH is sent meanwhile. */
   checking = false;
+  /** Whether commit certificates are being verified. Those of other peers are ignored meanwhile. */
+  checkingCommits = false;
   resendAt: Micros | null = null;
   /** Statements to sign and send, and writes to persist as one batch, at the end of this step. */
   outbox: OutgoingStatement[] = [];
@@ -271,7 +285,8 @@ export class State extends QuorumState<Setup, InboxEntry> {
       this.plan?.digests.length,
     ]);
     state.data([this.highestPrepared, this.resignation && { ...this.resignation }]);
-    state.data([this.complaint, this.complainedInView, this.peerComplaints]);
+    state.data([this.prepareCertificates.map(({ claim, votes }) => [claim.key, votes.length]), this.proofRequestedAt]);
+    state.data([this.checkingCommits, this.complaint, this.complainedInView, this.peerComplaints]);
     state.data([this.fetch, this.checking, this.resendAt, this.heartbeatAt, this.bootToken, this.floor]);
     // The recorded trace hashes cover the keys of `dropped`, and were made when `nonMember` had another name.
     const { nonMember: stranger, ...dropped } = this.dropped;

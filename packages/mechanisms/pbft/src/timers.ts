@@ -6,6 +6,7 @@ import { IN_FLIGHT, stopTimer } from './request-timers.ts';
 import type { State } from './state.ts';
 import { sendStatus } from './recovery/status.ts';
 import { isStalled, preVoteDeadline, runPreVote } from './views/pre-vote.ts';
+import { requestCertificates } from './views/proving.ts';
 import { encodeMessage } from './wire/messages.ts';
 
 /**
@@ -52,6 +53,7 @@ function noteWaiting(s: State): void {
 function resend(s: State): void {
   s.resendAt = s.now + retransmitTime(s);
   sendStatus(s);
+  requestCertificates(s);
   forward(s, s.setup.config.maxBatch);
 }
 

@@ -6,6 +6,7 @@ import { conflictRule } from '../src/wire/conflicts.ts';
 import { readCommitProof } from '../src/executing.ts';
 import plugin from '../src/index.ts';
 import { decodeMessage, encodeMessage, type Message, type Shape } from '../src/wire/messages.ts';
+import type { PrepareCertificate } from '../src/wire/prepare-certificate.ts';
 import { encodeStatement, makeCertificate, readStatement, type Claim, type Statement } from '../src/wire/statements.ts';
 import { makeNewView, makeViewChange } from '../src/views/view-change.ts';
 
@@ -17,6 +18,7 @@ const shape: Shape = {
   limits: { maxValueBytes: 64, maxBundleBytes: 1024 },
   maxBatchBytes: 16_384,
   window: 16,
+  proves: true,
 };
 
 const number = fc.nat({ max: 2 ** 40 });
@@ -56,6 +58,16 @@ const viewChange = fc
       .map((n) => ({ number: low + n, view: 3, digest: d, key: hashKey(d) }));
     return makeViewChange({ sender, view: 7, stable, prepared: claims, prePrepared: claims }, s);
   });
+const certificates = fc.array(
+  fc.record({ number, digest, signature }).map((r): PrepareCertificate => ({
+    claim: { number: r.number, view: 3, digest: r.digest, key: hashKey(r.digest) },
+    votes: [
+      { signer: 'b', t: 'PREPARE', signature: r.signature },
+      { signer: 'd', t: 'PRE-PREPARE', signature: r.signature },
+    ],
+  })),
+  { maxLength: 3 },
+);
 
 const message: fc.Arbitrary<Message> = fc.oneof(
   fc.array(bundle, { maxLength: 3 }).map((bundles): Message => ({ t: 'REQUEST', bundles })),
@@ -70,8 +82,12 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ number, digest, signature }).map((r): Message => ({ t: 'CHECKPOINT', ...r })),
   viewChange.map((change): Message => ({ t: 'VIEW-CHANGE', change })),
   fc
-    .record({ changes: fc.uniqueArray(viewChange, { selector: ({ sender }) => sender, maxLength: 4 }), signature })
-    .map((r): Message => ({ t: 'NEW-VIEW', newView: makeNewView(7, r.changes, r.signature) })),
+    .record({
+      changes: fc.uniqueArray(viewChange, { selector: ({ sender }) => sender, maxLength: 4 }),
+      signature,
+      certificates,
+    })
+    .map((r): Message => ({ t: 'NEW-VIEW', newView: makeNewView(7, r.changes, r.signature, r.certificates) })),
   fc
     .record({
       view: number,
@@ -86,8 +102,16 @@ const message: fc.Arbitrary<Message> = fc.oneof(
     .map((r): Message => ({ t: 'STATUS', ...r })),
   fc.array(digest, { maxLength: 4 }).map((digests): Message => ({ t: 'FETCH', digests })),
   fc
-    .record({ proof: checkpoint, first: number, digests: fc.array(digest, { maxLength: 4 }) })
-    .map((r): Message => ({ t: 'META-DATA', ...r })),
+    .record({ proof: checkpoint, first: number, digests: fc.array(digest, { maxLength: 4 }), signature })
+    .map(({ signature: s, ...r }): Message => {
+      const signatures = new Map(['a', 'b', 'd'].map((id) => [id, s]));
+      const commits = r.digests.map((d, i) =>
+        makeCertificate({ t: 'COMMIT' as const, view: 2, number: r.first + i, digest: d }, signatures),
+      );
+      return { t: 'META-DATA', ...r, commits };
+    }),
+  fc.array(number, { maxLength: 4 }).map((numbers): Message => ({ t: 'PROVE', numbers })),
+  certificates.map((list): Message => ({ t: 'PREPARED', certificates: list })),
   fc
     .array(fc.array(bundle, { maxLength: 2 }), { maxLength: 2 })
     .map((lists): Message => ({ t: 'DATA', batches: lists.map(makeBatch) })),

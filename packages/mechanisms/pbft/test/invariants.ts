@@ -50,7 +50,7 @@ export function onePreparedPerPlace(): Invariant {
 }
 
 /**
- * A primary sends no PREPARE, but counts as having pre-prepared its view's batches. Later views rely on that (condition
+ * A primary that sends no PREPARE counts as having pre-prepared its view's batches. Later views rely on that (condition
  * A2 in TOCS 2002, figure 4), so a correct primary must have done so or be past that sequence number.
  */
 export function primariesHoldTheirView(): Invariant {
@@ -68,8 +68,8 @@ export function primariesHoldTheirView(): Invariant {
         const seen = observationOf(changed);
         if (seen === null) return null;
         advance(changed.id, seen);
-        for (const { number, prepared } of seen.slots) {
-          if (prepared === null) continue;
+        for (const { number, prepared, impliesPrimary } of seen.slots) {
+          if (prepared === null || !impliesPrimary) continue;
           const primary = nodes.find(({ id }) => id === seen.primaryOf(prepared.view));
           // One that has just been started has not read its disk yet.
           const theirs = primary?.status?.ready ? observationOf(primary) : null;

@@ -32,7 +32,7 @@
 
 - id: new-view-without-prepared
   file: src/views/view-change.ts
-  anchor: "if (chosen !== undefined) return chosen.digest;"
+  anchor: "if (chosen !== null) return chosen;"
   replacement: ""
   story: >
     The new view does not look into P and starts with null requests: what was committed before is lost.
@@ -93,8 +93,8 @@
 
 - id: prepared-counts-the-primary-twice
   file: src/normal-case.ts
-  anchor: "const primary = table.weightOf(s.primaryOf(accepted.view));"
-  replacement: "const primary = 2 * table.weightOf(s.primaryOf(accepted.view));"
+  anchor: "isImplied ? table.weightOf(s.primaryOf(accepted.view))"
+  replacement: "isImplied ? 2 * table.weightOf(s.primaryOf(accepted.view))"
   story: >
     Prepared with 2f messages that include duplicates: the primary's pre-prepare counts once more as its prepare.
 
@@ -336,3 +336,21 @@
     A lost connection counts like a timeout, so a Byzantine backup unseats a healthy primary whenever another backup
     reconnects.
   run: { test: { file: test/failover.test.ts, name: keeps its view if a Byzantine backup joins } }
+
+- id: unproven-claim-chosen
+  file: src/views/view-change.ts
+  anchor: "return table.hasByzantineQuorum(backers) ? { claim, votes } : null;"
+  replacement: "return { claim, votes };"
+  story: >-
+    A new view trusts a claim that over a third of the weight makes, as in TOCS. Those members can then replace a
+    committed batch, and no two of their messages conflict.
+  run: { test: { file: test/accountability.test.ts, name: with an invented claim and no votes } }
+
+- id: unsigned-reports-trusted
+  file: src/recovery/transfer.ts
+  anchor: "s.setup.shape.proves || !isExecutedByHonestPeer"
+  replacement: "!isExecutedByHonestPeer"
+  story: >-
+    A lagging replica executes the log that over a third of the weight reports. Those members can then cause a fork
+    without signing anything.
+  run: { test: { file: test/accountability.test.ts, name: by reporting that they have } }

@@ -20,4 +20,6 @@ export const MECHANISM_FEATURES = {
   ownFormats: 5,
   /** While a chain's voting weights change, a quorum must hold under both the old and the new weights. */
   dynasties: 6,
+  /** A view change or a catch-up relies on signed votes, and not on the word of a third of the weight. */
+  provenClaims: 6,
 } as const;

@@ -2,11 +2,12 @@ import { hashKey } from '@hypersync/consensus-kit';
 import { verifyPendingEvidence } from '@hypersync/governance';
 import { deliver } from '../executing.ts';
 import type { Restored, StoredSlot } from '../journal.ts';
+import { isPrimaryVoteImplied } from '../normal-case.ts';
 import { snapshots } from './snapshots.ts';
 import type { State } from '../state.ts';
 import { sendStatus } from './status.ts';
 import { announceChange, startOf } from '../views/view-change-handlers.ts';
-import { decideNewView } from '../views/view-change.ts';
+import { planOf } from '../views/view-change.ts';
 import { extendChain, NULL_BATCH, NULL_KEY, type Batch } from '../wire/batch.ts';
 import { NO_SIGNATURE } from '../wire/statements.ts';
 
@@ -41,7 +42,7 @@ export function restore(s: State): void {
 /** Replays the executed log and delivers the decisions that the application has not applied. */
 function replay(s: State, { executed }: Restored, bodyAt: (number: number, key: string) => Batch | null): void {
   let sealed = s.ledger.sealed !== null;
-  for (const { number, key } of executed) {
+  for (const { number, key, commit } of executed) {
     if (number <= s.executed) continue;
     const batch = bodyAt(number, key);
     if (number !== s.executed + 1 || batch === null)
@@ -49,7 +50,7 @@ function replay(s: State, { executed }: Restored, bodyAt: (number: number, key: 
     deliver(s, batch, NO_CERTIFICATE);
     s.batches.hold(batch);
     const chain = extendChain(s.log.chain, batch.digest);
-    s.log.append({ number, batch, chain, endIndex: s.ledger.index, commit: null });
+    s.log.append({ number, batch, chain, endIndex: s.ledger.index, commit });
     const seals = s.ledger.sealed !== null && !sealed;
     sealed ||= seals;
     if (number % s.setup.config.checkpointInterval === 0 || seals)
@@ -78,6 +79,7 @@ function restoreSlot(s: State, stored: StoredSlot, bodyAt: (number: number, key:
     s.batches.hold(batch);
   }
   slot.preparedClaim = stored.prepared;
+  slot.prepareCertificate = stored.certificate;
   if (stored.prepared !== null) s.highestPrepared = Math.max(s.highestPrepared, slot.number);
 }
 
@@ -91,29 +93,33 @@ function restoreView(s: State, stored: Restored, bodyAt: (number: number, key: s
   if (stored.newView?.view === view && active) {
     s.newView = stored.newView;
     s.newViews = [stored.newView];
-    const plan = decideNewView(stored.newView.changes, s.setup.table);
+    const plan = planOf(stored.newView, s.setup.shape);
     if (plan === null) throw new RangeError('pbft: the stored NEW-VIEW is invalid');
     s.viewStart = startOf(view, plan);
     s.newViewHigh = plan.stable.statement.number + plan.digests.length;
     s.assigned = Math.max(s.assigned, s.newViewHigh);
   }
   if (!active) return announceChange(s);
-  for (const { number } of stored.slots) resendSlot(s, number, bodyAt);
+  for (const slot of stored.slots) resendSlot(s, slot, bodyAt);
 }
 
 /** Signs and sends a slot's stored statements again. They are identical to the originals, so this cannot equivocate. */
-function resendSlot(s: State, number: number, bodyAt: (number: number, key: string) => Batch | null): void {
+function resendSlot(
+  s: State,
+  { number, signature }: StoredSlot,
+  bodyAt: (number: number, key: string) => Batch | null,
+): void {
   const slot = s.slots.peek(number);
   const claim = [...(slot?.prePreparedClaims.values() ?? [])].find(({ view }) => view === s.view);
   if (slot === undefined || claim === undefined) return;
   const { view, digest, key } = claim;
   const batch = bodyAt(number, key);
   const ids = batch === null || number <= s.newViewHigh ? null : batch.bundles.map(({ id }) => id);
-  slot.accepted = { view, digest, key, ids, signature: NO_SIGNATURE };
+  slot.accepted = { view, digest, key, ids, signature };
   slot.batch = batch;
   s.assigned = Math.max(s.assigned, number);
   if (number > s.executed) for (const bundle of batch?.bundles ?? []) s.inFlight.add(bundle.key);
-  if (s.isPrimary) {
+  if (s.isPrimary && isPrimaryVoteImplied(s, slot.accepted)) {
     if (ids !== null) s.outbox.push({ t: 'PRE-PREPARE', view, number, digest });
   } else {
     s.outbox.push({ t: 'PREPARE', view, number, digest });

@@ -9,6 +9,7 @@ import type { State } from '../state.ts';
 import { considerNewView } from '../views/view-change-handlers.ts';
 import { extendChain, NULL_KEY, type Batch } from '../wire/batch.ts';
 import { encodeMessage, MAX_DIGESTS, type Message } from '../wire/messages.ts';
+import type { Certificate, Commit } from '../wire/statements.ts';
 
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 
@@ -17,6 +18,8 @@ const MIB = 1024 * 1024;
 const ANSWER_BYTES = 1.5 * MIB;
 /** Maximum number of batches requested at once. */
 const FETCH_AHEAD = 256;
+/** Maximum number of signatures in the commit certificates of a META-DATA message. The receiver verifies each. */
+const MAX_COMMIT_VOTES = 4096;
 /** Maximum fetch timeout, in units of `retransmitMs`. */
 const MAX_FETCH_TIMEOUT = 16;
 
@@ -26,13 +29,18 @@ function reply(s: State, peer: NodeId, message: Message): void {
 
 /**
  * Sends a lagging peer a stable checkpoint and the digests after sequence number `executed`. The digests end at a
- * checkpoint if one is within reach, so that the peer can verify them. If they are truncated, the snapshot is offered.
+ * checkpoint if one is within reach, so that the peer can verify them. Otherwise, with `Shape.proves`, it sends commit
+ * certificates. If the digests are truncated, the snapshot is offered.
  */
 export function sendMetaData(s: State, peer: NodeId, executed: number): void {
   const isTruncated = executed < s.log.floor;
   if (isTruncated) snapshots.offer(s, peer, executed);
   const near = isTruncated ? null : s.log.proofAbove(executed, MAX_DIGESTS);
   const proof = near ?? s.stable;
+  if (s.setup.shape.proves && near === null) {
+    const commits = commitsAfter(s, executed);
+    return reply(s, peer, { t: 'META-DATA', proof, first: executed + 1, digests: [], commits });
+  }
   const reach = isTruncated ? executed : (near?.statement.number ?? s.executed);
   const end = Math.min(reach, executed + MAX_DIGESTS);
   const digests: Uint8Array[] = [];
@@ -40,26 +48,51 @@ export function sendMetaData(s: State, peer: NodeId, executed: number): void {
   reply(s, peer, { t: 'META-DATA', proof, first: executed + 1, digests });
 }
 
-/** Returns whether META-DATA has a newer checkpoint, or digests that this replica needs next. */
-export function isMetaDataWanted(s: State, { proof, first, digests }: Of<'META-DATA'>): boolean {
-  const end = first + digests.length - 1;
-  return proof.statement.number > s.slots.low || (end > s.executed && plannedDigest(s, s.executed + 1) === null);
+/** Returns the commit certificates of as many consecutive batches after `executed` as fit in a message. */
+function commitsAfter(s: State, executed: number): Certificate<Commit>[] {
+  const { table, window } = s.setup.shape;
+  const most = Math.min(window, Math.ceil(MAX_COMMIT_VOTES / table.size));
+  const commits: Certificate<Commit>[] = [];
+  while (commits.length < most) {
+    const commit = s.log.at(executed + 1 + commits.length)?.commit;
+    if (commit == null) break;
+    commits.push(commit);
+  }
+  return commits;
 }
 
 /**
- * Handles META-DATA with a verified certificate. Its digests are accepted if they extend our hash chain to that of the
- * checkpoint, or to one that over 1/3 of the weight reports.
+ * Keeps META-DATA that has a newer checkpoint, or batches that this replica needs next. All peers answer a STATUS, so
+ * the certificates of only one are verified at a time.
  */
-export function onMetaData(s: State, from: NodeId, { proof, first, digests }: Of<'META-DATA'>): void {
+export function filterMetaData(s: State, message: Of<'META-DATA'>): Of<'META-DATA'> | null {
+  const { proof, first, digests } = message;
+  const isNeeded = plannedDigest(s, s.executed + 1) === null;
+  const takesCommits = isNeeded && !s.checkingCommits && first <= s.executed + 1;
+  const commits = takesCommits ? (message.commits ?? []).slice(s.executed + 1 - first) : [];
+  const hasBatches = commits.length > 0 || (isNeeded && first + digests.length - 1 > s.executed);
+  return proof.statement.number > s.slots.low || hasBatches ? { ...message, commits } : null;
+}
+
+/**
+ * Handles META-DATA with verified certificates. Its digests are accepted if they extend our hash chain to that of the
+ * checkpoint. Without `Shape.proves`, they may also extend it to one that over 1/3 of the weight reports. Such reports
+ * are not signed, so they can cause a fork that leaves no proof.
+ */
+export function onMetaData(s: State, from: NodeId, { proof, first, digests, commits = [] }: Of<'META-DATA'>): void {
   becomeStable(s, proof);
+  if (commits[0] !== undefined) {
+    s.plan = { first: commits[0].statement.number, digests: commits.map(({ statement }) => statement.digest), commits };
+    return executeReady(s);
+  }
   const end = first + digests.length - 1;
   const start = s.log.chainAt(first - 1);
   if (end <= s.executed || start === undefined) return;
   const chain = hashKey(digests.reduce(extendChain, start));
   const { number, digest } = proof.statement;
   if (end === number && chain !== hashKey(digest)) return sendAccount(s, from);
-  if (end !== number && !isExecutedByHonestPeer(s, end, chain)) return;
-  s.plan = { first, digests };
+  if (end !== number && (s.setup.shape.proves || !isExecutedByHonestPeer(s, end, chain))) return;
+  s.plan = { first, digests, commits };
   executeReady(s);
 }
 

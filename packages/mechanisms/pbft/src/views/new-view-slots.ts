@@ -9,12 +9,12 @@ import { NO_SIGNATURE } from '../wire/statements.ts';
  * The papers repeat the votes on every batch since the stable checkpoint, which takes most of a view change's time.
  * A backup that has executed a batch gains nothing from them, so it votes only once a peer's STATUS shows the need.
  * That is safe, because peers cannot tell it from a delayed NEW-VIEW, and the P and Q entries of earlier views remain.
- * The primary defers nothing, because its NEW-VIEW already counts as a vote, which needs a Q entry.
+ * Without `Shape.proves` the primary defers nothing, because its NEW-VIEW counts as a vote, which needs a Q entry.
  */
 export function acceptNewViewSlots(s: State): void {
   const { viewStart, view } = s;
   if (!s.active || viewStart?.view !== view) return;
-  let deferredUpTo = s.isPrimary ? 0 : s.executed;
+  let deferredUpTo = s.isPrimary && !s.setup.shape.proves ? 0 : s.executed;
   for (const peer of s.peerProgress.values()) {
     if (peer.view === view) deferredUpTo = Math.min(deferredUpTo, peer.executed);
   }

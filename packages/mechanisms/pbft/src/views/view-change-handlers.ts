@@ -5,13 +5,15 @@ import { executeReady, hasBatch } from '../executing.ts';
 import { sendGated } from '../sending.ts';
 import type { State } from '../state.ts';
 import { ACCOUNT, encodeMessage } from '../wire/messages.ts';
-import { encodeStatement } from '../wire/statements.ts';
+import { prepareStatements } from '../wire/prepare-certificate.ts';
+import { encodeStatement, NO_SIGNATURE } from '../wire/statements.ts';
 import { acceptNewViewSlots } from './new-view-slots.ts';
+import { forgetCertificates, knownCertificates, requestCertificates } from './proving.ts';
 import {
   chooseChanges,
-  decideNewView,
   makeNewView,
   makeViewChange,
+  planOf,
   viewChangeStatements,
   type NewView,
   type NewViewPlan,
@@ -38,6 +40,7 @@ export function startViewChange(s: State, view: number, cause: 'failure' | 'hand
   s.viewDeadline = null;
   s.offered = null;
   s.chosen = [];
+  forgetCertificates(s);
   s.awaiting.clear();
   s.inFlight.clear();
   s.flow.reset();
@@ -138,12 +141,12 @@ export function considerNewView(s: State): void {
   const wanting = leaving.filter(({ view }) => view === s.view);
   if (!s.isPrimary || s.offered !== null || !s.maySign || !wanting.some(({ sender }) => sender === s.setup.self))
     return;
-  const choice = chooseChanges(wanting, table);
-  if (choice === null) return;
+  const choice = chooseChanges(wanting, table, knownCertificates(s));
+  if (choice === null) return requestCertificates(s);
   // Condition A3: the primary must have every chosen batch, because later views rely on it having pre-prepared them.
   s.chosen = choice.plan.digests.map(hashKey);
   if (!s.chosen.every((key) => hasBatch(s, key))) return;
-  s.offered = makeNewView(s.view, choice.changes);
+  s.offered = makeNewView(s.view, choice.changes, NO_SIGNATURE, choice.plan.certificates);
   s.outbox.push({ t: 'NEW-VIEW', newView: s.offered });
 }
 
@@ -153,7 +156,7 @@ export function considerNewView(s: State): void {
  */
 export function enterOffered(s: State, newView: NewView): void {
   if (s.active || s.view !== newView.view || s.offered === null) return;
-  const plan = decideNewView(newView.changes, s.setup.table);
+  const plan = planOf(newView, s.setup.shape);
   if (plan === null) return;
   enterView(s, newView, plan);
   s.mustBroadcastNewView = true;
@@ -166,16 +169,16 @@ export function isNewViewWanted(s: State, { view }: NewView): boolean {
   return false;
 }
 
-/** Returns the signed statements in a NEW-VIEW: the primary's own, and those of its VIEW-CHANGEs. */
-export function newViewStatements(s: State, { view, digest, signature, changes }: NewView): Signed[] {
+/** Returns the signed statements in a NEW-VIEW: the primary's own, and those of its VIEW-CHANGEs and certificates. */
+export function newViewStatements(s: State, { view, digest, signature, changes, certificates }: NewView): Signed[] {
   const own = { signer: s.primaryOf(view), payload: encodeStatement({ t: 'NEW-VIEW', view, digest }), signature };
-  return [own, ...changes.flatMap(viewChangeStatements)];
+  return [own, ...changes.flatMap(viewChangeStatements), ...certificates.flatMap(prepareStatements)];
 }
 
 /** Handles a NEW-VIEW with verified signatures, recomputing the view's initial state from its VIEW-CHANGEs. */
 export function onNewView(s: State, newView: NewView): void {
   if (newView.view < s.view || (newView.view === s.view && s.active)) return;
-  const plan = decideNewView(newView.changes, s.setup.table);
+  const plan = planOf(newView, s.setup.shape);
   if (plan === null) return s.guard.suspect(s.now, s.primaryOf(newView.view), 'malformed');
   enterView(s, newView, plan);
 }
@@ -190,6 +193,7 @@ function enterView(s: State, newView: NewView, plan: NewViewPlan): void {
   s.newViews = [...s.newViews, newView].slice(-ACCOUNT.newViews);
   s.offered = null;
   s.chosen = [];
+  forgetCertificates(s);
   s.viewDeadline = null;
   s.awaiting.clear();
   s.inFlight.clear();

@@ -2,7 +2,15 @@ import type { NodeId } from '@hypersync/interface';
 import { ByteWriter, hashList, sha256, type ByteReader, type Signed, type WeightTable } from '@hypersync/consensus-kit';
 import { NULL_DIGEST } from '../wire/batch.ts';
 import {
+  claimId,
+  readPrepareCertificate,
+  writePrepareCertificate,
+  type PrepareCertificate,
+  type PrepareVote,
+} from '../wire/prepare-certificate.ts';
+import {
   certificateStatements,
+  CLAIM_BYTES,
   encodeStatement,
   MAX_SIGNATURE,
   readCertificate,
@@ -14,8 +22,8 @@ import {
 } from '../wire/statements.ts';
 
 /**
- * The VIEW-CHANGE message of TOCS 2002, section 4.5. P and Q contain claims instead of proofs. A claim is trusted if
- * enough replicas make it, so PREPAREs and COMMITs need not be signed. The message itself is signed.
+ * The VIEW-CHANGE message of TOCS 2002, section 4.5. P and Q contain claims instead of proofs, so PREPAREs and COMMITs
+ * need not be signed. The message itself is signed.
  */
 export interface ViewChange {
   readonly sender: NodeId;
@@ -38,8 +46,17 @@ export interface NewView {
   readonly view: number;
   /** V: VIEW-CHANGEs from over 2/3 of the weight. Each receiver derives the view's initial state from them. */
   readonly changes: readonly ViewChange[];
+  /** The votes for chosen claims that the Q entries in `changes` do not prove. Empty without `Shape.proves`. */
+  readonly certificates: readonly PrepareCertificate[];
   readonly digest: Uint8Array;
   readonly signature: Uint8Array;
+}
+
+/** The part of `Shape` on which a NEW-VIEW depends. */
+interface NewViewShape {
+  readonly table: WeightTable;
+  readonly window: number;
+  readonly proves: boolean;
 }
 
 /** Maximum number of distinct digests that a replica pre-prepares at one sequence number. This bounds Q. */
@@ -65,12 +82,17 @@ export function makeNewView(
   view: number,
   changes: readonly ViewChange[],
   signature: Uint8Array = new Uint8Array(0),
+  certificates: readonly PrepareCertificate[] = [],
 ): NewView {
-  const digest = hashList(
-    NEW_VIEW_TAG,
-    changes.map((change) => change.digest),
-  );
-  return { view, changes, digest, signature };
+  const digest = hashList(NEW_VIEW_TAG, [...changes.map((change) => change.digest), ...certificates.map(hashOfVoters)]);
+  return { view, changes, certificates, digest, signature };
+}
+
+/** Hashes what a certificate contributes to the decision, so that nobody who relays a NEW-VIEW can change that. */
+function hashOfVoters({ claim, votes }: PrepareCertificate): Uint8Array {
+  const voters = votes.map(({ signer }) => signer).sort();
+  const writer = new ByteWriter(256).string(claimId(claim)).list(voters, (w, voter) => void w.string(voter));
+  return sha256(writer.finish());
 }
 
 export function writeViewChange(writer: ByteWriter, change: ViewChange, table: WeightTable): void {
@@ -119,23 +141,27 @@ export function viewChangeStatements(change: ViewChange): Signed[] {
   return [viewChangeStatement(change), ...certificateStatements(change.stable)];
 }
 
-export function writeNewView(writer: ByteWriter, { view, changes, signature }: NewView, table: WeightTable): void {
+export function writeNewView(writer: ByteWriter, newView: NewView, { table, proves }: NewViewShape): void {
+  const { view, changes, certificates, signature } = newView;
   writer
     .varint(view)
     .list(changes, (w, change) => writeViewChange(w, change, table))
     .bytes(signature);
+  if (proves) writer.list(certificates, (w, certificate) => writePrepareCertificate(w, certificate, table));
 }
 
 /**
  * Reads a NEW-VIEW. Fails on duplicate senders or mismatched views. `decideNewView` checks that the VIEW-CHANGEs
  * suffice.
  */
-export function readNewView(reader: ByteReader, table: WeightTable, window: number): NewView {
+export function readNewView(reader: ByteReader, { table, window, proves }: NewViewShape): NewView {
   const view = reader.varint();
   const changes = reader.list(table.size, (r) => readViewChange(r, table, window));
   if (view < 1 || changes.some((change) => change.view !== view)) reader.fail();
   if (new Set(changes.map(({ sender }) => sender)).size !== changes.length) reader.fail();
-  return makeNewView(view, changes, reader.bytes(MAX_SIGNATURE));
+  const signature = reader.bytes(MAX_SIGNATURE);
+  const certificates = proves ? reader.list(window, (r) => readPrepareCertificate(r, table)) : [];
+  return makeNewView(view, changes, signature, certificates);
 }
 
 /**
@@ -145,15 +171,27 @@ export interface NewViewPlan {
   readonly stable: StableCheckpoint;
   /** The digests at `stable + 1`, `stable + 2` and so on. */
   readonly digests: readonly Uint8Array[];
+  /** The signed votes that the plan depends on. */
+  readonly certificates: readonly PrepareCertificate[];
+}
+
+/** Returns the plan of a NEW-VIEW, or null if it is invalid. */
+export function planOf({ changes, certificates }: NewView, { table, proves }: NewViewShape): NewViewPlan | null {
+  return decideNewView(changes, table, proves ? certificates : null);
 }
 
 /**
- * The primary's decision procedure (TOCS 2002, figure 4), which every backup repeats. It is a pure function of
- * `changes` and starts from their highest stable checkpoint. Returns null if they do not determine a request for every
+ * The primary's decision procedure (TOCS 2002, figure 4), which every backup repeats. It is a pure function, and
+ * starts from the highest stable checkpoint in `changes`. Returns null if they do not determine a request for every
  * sequence number. Where nothing can have been committed, the plan has the null request. Such numbers at the end are
  * left out, so the new primary may assign them.
+ * @param certificates Unless null, only a proven claim is chosen. See `proverOf`.
  */
-export function decideNewView(changes: readonly ViewChange[], table: WeightTable): NewViewPlan | null {
+export function decideNewView(
+  changes: readonly ViewChange[],
+  table: WeightTable,
+  certificates: readonly PrepareCertificate[] | null = null,
+): NewViewPlan | null {
   if (!table.hasByzantineQuorum(changes.map(({ sender }) => sender))) return null;
   const stable = changes
     .map((change) => change.stable)
@@ -162,23 +200,41 @@ export function decideNewView(changes: readonly ViewChange[], table: WeightTable
   const indexes = changes.map((change) => indexClaims(change, low));
   const high = Math.max(low, ...indexes.map((index) => index.high));
   const digests: Uint8Array[] = [];
+  const used: PrepareCertificate[] = [];
+  const prove = certificates === null ? assumeProven : proverOf(indexes, table, certificates);
   let nonBlankLength = 0;
   for (let number = low + 1; number <= high; number++) {
-    const decided = decideNumber(indexes, number, table);
+    const decided = decideNumber(indexes, number, table, prove);
     if (decided === null) return null;
-    digests.push(decided === 'blank' ? NULL_DIGEST : decided);
-    if (decided !== 'blank') nonBlankLength = digests.length;
+    digests.push(decided === 'blank' ? NULL_DIGEST : decided.claim.digest);
+    if (decided === 'blank') continue;
+    nonBlankLength = digests.length;
+    if (decided.votes.length > 0) used.push(decided);
   }
-  return { stable, digests: digests.slice(0, nonBlankLength) };
+  return { stable, digests: digests.slice(0, nonBlankLength), certificates: used };
+}
+
+/** Returns the P entries above the highest stable checkpoint in `changes` that are not proven. */
+export function unprovenClaims(
+  changes: readonly ViewChange[],
+  table: WeightTable,
+  certificates: readonly PrepareCertificate[],
+): Claim[] {
+  const low = Math.max(...changes.map(({ stable }) => stable.statement.number));
+  const indexes = changes.map((change) => indexClaims(change, low));
+  const prove = proverOf(indexes, table, certificates);
+  const claims = new Map(indexes.flatMap(({ prepared }) => [...prepared.values()]).map((one) => [claimId(one), one]));
+  return [...claims.values()].filter((claim) => prove(claim) === null);
 }
 
 /**
  * Selects the VIEW-CHANGEs for a NEW-VIEW: as few as suffice, smallest first. Otherwise Byzantine replicas could pad
- * theirs until the NEW-VIEW exceeds the message limit. Returns null if more are nonBlankLength.
+ * theirs until the NEW-VIEW exceeds the message limit. Returns null if more are needed.
  */
 export function chooseChanges(
   changes: readonly ViewChange[],
   table: WeightTable,
+  certificates: readonly PrepareCertificate[] | null = null,
 ): { readonly changes: readonly ViewChange[]; readonly plan: NewViewPlan } | null {
   const sorted = changes.toSorted((a, b) => sizeOf(a) - sizeOf(b) || (a.sender < b.sender ? -1 : 1));
   let size = 0;
@@ -186,8 +242,9 @@ export function chooseChanges(
     size += sizeOf(change);
     if (size > MAX_NEW_VIEW_BYTES) return null;
     const chosen = sorted.slice(0, i + 1);
-    const plan = decideNewView(chosen, table);
-    if (plan !== null) return { changes: chosen, plan };
+    const plan = decideNewView(chosen, table, certificates);
+    if (plan !== null && size + sizeOfCertificates(plan.certificates) <= MAX_NEW_VIEW_BYTES)
+      return { changes: chosen, plan };
   }
   return null;
 }
@@ -201,6 +258,12 @@ export function sizeOf({ payload, prePrepared, stable, signature }: ViewChange):
     0,
   );
   return payload.length + claims + proof;
+}
+
+/** Returns an upper bound on the encoded size of prepare certificates. */
+export function sizeOfCertificates(certificates: readonly PrepareCertificate[]): number {
+  const votes = certificates.flatMap((certificate) => certificate.votes);
+  return votes.reduce((sum, { signature }) => sum + signature.length + 5, certificates.length * (CLAIM_BYTES + 2));
 }
 
 /** Returns the length of a value's varint encoding. */
@@ -234,14 +297,51 @@ function indexClaims({ sender, prepared, prePrepared }: ViewChange, low: number)
   };
 }
 
-/** Returns the digest chosen at `number`, `blank` if nothing can have been committed there, or null if undetermined. */
-function decideNumber(indexes: readonly ClaimIndex[], number: number, table: WeightTable): Uint8Array | 'blank' | null {
+/** Returns the signed votes that prove a claim together with the Q entries, or null if it is not proven. */
+type Prover = (claim: Claim) => PrepareCertificate | null;
+
+const assumeProven: Prover = (claim) => ({ claim, votes: [] });
+
+/**
+ * Returns a prover that accepts a claim if over 2/3 of the weight backs it, each member with a Q entry or a signed
+ * vote. Safety needs only condition A2. But members with over 1/3 of the weight can meet that with an invented claim of
+ * a later view, and so replace a committed batch without contradicting their COMMITs.
+ */
+function proverOf(
+  indexes: readonly ClaimIndex[],
+  table: WeightTable,
+  certificates: readonly PrepareCertificate[],
+): Prover {
+  const byClaim = Map.groupBy(certificates, ({ claim }) => claimId(claim));
+  return (claim) => {
+    const backers = new Set(prePreparers(indexes, claim));
+    const votes: PrepareVote[] = [];
+    for (const vote of byClaim.get(claimId(claim))?.flatMap((certificate) => certificate.votes) ?? []) {
+      if (backers.has(vote.signer) || table.hasByzantineQuorum(backers)) continue;
+      backers.add(vote.signer);
+      votes.push(vote);
+    }
+    return table.hasByzantineQuorum(backers) ? { claim, votes } : null;
+  };
+}
+
+/**
+ * Returns the claim chosen at `number` with its proof, `blank` if nothing can have been committed there, or null if
+ * that is undetermined.
+ */
+function decideNumber(
+  indexes: readonly ClaimIndex[],
+  number: number,
+  table: WeightTable,
+  prove: Prover,
+): PrepareCertificate | 'blank' | null {
   const claims = indexes.flatMap((index) => index.prepared.get(number) ?? []);
   claims.sort((a, b) => b.view - a.view || (a.key < b.key ? -1 : 1));
-  const chosen = claims.find(
-    (claim) => isUncontested(indexes, claim, table) && isPrePreparedByHonestReplica(indexes, claim, table),
-  );
-  if (chosen !== undefined) return chosen.digest;
+  for (const claim of claims) {
+    if (!isUncontested(indexes, claim, table) || !isPrePreparedByHonestReplica(indexes, claim, table)) continue;
+    const chosen = prove(claim);
+    if (chosen !== null) return chosen;
+  }
   const blank = indexes.filter((index) => !index.prepared.has(number)).map(({ sender }) => sender);
   return table.hasByzantineQuorum(blank) ? 'blank' : null;
 }
@@ -258,13 +358,14 @@ function isUncontested(indexes: readonly ClaimIndex[], { number, view, key }: Cl
 /**
  * Condition A2: over 1/3 of the weight, and therefore an honest replica, pre-prepared it in that view or a later one.
  */
-function isPrePreparedByHonestReplica(
-  indexes: readonly ClaimIndex[],
-  { number, view, key }: Claim,
-  table: WeightTable,
-): boolean {
+function isPrePreparedByHonestReplica(indexes: readonly ClaimIndex[], claim: Claim, table: WeightTable): boolean {
+  return table.hasOneThird(prePreparers(indexes, claim));
+}
+
+/** Returns the members that report having pre-prepared a claim's request in its view or a later one. */
+function prePreparers(indexes: readonly ClaimIndex[], { number, view, key }: Claim): NodeId[] {
   const knowing = indexes.filter((index) =>
     (index.prePrepared.get(number) ?? []).some((claim) => claim.key === key && claim.view >= view),
   );
-  return table.hasOneThird(knowing.map(({ sender }) => sender));
+  return knowing.map(({ sender }) => sender);
 }

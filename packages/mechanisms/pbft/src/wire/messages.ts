@@ -15,6 +15,7 @@ import {
   type WeightTable,
 } from '@hypersync/consensus-kit';
 import { digestOfIds, MAX_REQUESTS, readBatch, writeBatch, type Batch } from './batch.ts';
+import { readPrepareCertificate, writePrepareCertificate, type PrepareCertificate } from './prepare-certificate.ts';
 import {
   MAX_SIGNATURE,
   readCertificate,
@@ -79,6 +80,9 @@ export type Message =
   | { readonly t: 'CHECKPOINT'; readonly number: number; readonly digest: Uint8Array; readonly signature: Uint8Array }
   | { readonly t: 'VIEW-CHANGE'; readonly change: ViewChange }
   | { readonly t: 'NEW-VIEW'; readonly newView: NewView }
+  /** A new primary's request for the prepare certificates of the receiver's P entries at these sequence numbers. */
+  | { readonly t: 'PROVE'; readonly numbers: readonly number[] }
+  | { readonly t: 'PREPARED'; readonly certificates: readonly PrepareCertificate[] }
   | StatusReport
   /** Requests batches by digest. */
   | { readonly t: 'FETCH'; readonly digests: readonly Uint8Array[] }
@@ -88,6 +92,8 @@ export type Message =
       readonly proof: StableCheckpoint;
       readonly first: number;
       readonly digests: readonly Uint8Array[];
+      /** With `Shape.proves`, commit certificates from `first` on replace digests that end at no checkpoint. */
+      readonly commits?: readonly Certificate<Commit>[];
     }
   | { readonly t: 'DATA'; readonly batches: readonly Batch[] }
   /**
@@ -125,6 +131,11 @@ export interface Shape {
   readonly limits: SignedBatchLimits;
   readonly maxBatchBytes: number;
   readonly window: number;
+  /**
+   * Whether view changes and catching up rely on signed votes, so that a fork leaves proof. That takes feature version
+   * 6 and signatures. It adds PROVE and PREPARED, and certificates to NEW-VIEW, META-DATA and the stored state.
+   */
+  readonly proves: boolean;
 }
 
 /** Message names, indexed by the tag in a message's first byte. */
@@ -143,6 +154,8 @@ export const MESSAGE_NAMES = [
   'SNAPSHOT',
   'ACCOUNT',
   'READ',
+  'PROVE',
+  'PREPARED',
 ] as const satisfies readonly Message['t'][];
 
 /** Maximum number of batches in a FETCH or DATA message. */
@@ -154,18 +167,16 @@ const MAX_BUNDLES = 1024;
 export const ACCOUNT = { proofs: 16, commits: 64, newViews: 4 } as const;
 
 /** Encodes a message. It includes the epoch, so that other epochs reject it with either kind of authentication. */
-export function encodeMessage(message: Message, { epoch, table }: Shape): Uint8Array {
+export function encodeMessage(message: Message, shape: Shape): Uint8Array {
+  const { epoch, table } = shape;
   const writer = new ByteWriter(128).u8(MESSAGE_NAMES.indexOf(message.t)).varint(epoch);
   switch (message.t) {
     case 'REQUEST':
       writer.list(message.bundles, writeSignedBatch);
       break;
     case 'PRE-PREPARE':
-      writer
-        .varint(message.view)
-        .varint(message.number)
-        .list(message.ids, (w, id) => w.raw(id));
-      writer.bytes(message.signature);
+      writer.varint(message.view).varint(message.number);
+      writer.list(message.ids, (w, id) => w.raw(id)).bytes(message.signature);
       break;
     case 'PREPARE':
     case 'COMMIT':
@@ -178,7 +189,13 @@ export function encodeMessage(message: Message, { epoch, table }: Shape): Uint8A
       writeViewChange(writer, message.change, table);
       break;
     case 'NEW-VIEW':
-      writeNewView(writer, message.newView, table);
+      writeNewView(writer, message.newView, shape);
+      break;
+    case 'PROVE':
+      writer.list(message.numbers, (w, number) => w.varint(number));
+      break;
+    case 'PREPARED':
+      writer.list(message.certificates, (w, certificate) => writePrepareCertificate(w, certificate, table));
       break;
     case 'STATUS':
       writer.varint(message.view).bool(message.active).varint(message.stable).varint(message.executed);
@@ -191,6 +208,7 @@ export function encodeMessage(message: Message, { epoch, table }: Shape): Uint8A
     case 'META-DATA':
       writeCertificate(writer, message.proof, table);
       writer.varint(message.first).list(message.digests, (w, digest) => w.raw(digest));
+      if (shape.proves) writer.list(message.commits ?? [], (w, commit) => writeCertificate(w, commit, table));
       break;
     case 'DATA':
       writer.list(message.batches, writeBatch);
@@ -204,7 +222,7 @@ export function encodeMessage(message: Message, { epoch, table }: Shape): Uint8A
     case 'ACCOUNT':
       writer.list(message.proofs, (w, proof) => writeCertificate(w, proof, table));
       writer.list(message.commits, (w, commit) => writeCertificate(w, commit, table));
-      writer.list(message.newViews, (w, newView) => writeNewView(w, newView, table));
+      writer.list(message.newViews, (w, newView) => writeNewView(w, newView, shape));
       break;
   }
   return writer.finish();
@@ -255,15 +273,17 @@ function readBody(reader: ByteReader, t: Message['t'], shape: Shape): Message {
     case 'VIEW-CHANGE':
       return { t, change: readViewChange(reader, table, window) };
     case 'NEW-VIEW':
-      return { t, newView: readNewView(reader, table, window) };
+      return { t, newView: readNewView(reader, shape) };
+    case 'PROVE':
+      return { t, numbers: reader.list(window, (r) => r.varint()) };
+    case 'PREPARED':
+      return { t, certificates: reader.list(window, (r) => readPrepareCertificate(r, table)) };
     case 'STATUS':
       return readStatus(reader, shape);
     case 'FETCH':
       return { t, digests: reader.list(MAX_FETCH, (r) => r.raw(32)) };
-    case 'META-DATA': {
-      const proof = readCertificate(reader, 'CHECKPOINT', table);
-      return { t, proof, first: reader.varint(), digests: reader.list(MAX_DIGESTS, (r) => r.raw(32)) };
-    }
+    case 'META-DATA':
+      return readMetaData(reader, shape);
     case 'DATA':
       return { t, batches: reader.list(MAX_FETCH, (r) => readBatch(r, limits, shape.maxBatchBytes)) };
     case 'READ':
@@ -275,9 +295,18 @@ function readBody(reader: ByteReader, t: Message['t'], shape: Shape): Message {
         t,
         proofs: reader.list(ACCOUNT.proofs, (r) => readCertificate(r, 'CHECKPOINT', table)),
         commits: reader.list(ACCOUNT.commits, (r) => readCertificate(r, 'COMMIT', table)),
-        newViews: reader.list(ACCOUNT.newViews, (r) => readNewView(r, table, window)),
+        newViews: reader.list(ACCOUNT.newViews, (r) => readNewView(r, shape)),
       };
   }
+}
+
+function readMetaData(reader: ByteReader, { table, window, proves }: Shape): Message {
+  const proof = readCertificate(reader, 'CHECKPOINT', table);
+  const [first, digests] = [reader.varint(), reader.list(MAX_DIGESTS, (r) => r.raw(32))];
+  if (!proves) return { t: 'META-DATA', proof, first, digests };
+  const commits = reader.list(window, (r) => readCertificate(r, 'COMMIT', table));
+  if (commits.some(({ statement }, i) => statement.number !== first + i)) reader.fail();
+  return { t: 'META-DATA', proof, first, digests, commits };
 }
 
 function signature(reader: ByteReader): Uint8Array {
