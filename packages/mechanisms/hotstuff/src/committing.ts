@@ -4,7 +4,6 @@ import { culpritOf } from './faults/accountability.ts';
 import type { Block, FullBlock } from './chain/block.ts';
 import type { Committed } from './chain/block-tree.ts';
 import type { QuorumCertificate } from './chain/certificate.ts';
-import { encodeCommitProof, proofsOf } from './chain/commit-proof.ts';
 import { onFork, forkRoundOf } from './faults/forensics.ts';
 import type { LeaderSchedule } from './leaders.ts';
 import type { State } from './state.ts';
@@ -20,10 +19,9 @@ export function commitBy(s: State, qc: QuorumCertificate): void {
 function commit(s: State, committed: Committed): void {
   const { journal } = s.setup;
   const writes: StoreOp[] = [];
-  for (const [i, certificate] of certificatesOf(s, committed).entries()) {
-    const full = committed.path[i]!;
+  for (const full of committed.path) {
     const isOpen = s.ledger.sealed === null; // Blocks after the end of the epoch decide nothing.
-    for (const bundle of full.bundles) s.deliver(bundle, () => certificate);
+    for (const bundle of full.bundles) s.deliver(bundle);
     writes.push(...journal.forget(enter(s, full, isOpen)));
   }
   writes.push(journal.committedBy(committed.qc));
@@ -52,10 +50,4 @@ export function advance(schedule: LeaderSchedule, { round, author, evidence }: B
     const culprit = culpritOf(proof);
     if (culprit !== null) schedule.convict(culprit);
   }
-}
-
-/** Returns the encoded commit proof of each block of the path. */
-function certificatesOf(s: State, committed: Committed): Uint8Array[] {
-  const { table, config } = s.setup;
-  return proofsOf(committed, config.chainLength).map((proof) => encodeCommitProof(proof, table));
 }

@@ -1,7 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { flawsOf, proofIn } from '@hypersync/testkit/certificates';
-import { isDecided, type DecisionClaim } from '../src/decision.ts';
-import { readCommitProof } from '../src/chain/commit-proof.ts';
 import { encodeMessage } from '../src/messages.ts';
 import { Cluster, TIMEOUT } from './cluster.ts';
 import { decideOne, leaderOf, LONG, sentOf, votesOf } from './forging.ts';
@@ -39,24 +36,6 @@ describe.each(chainLengths)('a healthy cluster, %i-chain', (chainLength) => {
     // the batch, then proposal and votes of each round, and the QC that commits
     expect(cluster.sent.length).toBeLessThanOrEqual((2 + 2 * chainLength) * (n - 1));
     for (const id of cluster.ids) expect(cluster.values(id)).toEqual(['x']);
-  });
-
-  it('gives each decision a certificate that a third party can check', async () => {
-    const cluster = new Cluster(4, { chainLength });
-    decideOne(cluster);
-    const [decision] = cluster.host('n2').delivered;
-    const known = { table: cluster.shape.table, chainLength } as const;
-    const read = readCommitProof(proofIn(decision!), known)!;
-    for (const { signer, payload, signature } of read.statements) {
-      expect(signature).toEqual(cluster.sign(signer, payload));
-    }
-    expect(known.table.hasByzantineQuorum(read.statements.map(({ signer }) => signer))).toBe(true);
-    expect(read.proof.bundleIds).toEqual(cluster.stored('n2')[0]!.block.bundleIds);
-    const isProven = (claim: DecisionClaim): Promise<boolean> => isDecided(claim, { chainLength });
-    expect(await flawsOf(isProven, decision!, cluster.members)).toEqual([]);
-    expect(readCommitProof(proofIn(decision!), { ...known, chainLength: chainLength === 2 ? 3 : 2 })).toEqual(
-      chainLength === 2 ? null : expect.anything(),
-    );
   });
 });
 

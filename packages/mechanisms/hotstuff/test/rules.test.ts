@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { ByteReader, hashKey, WeightTable } from '@hypersync/consensus-kit';
+import { ByteReader, ByteWriter, hashKey, WeightTable } from '@hypersync/consensus-kit';
 import { VoteSet } from '../src/vote-set.ts';
 import { genesisQc, genesisTip, makeBlock, type Block, type FullBlock } from '../src/chain/block.ts';
 import { BlockTree } from '../src/chain/block-tree.ts';
-import { encodeStatement, makeQc, makeTc, type TimeoutCertificate } from '../src/chain/certificate.ts';
-import { encodeCommitProof, proofsOf, readCommitProof } from '../src/chain/commit-proof.ts';
+import { encodeStatement, makeQc, makeTc, writeQc, type TimeoutCertificate } from '../src/chain/certificate.ts';
+import { readCommitProof, type CommitProof } from '../src/chain/commit-proof.ts';
 import { offenceOf } from '../src/faults/evidence.ts';
 import { LeaderSchedule } from '../src/leaders.ts';
 import { decodeSafety, encodeSafety, isCommitChain, SafetyRules, voteFor } from '../src/safety.ts';
@@ -146,42 +146,43 @@ describe('the block tree', () => {
   });
 });
 
-describe('commit proofs', () => {
-  const proofs = (rounds: readonly number[], length: 2 | 3) => {
+describe('a commit proof of release 0.5.0', () => {
+  const proofOf = (rounds: readonly number[]): CommitProof => {
     const chain = chainOf(rounds);
-    const tree = new BlockTree(genesis);
-    for (const block of chain) tree.add(full(block));
-    const found = tree.committedBy(qcOf(chain.at(-1)!), length);
-    if (found === null || found === 'conflict') throw new Error('nothing is committed');
-    return proofsOf(found, length);
+    return { bundleIds: chain[0]!.bundleIds, headers: chain.map(({ header }) => header), qc: qcOf(chain.at(-1)!) };
+  };
+  const isValid = ({ bundleIds, headers, qc }: CommitProof, chainLength: 2 | 3 = 2): boolean => {
+    const writer = new ByteWriter().list(bundleIds, (w, id) => void w.raw(id));
+    writeQc(
+      writer.list(headers, (w, header) => void w.bytes(header)),
+      qc,
+      table,
+    );
+    return readCommitProof(writer.finish(), { table, chainLength }) !== null;
   };
 
-  it('are minimal and valid', () => {
-    for (const [rounds, length, sizes] of [
-      [[1, 2, 3, 4], 2, [2, 2, 2]],
-      [[1, 3, 4], 2, [3, 2]],
-      [[1, 2, 3, 4], 3, [3, 3]],
-      [[1, 2, 4, 5, 6], 3, [5, 4, 3]],
-    ] as const) {
-      const made = proofs(rounds, length);
-      expect(made.map(({ headers }) => headers.length)).toEqual(sizes);
-      for (const proof of made) {
-        expect(readCommitProof(encodeCommitProof(proof, table), { table, chainLength: length })?.proof).toEqual(proof);
-      }
-    }
+  it('is valid only if it ends in enough consecutive rounds', () => {
+    expect(
+      [
+        [1, 2],
+        [1, 3, 4],
+        [1, 3],
+      ].map((rounds) => isValid(proofOf(rounds))),
+    ).toEqual([true, true, false]);
+    expect(
+      [
+        [1, 2, 4, 5, 6],
+        [1, 2],
+      ].map((rounds) => isValid(proofOf(rounds), 3)),
+    ).toEqual([true, false]);
   });
 
-  it('are invalid with a gap, a missing header, a different block or too few votes', () => {
-    const reads = (proof: ReturnType<typeof proofs>[number]) =>
-      readCommitProof(encodeCommitProof(proof, table), { table, chainLength: 2 });
-    const [good] = proofs([1, 2, 3], 2);
-    const [gap] = proofs([1, 3, 4], 2);
-    expect(reads(good!)).not.toBeNull();
-    expect(reads({ ...gap!, headers: gap!.headers.slice(0, 2), qc: child(child(child(null, 1), 3), 4).qc })).toBeNull();
-    expect(reads({ ...good!, headers: good!.headers.slice(1) })).toBeNull();
-    expect(reads({ ...good!, headers: [...good!.headers].reverse() })).toBeNull();
-    expect(reads({ ...good!, bundleIds: [new Uint8Array(32)] })).toBeNull();
-    expect(reads({ ...good!, qc: { ...good!.qc, signatures: good!.qc.signatures.slice(1) } })).toBeNull();
+  it('is invalid with a missing header, a different block or too few votes', () => {
+    const good = proofOf([1, 2]);
+    expect(isValid({ ...good, headers: good.headers.slice(1) })).toBe(false);
+    expect(isValid({ ...good, headers: good.headers.toReversed() })).toBe(false);
+    expect(isValid({ ...good, bundleIds: [new Uint8Array(32)] })).toBe(false);
+    expect(isValid({ ...good, qc: { ...good.qc, signatures: good.qc.signatures.slice(1) } })).toBe(false);
   });
 });
 

@@ -1,26 +1,11 @@
-import {
-  ByteReader,
-  ByteWriter,
-  hashKey,
-  type Signed,
-  type SignedBatch,
-  type WeightTable,
-} from '@hypersync/consensus-kit';
+import { hashKey, type SignedBatch } from '@hypersync/consensus-kit';
 import { decideAccusation } from '@hypersync/governance';
 import { takeCheckpoint } from './checkpointing.ts';
 import { restartTimers } from './request-timers.ts';
 import type { Slot } from './slots.ts';
 import type { State } from './state.ts';
-import { digestOfIds, extendChain, MAX_REQUESTS, NULL_BATCH, NULL_KEY, type Batch } from './wire/batch.ts';
-import {
-  certificateStatements,
-  readCertificate,
-  writeCertificate,
-  type Certificate,
-  type Commit,
-} from './wire/statements.ts';
-
-const EMPTY = new Uint8Array(0);
+import { extendChain, NULL_BATCH, NULL_KEY, type Batch } from './wire/batch.ts';
+import type { Certificate, Commit } from './wire/statements.ts';
 
 /**
  * Executes batches in sequence order while the next one is available and is committed or covered by the transfer plan.
@@ -60,7 +45,7 @@ function execute(s: State, number: number, batch: Batch, commit: Certificate<Com
   const chain = extendChain(s.log.chain, batch.digest);
   const sealedBefore = s.ledger.sealed !== null;
   const fresh = batch.bundles.filter((bundle) => !s.ledger.isDecided(bundle));
-  deliver(s, batch, commit === null ? EMPTY : encodeCommitProof(batch, commit, s.setup.table));
+  deliver(s, batch);
   s.log.append({ number, batch, chain, endIndex: s.ledger.index, commit });
   s.savepoints.reached(s.ledger, () => s.savepoint());
   s.batches.hold(batch);
@@ -87,44 +72,14 @@ function noteProgress(s: State, number: number, batch: Batch, fresh: readonly Si
 }
 
 /** Delivers each operation of an executed batch to the application once, and resolves local clients' tickets. */
-export function deliver(s: State, batch: Batch, certificate: Uint8Array): void {
+export function deliver(s: State, batch: Batch): void {
   for (const bundle of batch.bundles) {
-    const results = s.deliver(bundle, () => certificate);
+    const results = s.deliver(bundle);
     for (const { operation, result } of results) {
       if (result === 'accused') decideAccusation(s, bundle.origin, operation.value);
     }
     if (bundle.origin === s.setup.self) s.flow.served(results.length, s.now);
   }
-}
-
-/**
- * Proof that these requests were committed in this order at one sequence number. Anyone with the member list can verify
- * it.
- */
-export interface CommitProof {
-  readonly requestIds: readonly Uint8Array[];
-  readonly commit: Certificate<Commit>;
-}
-
-function encodeCommitProof(batch: Batch, commit: Certificate, table: WeightTable): Uint8Array {
-  const writer = new ByteWriter(512).list(batch.bundles, (w, { id }) => void w.raw(id));
-  writeCertificate(writer, commit, table);
-  return writer.finish();
-}
-
-/**
- * Decodes a commit proof and checks everything except its signatures. Returns the statements that remain to be
- * verified, or null if the proof is invalid.
- */
-export function readCommitProof(
-  bytes: Uint8Array,
-  table: WeightTable,
-): { readonly proof: CommitProof; readonly statements: readonly Signed[] } | null {
-  const reader = new ByteReader(bytes);
-  const requestIds = reader.list(MAX_REQUESTS, (r) => r.raw(32));
-  const commit = readCertificate(reader, 'COMMIT', table);
-  if (!reader.done() || hashKey(digestOfIds(requestIds)) !== commit.key) return null;
-  return { proof: { requestIds, commit }, statements: certificateStatements(commit) };
 }
 
 /** Keeps a slot's batch in memory and on disk, because a later view may need it. */

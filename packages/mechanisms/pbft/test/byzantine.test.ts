@@ -1,11 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { proofIn } from '@hypersync/testkit/certificates';
-import { hashKey, WeightTable } from '@hypersync/consensus-kit';
+import { hashKey } from '@hypersync/consensus-kit';
 import { decodeEvidence } from '@hypersync/governance';
 import { makeBatch } from '../src/wire/batch.ts';
 import type { Account } from '../src/forensics.ts';
 import { conflictRule } from '../src/wire/conflicts.ts';
-import { readCommitProof } from '../src/executing.ts';
 import type { Message } from '../src/wire/messages.ts';
 import { encodeStatement } from '../src/wire/statements.ts';
 import { Cluster, TIMEOUT } from './cluster.ts';
@@ -97,14 +95,13 @@ describe('Byzantine members', () => {
     'more than a third that cause a fork are convicted by the combined evidence of both sides: %s',
     (offence, what) => {
       const cluster = new Cluster();
+      cluster.passes = ({ from, message }) => from !== 'n4' || message.t !== 'COMMIT';
       cluster.decide('n1', 'x');
-      const own = readCommitProof(proofIn(cluster.host('n1').delivered[0]!), new WeightTable(cluster.members))!;
-      const guilty = own.statements.map(({ signer }) => signer).filter((id) => id !== 'n1');
+      const guilty = ['n2', 'n3'];
       cluster.inject('n4', 'n1', { t: 'ACCOUNT', proofs: [], commits: [], newViews: [], ...what(cluster) });
       cluster.settle();
       const found = KINDS(cluster, 'n1').map(([culprit, kind, provable]) => `${culprit} ${kind} ${provable}`);
       expect(found.sort()).toEqual(guilty.map((id) => `${id} ${offence} true`));
-      expect(guilty.length).toBe(2);
       expect(cluster.sentBy('n1', 'ACCOUNT').length).toBe(1); // n4 shall be able to find them too
     },
   );

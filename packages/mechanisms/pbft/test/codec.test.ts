@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { hashKey, makeSignedBatch, WeightTable } from '@hypersync/consensus-kit';
 import { digestOfIds, makeBatch } from '../src/wire/batch.ts';
 import { conflictRule } from '../src/wire/conflicts.ts';
-import { readCommitProof } from '../src/executing.ts';
 import plugin from '../src/index.ts';
 import { decodeMessage, encodeMessage, type Message, type Shape } from '../src/wire/messages.ts';
 import type { PrepareCertificate } from '../src/wire/prepare-certificate.ts';
@@ -159,7 +158,6 @@ describe('messages', () => {
         const decoded = decodeMessage(bytes, shape);
         if (typeof decoded !== 'string') expect(Buffer.compare(encodeMessage(decoded, shape), bytes)).toBe(0);
         expect(readStatement(bytes) === null || bytes.length <= 64).toBe(true);
-        expect(readCommitProof(bytes, table)).toBeNull();
         expect(plugin.describeMessage(bytes).length).toBeLessThan(200);
       }),
       { numRuns: 500 },

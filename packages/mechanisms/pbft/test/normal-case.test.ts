@@ -1,9 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { flawsOf, proofIn } from '@hypersync/testkit/certificates';
-import { isDecided } from '../src/decision.ts';
-import { WeightTable } from '@hypersync/consensus-kit';
 import { makeBatch } from '../src/wire/batch.ts';
-import { readCommitProof } from '../src/executing.ts';
 import { encodeMessage, type Message } from '../src/wire/messages.ts';
 import { Cluster } from './cluster.ts';
 
@@ -12,7 +8,7 @@ function forged(message: Message): Message {
 }
 
 describe('the normal case', () => {
-  it('orders requests from any replica in three phases, with a certificate', async () => {
+  it('orders requests from any replica in three phases', () => {
     const cluster = new Cluster();
     const outcome = cluster.decide('n2', 'x');
     expect(outcome).toEqual({ kind: 'committed', position: { class: 'total-order', epoch: 1, index: 1 } });
@@ -20,11 +16,6 @@ describe('the normal case', () => {
     expect(cluster.sentBy('n1', 'PRE-PREPARE').length).toBe(3);
     expect(cluster.sentBy('n1', 'PREPARE')).toEqual([]);
     for (const id of ['n2', 'n3', 'n4']) expect(cluster.sentBy(id, 'PREPARE').length).toBe(3);
-    const proof = readCommitProof(proofIn(cluster.host('n3').delivered[0]!), new WeightTable(cluster.members))!;
-    expect(proof.proof.commit.statement).toMatchObject({ t: 'COMMIT', view: 0, number: 1 });
-    for (const { signer, payload, signature } of proof.statements)
-      expect(Buffer.compare(cluster.sign(signer, payload), signature)).toBe(0);
-    expect(await flawsOf(isDecided, cluster.host('n3').delivered[0]!, cluster.members)).toEqual([]);
   });
 
   it('sends each payload once per replica, because pre-prepares only reference requests', () => {

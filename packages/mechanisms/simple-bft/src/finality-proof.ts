@@ -1,17 +1,9 @@
-import {
-  ByteReader,
-  ByteWriter,
-  hashKey,
-  sha256,
-  type SignedBatch,
-  type Signed,
-  type WeightTable,
-} from '@hypersync/consensus-kit';
-import { readHeader, type Block } from './block.ts';
-import { certificateStatements, readCertificate, writeCertificate, type Certificate } from './vote.ts';
+import { ByteReader, hashKey, sha256, type Signed, type WeightTable } from '@hypersync/consensus-kit';
+import { readHeader } from './block.ts';
+import { certificateStatements, readCertificate, type Certificate } from './vote.ts';
 
 /**
- * Proof that a block is final, which anyone with the member list can verify. It contains the block's bundle IDs, the
+ * The proof, in a certificate of release 0.5.0, that a block is final. It contains the block's bundle IDs, the
  * headers from that block up to a directly finalized one, and that block's finalization.
  */
 export interface FinalityProof {
@@ -23,15 +15,6 @@ export interface FinalityProof {
 const MAX_BUNDLES = 1024;
 const MAX_HEADERS = 4096;
 const MAX_HEADER = 128;
-
-/** Encodes the proof for the first block of `path`. `finalization` must certify the last block. */
-export function encodeFinalityProof(path: readonly Block[], finalization: Certificate, table: WeightTable): Uint8Array {
-  const writer = new ByteWriter(512);
-  writer.list(path[0]?.bundles ?? [], (w, bundle: SignedBatch) => void w.raw(bundle.id));
-  writer.list(path, (w, block) => void w.bytes(block.header));
-  writeCertificate(writer, finalization, table);
-  return writer.finish();
-}
 
 /**
  * Decodes a proof and checks everything except its signatures. Returns the statements that remain to be verified, or

@@ -1,7 +1,6 @@
 import { decideAccusation } from '@hypersync/governance';
 import type { Block } from './block.ts';
 import { EVIDENCE_DEPTH } from './evidence.ts';
-import { encodeFinalityProof } from './finality-proof.ts';
 import { WITHOUT_SYNC } from './journal.ts';
 import type { State } from './state.ts';
 import type { Certificate } from './vote.ts';
@@ -15,9 +14,9 @@ export function finalizeChain(s: State, finalization: Certificate | null = s.cha
   const ballots = s.ballots.heights.filter((height) => height <= finalization.height);
   const certificates = s.chain.certificatesAbove(s.chain.tip.height).filter((one) => one.height <= finalization.height);
   const writes = s.setup.journal.forget(ballots, certificates);
-  for (const [i, block] of way.path.entries()) {
+  for (const block of way.path) {
     const own = block.key === finalization.key ? finalization : null;
-    deliver(s, block, encodeFinalityProof(way.path.slice(i), finalization, s.setup.table));
+    deliver(s, block);
     const lost = s.chain.finalize(block, own, s.ledger.index);
     s.savepoints.reached(s.ledger, () => s.savepoint());
     writes.push(...s.setup.journal.finalized(block, own, lost));
@@ -30,9 +29,9 @@ export function finalizeChain(s: State, finalization: Certificate | null = s.cha
 }
 
 /** Delivers each operation of a finalized block to the application once, and resolves local clients' tickets. */
-export function deliver(s: State, block: Block, certificate: Uint8Array): void {
+export function deliver(s: State, block: Block): void {
   for (const bundle of block.bundles) {
-    for (const { operation, result } of s.deliver(bundle, () => certificate)) {
+    for (const { operation, result } of s.deliver(bundle)) {
       if (result === 'accused') decideAccusation(s, bundle.origin, operation.value);
     }
   }

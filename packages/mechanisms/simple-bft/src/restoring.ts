@@ -2,7 +2,6 @@ import { verifyPendingEvidence } from '@hypersync/governance';
 import type { Token } from '@hypersync/interface';
 import { snapshots } from './checkpointing.ts';
 import type { Block } from './block.ts';
-import { encodeFinalityProof } from './finality-proof.ts';
 import { deliver } from './finalizing.ts';
 import type { Restored } from './journal.ts';
 import { sendStatus } from './timers.ts';
@@ -51,8 +50,8 @@ function replay(s: State, { blocks, finals }: Restored): void {
     if (block === undefined || block.parentHeight !== below.height) throw corrupt();
     run.push(block);
     if (finalization === null) continue;
-    for (const [i, one] of run.entries()) {
-      deliver(s, one, encodeFinalityProof(run.slice(i), finalization, s.setup.table));
+    for (const one of run) {
+      deliver(s, one);
       s.chain.finalize(one, one === block ? finalization : null, s.ledger.index);
     }
     run.length = 0;

@@ -6,7 +6,7 @@ import { decodeBallot, encodeBallot } from '../src/ballots.ts';
 import { genesisTip, makeBlock } from '../src/block.ts';
 import { describeMessage } from '../src/describe-message.ts';
 import { offenceOf } from '../src/evidence.ts';
-import { encodeFinalityProof, readFinalityProof } from '../src/finality-proof.ts';
+import { readFinalityProof } from '../src/finality-proof.ts';
 import { decodeMessage, encodeMessage, type Message } from '../src/messages.ts';
 import { makeCertificate, NO_HASH, readStatement, voteStatement, type Vote } from '../src/vote.ts';
 
@@ -56,26 +56,6 @@ describe('proofs', () => {
       fc.property(vote, vote, (a, b) => {
         const [one, two] = [a, { ...b, height: a.height }].map(voteStatement);
         expect(offenceOf(one!, two!)).toBe(offenceOf(two!, one!));
-      }),
-      { numRuns: 200 },
-    );
-  });
-
-  it('an altered finality proof is rejected or names a different block', async () => {
-    const one = makeBlock(1, genesis, []);
-    const final = makeCertificate(
-      { kind: 'finalize', height: 1, hash: one.hash },
-      new Map(ids.map((id) => [id, new Uint8Array([1])] as const)),
-    );
-    const bytes = encodeFinalityProof([one], final, table);
-    expect(readFinalityProof(bytes, table)).not.toBeNull();
-    await fc.assert(
-      fc.property(fc.nat({ max: bytes.length - 1 }), fc.integer({ min: 1, max: 255 }), (at, change) => {
-        const damaged = bytes.slice();
-        damaged[at]! ^= change;
-        const read = readFinalityProof(damaged, table);
-        const same = readFinalityProof(bytes, table);
-        if (read !== null) expect(read).not.toEqual(same);
       }),
       { numRuns: 200 },
     );

@@ -1,13 +1,10 @@
 // @module-tag slow
 import { describe, expect, it } from 'vitest';
-import { flawsOf, proofIn } from '@hypersync/testkit/certificates';
-import { isDecided } from '../src/decision.ts';
 import type { NodeId } from '@hypersync/interface';
-import { readFinalityProof } from '../src/finality-proof.ts';
 import { type Message } from '../src/messages.ts';
 import { NO_HASH } from '../src/vote.ts';
 import { Cluster, DELTA, type Flight } from './cluster.ts';
-import { certificate, leaderOf, LONG, pieceOf, sign, voteMessage, votes } from './forging.ts';
+import { certificate, leaderOf, LONG, pieceOf, voteMessage, votes } from './forging.ts';
 
 describe('a healthy cluster', () => {
   it.each([1, 2, 3, 4, 7])('of %i members decides in one order and resolves the ticket', (n) => {
@@ -29,20 +26,6 @@ describe('a healthy cluster', () => {
     cluster.propose(leaderOf(cluster, 1), 'x');
     cluster.settle();
     for (const id of cluster.ids) expect(cluster.values(id)).toEqual(['x']);
-  });
-
-  it('gives each decision a certificate that a third party can check', async () => {
-    const cluster = new Cluster(4);
-    cluster.propose('n1', 'x');
-    cluster.settle();
-    const [decision] = cluster.host('n2').delivered;
-    const { table } = cluster.shape;
-    const read = readFinalityProof(proofIn(decision!), table)!;
-    for (const { signer, payload, signature } of read.statements) {
-      expect(signature).toEqual(sign(cluster, signer, payload));
-    }
-    expect(table.hasByzantineQuorum(read.statements.map(({ signer }) => signer))).toBe(true);
-    expect(await flawsOf(isDecided, decision!, cluster.members)).toEqual([]);
   });
 
   it('two members with a quorum of the weight decide alone, and the others cannot', () => {
@@ -248,7 +231,6 @@ describe('persistence', () => {
     cluster.restart('n2', 1);
     cluster.settle();
     expect(cluster.values('n2')).toEqual(before);
-    expect(cluster.host('n2').delivered[2]!.certificate.length).toBeGreaterThan(100);
   });
 
   it('rejects a corrupt durable image', () => {

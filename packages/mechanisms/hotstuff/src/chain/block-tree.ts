@@ -20,7 +20,7 @@ export interface Committed {
 }
 
 /** Returns whether the block at index `top` of a certified path ends a chain that satisfies the commit rule. */
-export function endsCommitChain(path: readonly FullBlock[], top: number, chainLength: ChainLength): boolean {
+function endsCommitChain(path: readonly FullBlock[], top: number, chainLength: ChainLength): boolean {
   const chain = path.slice(Math.max(0, top + 1 - chainLength), top + 1);
   return isCommitChain(chain.map(({ block }) => block.round).reverse(), chainLength);
 }

@@ -1,11 +1,10 @@
-import { ByteReader, ByteWriter, hashKey, sha256, type Signed, type WeightTable } from '@hypersync/consensus-kit';
-import { MAX_BUNDLES, readHeader, type FullBlock } from './block.ts';
-import { endsCommitChain, type Committed } from './block-tree.ts';
-import { qcStatements, readQc, writeQc, type QuorumCertificate } from './certificate.ts';
+import { ByteReader, hashKey, sha256, type Signed, type WeightTable } from '@hypersync/consensus-kit';
+import { MAX_BUNDLES, readHeader } from './block.ts';
+import { qcStatements, readQc, type QuorumCertificate } from './certificate.ts';
 import { isCommitChain, type ChainLength } from '../safety.ts';
 
 /**
- * Proof that a block is committed, which anyone with the member list can verify. It contains the block's bundle IDs,
+ * The proof, in a certificate of release 0.5.0, that a block is committed. It contains the block's bundle IDs,
  * the headers from that block to the end of the commit chain, and the last header's QC. One QC suffices, because its
  * voters verified the earlier ones.
  */
@@ -20,27 +19,6 @@ const MAX_HEADERS = 4096;
 const MAX_HEADER = 256;
 /** Stands in for the genesis ID. No header hashes to it, so the genesis QC, which has no votes, proves nothing. */
 const NO_GENESIS = new Uint8Array(32);
-
-/** Returns the shortest proof for each block of the path. */
-export function proofsOf({ path, above, qc }: Committed, chainLength: ChainLength): CommitProof[] {
-  const chain: readonly FullBlock[] = [...path, ...above];
-  const proofs: CommitProof[] = [];
-  let top = chain.length - 1;
-  for (let i = path.length - 1; i >= 0; i--) {
-    // Find the lowest commit chain that starts at or above this block.
-    for (let t = i + chainLength - 1; t < top; t++) if (endsCommitChain(chain, t, chainLength)) top = t;
-    const headers = chain.slice(i, top + 1).map(({ block }) => block.header);
-    proofs.push({ bundleIds: path[i]!.block.bundleIds, headers, qc: chain[top + 1]?.block.qc ?? qc });
-  }
-  return proofs.reverse();
-}
-
-export function encodeCommitProof({ bundleIds, headers, qc }: CommitProof, table: WeightTable): Uint8Array {
-  const writer = new ByteWriter(512);
-  writer.list(bundleIds, (w, id) => void w.raw(id)).list(headers, (w, header) => void w.bytes(header));
-  writeQc(writer, qc, table);
-  return writer.finish();
-}
 
 /**
  * Decodes a proof and checks everything except its signatures. Returns the statements that remain to be verified, or

@@ -11,9 +11,6 @@ import { planOf } from '../views/view-change.ts';
 import { extendChain, NULL_BATCH, NULL_KEY, type Batch } from '../wire/batch.ts';
 import { NO_SIGNATURE } from '../wire/statements.ts';
 
-/** A replayed decision has no certificate, because COMMITs are not stored. */
-const NO_CERTIFICATE = new Uint8Array(0);
-
 /**
  * Restores the persistent state in the first step after a start, and resends statements that may not have been sent.
  */
@@ -47,7 +44,7 @@ function replay(s: State, { executed }: Restored, bodyAt: (number: number, key: 
     const batch = bodyAt(number, key);
     if (number !== s.executed + 1 || batch === null)
       throw new RangeError(`pbft: the stored log is missing sequence number ${number}`);
-    deliver(s, batch, NO_CERTIFICATE);
+    deliver(s, batch);
     s.batches.hold(batch);
     const chain = extendChain(s.log.chain, batch.digest);
     s.log.append({ number, batch, chain, endIndex: s.ledger.index, commit });

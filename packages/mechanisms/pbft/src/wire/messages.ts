@@ -304,7 +304,7 @@ function readMetaData(reader: ByteReader, { table, window, proves }: Shape): Mes
   const proof = readCertificate(reader, 'CHECKPOINT', table);
   const [first, digests] = [reader.varint(), reader.list(MAX_DIGESTS, (r) => r.raw(32))];
   if (!proves) return { t: 'META-DATA', proof, first, digests };
-  const commits = reader.list(window, (r) => readCertificate(r, 'COMMIT', table));
+  const commits: Certificate<Commit>[] = reader.list(window, (r) => readCertificate(r, 'COMMIT', table));
   if (commits.some(({ statement }, i) => statement.number !== first + i)) reader.fail();
   return { t: 'META-DATA', proof, first, digests, commits };
 }

@@ -1,23 +1,12 @@
-import { ByteReader, ByteWriter, hashKey, sha256, type Signed, type WeightTable } from '@hypersync/consensus-kit';
-import { decodeHeader, encodeHeader, MAX_BUNDLES, MAX_HEADER, payloadHash, type Header } from './block.ts';
-import type { Decided } from '../messages.ts';
-import { certificateStatements, readCertificate, writeCertificate, type Certificate } from './vote.ts';
+import { ByteReader, hashKey, sha256, type Signed, type WeightTable } from '@hypersync/consensus-kit';
+import { decodeHeader, MAX_BUNDLES, MAX_HEADER, payloadHash, type Header } from './block.ts';
+import { certificateStatements, readCertificate, type Certificate } from './vote.ts';
 
-/**
- * Proof that operations were decided, which anyone with the member list can verify: a header, its bundle IDs and its
- * commit.
- */
+/** The proof, in a certificate of release 0.5.0, that a block was decided: its header, bundle IDs and commit. */
 export interface DecisionProof {
   readonly header: Header;
   readonly bundleIds: readonly Uint8Array[];
   readonly commit: Certificate;
-}
-
-export function encodeDecisionProof({ block, commit }: Decided, table: WeightTable): Uint8Array {
-  const writer = new ByteWriter(512).bytes(encodeHeader(block.header));
-  writer.list(block.bundles, (w, bundle) => void w.raw(bundle.id));
-  writeCertificate(writer, commit, table);
-  return writer.finish();
 }
 
 /**

@@ -1,8 +1,6 @@
 import { invariant } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { recordProof } from '../evidence-pool.ts';
-import { encodeDecisionProof } from '../chain/decision-proof.ts';
-import { signersOf } from '../chain/vote.ts';
 import { Instance } from '../instance.ts';
 import type { Decided } from '../messages.ts';
 import { remember } from '../past-heights.ts';
@@ -45,18 +43,9 @@ export function moveTo(s: State, chain: State['chain']): void {
   for (const [culprit, proof] of s.evidence) if (!chain.isNewEvidence(proof)) s.evidence.delete(culprit);
 }
 
-/**
- * Returns a decision's certificate. A third party knows only the initial validator set, so the certificate is empty if
- * the commit is not a quorum of that set. The hosts then attest the decision instead.
- */
-function proofOf({ setup: { table } }: State, decided: Decided): Uint8Array {
-  return table.hasByzantineQuorum(signersOf(decided.commit)) ? encodeDecisionProof(decided, table) : new Uint8Array(0);
-}
-
 /** Delivers each operation of a decided block to the application once, and resolves local clients' tickets. */
 export function deliver(s: State, decided: Decided): void {
-  let proof: Uint8Array | undefined;
-  for (const bundle of decided.block.bundles) s.deliver(bundle, () => (proof ??= proofOf(s, decided)));
+  for (const bundle of decided.block.bundles) s.deliver(bundle);
 }
 
 /**

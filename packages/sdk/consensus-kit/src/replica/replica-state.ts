@@ -2,7 +2,6 @@ import type { Input, Micros, Misbehaviour, NodeId, Position, Token } from '@hype
 import { Authenticator, type AuthenticatorOptions, type Signed, type Verdict } from '../authenticator.ts';
 import { EffectsBuilder } from '../effects-builder.ts';
 import { Compaction } from '../operations/compaction.ts';
-import { certifierOf } from '../operations/decision-certificate.ts';
 import { Inbox } from '../operations/inbox.ts';
 import { Ledger, type Applied } from '../operations/ledger.ts';
 import { RequestTracker } from '../operations/request-tracker.ts';
@@ -15,6 +14,9 @@ import { runNumberWrite } from './stored-image.ts';
 
 /** Per-peer limit on the bytes that await verification, and on the bytes served in one interval. */
 const MAX_PEER_BYTES = 8 * 1024 * 1024;
+
+/** Votes prove only the order of an operation. The host makes a receipt, which proves its outcome. */
+const NO_CERTIFICATE = new Uint8Array(0);
 
 type Refusal = 'malformed' | 'flood' | 'bad-signature';
 
@@ -155,15 +157,11 @@ export abstract class ReplicaState<Setup extends ReplicaSetup = ReplicaSetup, Me
 
   /**
    * Applies a decided bundle. Delivers each new operation to the application, and resolves local clients' tickets.
-   * @param proof Returns the proof that the bundle was decided. It is called only if an operation is delivered.
-   * Without it, the decisions have empty certificates.
    */
-  deliver(bundle: SignedBatch, proof?: () => Uint8Array): readonly Applied[] {
+  deliver(bundle: SignedBatch): readonly Applied[] {
     const results = this.ledger.apply(bundle);
-    let certify: ReturnType<typeof certifierOf> | undefined;
-    for (const { operation, place, index, result } of results) {
+    for (const { operation, index, result } of results) {
       if (result !== 'delivered' || index <= this.floor) continue;
-      if (proof) certify ??= certifierOf(proof(), bundle);
       this.fx.deliver({
         position: { class: 'total-order', epoch: this.setup.epoch, index },
         proposer: bundle.origin,
@@ -171,7 +169,7 @@ export abstract class ReplicaState<Setup extends ReplicaSetup = ReplicaSetup, Me
         sequence: operation.sequence,
         key: '',
         value: operation.value,
-        certificate: certify?.(place) ?? new Uint8Array(),
+        certificate: NO_CERTIFICATE,
       });
       this.delivered = true;
     }

@@ -1,6 +1,24 @@
+import { readFileSync } from 'node:fs';
 import { ByteReader, type DecisionClaim } from '@hypersync/consensus-kit';
 import type { Decision, Member } from '@hypersync/interface';
 import { EPOCH, verifyAs } from './signed-cluster.ts';
+
+/** A certificate that an earlier release issued in a `SignedCluster`, with the settings of that cluster. */
+export interface IssuedCertificate {
+  readonly name: string;
+  readonly claim: DecisionClaim;
+  readonly config: Readonly<Record<string, unknown>>;
+}
+
+/** Reads a fixture of certificates. It has each value as text and each certificate in base64. */
+export function readIssuedCertificates(file: URL): IssuedCertificate[] {
+  type Stored = Omit<IssuedCertificate, 'claim'> & { members: Member[]; value: string; certificate: string };
+  const stored = JSON.parse(readFileSync(file, 'utf8')) as Stored[];
+  return stored.map(({ name, config, members, ...text }) => {
+    const [value, certificate] = [new TextEncoder().encode(text.value), Uint8Array.fromBase64(text.certificate)];
+    return { name, config, claim: { epoch: EPOCH, members, value, certificate, verify: verifyAs } };
+  });
+}
 
 /** Extracts the mechanism-specific proof from a decision's certificate. */
 export function proofIn({ certificate }: Pick<Decision, 'certificate'>): Uint8Array {
