@@ -63,8 +63,13 @@ describe('half of the members, who have let n3 decide a batch', () => {
     send(cluster, 'n1', 'n4', { t: 'NEW-VIEW', newView: makeNewView(4, all, signature, certificates) });
   }
 
+  it('cannot start a view with a claim that nobody has voted for', () => {
+    const { cluster, rival } = afterFirstDecision();
+    offerView(cluster, [claimOf(rival, 3)]);
+    expect(cluster.detail('n4', 'active')).toBe(false);
+  });
+
   it.each([
-    ['no votes', []],
     ['their own votes', FAULTY],
     ['a forged vote', ['n3']],
   ])('cannot start a view with an invented claim and %s', (_what, signers) => {

@@ -344,7 +344,7 @@
   story: >-
     A new view trusts a claim that over a third of the weight makes, as in TOCS. Those members can then replace a
     committed batch, and no two of their messages conflict.
-  run: { test: { file: test/accountability.test.ts, name: with an invented claim and no votes } }
+  run: { test: { file: test/accountability.test.ts, name: a claim that nobody has voted for } }
 
 - id: unsigned-reports-trusted
   file: src/recovery/transfer.ts
