@@ -27,7 +27,7 @@ const EXEMPTIONS: readonly (readonly [pattern: RegExp, reason: string])[] = [
   [/\.deploy DeployPatch/, 'parseDeployRequest refuses unknown fields.'],
   [/^openGateway\(\)\.(register|find) /, 'checkSpec and checkQuery check them.'],
   [
-    / (Decision|Outcome|Input|Descriptor)<| (Input|Request|MechanismInit|StateRequest|Row|NodeEvent|Epoch|SavedState|Heartbeat|ConsensusReport|MemberChange|ResumePosition)$| \{ readonly t: /,
+    / (Decision|Outcome|Input|Descriptor)<| (Input|Request|MechanismInit|StateRequest|Row|NodeEvent|Epoch|SavedState|Heartbeat|ConsensusReport|MemberChange|ResumePosition|ProvenFault)$| \{ readonly t: /,
     'It is a record that the runtime or a peer has made. A newer release may add fields to it.',
   ],
 ];

@@ -7,6 +7,8 @@ export const LIMITS = {
   manifestDepth: 32,
   licenseBytes: 8 * KIB,
   licenseLedgerBytes: 64 * MIB,
+  /** An exported proof of misbehavior. */
+  convictionFileBytes: 32 * MIB,
   policyBytes: 256 * KIB,
   trustedRootBytes: 512 * KIB,
   tufRootBytes: 512 * KIB,

@@ -25,6 +25,20 @@ export const GOVERNANCE_ERRORS = {
     exit: 65,
     http: 404,
   },
+  'HS-2604': {
+    title: 'No proof on record',
+    cause: 'The node has not been convicted, or the cluster kept no proofs then, as at feature version 5.',
+    hint: 'hypersync governance status lists the convictions. A conviction takes effect, and its proof is kept, when the epoch ends.',
+    exit: 66,
+    http: 404,
+  },
+  'HS-2605': {
+    title: 'Proof of misbehavior is invalid',
+    cause: 'The file is malformed, its statements do not conflict, or the given key has not signed them.',
+    hint: 'Check that the key is the one that the member had in that epoch. Export the proof again from another member with hypersync governance export-proof.',
+    exit: 65,
+    http: 422,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -32,4 +46,6 @@ export const GOVERNANCE_CODES = {
   governanceUnavailable: 'HS-2601',
   governanceChangeRefused: 'HS-2602',
   epochNotOnRecord: 'HS-2603',
+  proofNotOnRecord: 'HS-2604',
+  invalidConvictionProof: 'HS-2605',
 } as const satisfies Record<string, keyof typeof GOVERNANCE_ERRORS>;

@@ -2,12 +2,14 @@ import type { Command } from 'commander';
 import type { AuthorizerFlags } from '../remote/authorizers.ts';
 import type { DisableFlags, EnableFlags } from '../commands/governance/changes.ts';
 import type { EpochsFlags } from '../commands/governance/epochs.ts';
+import type { ExportFlags, VerifyFlags } from '../commands/governance/proofs.ts';
 import type { NodeFlags } from '../remote/endpoints.ts';
 import type { AddGroup } from './add.ts';
 import { asChange, viaApi } from './cluster.ts';
 
 const queries = () => import('../commands/governance/queries.ts');
 const changes = () => import('../commands/governance/changes.ts');
+const proofs = () => import('../commands/governance/proofs.ts');
 
 /** Registers the `governance` commands. */
 export function addGovernance(addGroup: AddGroup): void {
@@ -54,6 +56,22 @@ export function addGovernance(addGroup: AddGroup): void {
     (await changes()).disable(context, flags),
   ).option('--yes', 'confirm that the stakes, their history and the reputations are discarded');
   withExample(asChange(disable), 'disable --yes');
+  addProofCommands(add);
+}
+
+function addProofCommands(add: ReturnType<AddGroup>): void {
+  const exportProof = add<ExportFlags>(
+    'export-proof <node> <file>',
+    "write the proof behind a node's conviction to a new file",
+    async (context, flags, [node, file]) => (await proofs()).exportProof(context, flags, node!, file!),
+  ).option('--epoch <number>', 'the epoch of the conviction (default: the latest)');
+  withExample(viaApi(exportProof), 'export-proof n2 proof.json');
+  const verifyProof = add<VerifyFlags>(
+    'verify-proof <file>',
+    'verify an exported proof with the installed mechanism, without a cluster',
+    async (context, flags, [file]) => (await proofs()).verifyProof(context, flags, file!),
+  ).requiredOption('--public-key <hex>', "the accused member's key, from a source that you trust");
+  withExample(verifyProof, 'verify-proof proof.json --public-key KEY');
 }
 
 function withExample(command: Command, example: string): void {

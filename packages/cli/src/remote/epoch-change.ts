@@ -22,7 +22,7 @@ export async function changeEpoch<Id extends EpochOperation>(
   const isWorking = (): boolean => monitor?.isWorking === true;
   const asked = remotes.map((remote) => remote.waitingWhile(isWorking).call(id, ...request));
   try {
-    const result = (await Promise.all(asked))[0]!;
+    const result = (await Promise.all(asked.map((one) => unlessExpelled(one, asked))))[0]!;
     for (const warning of warningsOf(result)) context.report.warn(warning);
     return result;
   } catch (thrown) {
@@ -30,6 +30,18 @@ export async function changeEpoch<Id extends EpochOperation>(
     if (remotes.length > 1 && errorFrom(thrown).code === codes.migrationCancelled)
       await Promise.allSettled(remotes.map((remote) => remote.call('cancelMigration')));
     throw thrown;
+  }
+}
+
+/** The epoch that a change ends may have convicted a member that was asked. The others' answer then counts. */
+async function unlessExpelled<T>(answer: Promise<T>, all: readonly Promise<T>[]): Promise<T> {
+  try {
+    return await answer;
+  } catch (thrown) {
+    if (errorFrom(thrown).code !== codes.nodeNotInCluster) throw thrown;
+    const other = (await Promise.allSettled(all)).find((one) => one.status === 'fulfilled');
+    if (other === undefined) throw thrown;
+    return other.value;
   }
 }
 

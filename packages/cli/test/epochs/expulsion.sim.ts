@@ -1,6 +1,14 @@
+import { generateKeyPairSync, sign } from 'node:crypto';
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { ATTACKERS } from '@hypersync/testkit/consensus';
 import type { MechanismPlugin } from '@hypersync/interface';
 import { expect, it } from 'vitest';
+import { publicKeyOf } from '../../../runtime/host/src/driver/key-ring.ts';
+import { bundledMechanism, sandboxedHost } from '../../../runtime/host/test/sandboxed-host.ts';
+import { program } from '../program.ts';
 import { eventually } from '../../../../test/world/member.ts';
 import {
   FOUR_NODES,
@@ -10,10 +18,10 @@ import {
 } from '../../../../test/world/served-cluster.ts';
 
 /** Runs a scenario in four members, of which n1 has equivocated in the first epoch, and is honest once it restarts. */
-function afterEquivocation(
+function afterEquivocation<T>(
   options: Partial<ServedOptions>,
-  scenario: (cluster: ServedCluster) => Promise<void>,
-): Promise<void> {
+  scenario: (cluster: ServedCluster) => Promise<T>,
+): Promise<T> {
   const faulty: Record<string, (honest: MechanismPlugin) => MechanismPlugin> = { n1: ATTACKERS['double-voting'].wrap };
   const all = { mechanisms: ['pbft'], nodes: FOUR_NODES, faulty, checksLimits: true, ...options } as const;
   return inServedCluster(all, async (cluster) => {
@@ -24,7 +32,7 @@ function afterEquivocation(
     });
     await witness.cli('propose', 'color', 'red');
     delete faulty['n1'];
-    await scenario(cluster);
+    return scenario(cluster);
   });
 }
 
@@ -65,3 +73,39 @@ it('a member that was expelled while it was away learns why, and returns without
     await expelled.start();
     expect(await followSteps(cluster)).toEqual([`${cluster.addCommand('n1').join(' ')} --allow-weaker`]);
   }));
+
+it('a later member exports the proof, which verifies offline only with the right key and content', async () => {
+  const [key, otherKey] = [generateKeyPairSync('ed25519').privateKey, generateKeyPairSync('ed25519').privateKey];
+  const exported = await afterEquivocation({ joiners: ['n5'] }, async (cluster) => {
+    const [witness, newcomer] = [cluster.member('n2'), cluster.member('n5')];
+    await expect(witness.cli('governance export-proof n1 early.json')).rejects.toMatchObject({ code: 'HS-2604' });
+    await witness.cli('quota set 100MiB');
+    await newcomer.start();
+    await witness.cli(...cluster.addCommand('n5'));
+    const proof = await newcomer.cli('governance export-proof n1 proof.json');
+    expect(JSON.parse(readFileSync(join(cluster.folder, 'proof.json'), 'utf8'))).toEqual(proof);
+
+    // The simulation signs with a digest, which has the length of a real signature.
+    const evidence = Buffer.from(proof.evidence, 'base64');
+    const { statements } = cluster.world.installed.plugins.get('pbft')!.readProof!(Uint8Array.from(evidence), proof)!;
+    for (const { message, signature } of statements)
+      evidence.set(sign(null, message, key), evidence.indexOf(signature));
+    return { ...proof, evidence: evidence.toString('base64') };
+  });
+
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'hypersync-proof-'));
+  async function verify(changes: object, signer = key) {
+    const file = join(folder.path, 'proof.json');
+    writeFileSync(file, JSON.stringify({ ...exported, ...changes }));
+    const host = sandboxedHost([await bundledMechanism('pbft')]);
+    const args = ['verify-proof', file, '--public-key', publicKeyOf(signer), '--output', 'json'];
+    return JSON.parse((await program(host, 'governance', ...args)).out);
+  }
+  const verified = await verify({});
+  checkOutput(verified);
+  expect(verified).toMatchObject({ kind: 'conviction-verification', member: 'n1', epoch: 1 });
+  const invalid = { error: { code: 'HS-2605' } };
+  expect(await verify({ publicKey: publicKeyOf(otherKey) }, otherKey)).toMatchObject(invalid);
+  for (const changes of [{ member: 'n2' }, { epoch: 2 }, { evidence: exported.evidence.slice(4) }, { members: 1 }])
+    expect(await verify(changes)).toMatchObject(invalid);
+});

@@ -1,5 +1,8 @@
 /** @file PBFT (Castro, Liskov: OSDI 1999, TOCS 2002) as a HyperSync mechanism. */
+import { readFaultClaim } from '@hypersync/governance';
 import type { MechanismPlugin } from '@hypersync/interface';
+import { domainOf, genesisOf } from './genesis.ts';
+import { conflictRule } from './wire/conflicts.ts';
 import { checkConfig } from './config.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { describeMessage } from './wire/describe-message.ts';
@@ -10,6 +13,8 @@ const plugin: MechanismPlugin<'total-order'> = {
   validateConfig: checkConfig,
   create: (init, image) => Replica.create(init, image),
   describeMessage,
+  readProof: (proof, { epoch, members }) =>
+    readFaultClaim(proof, conflictRule, domainOf(genesisOf(epoch, members)), epoch),
 };
 
 export default plugin;

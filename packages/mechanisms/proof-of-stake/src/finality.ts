@@ -2,6 +2,7 @@ import type { NodeId } from '@hypersync/interface';
 import { encodeEvidence } from '@hypersync/governance';
 import type { SignedBlock } from './chain/block.ts';
 import type { Verdict } from './chain/chain-state.ts';
+import { verdictOn } from './chain/transition.ts';
 import type { State } from './state.ts';
 import { mayFinalize, noteFinal } from './weak-subjectivity.ts';
 
@@ -31,10 +32,8 @@ export function advanceFinality(s: State): void {
 export function deliver(s: State, signed: SignedBlock): void {
   const { block } = signed;
   if (s.ledger.sealed === null) {
-    for (const evidence of block.evidence) {
-      const { culprit, offence } = evidence;
-      convict(s, culprit, { offence, slot: block.slot }, encodeEvidence(evidence));
-    }
+    for (const evidence of block.evidence)
+      convict(s, evidence.culprit, verdictOn(evidence, block.slot, s.rules), encodeEvidence(evidence));
   }
   for (const bundle of block.bundles) s.deliver(bundle);
   s.log.push({ signed, endIndex: s.ledger.index });
@@ -42,6 +41,6 @@ export function deliver(s: State, signed: SignedBlock): void {
 }
 
 /** Tells the guard that the finalized chain holds a proof of a member's misbehavior. */
-export function convict(s: State, member: NodeId, { offence, slot }: Verdict, proof: Uint8Array): void {
-  s.guard.convict(s.now, { member, offence, epoch: s.setup.epoch, index: slot }, proof);
+export function convict(s: State, member: NodeId, { slot, ...verdict }: Verdict, proof: Uint8Array): void {
+  s.guard.convict(s.now, { member, ...verdict, epoch: s.setup.epoch, index: slot }, proof);
 }

@@ -268,6 +268,7 @@ export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
     activationDelayEpochs,
     exitDelayEpochs,
     hasDynasties: (init.featureVersion ?? 0) >= MECHANISM_FEATURES.dynasties,
+    keepsProofs: (init.featureVersion ?? 0) >= MECHANISM_FEATURES.keptProofs,
     memo: new WeakMap(),
   };
   const shared = replicaSetup(init, new StoredImage('proof-of-stake', image), { config, table, votes });

@@ -25,6 +25,7 @@ export function world(weights: Record<string, number> | number, leakAfterEpochs 
     activationDelayEpochs: 2,
     exitDelayEpochs: 3,
     hasDynasties: true,
+    keepsProofs: true,
     memo: new WeakMap(),
     ...change,
   };

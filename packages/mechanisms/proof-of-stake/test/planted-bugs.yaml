@@ -130,8 +130,8 @@
   run: { check: clone }
 - id: accuser-convicted-for-the-accused
   file: src/finality.ts
-  anchor: "convict(s, culprit, { offence, slot: block.slot }, encodeEvidence(evidence));"
-  replacement: "convict(s, block.proposer, { offence, slot: block.slot }, encodeEvidence(evidence));"
+  anchor: "convict(s, evidence.culprit, verdictOn("
+  replacement: "convict(s, block.proposer, verdictOn("
   story: >-
     The proposer that included the evidence is convicted instead of the offender.
   run: { nodes: 4, attackers: [double-voting], seal: true }

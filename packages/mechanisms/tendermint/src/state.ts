@@ -1,4 +1,11 @@
-import type { DurableImage, MechanismInit, Micros, NodeId, Token } from '@hypersync/interface';
+import {
+  MECHANISM_FEATURES,
+  type DurableImage,
+  type MechanismInit,
+  type Micros,
+  type NodeId,
+  type Token,
+} from '@hypersync/interface';
 import { Ledger, Savepoints, StateWriter, WeightTable, type ReadProgress } from '@hypersync/consensus-kit';
 import {
   bundleLimits,
@@ -161,6 +168,9 @@ export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
     shape,
     journal: new Journal(shape),
     image,
-    genesis: ChainState.genesis(init.epoch, table, config),
+    genesis: ChainState.genesis(init.epoch, table, {
+      ...config,
+      keepsProofs: (init.featureVersion ?? 0) >= MECHANISM_FEATURES.keptProofs,
+    }),
   };
 }

@@ -192,12 +192,12 @@ describe('conviction', () => {
     expect(readEvidence(line!.proof)).toMatchObject({ culprit: 'n5', kind: 'double-vote' });
   });
 
-  it('survives in a snapshot, with offence and height', () => {
+  it('survives in a snapshot, with offence, height and evidence', () => {
     const cluster = new Cluster(4, { byzantine: ['n4'] });
     const [a, b] = [cluster.block('n4', 'a'), cluster.block('n4', 'b')];
     const proof = cluster.doubleVote('n4', 5, a, b);
     const chain = cluster.genesis.apply(makeBlock(cluster.genesis.nextHeaderBase(1), [], [proof]));
-    expect(chain.verdicts).toEqual([{ member: 'n4', offence: 'double-vote', height: 1 }]);
+    expect(chain.verdicts).toEqual([{ member: 'n4', offence: 'double-vote', height: 1, evidence: proof }]);
     expect(cluster.genesis.decode(chain.encode())!.verdicts).toEqual(chain.verdicts);
   });
 

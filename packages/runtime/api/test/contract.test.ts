@@ -1,5 +1,5 @@
 // @module-tag slow
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { EXAMPLES } from '../src/contract/examples.ts';
 import { OPERATIONS, type OperationId } from '../src/contract/operations/index.ts';
 import type { Operation } from '../src/contract/operation.ts';
@@ -62,6 +62,15 @@ describe('the contract', () => {
     expect((await ask(running.apis[0]!, '/v1/cluster/governance', request)).body).toMatchObject({
       effect: 'unchanged',
     });
+  });
+
+  it('holds for the proof behind a conviction', async () => {
+    const proof = { mechanism: 'pbft', config: {}, members: [{ id: 'n2', weight: 1 }], evidence: Uint8Array.of(1) };
+    const conviction = { member: 'n2', offence: 'double-commit', epoch: 1, index: 7, publicKey: '', proof };
+    using _convictions = vi.spyOn(running.nodes[0]!, 'convictions', 'get').mockReturnValue([conviction]);
+    const path = '/v1/cluster/governance/proofs/n2';
+    expect((await ask(running.apis[0]!, path)).body).toMatchObject({ evidence: 'AQ==' });
+    expect((await ask(running.apis[0]!, `${path}?epoch=2`)).body).toMatchObject({ code: 'HS-2604' });
   });
 
   it('holds for the requests that only a mechanism without total order takes', async () => {

@@ -9,7 +9,7 @@ export { checkStateMachine } from './embedded/check-machine.ts';
 export { startCluster, type ClusterOptions } from './embedded/start-cluster.ts';
 export { CREATE_NODE_OPTIONS, createNode, type CreateNodeOptions, type NewNode } from './create-node.ts';
 export type { BootstrapOptions, PeerOptions } from './node/bootstrap.ts';
-export type { Convicted } from './epoch/convictions.ts';
+export type { Convicted, KeptProof } from './epoch/convictions.ts';
 export type { ClusterMember, Epoch } from './epoch/epoch.ts';
 export type {
   Migration,
@@ -40,6 +40,7 @@ export type { ActivitySample } from './telemetry/activity.ts';
 export { describeEvent, type EventDescription } from './telemetry/event-texts.ts';
 export { LOG_LEVELS, logEvents, openLog, type Log, type LogLevel } from './telemetry/log.ts';
 export { publicKeyOf, requirePublicKeys } from './driver/key-ring.ts';
+export { verifyConviction } from './governance/verify-proof.ts';
 export { requireValidConfig, validateMechanismConfig } from './plugins/config.ts';
 export { licenseWarning, type LicenseWarning } from './plugins/license-warning.ts';
 export { checkNodes, type NodeLimits } from './plugins/node-limits.ts';

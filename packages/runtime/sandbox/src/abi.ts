@@ -34,6 +34,8 @@ export const OPERATIONS = {
   checkUpgrade: 12,
   /** Checks only that a build accepts the formats and settings of the previous one. */
   checkSuccession: 13,
+  /** Takes the evidence behind a conviction, and returns the signatures on which it rests. */
+  readProof: 14,
 } as const;
 
 export type Operation = keyof typeof OPERATIONS;

@@ -6,6 +6,7 @@ export {
   decideAccusation,
   decodeProvenFaults,
   emitSealed,
+  readFaultClaim,
   reportMisbehaviour,
   verifyPendingEvidence,
   type EvidenceCheck,

@@ -22,4 +22,6 @@ export const MECHANISM_FEATURES = {
   dynasties: 6,
   /** A view change or a catch-up relies on signed votes, and not on the word of a third of the weight. */
   provenClaims: 6,
+  /** Snapshots and the sealed state hold the evidence behind each conviction, which the host then keeps. */
+  keptProofs: 6,
 } as const;

@@ -50,11 +50,13 @@ export type {
   ConfigProblem,
   ConsensusMechanism,
   DurableImage,
+  FaultClaim,
   Heritage,
   Inheritance,
   KeyedValues,
   MechanismInit,
   MechanismPlugin,
+  ProofContext,
   Status,
 } from './mechanism.ts';
 export type { Member, Membership } from './primitives.ts';
@@ -76,6 +78,7 @@ export {
   encodeValue,
   type StepRequest,
 } from './abi/calls.ts';
+export { decodeFaultClaim, decodeProofRequest, encodeFaultClaim, encodeProofRequest } from './abi/proofs.ts';
 export { decodeEffects, encodeEffects, readDecision, writeDecision, type StepReply } from './abi/effects.ts';
 export {
   decodeEntriesReply,

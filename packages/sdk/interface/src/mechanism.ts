@@ -125,6 +125,17 @@ export interface ConfigProblem {
   readonly reason: string;
 }
 
+/** The epoch in which a proof of misbehavior was committed. */
+export type ProofContext = Pick<MechanismInit, 'epoch' | 'members' | 'config'>;
+
+/** What a proof of misbehavior shows, provided that the culprit's key has signed each of its messages. */
+export interface FaultClaim {
+  readonly culprit: NodeId;
+  readonly offence: string;
+  /** Each `message` is exactly what the mechanism passes to a `sign` request. */
+  readonly statements: readonly { readonly message: Uint8Array; readonly signature: Uint8Array }[];
+}
+
 /** The default export of a plugin, and its only entry point. */
 export interface MechanismPlugin<G extends Guarantee = Guarantee> {
   readonly descriptor: Descriptor<G>;
@@ -134,6 +145,11 @@ export interface MechanismPlugin<G extends Guarantee = Guarantee> {
   create(init: MechanismInit, image: DurableImage): ConsensusMechanism<G>;
   /** Describes a peer message in one line, for traces. It never throws, even for malformed bytes. */
   describeMessage(bytes: Uint8Array): string;
+  /**
+   * Decodes the evidence behind a conviction, so that it can be verified outside the cluster. Returns null unless no
+   * correct member would sign its statements. The caller verifies the signatures. It never throws for malformed bytes.
+   */
+  readProof?(proof: Uint8Array, context: ProofContext): FaultClaim | null;
   /**
    * State export and import. It is absent for total-order mechanisms, whose state the application holds, and for
    * stateless ones. Since 1.2.

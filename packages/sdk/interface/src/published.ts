@@ -8,6 +8,7 @@ export {
   type ConsensusMechanism,
   type Descriptor,
   type DurableImage,
+  type FaultClaim,
   type Guarantee,
   type Heritage,
   type Inheritance,
@@ -15,6 +16,7 @@ export {
   type MechanismInit,
   type MechanismPlugin,
   type OperationSpec,
+  type ProofContext,
   type ReadLevel,
   type Status,
 } from './index.ts';

@@ -20,6 +20,8 @@ export interface Rules {
   readonly exitDelayEpochs: number;
   /** Whether weights change by dynasties. Before feature version 6, they may change in any staking epoch. */
   readonly hasDynasties: boolean;
+  /** Whether the verdicts hold their evidence, so that a validator that installs a snapshot has it too. */
+  readonly keepsProofs: boolean;
   /**
    * Caches the last result of `advance` per state, because the head's state in the current slot is needed repeatedly.
    */
@@ -75,6 +77,8 @@ export interface FinalizedCheckpoint extends Checkpoint {
 export interface Verdict {
   readonly offence: string;
   readonly slot: number;
+  /** Present if the rules keep proofs. */
+  readonly evidence?: Uint8Array;
 }
 
 /**
@@ -186,7 +190,10 @@ export function encodeChainState(state: ChainState, table: WeightTable): Uint8Ar
     writer.list([...votes].sort(), (w, id) => void w.string(id));
   }
   const verdicts = [...state.slashed].sort(byId);
-  writer.list(verdicts, (w, [id, { offence, slot }]) => void w.string(id).string(offence).varint(slot));
+  writer.list(verdicts, (w, [id, { offence, slot, evidence }]) => {
+    w.string(id).string(offence).varint(slot);
+    if (evidence !== undefined) w.bytes(evidence);
+  });
   for (const amounts of [state.stakes, state.leaked]) writeAmounts(writer, amounts);
   writeParticipation(writer, state.participation, table);
   const entries = [...state.registry].sort(([a], [b]) => (a < b ? -1 : 1));
@@ -218,7 +225,7 @@ function readCheckpoint(reader: ByteReader): FinalizedCheckpoint {
 }
 
 /** Decodes a chain state, or returns null if the bytes are malformed. Its size is bounded by the member count. */
-export function decodeChainState(bytes: Uint8Array, { table, hasDynasties }: Rules): ChainState | null {
+export function decodeChainState(bytes: Uint8Array, { table, hasDynasties, keepsProofs }: Rules): ChainState | null {
   const reader = new ByteReader(bytes);
   const slot = reader.varint() - 1;
   const root = reader.raw(32);
@@ -234,7 +241,11 @@ export function decodeChainState(bytes: Uint8Array, { table, hasDynasties }: Rul
   const [currentVotes, previousVotes] = [votes(), votes()];
   const amounts = (): Map<NodeId, number> =>
     new Map(reader.list(table.size, (r) => [memberId(r, table), r.varint()] as const));
-  const verdict = (r: ByteReader): Verdict => ({ offence: r.string(MAX_OFFENCE), slot: r.varint() });
+  const verdict = (r: ByteReader): Verdict => ({
+    offence: r.string(MAX_OFFENCE),
+    slot: r.varint(),
+    ...(keepsProofs && { evidence: r.bytes(bytes.length) }),
+  });
   const slashed = new Map(reader.list(table.size, (r) => [memberId(r, table), verdict(r)] as const));
   const [stakes, leaked] = [amounts(), amounts()];
   const participation = readParticipation(reader, table);

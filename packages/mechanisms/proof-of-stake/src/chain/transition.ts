@@ -1,3 +1,4 @@
+import { encodeEvidence, type Evidence } from '@hypersync/governance';
 import type { NodeId } from '@hypersync/interface';
 import { sameCheckpoint, type Attestation } from './attestation.ts';
 import type { Block } from './block.ts';
@@ -209,6 +210,11 @@ function weightsFrom({ slashed, registry, finalized, epoch }: Basis, rules: Rule
   return new Map(present.map(({ id, weight }) => [id, isConvicted(id) ? 0 : (capped?.get(id) ?? weight)]));
 }
 
+/** Returns the verdict that follows from the evidence in a slot's block. */
+export function verdictOn(evidence: Evidence, slot: number, { keepsProofs }: Rules): Verdict {
+  return { offence: evidence.offence, slot, ...(keepsProofs && { evidence: encodeEvidence(evidence) }) };
+}
+
 /** Returns the members whose slashing is in a block that was finalized when the staking epoch began. */
 export function convictedIn({ slashed, finalized }: ChainState): NodeId[] {
   return [...slashed].flatMap(([id, { slot }]) => (slot <= finalized.slot ? [id] : [])).sort();
@@ -271,9 +277,10 @@ export function applyBlock(parent: ChainState, block: Block, rules: Rules): Tran
     (attestation.data.target.epoch === state.epoch ? currentVotes : previousVotes).add(attestation.validator);
   }
   const slashed = new Map(state.slashed);
-  for (const { culprit, offence } of block.evidence) {
+  for (const evidence of block.evidence) {
+    const { culprit } = evidence;
     if (slashed.has(culprit) || !rules.table.has(culprit)) return invalid('bad-evidence');
-    slashed.set(culprit, { offence, slot: block.slot });
+    slashed.set(culprit, verdictOn(evidence, block.slot, rules));
   }
   const registry = new Map(state.registry);
   for (const request of block.requests) {

@@ -19,7 +19,12 @@ export interface Verdict {
   readonly member: NodeId;
   readonly offence: Offence;
   readonly height: number;
+  /** Present if the chain keeps proofs. */
+  readonly evidence?: Uint8Array;
 }
+
+/** With `keepsProofs`, the verdicts hold their evidence, so that a member that installs a snapshot has it too. */
+type StateRules = ChainRules & { readonly keepsProofs?: boolean };
 
 const MAX_MEMBERS = 4096;
 const MAX_MEMBER_BYTES = 1 << 20;
@@ -32,7 +37,7 @@ const MAX_MEMBER_BYTES = 1 << 20;
 export class ChainState {
   /** All members of the epoch. Each validator set is a subset. */
   readonly members: WeightTable;
-  readonly rules: ChainRules;
+  readonly rules: StateRules;
   /** Height of the last decided block; 0 before the first. */
   readonly height: number;
   readonly id: Uint8Array;
@@ -45,7 +50,7 @@ export class ChainState {
   readonly verdicts: readonly Verdict[];
   readonly #rotation: ProposerRotation;
 
-  private constructor(members: WeightTable, rules: ChainRules, fields: Fields) {
+  private constructor(members: WeightTable, rules: StateRules, fields: Fields) {
     this.members = members;
     this.rules = rules;
     this.height = fields.height;
@@ -58,7 +63,7 @@ export class ChainState {
     this.#rotation = fields.rotation;
   }
 
-  static genesis(epoch: Epoch, members: WeightTable, rules: ChainRules): ChainState {
+  static genesis(epoch: Epoch, members: WeightTable, rules: StateRules): ChainState {
     const validators = new ValidatorSet(members.members);
     const rotation = new ProposerRotation();
     rotation.follow(members);
@@ -117,8 +122,15 @@ export class ChainState {
   apply({ header, id, evidence }: Block): ChainState {
     const { height, time } = header;
     const verdicts = [...this.verdicts];
-    for (const { culprit: member, kind: offence } of evidence.map(readEvidence).filter((read) => read !== null)) {
-      if (!verdicts.some((known) => known.member === member)) verdicts.push({ member, offence, height });
+    for (const proof of evidence) {
+      const read = readEvidence(proof);
+      if (read === null || verdicts.some((known) => known.member === read.culprit)) continue;
+      verdicts.push({
+        member: read.culprit,
+        offence: read.kind,
+        height,
+        ...(this.rules.keepsProofs && { evidence: proof }),
+      });
     }
     verdicts.sort((a, b) => (a.member < b.member ? -1 : 1));
     const convicted = verdicts.map(({ member }) => member);
@@ -156,8 +168,9 @@ export class ChainState {
         .bool(priority < 0)
         .varint(Math.abs(priority));
     });
-    writer.list(this.verdicts, (w, { member, offence, height }) => {
+    writer.list(this.verdicts, (w, { member, offence, height, evidence }) => {
       w.string(member).u8(OFFENCES.indexOf(offence)).varint(height);
+      if (evidence !== undefined) w.bytes(evidence);
     });
     return writer.finish();
   }
@@ -175,7 +188,8 @@ export class ChainState {
     const verdicts = reader.list(MAX_MEMBERS, (r) => {
       const [member, offence, at] = [r.string(64), OFFENCES[r.u8()], r.varint()];
       if (offence === undefined) r.fail();
-      return { member, offence: offence ?? 'double-vote', height: at };
+      const kept = this.rules.keepsProofs && { evidence: r.bytes(bytes.length) };
+      return { member, offence: offence ?? 'double-vote', height: at, ...kept };
     });
     if (!reader.done() || validators === null || nextValidators === null) return null;
     if (!validators.table.ids.every((member) => priorities.some(([known]) => known === member))) return null;

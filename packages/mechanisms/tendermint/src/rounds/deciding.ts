@@ -53,8 +53,12 @@ export function deliver(s: State, decided: Decided): void {
  * log.
  */
 function convict(s: State, member: NodeId): void {
-  const { offence, height } = s.chain.verdicts.find((verdict) => verdict.member === member)!;
+  const { offence, height, evidence } = s.chain.verdicts.find((verdict) => verdict.member === member)!;
   const proofs = s.log.at(height)?.block.evidence ?? [];
   const proof = proofs.find((one) => readEvidence(one)?.culprit === member) ?? new Uint8Array(0);
-  s.guard.convict(s.now, { member, offence, epoch: s.setup.epoch, index: height }, proof);
+  s.guard.convict(
+    s.now,
+    { member, offence, epoch: s.setup.epoch, index: height, ...(evidence && { evidence }) },
+    proof,
+  );
 }

@@ -19,6 +19,20 @@ export const getStakeHistory: Handler = async (_call, { node }) => ({
   epochs: recentEpochsOf(node()),
 });
 
+export const getConvictionProof: Handler = async ({ parameters }, { node }) => {
+  const { member, epoch } = parameters as { readonly member: string; readonly epoch?: number };
+  const found = node().convictions.findLast((one) => one.member === member && one.epoch === (epoch ?? one.epoch));
+  if (found?.proof === undefined)
+    throw new HyperSyncError(
+      codes.proofNotOnRecord,
+      found === undefined
+        ? `Node ${JSON.stringify(member)} has not been convicted${epoch === undefined ? '' : ` in epoch ${epoch}`}.`
+        : `The proof behind the conviction of node "${member}" in epoch ${found.epoch} was not kept.`,
+    );
+  const { index: _index, proof, ...conviction } = found;
+  return { ...conviction, ...proof, evidence: Buffer.from(proof.evidence).toString('base64') };
+};
+
 export const getEpochs: Handler = async ({ parameters }, { node }) => {
   const { epoch, since } = parameters as { readonly epoch?: number; readonly since?: number };
   if (epoch !== undefined && since !== undefined)

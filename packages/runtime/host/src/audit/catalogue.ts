@@ -106,6 +106,16 @@ export const AUDIT_EVENTS = {
   ],
   'members.changed': ['cluster', 'The voting members changed.', 'members'],
   'member.misbehaved': ['cluster', 'A member violated the protocol, or is suspected to.', 'member, kind, provable'],
+  'member.convicted': [
+    'cluster',
+    'A member was expelled on committed evidence. A restart in the following epoch repeats the entry.',
+    'member, offence, epoch, index, publicKey, proofSha256',
+  ],
+  'stake.slashed': [
+    'cluster',
+    'A convicted member lost stake. It is repeated like the conviction.',
+    'member, epoch, amount',
+  ],
   'peer.stranger': ['cluster', 'A peer has a different configuration for the epoch.', 'peer'],
   'peer.forgetful': ['cluster', 'A peer rejoined without its data.', 'peer'],
   'peer.foreign': ['cluster', 'A peer belongs to another cluster with the same names.', 'peer'],

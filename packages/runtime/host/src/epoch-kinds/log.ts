@@ -4,6 +4,7 @@ import type { KeyedValues } from '@hypersync/interface';
 import { encodeOffer, KeyValue, requestLimitsOf, Store } from '@hypersync/state';
 import { outcomeOf } from '../driver/outcome-listener.ts';
 import { convictedIn } from '../epoch/convictions.ts';
+import { mechanismConfigOf } from '../epoch/features.ts';
 import { inlineQuotaOf, storeSettingsOf } from '../epoch/features.ts';
 import { asPlainEntries } from './entries.ts';
 import type { EpochKind, OfferOptions, Replica, StateUsage, Successor } from './epoch-kind.ts';
@@ -36,7 +37,7 @@ export const LOG: EpochKind = {
 
   canHandOver: () => true,
   methodNeededFor: (next) => (next.hasLog ? null : 'entries'),
-  convicted: ({ genesis }, sealed) => convictedIn(sealed, genesis.epoch.members),
+  convicted: ({ genesis: { epoch } }, sealed) => convictedIn(sealed, { ...epoch, config: mechanismConfigOf(epoch) }),
   entriesToImport: async ({ state }, { kind }) => (kind.holdsKeys ? kind.takeFrom(state.machine) : null),
   async handOver({ state }, _sealed, { kind }, inPlace) {
     if (kind.hasLog) return { transferred: await inPlace(), offer: null, revision: 0 };

@@ -275,7 +275,7 @@ export function encodeGenesis(genesis: Genesis): Uint8Array {
   if (hasRevision(epoch)) writer.uint(revision);
   if (hasHistory(epoch)) writer.list(history, (segment) => writer.bytes(segment));
   if (ledger !== undefined) writeLedger(writer, ledger);
-  if (convictions.length > 0) writeConvictions(writer, convictions);
+  if (convictions.length > 0) writeConvictions(writer, convictions, epoch);
   return writer.take();
 }
 
@@ -289,7 +289,7 @@ export function decodeGenesis(bytes: Uint8Array, source: string): Genesis {
     const segments = hasHistory(epoch) ? reader.list(() => reader.bytes()) : [];
     const history = segments.length === 0 ? {} : { history: segments };
     const ledger = epoch.governance === undefined ? {} : { ledger: readLedger(reader) };
-    const convictions = reader.atEnd ? undefined : readConvictions(reader);
+    const convictions = reader.atEnd ? undefined : readConvictions(reader, epoch);
     reader.end();
     return { epoch, transferred, convictions, ...revision, ...history, ...ledger };
   } catch (cause) {

@@ -43,7 +43,22 @@ export type NodeEvent =
       readonly mechanism: string;
       /** The members with their keys and the voting weights in effect. */
       readonly members?: EpochPeriod['members'];
-      readonly convictions?: readonly Convicted[] | undefined;
+      readonly convictions?: readonly Omit<Convicted, 'proof'>[] | undefined;
+    }
+  /** A member has lost its seat. `proofSha256` is the digest of the kept evidence, or null if none was kept. */
+  | {
+      readonly type: 'convicted';
+      readonly node: NodeId;
+      readonly conviction: Omit<Convicted, 'proof'>;
+      readonly proofSha256: string | null;
+    }
+  /** A member has lost stake for its conviction in `epoch`. */
+  | {
+      readonly type: 'slashed';
+      readonly node: NodeId;
+      readonly member: NodeId;
+      readonly epoch: number;
+      readonly amount: number;
     }
   /** Enough members have signed the epoch's record and initial state. */
   | { readonly type: 'certificate'; readonly node: NodeId; readonly certificate: EpochCertificate }

@@ -1,5 +1,6 @@
 import type { NodeId } from '@hypersync/interface';
 import type { Expulsion } from '@hypersync/network';
+import type { Convicted } from '../epoch/convictions.ts';
 import type { Genesis } from '../epoch/epoch.ts';
 import { accountsOf } from './ledger.ts';
 
@@ -14,4 +15,11 @@ export function expulsionOf({ epoch, ledger, convictions = [] }: Genesis, id: No
   const { stakes } = accountsOf(ledger, minimum);
   const isShort = stakes.members().includes(id) && stakes.bondedOf(id) < minimum;
   return { offence, epoch: conviction.epoch, requiredStake: isShort ? minimum : null };
+}
+
+/** Returns the stake that a conviction has cost, as far as the ledger's history goes back. */
+export function slashFor({ epoch, ledger }: Genesis, conviction: Pick<Convicted, 'member' | 'epoch'>): number {
+  const history = accountsOf(ledger, epoch.governance?.minimumStake ?? 1).stakes.historyOf(conviction.member);
+  const slash = history.findLast((record) => record.change === 'slashed' && record.epoch === conviction.epoch);
+  return Number(slash?.amount ?? 0);
 }

@@ -11,7 +11,7 @@ export function removedError(self: NodeId, epoch: number): HyperSyncError {
   return notMemberError(self, `it was removed in epoch ${epoch}`, { isPlanned: true });
 }
 
-/** Returns the error for a node that has lost its seat by a conviction. The hint has the commands that bring it back. */
+/** Returns the error for a node that has been expelled. The hint has the commands that bring it back. */
 export function expelledError(node: Pick<Lifecycle, 'setup' | 'epoch'>, expulsion: Expulsion): HyperSyncError {
   const { self } = node.setup;
   const { offence, epoch, requiredStake } = expulsion;

@@ -41,7 +41,7 @@ export interface NodeReport {
   readonly leader: NodeId | null;
   /** The mechanism's status; null while it is not running. */
   readonly status: Status | null;
-  /** Why the mechanism is not running, or null if it is. For damaged data or an expulsion, `hint` gives the steps to take. */
+  /** Why the mechanism is not running, or null if it is. For damaged data or an expulsion, `hint` has the steps. */
   readonly fault: { readonly code: string; readonly message: string; readonly hint?: string } | null;
   /** Under total order, the number of this epoch's decisions applied to the state machine. */
   readonly applied: number;

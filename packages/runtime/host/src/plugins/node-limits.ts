@@ -91,7 +91,8 @@ export function checkGrowth({ tier, license, latestSignedTime }: NodeLimits, now
  * Checks that a cluster of this size is allowed.
  *
  * @param purpose `present` is for a running cluster, and for a change that neither shrinks it nor takes another
- * mechanism. It skips the minimum size, because convicted members may have been expelled. `diagnosis` needs no license, so that diagnostics always work.
+ * mechanism. It skips the minimum size, because convicted members may have been expelled. `diagnosis` needs no license,
+ * so that diagnostics always work.
  * @throws HS-2013 if the size exceeds the limit of the tier or license.
  * @throws HS-2014 if it is outside the range that the mechanism supports.
  * @throws `limits.refusal` if the license is missing or invalid.

@@ -1,8 +1,10 @@
+import { sha256Hex } from '@hypersync/base';
 import type { Decision, Misbehaviour, NodeId, Sealed, Status } from '@hypersync/interface';
 import type { LogPosition } from '@hypersync/kv-model';
 import type { Genesis } from '../epoch/epoch.ts';
 import { votersOf } from '../epoch/epoch-history.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
+import { slashFor } from '../governance/expulsion.ts';
 import type { Mismatch } from '../lifecycle/peer.ts';
 
 /** Limit on reports of one kind against one member in one epoch. */
@@ -22,6 +24,9 @@ export class EpochReports {
   /** The position of the last decision that was reported under total order. */
   #decided: LogPosition = { epoch: 0, index: 0 };
 
+  /** The epoch that was reported last; null before the first. */
+  #entered: number | null = null;
+
   constructor(self: NodeId, emit: (event: NodeEvent) => void) {
     this.#self = self;
     this.#emit = emit;
@@ -33,9 +38,28 @@ export class EpochReports {
     this.#leadership = null;
   }
 
-  entered({ epoch, convictions }: Genesis): void {
+  /**
+   * Reports an epoch, and the convictions since the one before. A restarted node repeats those that led to its epoch,
+   * because it may have crashed before it reported them.
+   */
+  entered(genesis: Genesis): void {
+    const [node, { epoch }] = [this.#self, genesis];
     const { number, mechanism } = epoch;
-    this.#emit({ type: 'epoch', node: this.#self, epoch: number, mechanism, members: votersOf(epoch), convictions });
+    const convictions = genesis.convictions?.map(({ proof: _proof, ...conviction }) => conviction);
+    this.#emit({ type: 'epoch', node, epoch: number, mechanism, members: votersOf(epoch), convictions });
+    const since = this.#entered ?? number - 1;
+    this.#entered = number;
+    for (const { proof, ...conviction } of genesis.convictions ?? []) {
+      if (conviction.epoch < since) continue;
+      this.#emit({
+        type: 'convicted',
+        node,
+        conviction,
+        proofSha256: proof === undefined ? null : sha256Hex(proof.evidence),
+      });
+      const amount = slashFor(genesis, conviction);
+      if (amount > 0) this.#emit({ type: 'slashed', node, member: conviction.member, epoch: conviction.epoch, amount });
+    }
   }
 
   /** The last leader reported in this epoch. */

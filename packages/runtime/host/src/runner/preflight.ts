@@ -56,8 +56,8 @@ export async function preflight(
 }
 
 /**
- * Whether a change shrinks the cluster or takes another mechanism. A node that has missed epochs cannot tell, and leaves
- * the check to the present members.
+ * Whether a change shrinks the cluster or takes another mechanism. A node that has missed epochs cannot tell, and
+ * leaves the check to the present members.
  */
 function needsMinimum(current: Epoch, next: Epoch): boolean {
   if (next.number !== current.number + 1) return false;

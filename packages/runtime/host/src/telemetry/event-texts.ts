@@ -24,10 +24,11 @@ export function describeEvent(event: DescribableEvent): EventDescription {
     }
     case 'epoch':
       return describeEpoch(event);
-    case 'sealed': {
-      const { epoch } = event.end.position;
-      return { id: 'epoch.ended', level: 'info', text: `Epoch ${epoch} has ended`, facts: { epoch } };
-    }
+    case 'convicted':
+    case 'slashed':
+      return describePunishment(event);
+    case 'sealed':
+      return describeEnd(event.end.position.epoch);
     case 'certificate':
       return describeCertificate(event);
     case 'peer':
@@ -92,6 +93,21 @@ const STATE_FETCHED: EventDescription = {
   text: 'The node has loaded the checkpoint',
   facts: {},
 };
+
+function describeEnd(epoch: number): EventDescription {
+  return { id: 'epoch.ended', level: 'info', text: `Epoch ${epoch} has ended`, facts: { epoch } };
+}
+
+function describePunishment(event: Extract<NodeEvent, { type: 'convicted' | 'slashed' }>): EventDescription {
+  if (event.type === 'convicted') {
+    const { conviction, proofSha256 } = event;
+    const text = `The members have expelled ${describeConviction(conviction)}`;
+    return { id: 'member.convicted', level: 'warn', text, facts: { ...conviction, proofSha256 } };
+  }
+  const { member, epoch, amount } = event;
+  const text = `Node "${member}" has lost a stake of ${amount} for its conviction in epoch ${epoch}`;
+  return { id: 'stake.slashed', level: 'warn', text, facts: { member, epoch, amount } };
+}
 
 function describeEpoch({
   epoch,

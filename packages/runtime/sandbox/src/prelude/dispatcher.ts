@@ -3,9 +3,11 @@ import {
   decodeInherit,
   decodeInit,
   decodeInputs,
+  decodeProofRequest,
   decodeValue,
   encodeEffects,
   encodeEntriesReply,
+  encodeFaultClaim,
   encodeImageReply,
   encodeProblems,
   encodeStatus,
@@ -58,6 +60,11 @@ export class Dispatcher {
       case OPERATIONS.describeMessage: {
         const line = plugin.describeMessage(bytes.slice());
         return (writer) => writer.text(line.slice(0, 1000).toWellFormed());
+      }
+      case OPERATIONS.readProof: {
+        const { proof, context } = decodeProofRequest(bytes);
+        const claim = plugin.readProof?.(proof, context) ?? null;
+        return (writer) => encodeFaultClaim(writer, claim);
       }
       case OPERATIONS.inherit: {
         const { inheritance, init } = decodeInherit(bytes);

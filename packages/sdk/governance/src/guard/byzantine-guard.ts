@@ -328,11 +328,12 @@ export class ByzantineGuard {
   /**
    * Ends the epoch. Removes the vote of each member with committed and verified evidence against it, and clears the
    * epoch's statements, timers and nonces.
+   * @param keepsEvidence Whether the faults hold their evidence, which needs feature version 6.
    * @returns The newly proven faults, which are the same on every correct node.
    * @throws RangeError unless `mayEndEpoch` is true.
    */
-  endEpoch(now: Micros): readonly ProvenFault[] {
-    const faults = this.#register.endEpoch(this.#epoch);
+  endEpoch(now: Micros, keepsEvidence = false): readonly ProvenFault[] {
+    const faults = this.#register.endEpoch(this.#epoch, keepsEvidence);
     for (const { member, offence } of faults) this.#trail.note(now, member, 'convicted', offence);
     this.#epoch++;
     this.#statements.clear();

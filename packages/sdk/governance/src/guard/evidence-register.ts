@@ -8,6 +8,8 @@ export interface ProvenFault {
   readonly offence: string;
   readonly epoch: Epoch;
   readonly index: number;
+  /** The committed evidence, which the host keeps. It must be absent below feature version 6. */
+  readonly evidence?: Uint8Array;
 }
 
 /** An accusation committed in the current epoch. Except for `valid`, it is the same on every correct node. */
@@ -26,6 +28,10 @@ export interface DecidedAccusation {
 /** Maximum accusations per submitter and epoch, so that one submitter cannot crowd out the others. */
 export const ACCUSATIONS_PER_SUBMITTER = 16;
 const VERSION = 1;
+/** The encoding in which each fault is followed by its evidence. It is used only if a fault has some. */
+const VERSION_WITH_EVIDENCE = 2;
+const MAX_EVIDENCE_BYTES = 1 << 24;
+const NO_EVIDENCE = new Uint8Array(0);
 const MAX_FAULTS = 1 << 16;
 const MAX_ACCUSATIONS = 1 << 16;
 
@@ -104,15 +110,16 @@ export class EvidenceRegister {
    * Turns the verified accusations into proven faults and starts a new epoch.
    * @throws RangeError if an accusation has not been checked.
    */
-  endEpoch(epoch: Epoch): ProvenFault[] {
+  endEpoch(epoch: Epoch, keepsEvidence: boolean): ProvenFault[] {
     if (this.unanswered().length > 0)
       throw new RangeError('The epoch cannot end before all committed evidence has been checked.');
     const found: ProvenFault[] = [];
-    for (const { index, evidence, valid } of this.#accusations) {
+    for (const { index, bytes, evidence, valid } of this.#accusations) {
       if (valid !== true || this.hasProvenFault(evidence.culprit)) continue;
       const fault = { member: evidence.culprit, offence: evidence.offence, epoch, index };
-      this.#faults.set(evidence.culprit, fault);
-      found.push(fault);
+      const kept = keepsEvidence ? { ...fault, evidence: bytes } : fault;
+      this.#faults.set(evidence.culprit, kept);
+      found.push(kept);
     }
     this.#accusations = [];
     return found;
@@ -120,9 +127,13 @@ export class EvidenceRegister {
 
   /** Encodes the register canonically. The bytes are equal on all correct nodes that have applied the same log. */
   encode(): Uint8Array {
-    const writer = new ByteWriter(256).u8(VERSION);
     const faults = [...this.#faults.values()].sort((a, b) => (a.member < b.member ? -1 : 1));
-    writer.list(faults, (w, c) => void w.string(c.member).string(c.offence).varint(c.epoch).varint(c.index));
+    const hasEvidence = faults.some(({ evidence }) => evidence !== undefined && evidence.length > 0);
+    const writer = new ByteWriter(256).u8(hasEvidence ? VERSION_WITH_EVIDENCE : VERSION);
+    writer.list(faults, (w, { member, offence, epoch, index, evidence = NO_EVIDENCE }) => {
+      w.string(member).string(offence).varint(epoch).varint(index);
+      if (hasEvidence) w.bytes(evidence);
+    });
     writer.list(
       this.#accusations,
       (w, { index, submitter, bytes }) => void w.varint(index).string(submitter).bytes(bytes),
@@ -163,13 +174,15 @@ export class EvidenceRegister {
 }
 
 function readFaults(reader: ByteReader): ProvenFault[] {
-  if (reader.u8() !== VERSION) reader.fail();
+  const version = reader.u8();
+  if (version !== VERSION && version !== VERSION_WITH_EVIDENCE) reader.fail();
   let previous = '';
   return reader.list(MAX_FAULTS, (r) => {
     const fault = { member: r.string(64), offence: r.string(128), epoch: r.varint(), index: r.varint() };
     if (fault.member <= previous) r.fail();
     previous = fault.member;
-    return fault;
+    const evidence = version === VERSION_WITH_EVIDENCE ? r.bytes(MAX_EVIDENCE_BYTES) : NO_EVIDENCE;
+    return evidence.length === 0 ? fault : { ...fault, evidence };
   });
 }
 

@@ -1,6 +1,6 @@
 import { kindOf } from '@hypersync/base/options';
-import type { Misbehaviour, NodeId } from '@hypersync/interface';
-import { ByteReader, ByteWriter, compareBytes, type Signed } from '@hypersync/consensus-kit';
+import type { Epoch, FaultClaim, Misbehaviour, NodeId } from '@hypersync/interface';
+import { ByteReader, ByteWriter, compareBytes, signedBytes, type Signed } from '@hypersync/consensus-kit';
 
 /** A payload with a member's signature. */
 export interface SignedStatement {
@@ -80,4 +80,27 @@ export function signedStatements({ culprit, statements }: Evidence): readonly Si
 /** Converts evidence to a provable report for `effects.evidence`. */
 export function toMisbehaviour(evidence: Evidence): Misbehaviour {
   return { culprit: evidence.culprit, kind: evidence.offence, provable: true, proof: encodeEvidence(evidence) };
+}
+
+/**
+ * Implements `MechanismPlugin.readProof` for a mechanism whose evidence comes from a `ByzantineGuard`.
+ *
+ * @param domain The domain of the mechanism's `Authenticator` in that epoch.
+ */
+export function readFaultClaim(proof: Uint8Array, rule: ConflictRule, domain: string, epoch: Epoch): FaultClaim | null {
+  const evidence = decodeEvidence(proof, rule, proof.length);
+  return evidence === null ? null : toFaultClaim(evidence, domain, epoch);
+}
+
+/** Converts evidence to the messages that an `Authenticator` has signed for its statements. */
+export function toFaultClaim(
+  evidence: Pick<Evidence, 'culprit' | 'offence'> & { readonly statements: readonly SignedStatement[] },
+  domain: string,
+  epoch: Epoch,
+): FaultClaim {
+  const statements = evidence.statements.map(({ payload, signature }) => ({
+    message: signedBytes({ domain, epoch }, payload),
+    signature,
+  }));
+  return { culprit: evidence.culprit, offence: evidence.offence, statements };
 }

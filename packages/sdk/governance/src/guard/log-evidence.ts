@@ -1,4 +1,4 @@
-import type { Epoch, Micros, NodeId } from '@hypersync/interface';
+import { MECHANISM_FEATURES, type Epoch, type Micros, type NodeId } from '@hypersync/interface';
 import type { Authenticator, EffectsBuilder, Ledger, RequestTracker } from '@hypersync/consensus-kit';
 import type { ByzantineGuard } from './byzantine-guard.ts';
 import type { EvidenceCheck } from './evidence-checks.ts';
@@ -8,7 +8,7 @@ type WithRequestTracker = { readonly requestTracker: RequestTracker } | { readon
 
 /** The parts of a total-order mechanism's state that are needed to seal an epoch. */
 export type SealingState = WithRequestTracker & {
-  readonly setup: { readonly self: NodeId; readonly epoch: Epoch };
+  readonly setup: { readonly self: NodeId; readonly epoch: Epoch; readonly featureVersion?: number | undefined };
   readonly now: Micros;
   readonly fx: EffectsBuilder<'total-order'>;
   readonly guard: ByzantineGuard;
@@ -91,7 +91,7 @@ export function emitSealed(s: SealingState): void {
   requestTrackerOf(s).sealed(s.fx);
   if (!s.guard.mayEndEpoch) return;
   s.sealedTold = true;
-  s.guard.endEpoch(s.now);
+  s.guard.endEpoch(s.now, (s.setup.featureVersion ?? 0) >= MECHANISM_FEATURES.keptProofs);
   const position = { class: 'total-order' as const, epoch: s.setup.epoch, index: s.ledger.index };
   s.fx.seal({ sign, position, state: s.guard.convictions.length === 0 ? NO_FAULTS : s.guard.encodeDecided() });
 }

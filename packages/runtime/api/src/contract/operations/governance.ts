@@ -25,6 +25,25 @@ export const GOVERNANCE = {
     answers: { 200: { description: 'The last 64 changes of each open account.', schema: 'StakeHistory' } },
     errors: [codes.nodeNotReady, codes.nodeNotRunning],
   },
+  getConvictionProof: {
+    method: 'GET',
+    path: '/v1/cluster/governance/proofs/{member}',
+    tag: 'cluster',
+    summary: 'Get the proof behind a conviction',
+    role: 'read',
+    action: 'cluster:read',
+    parameters: {
+      member: {
+        in: 'path',
+        description: 'ID of the convicted node.',
+        schema: { type: 'string', maxLength: 64 },
+        example: 'n2',
+      },
+      epoch: { in: 'query', description: 'The epoch of the conviction. The default is the latest.', schema: EPOCH },
+    },
+    answers: { 200: { description: 'The conviction and its evidence.', schema: 'ConvictionProof' } },
+    errors: [codes.proofNotOnRecord, codes.nodeNotReady, codes.nodeNotRunning],
+  },
   getEpochs: {
     method: 'GET',
     path: '/v1/cluster/governance/epochs',

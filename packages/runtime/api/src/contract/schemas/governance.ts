@@ -90,6 +90,18 @@ export const GOVERNANCE_SCHEMAS: Readonly<Record<string, Schema>> = {
     },
     ['epochs'],
   ),
+  ConvictionProof: object('A conviction, with all that is needed to verify it.', {
+    member: text('ID of the convicted node.'),
+    publicKey: text('Its Ed25519 key in that epoch, as 64 hex digits.'),
+    ...OFFENCE,
+    mechanism: text('Mechanism ID.'),
+    config: CONFIG,
+    members: list(
+      object('One member.', { id: text('Node ID.'), weight: count('The voting weight in effect.') }),
+      'The members of that epoch, sorted by ID.',
+    ),
+    evidence: text("The signed statements in the mechanism's own encoding, as base64."),
+  }),
   Epochs: object("A page of the cluster's record of its epochs.", {
     recordedSince: count('The oldest epoch on record.'),
     periods: list(ref('EpochPeriod'), 'Oldest first.'),
