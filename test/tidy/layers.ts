@@ -170,6 +170,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'replay',
     'transfer',
     'requests',
+    'receipts',
     'lifecycle',
     'continuation',
     'mechanism-state',

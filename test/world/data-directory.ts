@@ -95,6 +95,7 @@ export class SimulatedDataDirectory {
   #ids: StoredIds;
   readonly #entries = new Map<number, EpochEntry>();
   readonly #enteredAt = new Map<number, number>();
+  #endorsements: Uint8Array | null = null;
   readonly #votes = new Map<number, Uint8Array>();
   readonly #finalStates = new Map<number, ReadonlyMap<string, Uint8Array>>();
   readonly #logs = new Map<number, Log>();
@@ -188,6 +189,8 @@ export class SimulatedDataDirectory {
       keep: async () => void this.kept.push(...this.#entries.keys()),
       readExclusion: async () => this.exclusion,
       writeExclusion: (exclusion) => change('it stores its exclusion', null, () => (this.exclusion = exclusion)),
+      readEndorsements: async () => this.#endorsements,
+      writeEndorsements: (encoded) => change('it stores endorsements', null, () => (this.#endorsements = encoded)),
       saveDropped: async (epoch, lines) => {
         await change('it saves dropped data', null, () => this.dropped.set(epoch, [...lines]));
         return `dropped/${epoch}`;
@@ -204,6 +207,7 @@ export class SimulatedDataDirectory {
   async copy(): Promise<SimulatedDataDirectory> {
     const copy = await this.#withCheckpoints(this.#ids);
     copy.exclusion = this.exclusion;
+    copy.#endorsements = this.#endorsements;
     for (const [epoch, entry] of this.#entries) copy.#entries.set(epoch, entry);
     for (const [epoch, vote] of this.#votes) copy.#votes.set(epoch, vote);
     for (const [epoch, states] of this.#finalStates) copy.#finalStates.set(epoch, states);

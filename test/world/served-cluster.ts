@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { sha256Hex, systemClock, systemRandom, toUtf8 } from '@hypersync/base';
+import { systemClock, systemRandom } from '@hypersync/base';
 import { connect, type Client, type ConnectOptions } from '@hypersync/client';
 import type { NodeId } from '@hypersync/interface';
 import { loadCatalog } from '@hypersync/manifest';
@@ -13,6 +13,7 @@ import type { Node } from '../../packages/runtime/host/src/node/node.ts';
 import type { NodeServices } from '../../packages/runtime/server/src/embedded/options.ts';
 import { serveEmbeddedNode } from '../../packages/runtime/server/src/embedded/serve-node.ts';
 import type { Run } from '../e2e/harness/vendor.ts';
+import { publicKeyOf } from './machine.ts';
 import { Member, runOf, type Members } from './member.ts';
 import { SimulatedSockets } from './sockets.ts';
 import { inWorld, type World, type WorldOptions } from './world.ts';
@@ -59,8 +60,6 @@ export async function inServedCluster<T>(
   });
   return value;
 }
-
-const publicKeyOf = (id: NodeId): string => sha256Hex(toUtf8(id));
 
 interface Deps {
   readonly world: World;

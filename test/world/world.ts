@@ -435,11 +435,7 @@ export class World {
           host.transport = this.network.open(name, file.id, handlers);
           return this.#noticed(name, nodeRun, host.transport);
         },
-        keys: (members) =>
-          simulatedKeys(
-            simulation,
-            members.filter(({ publicKey }) => publicKey === wrongKey).map(({ id }) => id),
-          ),
+        keys: (members) => simulatedKeys(simulation, members, wrongKey),
         machine,
         plan: this.#planOf(name),
         ...(geometry && { geometry }),

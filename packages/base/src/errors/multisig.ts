@@ -1,6 +1,6 @@
 import type { ErrorTable } from './entry.ts';
 
-/** HS-268x: ML-DSA-87 certificates of epochs and checkpoints. */
+/** HS-268x: ML-DSA-87 certificates of epochs and checkpoints, and receipts. */
 export const MULTISIG_ERRORS = {
   'HS-2680': {
     title: 'Unusable key for multi-signatures',
@@ -23,6 +23,14 @@ export const MULTISIG_ERRORS = {
     exit: 77,
     http: 403,
   },
+  'HS-2683': {
+    title: 'Receipt does not prove the write',
+    cause:
+      'The receipt was changed, is for another request or cluster, has too few signatures, or states that the write had no effect.',
+    hint: 'Check that the record is the export of this cluster, and that the write is the one that was sent. If so, do not trust the receipt.',
+    exit: 80,
+    http: 400,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -30,4 +38,5 @@ export const MULTISIG_CODES = {
   invalidMemberKeys: 'HS-2680',
   invalidMultiSignature: 'HS-2681',
   featureNotInTier: 'HS-2682',
+  invalidReceipt: 'HS-2683',
 } as const satisfies Record<string, keyof typeof MULTISIG_ERRORS>;

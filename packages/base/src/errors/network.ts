@@ -114,8 +114,8 @@ export const NETWORK_ERRORS = {
   'HS-2215': {
     title: 'Replies from nodes do not match',
     cause:
-      'A client configured to tolerate f Byzantine nodes queried every node and did not receive f + 1 matching replies. A write may have taken effect.',
-    hint: 'Retry if other clients are writing the same key. This mode requires a total order mechanism and at most f faulty nodes.',
+      'The client trusts no single member, and too few members have confirmed a reply. A write may have taken effect.',
+    hint: 'Retry if other clients are writing the same key. Otherwise check that every address belongs to one cluster, and run hypersync status.',
     exit: 83,
     http: 503,
   },

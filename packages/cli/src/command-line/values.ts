@@ -1,11 +1,12 @@
 import { examples } from '@hypersync/base/command-line';
 import { Option, type Command } from 'commander';
 import type { PutFlags } from '../commands/data.ts';
-import type { TimedFlags } from '../commands/store/flags.ts';
+import type { TimedFlags, WriteFlags } from '../commands/store/flags.ts';
 import type { DeleteFlags, ReadKeysFlags } from '../commands/store/keys.ts';
 import type { LeaseAction, LeaseFlags } from '../commands/store/lease.ts';
 import type { LockFlags } from '../commands/store/lock.ts';
 import type { CallFlags } from '../commands/store/operations.ts';
+import type { ReceiptFlags } from '../commands/store/verify-receipt.ts';
 import type { ProofFlags } from '../commands/store/verify-proof.ts';
 import type { WatchKeysFlags } from '../commands/store/watch-keys.ts';
 import type { Add, AddGroup } from './add.ts';
@@ -20,12 +21,22 @@ export function addValues(add: Add, addGroup: AddGroup): void {
   addWrites(add);
   addReads(add);
   addOperations(add);
+  addVerifyReceipt(add);
   addLeases(addGroup('lease', 'grant, renew and revoke leases, whose end deletes their keys'));
   addLock(add);
 }
 
-function addWrites(add: Add): void {
+/** Adds the flags of a write that can return a receipt. */
+function withReceipt(command: Parameters<typeof withTimeout>[0]): void {
   withTimeout(
+    command
+      .option('--receipt', 'print a receipt that contains the request; needs a Byzantine mechanism')
+      .option('--multi-signed', 'like --receipt, and add ML-DSA signatures'),
+  );
+}
+
+function addWrites(add: Add): void {
+  withReceipt(
     add<PutFlags>(
       'put <key> <value>',
       'write a value and wait for the decision; - reads the value from stdin',
@@ -43,7 +54,7 @@ function addWrites(add: Add): void {
         ),
       ),
   );
-  withTimeout(
+  withReceipt(
     add<DeleteFlags>('delete [key]', 'delete a key, or the keys with a prefix', async (context, flags, [key]) =>
       (await store()).deleteKeys(context, flags, key),
     )
@@ -54,8 +65,8 @@ function addWrites(add: Add): void {
       )
       .addHelpText('after', examples('hypersync delete color', 'hypersync delete sessions/ --prefix')),
   );
-  withTimeout(
-    add<TimedFlags>('txn', 'run a transaction that is given as JSON on stdin', async (context, flags) =>
+  withReceipt(
+    add<WriteFlags>('txn', 'run a transaction that is given as JSON on stdin', async (context, flags) =>
       (await store()).txn(context, flags),
     ).addHelpText('after', TXN_EXAMPLE),
   );
@@ -145,6 +156,29 @@ function addOperations(add: Add): void {
     .option('--key <key>', 'refuse a proof about any other key')
     .addHelpText('after', VERIFY_PROOF);
 }
+
+function addVerifyReceipt(add: Add): void {
+  add<ReceiptFlags>(
+    'verify-receipt [file]',
+    'check the receipt of a write against a trusted record of the cluster, offline; the default is stdin',
+    async (context, flags, [file]) => (await store()).verifyReceiptFile(context, flags, file),
+  )
+    .requiredOption('--record <file>', 'the file that hypersync governance epochs --out has written')
+    .option('--key <key>', 'refuse a receipt for anything but a write to this key; needs --value or --deleted')
+    .option('--value <value>', 'with --key: the value that was written')
+    .addOption(new Option('--deleted', 'with --key: the key was deleted').conflicts('value'))
+    .option('--expected <value>', 'with --key: the value that the write expected')
+    .addOption(new Option('--if-absent', 'with --key: the write expected no value').conflicts('expected'))
+    .option('--accept-failed', 'also accept the receipt of a failed comparison')
+    .option('--members <file>', 'demand the ML-DSA signatures of more than two thirds of the keys in this members file')
+    .addHelpText('after', VERIFY_RECEIPT);
+}
+
+const VERIFY_RECEIPT = `
+Example:
+  hypersync put invoice/17 paid --receipt --output json > receipt.json
+  hypersync verify-receipt receipt.json --record epochs.json --key invoice/17 --value paid
+`;
 
 const VERIFY_PROOF = `
 Example:

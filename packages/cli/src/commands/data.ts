@@ -1,15 +1,15 @@
 import { bytesToJson, codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import { type Client, type Value } from '@hypersync/client';
+import { type Client, type ReceiptOptions, type Value } from '@hypersync/client';
 import type { ReadLevel } from '@hypersync/interface';
 import { usageError, type Context } from '../context.ts';
 import { withClient } from '../remote/endpoints.ts';
 import { forTerminal, keyInLine, quoted, valueInLine } from '../escape.ts';
 import { allOf } from '../remote/read-stream.ts';
 import type { Result } from '../report.ts';
-import { leaseIdOf, timeoutOf, type TimedFlags } from './store/flags.ts';
+import { leaseIdOf, shownReceipt, timeoutOf, writeOptionsOf, type TimedFlags, type WriteFlags } from './store/flags.ts';
 import { typedJson } from './store/format.ts';
 
-export interface PutFlags extends TimedFlags {
+export interface PutFlags extends WriteFlags {
   readonly expected?: string;
   readonly ifAbsent?: boolean;
   readonly lease?: string;
@@ -21,12 +21,16 @@ export async function put(context: Context, flags: PutFlags, [key, value]: reado
     throw usageError('A key and a value are required, for example: hypersync put color blue');
   const { stdin } = context.environment;
   const lease = flags.lease === undefined ? undefined : leaseIdOf(flags.lease, '--lease');
-  const timeout = timeoutOf(flags);
+  const common = writeOptionsOf(flags);
   const expected = flags.ifAbsent === true || flags.expected === '' ? null : flags.expected;
-  const { result: body, answer } = await withClient(context, flags, async (client) => {
+  const {
+    result: body,
+    answer,
+    line,
+  } = await withClient(context, flags, async (client) => {
     const wanted = value === '-' ? await allOf(stdin(), LIMITS.storeRequestBytes, 'Standard input') : value;
     const attempt = (condition: Pick<Write['options'], 'expected'>): Promise<Outcome> => {
-      const write = { key, value: wanted, options: { ...timeout, ...condition } };
+      const write = { key, value: wanted, options: { ...common, ...condition } };
       return lease === undefined ? writePlain(client, write) : writeLeased(client, write, lease);
     };
     let outcome = await attempt(expected === undefined ? {} : { expected });
@@ -39,21 +43,21 @@ export async function put(context: Context, flags: PutFlags, [key, value]: reado
   });
   const shown = value === '-' ? '(standard input)' : valueInLine(Buffer.from(value));
   const answered = answer === undefined ? '' : `\nresult: ${valueInLine(Buffer.from(answer.bytes))}`;
-  context.report.result(body, `decided: ${keyInLine(key)} = ${shown}${answered}`);
+  context.report.result(body, `decided: ${keyInLine(key)} = ${shown}${answered}${line}`);
   return 0;
 }
 
 interface Write {
   readonly key: string;
   readonly value: string | Uint8Array;
-  readonly options: { readonly timeoutMs?: number; readonly expected?: string | null };
+  readonly options: ReceiptOptions & { readonly expected?: string | null };
 }
 
 /** What a key held when a comparison failed: null for no value, and undefined if the node did not say. */
 type Current = Value | null | undefined;
 
 type Outcome =
-  | { readonly isWritten: true; readonly result: Result; readonly answer?: Value | undefined }
+  | { readonly isWritten: true; readonly result: Result; readonly answer?: Value | undefined; readonly line: string }
   | { readonly isWritten: false; readonly current: Current };
 
 async function writePlain(client: Client, { key, value, options }: Write): Promise<Outcome> {
@@ -63,13 +67,19 @@ async function writePlain(client: Client, { key, value, options }: Write): Promi
   const certificate = Buffer.from(written.certificate).toString('base64');
   const result = { schemaVersion: 1, kind: 'proposal', key, position, certificate, node } as const;
   const answer = written.result;
-  return { isWritten: true, result: { ...result, ...(answer && { result: answer.toJSON() }) }, answer };
+  const [, line] = shownReceipt(options.receipt ? written.certificate : undefined);
+  return { isWritten: true, result: { ...result, ...(answer && { result: answer.toJSON() }) }, answer, line };
 }
 
 async function writeLeased(client: Client, { key, value, options }: Write, lease: number): Promise<Outcome> {
-  const { success, current, revision } = await client.kv.put(key, value, { ...options, lease });
+  const { success, current, revision, receipt: bytes } = await client.kv.put(key, value, { ...options, lease });
   if (success === false) return { isWritten: false, current };
-  return { isWritten: true, result: { schemaVersion: 1, kind: 'leased-write', key, lease, revision } };
+  const [receipt, line] = shownReceipt(bytes);
+  return {
+    isWritten: true,
+    result: { schemaVersion: 1, kind: 'leased-write', key, lease, revision, ...receipt },
+    line,
+  };
 }
 
 /** How much of a value an error message shows, in bytes. The error's details have all of it. */

@@ -94,6 +94,11 @@ export class AccessGuard {
     return this.#policy.tenants?.();
   }
 
+  /** The actor with which the client looks up leases. */
+  get leaseReader(): LeaseActor | undefined {
+    return this.#actorFor({ type: 'leases' }, []);
+  }
+
   /** Returns the keys on which the client may perform an action, as sorted ranges. */
   allowedKeys(action: Action): readonly KeyRange[] {
     return this.#policy.allowedKeys?.(this.#requester, action) ?? (this.#allowsAllKeys(action) ? [ALL_KEYS] : []);

@@ -6,7 +6,7 @@ import type { StoreResponse } from '@hypersync/kv-model';
 const TIME_DEPENDENT = new Set(['revision', 'remainingSeconds']);
 
 /** Returns a text that is equal for responses that correct nodes may give to one request. */
-export function fingerprintOf(response: StoreResponse, isQuery: boolean): string {
+export function fingerprintOf(response: object, isQuery: boolean): string {
   const json = JSON.stringify(response, (name, value: unknown) => {
     if (isQuery && TIME_DEPENDENT.has(name)) return undefined;
     return value instanceof Uint8Array ? createHash('sha256').update(value).digest('base64') : value;

@@ -39,15 +39,17 @@ export class ByzantineConnection implements StoreConnection {
   readonly #threshold: number;
   /** The connections that have failed because of their address or the CA. */
   readonly #misconfigured = new Set<StoreConnection>();
-  #keyWatches = 0;
+  readonly #connectForWatches: () => StoreConnection;
+  #forWatches: StoreConnection | null = null;
   #personalChanges = 0;
   #isClosed = false;
 
   /**
    * @throws HS-1007 unless there are at least 2f + 1 distinct addresses, so that the correct nodes alone can supply f +
    * 1 replies.
+   * @param forWatches Opens the connection for watches, which are not compared here.
    */
-  constructor(options: ClientOptions, faulty: number) {
+  constructor(options: ClientOptions, faulty: number, forWatches: () => StoreConnection) {
     const addresses = [...new Set(options.addresses)];
     if (!Number.isSafeInteger(faulty) || faulty < 1 || addresses.length < 2 * faulty + 1) {
       const message = `Tolerating ${faulty} faulty nodes requires at least ${2 * faulty + 1} distinct node addresses.`;
@@ -55,6 +57,7 @@ export class ByzantineConnection implements StoreConnection {
     }
     this.#connections = addresses.map((address) => connectClient({ ...options, addresses: [address] }));
     this.#threshold = faulty + 1;
+    this.#connectForWatches = forWatches;
   }
 
   get address(): string | null {
@@ -84,27 +87,23 @@ export class ByzantineConnection implements StoreConnection {
     return this.#agreed((connection) => connection.read(request), fingerprint);
   }
 
-  /** Watches a single node, which may omit or forge events. Treat an event only as a cue to read the key. */
   watch(from?: ResumePosition): AsyncIterableIterator<ClientWatchEvent> {
-    const connection = this.#candidates[0]!;
-    return this.#watchAt(connection, connection.watch(from));
+    return this.#watcher.watch(from);
   }
 
   execute(request: StoreRequest, options?: ExecuteOptions): Promise<StoreResponse> {
     const isQuery = isStoreQuery(request);
     const agreed = this.#agreed(
       (connection) => connection.execute(request, options),
-      (response) => fingerprintOf(response, isQuery),
+      // Each node collects its own signatures for a receipt.
+      ({ receipt: _receipt, ...response }) => fingerprintOf(response, isQuery),
       lowestOf,
     );
     return isQuery || this.#isClosed ? agreed : agreed.catch(markSent);
   }
 
-  /** Watches a single node, like `watch`. Each call takes the next one, so that a failed watch resumes elsewhere. */
   watchKeys(request: KeyWatchRequest): AsyncIterableIterator<KeyWatchBatch> {
-    const candidates = this.#candidates;
-    const connection = candidates[this.#keyWatches++ % candidates.length]!;
-    return this.#watchAt(connection, connection.watchKeys(request));
+    return this.#watcher.watchKeys(request);
   }
 
   /** Each change goes to the next node, so that a retry does not depend on a faulty one. */
@@ -150,12 +149,14 @@ export class ByzantineConnection implements StoreConnection {
     );
   }
 
-  leave(): void {
-    // Nothing to do: each underlying connection has a single address.
+  leave(cause?: HyperSyncError): void {
+    // Each of the other connections has a single address.
+    this.#forWatches?.leave(cause);
   }
 
   close(): void {
     this.#isClosed = true;
+    this.#forWatches?.close();
     for (const connection of this.#connections) connection.close();
   }
 
@@ -167,14 +168,8 @@ export class ByzantineConnection implements StoreConnection {
     return possible.length > 0 ? possible : this.#connections;
   }
 
-  #watchAt<T>(connection: StoreConnection, watch: AsyncIterableIterator<T>): AsyncIterableIterator<T> {
-    return {
-      [Symbol.asyncIterator]() {
-        return this;
-      },
-      next: () => this.#from(connection, watch.next()),
-      return: async () => (await watch.return?.()) ?? { done: true, value: undefined },
-    };
+  get #watcher(): StoreConnection {
+    return this.#isClosed ? this.#connections[0]! : (this.#forWatches ??= this.#connectForWatches());
   }
 
   /** Settles like one node's answer. A wrong address counts as a node that is down, until more than f are wrong. */

@@ -9,6 +9,7 @@ import {
   type KeyWatchBatch,
   type KeyWatchRequest,
   type OperationList,
+  type ReceiptKind,
   type SnapshotPart,
   type SnapshotReceipt,
   type StoreRequest,
@@ -16,7 +17,7 @@ import {
 } from '@hypersync/kv-model';
 import { invalidArgument } from './arguments/complaints.ts';
 import { jsonText } from './arguments/json-text.ts';
-import { checkCallOptions, QUERY } from './arguments/options.ts';
+import { checkCallOptions, QUERY, RECEIPT } from './arguments/options.ts';
 import { checkBytes } from './arguments/request-shape.ts';
 import { checkConnectOptions, connectionFor, type ConnectOptions } from './connect-options.ts';
 import { Election } from './election.ts';
@@ -41,12 +42,14 @@ import {
   putRequest,
   tookEffect,
   WRITE,
+  WRITE_WITH_RECEIPT,
   type Found,
+  type Submitted,
   type WriteOptions,
   type Written,
 } from './requests/values.ts';
 import { Retrier } from './retry.ts';
-import type { CommandOptions, RequestOptions } from './store-access.ts';
+import type { CommandOptions, ReceiptOptions, RequestOptions } from './store-access.ts';
 import { bytesOf, Value, type Writable } from './value.ts';
 import { DecisionCursor, type WatchEvent } from './watches/decision-cursor.ts';
 import { KeyCursor } from './watches/key-cursor.ts';
@@ -60,6 +63,7 @@ const TRY_LOCK: OptionRules<Omit<LockOptions, 'onDelay'>> = {
   timeoutMs: 'positive?',
   signal: 'signal?',
 };
+const EXECUTE: OptionRules<RequestOptions & ReceiptOptions> = { ...QUERY, ...RECEIPT };
 const PART: OptionRules<SnapshotPart> = {
   id: 'string',
   offset: 'integer',
@@ -135,8 +139,12 @@ export class Client implements AsyncDisposable {
    * @throws HS-2018 or HS-2019 if the mechanism rejects or does not support the operation.
    * @throws HS-2210 to HS-2213 for authentication, permission, limit and connection errors.
    */
-  async propose<T extends Writable>(key: string, value: T, options: WriteOptions = {}): Promise<Written<T>> {
-    const common = checkCallOptions('propose', options, WRITE);
+  async propose<T extends Writable>(
+    key: string,
+    value: T,
+    options: WriteOptions & ReceiptOptions = {},
+  ): Promise<Written<T>> {
+    const common = checkCallOptions('propose', options, WRITE_WITH_RECEIPT);
     const request = putRequest(key, value, options);
     const answer = await this.#dispatcher.write(request, common);
     const { position, certificate, node, current, result } = answer;
@@ -185,11 +193,15 @@ export class Client implements AsyncDisposable {
    * Submits a command for a custom state machine, or a value that only needs ordering. Returns the state machine's
    * result, if any.
    */
-  async submit(command: Writable, options: CommandOptions = {}): Promise<Value | null> {
+  submit(command: Writable, options?: CommandOptions): Promise<Value | null>;
+  /** Like `submit`, but returns the result together with its receipt. */
+  submit(command: Writable, options: CommandOptions & { readonly receipt: ReceiptKind }): Promise<Submitted>;
+  async submit(command: Writable, options: ReceiptOptions = {}): Promise<Value | null | Submitted> {
     // The caller may use its buffer again before the last attempt is sent.
     const value = new Uint8Array(bytesOf(command));
-    const { result } = await this.#dispatcher.write({ value }, checkCallOptions('submit', options));
-    return result === null ? null : new Value(result);
+    const answer = await this.#dispatcher.write({ value }, checkCallOptions('submit', options, RECEIPT));
+    const result = answer.result === null ? null : new Value(answer.result);
+    return options.receipt ? { result, receipt: answer.certificate } : result;
   }
 
   /** Reads a key at the given consistency level; by default, the strongest that the mechanism supports. */
@@ -257,9 +269,9 @@ export class Client implements AsyncDisposable {
    */
   async execute<Request extends StoreRequest>(
     request: Request,
-    options: RequestOptions = {},
+    options: RequestOptions & ReceiptOptions = {},
   ): Promise<StoreResponse<Request>> {
-    return this.#dispatcher.execute(request, checkCallOptions('execute', options, QUERY));
+    return this.#dispatcher.execute(request, checkCallOptions('execute', options, EXECUTE));
   }
 
   /**

@@ -1,5 +1,5 @@
 /** @file The options of a client, and the connection that they describe. */
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, systemRandom } from '@hypersync/base';
 import { checkOptions, type OptionRules } from '@hypersync/base/options';
 import type { SessionToken } from '@hypersync/interface';
 import {
@@ -11,6 +11,8 @@ import {
 } from '@hypersync/network';
 import { ByzantineConnection } from './byzantine-connection.ts';
 import { FollowLeader } from './follow-leader.ts';
+import { ConfirmedConnection } from './trust/confirmed-connection.ts';
+import { Routes, type Connection } from './trust/routes.ts';
 
 /** The options of `connect`. */
 export type ConnectOptions = ClientOptions & {
@@ -20,10 +22,9 @@ export type ConnectOptions = ClientOptions & {
    */
   readonly timeoutMs?: number;
   /**
-   * Number of Byzantine nodes to tolerate (f); requires a mechanism that tolerates them and at least 2f + 1 addresses.
-   * The client queries every node and accepts f + 1 matching replies. Watch events still come from a single node, and
-   * so does a `certificate` until you verify it.
-   * @default 0
+   * By default, the client learns the cluster's fault model. Under a Byzantine mechanism, it then accepts an answer only
+   * if members with more than a third of the weight have signed it. With 0, it trusts the one node that it asks. With
+   * f above 0, it needs at least 2f + 1 addresses, queries every node and accepts f + 1 matching replies.
    */
   readonly faulty?: number;
   /**
@@ -72,8 +73,16 @@ export function connectionFor(given: ConnectOptions): StoreConnection {
   const { credentialFiles: files } = given;
   // A connection that is opened in the middle of a renewal needs the last valid files too.
   const options = files === undefined ? given : { ...given, credentialSource: followCredentialFiles(files) };
-  const { faulty = 0, followsLeader = true } = options;
-  if (faulty !== 0) return new ByzantineConnection(options, faulty);
-  if (!followsLeader || options.addresses.length < 2) return connectClient(options);
-  return new FollowLeader(options.addresses, (addresses) => connectClient({ ...options, addresses }));
+  const { faulty, followsLeader = true } = options;
+  const connect = (addresses: readonly string[]): Connection => connectClient({ ...options, addresses });
+  const direct = (first: Connection): StoreConnection =>
+    followsLeader && options.addresses.length > 1 ? new FollowLeader(options.addresses, connect, first) : first;
+  const confirmed = (): StoreConnection => {
+    const routes = new Routes(options.addresses, connect);
+    const fanOut = (tolerated: number): StoreConnection =>
+      new ByzantineConnection(options, tolerated, () => routes.first);
+    return new ConfirmedConnection(direct(routes.first), routes, fanOut, options.random ?? systemRandom);
+  };
+  if (faulty === undefined) return confirmed();
+  return faulty === 0 ? direct(connect(options.addresses)) : new ByzantineConnection(options, faulty, confirmed);
 }

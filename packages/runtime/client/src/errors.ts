@@ -18,6 +18,7 @@ export const errorCodes = Object.freeze({
   stateFull: codes.stateFull,
   watchInterrupted: codes.watchInterrupted,
   invalidProof: codes.invalidProof,
+  invalidReceipt: codes.invalidReceipt,
   invalidAddress: codes.invalidAddress,
   invalidCredentials: codes.invalidCredentials,
   plaintextRejected: codes.plaintextRejected,

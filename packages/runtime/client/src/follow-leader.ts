@@ -55,16 +55,20 @@ export class FollowLeader implements StoreConnection {
   #watches = false;
   #closed = false;
 
-  /** @param now Monotonic clock, in ms. */
+  /**
+   * @param first A connection that fails over between all addresses.
+   * @param now Monotonic clock, in ms.
+   */
   constructor(
     addresses: readonly string[],
     connect: (addresses: readonly string[]) => StoreConnection,
+    first: StoreConnection = connect(addresses),
     now = (): number => performance.now(),
   ) {
     this.#addresses = addresses;
     this.#connect = connect;
     this.#now = now;
-    this.#chosen = this.#first = connect(addresses);
+    this.#chosen = this.#first = first;
   }
 
   get address(): string | null {

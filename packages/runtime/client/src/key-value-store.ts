@@ -8,9 +8,9 @@ import { checkCallOptions, COMMAND, QUERY } from './arguments/options.ts';
 import { asUncertain } from './errors.ts';
 import { entryOf, keyBytes, rangeOf, rangeToDelete, type Entry, type Key, type Keys } from './keys.ts';
 import type { Leases } from './leases.ts';
-import { WRITE, type WriteOptions, type Written } from './requests/values.ts';
-import type { CommandOptions, RequestOptions, StoreAccess } from './store-access.ts';
-import { PUT_OPERATION, putOperation, Transaction, type PutOptions } from './transaction.ts';
+import { WRITE_WITH_RECEIPT, type WriteOptions, type Written } from './requests/values.ts';
+import type { CommandOptions, ReceiptOptions, RequestOptions, StoreAccess } from './store-access.ts';
+import { PUT_OPERATION, putOperation, receiptIn, Transaction, type PutOptions } from './transaction.ts';
 import { comparisonOf, OMITTED_VALUE, Value, type Writable } from './value.ts';
 
 /** The options of `kv.get` and `kv.count`. */
@@ -43,7 +43,7 @@ export interface KeyWatchOptions
   extends Pick<KeyWatchRequest, 'revision' | 'previous' | 'progressMs'>, CommandOptions {}
 
 /** The options of `kv.put`. */
-export interface KeyPutOptions extends PutOptions, WriteOptions {
+export interface KeyPutOptions extends PutOptions, WriteOptions, ReceiptOptions {
   /** Deletes the key after this many seconds, by attaching it to a new lease that nobody renews. */
   readonly ttlSeconds?: number | undefined;
 }
@@ -69,12 +69,16 @@ export interface Changes extends Pick<KeyWatchBatch, 'revision'> {
 export interface KeyPutResult extends Partial<Pick<Written<unknown>, 'success' | 'current'>> {
   readonly revision: number;
   readonly previous: Entry | undefined;
+  /** Present with the option `receipt`. */
+  readonly receipt?: Uint8Array;
 }
 
 /** The result of `kv.delete`. `success` and `current` are as in {@link KeyPutResult}. */
 export interface KeyDeleteResult extends Partial<Pick<Written<unknown>, 'success' | 'current'>> {
   readonly deleted: number;
   readonly revision: number;
+  /** Present with the option `receipt`. */
+  readonly receipt?: Uint8Array;
 }
 
 /** Keys deleted by one request. Smaller steps hold up other writes for less time. */
@@ -90,7 +94,7 @@ const WATCH: OptionRules<KeyWatchOptions> = {
   progressMs: 'number?',
   ...COMMAND,
 };
-const PUT: OptionRules<KeyPutOptions> = { ttlSeconds: 'any', ...PUT_OPERATION, ...WRITE };
+const PUT: OptionRules<KeyPutOptions> = { ttlSeconds: 'any', ...PUT_OPERATION, ...WRITE_WITH_RECEIPT };
 
 /** The keys of the built-in store or of a keyed mechanism. All methods throw like `Client.execute`. */
 export class KeyValueStore {
@@ -160,10 +164,11 @@ export class KeyValueStore {
     if (options.ttlSeconds === undefined) return this.#put(request, expected, common);
     if (request.lease !== undefined)
       throw invalidArgument('kv.put takes either "lease" or "ttlSeconds".', 'A lease has a TTL of its own.');
-    const lease = await this.#leases.create(options.ttlSeconds, common);
+    const { receipt: _receipt, ...forLease } = common;
+    const lease = await this.#leases.create(options.ttlSeconds, forLease);
     const result = await this.#put({ ...request, lease }, expected, common);
     // A caller that polls until a key is free would otherwise fill the store with leases.
-    if (result.success === false) await this.#leases.revoke(lease, common).catch(onRevokeFailed);
+    if (result.success === false) await this.#leases.revoke(lease, forLease).catch(onRevokeFailed);
     return result;
   }
 
@@ -171,9 +176,10 @@ export class KeyValueStore {
    * Deletes a key or a range. Up to 10,000 keys are deleted atomically. A larger range takes several revisions, and an
    * error may leave a part of it. Without total order, the keys are deleted one by one.
    * Only `{ all: true }` deletes every key. `expected` needs a single key; check `success` in the result.
+   * With `receipt`, a range is always deleted in one revision, so it may have at most 50,000 keys.
    */
-  async delete(keys: Keys, options: WriteOptions = {}): Promise<KeyDeleteResult> {
-    const common = checkCallOptions('kv.delete', options, WRITE);
+  async delete(keys: Keys, options: WriteOptions & ReceiptOptions = {}): Promise<KeyDeleteResult> {
+    const common = checkCallOptions('kv.delete', options, WRITE_WITH_RECEIPT);
     const { expected } = comparisonOf(options);
     const range = rangeToDelete(keys);
     if (expected === undefined) return this.#deleteRange(range, common);
@@ -183,6 +189,7 @@ export class KeyValueStore {
     const [result] = response.results;
     return {
       ...comparedIn(response),
+      ...receiptIn(response),
       deleted: result?.type === 'delete' ? result.deleted : 0,
       revision: response.revision,
     };
@@ -213,24 +220,31 @@ export class KeyValueStore {
   async #put(
     request: PutRequest,
     expected: Uint8Array | null | undefined,
-    options: CommandOptions,
+    options: ReceiptOptions,
   ): Promise<KeyPutResult> {
     if (expected === undefined) {
-      const { revision, previous } = await this.#store.execute(request, options);
-      return { revision, previous: previous && entryOf(previous) };
+      const { revision, previous, receipt } = await this.#store.execute(request, options);
+      const result = { revision, previous: previous && entryOf(previous) };
+      return receipt === undefined ? result : { ...result, receipt };
     }
     const response = await this.#store.execute(ifHolds(request, expected), options);
     const [result] = response.results;
     const previous = result?.type === 'put' ? result.previous : undefined;
-    return { ...comparedIn(response), revision: response.revision, previous: previous && entryOf(previous) };
+    return {
+      ...comparedIn(response),
+      ...receiptIn(response),
+      revision: response.revision,
+      previous: previous && entryOf(previous),
+    };
   }
 
-  async #deleteRange(range: Omit<DeleteRequest, 'type'>, options: CommandOptions): Promise<KeyDeleteResult> {
+  async #deleteRange(range: Omit<DeleteRequest, 'type'>, options: ReceiptOptions): Promise<KeyDeleteResult> {
+    const limit = options.receipt ? undefined : DELETE_STEP;
     for (let deleted = 0; ;) {
       try {
-        const step = await this.#store.execute({ type: 'delete', ...range, limit: DELETE_STEP }, options);
+        const step = await this.#store.execute({ type: 'delete', ...range, limit }, options);
         deleted += step.deleted;
-        if (!step.more) return { deleted, revision: step.revision };
+        if (!step.more) return { deleted, revision: step.revision, ...receiptIn(step) };
       } catch (error) {
         throw deleted === 0 ? error : asUncertain(error, `Only ${deleted} keys of the range were deleted.`);
       }

@@ -29,6 +29,9 @@ export {
   type Written,
 } from './index.ts';
 
+// Receipts
+export { verifyReceipt, type ProvenWrite, type ReceiptClaim } from './index.ts';
+
 // Keys and transactions
 export {
   compare,

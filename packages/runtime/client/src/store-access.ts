@@ -1,6 +1,6 @@
 import type { HyperSyncError } from '@hypersync/base';
 import type { ReadLevel } from '@hypersync/interface';
-import type { KeyWatchBatch, KeyWatchRequest, StoreRequest, StoreResponse } from '@hypersync/kv-model';
+import type { KeyWatchBatch, KeyWatchRequest, ReceiptKind, StoreRequest, StoreResponse } from '@hypersync/kv-model';
 
 /** The options that every call takes. */
 export interface CommandOptions {
@@ -26,8 +26,20 @@ export interface RequestOptions extends CommandOptions {
   readonly level?: ReadLevel | undefined;
 }
 
+/** The options of a write that can return a receipt. */
+export interface ReceiptOptions extends CommandOptions {
+  /**
+   * Demands a receipt that contains the request, for `verifyReceipt`. `multi-signed` adds ML-DSA signatures. Unless the
+   * cluster can issue it, the call fails with HS-2019 and writes nothing.
+   */
+  readonly receipt?: ReceiptKind | false | undefined;
+}
+
 /** The two methods of a client on which the rest of the data model is built. */
 export interface StoreAccess {
-  execute<Request extends StoreRequest>(request: Request, options?: RequestOptions): Promise<StoreResponse<Request>>;
+  execute<Request extends StoreRequest>(
+    request: Request,
+    options?: RequestOptions & ReceiptOptions,
+  ): Promise<StoreResponse<Request>>;
   watchKeys(request: KeyWatchRequest, options?: CommandOptions): AsyncIterableIterator<KeyWatchBatch>;
 }

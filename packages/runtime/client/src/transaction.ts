@@ -1,10 +1,10 @@
 import { type OptionRules } from '@hypersync/base/options';
 import type { Comparison, KeyRequest, KeyResult, PutRequest, TxnRequest } from '@hypersync/kv-model';
 import { invalidArgument } from './arguments/complaints.ts';
-import { checkCallOptions } from './arguments/options.ts';
+import { checkCallOptions, RECEIPT } from './arguments/options.ts';
 import { entryOf, keyBytes, rangeOf, rangeToDelete, type Entry, type Key, type Keys } from './keys.ts';
 import { leaseIdOf, type LeaseReference } from './lease.ts';
-import type { CommandOptions, StoreAccess } from './store-access.ts';
+import type { ReceiptOptions, StoreAccess } from './store-access.ts';
 import { OMITTED_VALUE, bytesOf, type Writable } from './value.ts';
 
 /** The options of `op.put`, which `kv.put` takes too. */
@@ -79,6 +79,8 @@ export interface TransactionResult {
   /** One result for each operation that ran. */
   readonly results: readonly KeyResult<Entry>[];
   readonly revision: number;
+  /** Present with the option `receipt`. */
+  readonly receipt?: Uint8Array;
 }
 
 /**
@@ -124,10 +126,15 @@ export class Transaction {
   }
 
   /** Runs the transaction atomically, under one revision. Throws like `Client.execute`. */
-  async commit(options: CommandOptions = {}): Promise<TransactionResult> {
+  async commit(options: ReceiptOptions = {}): Promise<TransactionResult> {
     const { request } = this;
-    const answer = await this.#store.execute(request, checkCallOptions('commit', options));
-    return { succeeded: answer.succeeded, results: resultsOf(request, answer), revision: answer.revision };
+    const answer = await this.#store.execute(request, checkCallOptions('commit', options, RECEIPT));
+    return {
+      succeeded: answer.succeeded,
+      results: resultsOf(request, answer),
+      revision: answer.revision,
+      ...receiptIn(answer),
+    };
   }
 
   /** @internal Makes `await` fail, because it would otherwise return the builder as if the transaction had run. */
@@ -143,6 +150,11 @@ export class Transaction {
     extension.#unused = this.#unused.add(extension);
     return extension;
   }
+}
+
+/** Returns the property `receipt` of a response, if it has one. */
+export function receiptIn({ receipt }: { readonly receipt?: Uint8Array }): { readonly receipt?: Uint8Array } {
+  return receipt === undefined ? {} : { receipt };
 }
 
 function resultsOf(

@@ -27,7 +27,7 @@ function stage(leader: string) {
     };
     return connection as unknown as StoreConnection;
   };
-  const client = new FollowLeader(['a', 'b', 'c'], connect, () => world.now);
+  const client = new FollowLeader(['a', 'b', 'c'], connect, undefined, () => world.now);
   const write = () => client.propose({ value: new Uint8Array() });
   /** Returns the node that answers after this many calls. */
   const after = async (calls: number): Promise<string> => {

@@ -65,7 +65,6 @@ export { readTraceSettings } from './telemetry/otel-environment.ts';
 export { Traces } from './telemetry/traces.ts';
 export {
   Application,
-  encodePlainCommand,
   isApplicationFault,
   snapshotLines,
   SnapshotReader,
@@ -77,7 +76,7 @@ export type { CommandContext, RulesContext, StateMachine } from '@hypersync/stat
 export type { LogPosition } from '@hypersync/kv-model';
 export type { WatchItem } from './telemetry/watch-buffer.ts';
 export { watchNode } from './service/watch.ts';
-export { withoutReserved } from './service/reserved-decisions.ts';
+export { withoutReserved } from './telemetry/reserved-decisions.ts';
 export { checksumOf } from './telemetry/watch-buffer.ts';
 export type { Lagged } from './primitives/event-stream.ts';
 export { DEFAULT_KEY, proposed, type KeyedValue, type Proposal } from '@hypersync/state';

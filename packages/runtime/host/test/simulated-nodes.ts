@@ -1,6 +1,6 @@
-import { sha256Hex, toUtf8 } from '@hypersync/base';
 import { connect, type Client, type ConnectOptions } from '@hypersync/client';
 import { openClientService } from '@hypersync/network';
+import { publicKeyOf } from '../../../../test/world/machine.ts';
 import { SimulatedSockets } from '../../../../test/world/sockets.ts';
 import { inWorld, type World, type WorldOptions } from '../../../../test/world/world.ts';
 import { FEATURE_VERSION } from '../src/epoch/epoch.ts';
@@ -36,7 +36,7 @@ export async function withNodes<T>(
   scenario: (cluster: SimulatedNodes) => Promise<T>,
 ): Promise<T> {
   const ids = Array.from({ length: size }, (_, i) => `n${i + 1}`);
-  const member = (id: string) => ({ publicKey: sha256Hex(toUtf8(id)) });
+  const member = (id: string) => ({ publicKey: publicKeyOf(id) });
   const defaults = { featureVersion: FEATURE_VERSION, reporting: true, identity: {}, member, realIo: true } as const;
   const all = { ...defaults, ...options, mechanisms: [mechanism, ...others], nodes: ids };
   // It is outside the scenario, which stays unfinished if an oracle fails the run.

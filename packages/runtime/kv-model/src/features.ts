@@ -68,6 +68,8 @@ export const FEATURES = {
    * checkpoints even if it does not stream, and its commands can have keys.
    */
   applicationRecords: 6,
+  /** Under a Byzantine mechanism, a checkpoint has the digest and the position of each remembered request. */
+  receipts: 6,
 
   // Plugins cannot import this package, so the interface defines their rows.
   ...MECHANISM_FEATURES,

@@ -1,7 +1,17 @@
 /** @file The data model of the key-value store: its requests and responses, their checks, and saved entries. */
 export * from './model.ts';
 export { checkKeyWatch, checkStoreRequest } from './check-request.ts';
-export { assertValidKey, decodeWrite, encodeWrite, type KeyWrite } from './key-write.ts';
+export {
+  assertValidKey,
+  decodeWrite,
+  encodeWrite,
+  isLargeWrite,
+  SMALL_WRITE_LENGTH,
+  transactionOf,
+  type KeyWrite,
+} from './key-write.ts';
+export * from './application-commands.ts';
+export * from './bound-operation.ts';
 export type { LogPosition } from './log-position.ts';
 export { isContender } from './contender.ts';
 export { FEATURES, hasFeature, OLDEST_SERVED_VERSION, type Feature } from './features.ts';

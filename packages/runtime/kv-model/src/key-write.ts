@@ -1,5 +1,6 @@
-import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
 import { AbiReader, AbiWriter } from '@hypersync/interface';
+import type { Comparison, TxnRequest } from './model.ts';
 
 /**
  * A write starts with a byte that cannot start UTF-8 text. Any other value is ordered but changes no key. 0xfc is
@@ -82,4 +83,29 @@ export function assertValidKey(key: string, maxBytes: number = LIMITS.keyBytes):
   const size = Buffer.byteLength(key);
   if (size > maxBytes)
     throw new HyperSyncError(codes.limitExceeded, `The key is ${size} bytes long; the limit is ${maxBytes}.`);
+}
+
+/** A UTF-16 code unit has at most three bytes, so a write with values of this length fits with any valid key. */
+export const SMALL_WRITE_LENGTH = LIMITS.proposalBytes / 4;
+
+/** Whether a write does not fit into one log entry. It then becomes a transaction, which can span several. */
+export function isLargeWrite(write: KeyWrite): boolean {
+  if ((write.value?.length ?? 0) + (write.expected?.length ?? 0) <= SMALL_WRITE_LENGTH) return false;
+  return encodeWrite({ ...write, value: null }).length + (write.value?.length ?? 0) > LIMITS.proposalBytes;
+}
+
+/** Returns a transaction that has the effect of a write, and succeeds if its comparison holds. */
+export function transactionOf({ key: text, value, expected }: KeyWrite): TxnRequest {
+  const key = toUtf8(text);
+  return {
+    type: 'txn',
+    compare: expected === undefined ? [] : [comparisonOf(key, expected)],
+    success: [value === null ? { type: 'delete', key } : { type: 'put', key, value }],
+    failure: [],
+  };
+}
+
+function comparisonOf(key: Uint8Array, expected: Uint8Array | null): Comparison {
+  if (expected === null) return { key, target: 'version', operator: '=', operand: 0 };
+  return { key, target: 'value', operator: '=', operand: expected };
 }

@@ -302,7 +302,12 @@ export type StoreResponse<Request extends StoreRequest = StoreRequest> = Extract
   readonly revision: number;
   /** Present under causal consistency, to extend the client's session token. */
   readonly position?: Position<'causal'>;
+  /** Present if the request has asked for a receipt. */
+  readonly receipt?: Uint8Array;
 };
+
+/** The receipt that a write asks for. A `multi-signed` one also has ML-DSA signatures. */
+export type ReceiptKind = true | 'multi-signed';
 
 export interface KeyWatchRequest extends KeyRange {
   /** The first revision to report. Absent or 0 means the next one. */

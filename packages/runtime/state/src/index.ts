@@ -23,7 +23,14 @@ export {
 export { digestOfCommand, PART_BYTES } from './kv/commands/command-parts.ts';
 export { decodeCommand, encodeCommand, isCommand, isSlice, MAX_RENEWALS, type Command } from './kv/commands/command.ts';
 export { decodePlainPut } from './kv/commands/put-result.ts';
-export { decodePartResult, decodeRenewResult, pageOf, readResponse, resultLost } from './kv/commands/responses.ts';
+export {
+  decodePartResult,
+  decodeRenewResult,
+  pageOf,
+  readResponse,
+  resultLost,
+  summaryOf,
+} from './kv/commands/responses.ts';
 export { ResponseBudget } from './kv/commands/transaction.ts';
 export { isWithin } from './kv/index/memtable.ts';
 export { boundsOf } from './kv/keyspace/keyspace.ts';
@@ -47,7 +54,6 @@ export {
 export type { EpochRules, StoreState } from './kv/store-state.ts';
 export { Store } from './kv/store.ts';
 export type { RecordBatch, WatcherOptions } from './kv/watches/watchers.ts';
-export { CHECKPOINT_REQUEST, encodePlainCommand } from './machine/application-commands.ts';
 export {
   applicationBuildOf,
   describeApplication,
@@ -63,9 +69,15 @@ export {
   type RestoredBackup,
 } from './machine/application-record.ts';
 export { Application, isApplicationFault, type ApplicationRules } from './machine/application.ts';
-export { boundSequence, SEQUENCES_PER_SESSION } from './machine/dedup/bound-sequence.ts';
 export { KeyValue, CHANGED, UNCHANGED } from './machine/key-value.ts';
-export { resultGone, resultOf, wasDecided, wasEvictedEarly, type OperationId } from './machine/operation-results.ts';
+export {
+  hasResult,
+  resultGone,
+  resultOf,
+  wasDecided,
+  wasEvictedEarly,
+  type OperationId,
+} from './machine/operation-results.ts';
 export {
   DEFAULT_KEY,
   proposed,

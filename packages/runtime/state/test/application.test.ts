@@ -1,11 +1,9 @@
 import { hash } from 'node:crypto';
 import { toUtf8 } from '@hypersync/base';
-import { encodeWrite } from '@hypersync/kv-model';
+import { CHECKPOINT_REQUEST, encodePlainCommand, encodeWrite } from '@hypersync/kv-model';
 import { describe, expect, it } from 'vitest';
 import {
   Application,
-  CHECKPOINT_REQUEST,
-  encodePlainCommand,
   firstApplicationRecord,
   KeyValue,
   requireApplication,

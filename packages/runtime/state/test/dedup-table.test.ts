@@ -1,7 +1,7 @@
 import { seededRandom } from '@hypersync/base';
 import { AbiReader, AbiWriter } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
-import { boundSequence } from '../src/machine/dedup/bound-sequence.ts';
+import { boundSequence } from '@hypersync/kv-model';
 import { resultOf, wasEvictedEarly } from '../src/machine/operation-results.ts';
 import { DedupTable, EVICTED_EARLY } from '../src/machine/dedup-table.ts';
 import { RESULT_DROPPED, SEQUENCE_REUSED, WINDOW_OPERATIONS } from '../src/machine/dedup/retention.ts';

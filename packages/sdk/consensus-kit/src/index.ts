@@ -22,7 +22,6 @@ export {
   type Verdict,
   signedBytes,
 } from './authenticator.ts';
-export { attestedStatement, encodeAttestations } from './operations/attested-certificate.ts';
 export { Authorship, type Authored } from './authorship.ts';
 export {
   BATCH_OVERHEAD,

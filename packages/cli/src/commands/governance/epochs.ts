@@ -18,8 +18,8 @@ export async function epochs(context: Context, flags: EpochsFlags): Promise<numb
   const file = flags.out === undefined ? null : absolute(context.environment, flags.out);
   // An earlier export may hold epochs that the cluster has since dropped.
   if (file !== null && existsSync(file)) throw usageError(`${file} already exists.`, 'Choose another file for --out.');
-  const { recordedSince, periods } = await fetchPeriods(context, flags);
-  const record = { schemaVersion: 1, kind: 'epochs', recordedSince, periods } as const;
+  const { clusterId = null, recordedSince, periods } = await fetchPeriods(context, flags);
+  const record = { schemaVersion: 1, kind: 'epochs', clusterId, recordedSince, periods } as const;
   if (recordedSince > 1 && flags.epoch === undefined && flags.since === undefined)
     context.report.note(`The epochs before ${recordedSince} are not on record.`);
   if (file === null) {
@@ -46,13 +46,13 @@ async function fetchPeriods(context: Context, flags: EpochsFlags): Promise<Omit<
   if (flags.epoch !== undefined)
     return remote.call('getEpochs', { query: { epoch: integerFlag(flags.epoch, '--epoch', range) } });
   let page = await remote.call('getEpochs', { query: { since: integerFlag(flags.since ?? '1', '--since', range) } });
-  const { recordedSince } = page;
+  const first = page;
   const periods = [...page.periods];
   while (page.next !== null) {
     page = await remote.call('getEpochs', { query: { since: page.next } });
     periods.push(...page.periods);
   }
-  return { recordedSince, periods };
+  return { ...first, periods };
 }
 
 function periodsText(periods: readonly EpochPeriod[]): string {

@@ -1,6 +1,6 @@
 /** @file Parses the flags and arguments that the commands for keys share. */
 import { LIMITS } from '@hypersync/base';
-import { narrowLeaseId } from '@hypersync/kv-model';
+import { narrowLeaseId, type ReceiptKind } from '@hypersync/kv-model';
 import { integerFlag, secondsFlag, timeoutFlag, usageError } from '../../context.ts';
 import type { NodeFlags } from '../../remote/endpoints.ts';
 
@@ -11,6 +11,23 @@ export interface TimedFlags extends NodeFlags {
 /** Turns `--timeout` into the options of a client request. */
 export function timeoutOf(flags: TimedFlags): { readonly timeoutMs?: number } {
   return flags.timeout === undefined ? {} : { timeoutMs: timeoutFlag(flags.timeout, '--timeout') };
+}
+
+export interface WriteFlags extends TimedFlags {
+  readonly receipt?: true;
+  readonly multiSigned?: true;
+}
+
+/** Turns `--timeout`, `--receipt` and `--multi-signed` into the options of a write. */
+export function writeOptionsOf(flags: WriteFlags): { readonly timeoutMs?: number; readonly receipt?: ReceiptKind } {
+  const receipt = flags.multiSigned === true ? 'multi-signed' : flags.receipt;
+  return { ...timeoutOf(flags), ...(receipt && { receipt }) };
+}
+
+/** Returns the field of a result that holds a receipt, and the line that shows it. Both are empty without one. */
+export function shownReceipt(bytes: Uint8Array | undefined): readonly [{ readonly receipt?: string }, string] {
+  const receipt = bytes && Buffer.from(bytes).toString('base64');
+  return receipt === undefined ? [{}, ''] : [{ receipt }, `\nreceipt: ${receipt}`];
 }
 
 /** Parses a revision, a lease ID or a limit. */

@@ -6,3 +6,4 @@ export { txn } from './txn.ts';
 export { verifyProof } from './verify-proof.ts';
 export { watchKeys } from './watch-keys.ts';
 export { call, operations } from './operations.ts';
+export { verifyReceiptFile } from './verify-receipt.ts';

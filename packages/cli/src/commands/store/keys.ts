@@ -1,11 +1,19 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
-import { type Client, type Keys, type ListOptions } from '@hypersync/client';
+import { type Client, type Keys, type ListOptions, type ReceiptOptions } from '@hypersync/client';
 import { usageError, type Context } from '../../context.ts';
 import { withClient } from '../../remote/endpoints.ts';
 import { keyInLine, quoted } from '../../escape.ts';
 import type { Reporter } from '../../report.ts';
 import { comparisonFailed, printValues, type ReadFlags } from '../data.ts';
-import { optionalInteger, positiveInteger, timeoutOf, type TimedFlags } from './flags.ts';
+import {
+  optionalInteger,
+  positiveInteger,
+  shownReceipt,
+  timeoutOf,
+  writeOptionsOf,
+  type TimedFlags,
+  type WriteFlags,
+} from './flags.ts';
 import { entryJson, entryLines, keysCounted, keyText } from './format.ts';
 
 export interface ReadKeysFlags extends ReadFlags {
@@ -81,7 +89,7 @@ async function readEarlier(
   return printValues(context, flags, { key, values }, { schemaVersion: 1, kind: 'key-page', ...page });
 }
 
-export interface DeleteFlags extends TimedFlags {
+export interface DeleteFlags extends WriteFlags {
   readonly prefix?: boolean;
   readonly all?: boolean;
   readonly expected?: string;
@@ -90,6 +98,7 @@ export interface DeleteFlags extends TimedFlags {
 interface Deletion {
   readonly deleted: number | null;
   readonly revision: number;
+  readonly receipt?: Uint8Array;
 }
 
 /** Deletes a key, the keys with a prefix, or all keys. */
@@ -99,14 +108,15 @@ export async function deleteKeys(context: Context, flags: DeleteFlags, key: stri
   // An unset shell variable must not delete everything.
   if (prefix && key === '')
     throw usageError('The prefix is empty.', 'To delete every key, run hypersync delete --all.');
-  const options = timeoutOf(flags);
-  const outcome = await withClient(context, flags, (client) => {
+  const options = writeOptionsOf(flags);
+  const { receipt: bytes, ...outcome } = await withClient(context, flags, (client): Promise<Deletion> => {
     if (key === undefined) return client.kv.delete({ all: true }, options);
     if (prefix) return client.kv.delete({ prefix: key }, options);
     return expected === undefined ? deleteOne(client, key, options) : deleteIfHolding(client, key, expected, options);
   });
   const what = outcome.deleted === null ? keyInLine(key ?? '') : keysCounted(outcome.deleted);
-  context.report.result({ schemaVersion: 1, kind: 'deletion', ...outcome }, `deleted: ${what}`);
+  const [receipt, line] = shownReceipt(bytes);
+  context.report.result({ schemaVersion: 1, kind: 'deletion', ...outcome, ...receipt }, `deleted: ${what}${line}`);
   return 0;
 }
 
@@ -114,19 +124,19 @@ async function deleteIfHolding(
   client: Client,
   key: string,
   expected: string,
-  options: { readonly timeoutMs?: number },
+  options: ReceiptOptions,
 ): Promise<Deletion> {
-  const { success, current, deleted, revision } = await client.kv.delete(key, { ...options, expected });
+  const { success, current, ...deletion } = await client.kv.delete(key, { ...options, expected });
   if (success === false) throw comparisonFailed(key, current);
-  return { deleted, revision };
+  return deletion;
 }
 
 /** Without the built-in store a single key can still be deleted, but it is not known whether it existed. */
-async function deleteOne(client: Client, key: string, options: { readonly timeoutMs?: number }): Promise<Deletion> {
+async function deleteOne(client: Client, key: string, options: ReceiptOptions): Promise<Deletion> {
   try {
     return await client.kv.delete(key, options);
   } catch (error) {
-    if (errorFrom(error).code !== codes.unsupportedOperation) throw error;
+    if (errorFrom(error).code !== codes.unsupportedOperation || options.receipt) throw error;
     await client.delete(key, options);
     return { deleted: null, revision: 0 };
   }

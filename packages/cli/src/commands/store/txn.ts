@@ -3,17 +3,18 @@ import type { KeyResult } from '@hypersync/client';
 import type { Context } from '../../context.ts';
 import { withClient } from '../../remote/endpoints.ts';
 import { allOf } from '../../remote/read-stream.ts';
-import { timeoutOf, type TimedFlags } from './flags.ts';
+import { shownReceipt, writeOptionsOf, type WriteFlags } from './flags.ts';
 import { entryLine, keysCounted } from './format.ts';
 
 /** Runs the transaction on standard input, which has the same JSON form as in the REST API. */
-export async function txn(context: Context, flags: TimedFlags): Promise<number> {
-  const options = timeoutOf(flags);
+export async function txn(context: Context, flags: WriteFlags): Promise<number> {
+  const options = writeOptionsOf(flags);
   const input = await allOf(context.environment.stdin(), MAX_TRANSACTION_BYTES, 'Standard input');
   const request = await parseTransaction(input, 'Standard input');
   const response = await withClient(context, flags, (client) => client.execute(request, options));
-  const body = { ...transactionAsJson(request, response), revision: response.revision };
-  context.report.result({ schemaVersion: 1, kind: 'transaction', ...body }, linesOf(response).join('\n'));
+  const [receipt, line] = shownReceipt(response.receipt);
+  const body = { ...transactionAsJson(request, response), ...receipt, revision: response.revision };
+  context.report.result({ schemaVersion: 1, kind: 'transaction', ...body }, linesOf(response).join('\n') + line);
   return 0;
 }
 

@@ -1,7 +1,7 @@
 /** @file Calls one object of an application's state machine as a node does, but with another clock and luck. */
 import { codes, HyperSyncError } from '@hypersync/base';
-import { Application, encodePlainCommand, isApplicationFault, type StateMachine } from '@hypersync/host';
-import { encodeWrite } from '@hypersync/kv-model';
+import { Application, isApplicationFault, type StateMachine } from '@hypersync/host';
+import { encodePlainCommand, encodeWrite } from '@hypersync/kv-model';
 
 /** A sample command as `apply` gets it. */
 export interface Command {

@@ -24,7 +24,7 @@ import type { Handler } from '../call.ts';
 import { sessionOf } from '../idempotency.ts';
 import { countedItems } from '../memory/counted-events.ts';
 import { answerRead, tagOfEntry, tagOfValues } from '../preconditions.ts';
-import { keyAsText, keyIn, optionsOf } from '../store/parameters.ts';
+import { keyAsText, keyIn, optionsOf, receiptOption } from '../store/parameters.ts';
 import { metadataOf, siblingAsJson } from '../store/responses.ts';
 import { sessionAfter } from '../store/session-token.ts';
 
@@ -33,6 +33,7 @@ interface ProposalBody {
   readonly value: JsonValue;
   readonly expected?: JsonValue;
   readonly mutates?: boolean;
+  readonly receipt?: string;
   readonly timeoutMs?: number;
 }
 
@@ -40,12 +41,13 @@ interface ProposalBody {
 const UNCHANGED = 0;
 
 export const propose: Handler = async ({ body, caller, guard, idempotencyKey, trace, memory }, { node }) => {
-  const { key, value, expected, timeoutMs } = body as ProposalBody;
+  const { key, value, expected, receipt, timeoutMs } = body as ProposalBody;
   const named = permissionsForProposal(key ?? undefined, value === null, expected !== undefined);
   guard.require(named);
   const proposal = proposalIn(body as ProposalBody);
   const permissions = encodedPermissions(proposal) ?? named;
   const options: ProposeOptions = {
+    ...receiptOption(receipt),
     ...(timeoutMs === undefined ? {} : { timeoutMs }),
     ...(idempotencyKey === null ? {} : { session: sessionOf(caller, idempotencyKey, body) }),
     ...trace,

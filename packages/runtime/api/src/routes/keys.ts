@@ -14,7 +14,7 @@ import { execute, invalidRequest, keyAsText, keyIn, optionsOf, rangeIn } from '.
 import { requirePrevious } from '../store/previous-values.ts';
 import { readablePrefixes } from '../store/readable-prefixes.ts';
 import { checkOrder, putOf, transactionOf, type PutBody, type TransactionBody } from '../store/requests.ts';
-import { deleteAsJson, putAsJson, transactionAsJson } from '../store/responses.ts';
+import { deleteAsJson, putAsJson, receiptAsJson, transactionAsJson } from '../store/responses.ts';
 import { sessionAfter } from '../store/session-token.ts';
 import type { StreamedEvent } from '../streams.ts';
 
@@ -76,7 +76,7 @@ export const putValue: Handler = async (call, context) => {
   if (!context.node().store.isAvailable) keyAsText(request.key);
   const response = await executeIfMet(call, context, request);
   const { revision, position } = response;
-  const content = { ...putAsJson(response), revision, ...sessionAfter(call, position) };
+  const content = { ...putAsJson(response), ...receiptAsJson(response), revision, ...sessionAfter(call, position) };
   return new TaggedResponse(revision === 0 ? null : tagOfRevision(revision), content);
 };
 
@@ -103,13 +103,18 @@ export const deleteValues: Handler = async (call, context) => {
   if (range.end !== undefined && call.idempotencyKey !== null && context.node().store.isKeyed)
     throw cannotRecognizeRetry('Without total order, the delete of a range');
   const response = await executeIfMet(call, context, { type: 'delete', ...range, limit, previous, all });
-  return { ...deleteAsJson(response), revision: response.revision, ...sessionAfter(call, response.position) };
+  return {
+    ...deleteAsJson(response),
+    ...receiptAsJson(response),
+    revision: response.revision,
+    ...sessionAfter(call, response.position),
+  };
 };
 
 export const transact: Handler = async (call, context) => {
   const request = transactionOf(call.body as TransactionBody, '$');
   const response = await execute(call, context, request);
-  return { ...transactionAsJson(request, response), revision: response.revision };
+  return { ...transactionAsJson(request, response), ...receiptAsJson(response), revision: response.revision };
 };
 
 export const compact: Handler = async (call, context) => {

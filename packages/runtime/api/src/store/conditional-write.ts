@@ -1,7 +1,7 @@
 import type { Comparison, DeleteRequest, PutRequest, StoreResponse, TxnRequest, TxnResult } from '@hypersync/kv-model';
 import type { ApiContext, Call } from '../call.ts';
 import { preconditionFailed, revisionOfTag, type Tags } from '../preconditions.ts';
-import { execute } from './parameters.ts';
+import { execute, invalidRequest, optionsOf } from './parameters.ts';
 
 /**
  * Carries out a put or a delete of one key. If the call has preconditions, one transaction checks them and writes.
@@ -14,6 +14,9 @@ export async function executeIfMet<Write extends PutRequest | DeleteRequest>(
 ): Promise<StoreResponse<Write>> {
   if (call.preconditions === null) return execute(call, context, write);
   const { match, noneMatch } = call.preconditions;
+  // The write would be in the failure branch of a transaction, which a receipt states as a failed comparison.
+  if (match !== null && optionsOf(call).receipt !== undefined)
+    throw invalidRequest('A receipt cannot be combined with If-Match. Send a transaction that compares modRevision.');
   const unlessMatching: TxnRequest = {
     type: 'txn',
     compare: matchesNone(write.key, noneMatch ?? []),
@@ -29,7 +32,7 @@ export async function executeIfMet<Write extends PutRequest | DeleteRequest>(
   if (match !== null && response.succeeded) throw preconditionFailed('If-Match');
   const { succeeded, results } = match === null ? response : (response.results[0] as TxnResult);
   if (!succeeded) throw preconditionFailed('If-None-Match');
-  return { ...results[0], revision: response.revision } as StoreResponse<Write>;
+  return { ...results[0], revision: response.revision, receipt: response.receipt } as StoreResponse<Write>;
 }
 
 /** Returns comparisons that all hold if the key matches none of the tags. */

@@ -52,11 +52,17 @@ export function rangeIn(call: Call): KeyRange {
   return rangeOf((name) => keyIn(call, name), 'The request URL') ?? prefixRange(NO_BOUND);
 }
 
+/** Converts the parameter or field `receipt`, which the contract has checked. */
+export function receiptOption(receipt: string | undefined): Pick<StoreOptions, 'receipt'> {
+  return receipt === undefined ? {} : { receipt: receipt === 'multi-signed' ? receipt : true };
+}
+
 /** Returns the options of a store request from the URL and the headers of a call. */
 export function optionsOf(call: Call): StoreOptions {
   const { caller, idempotencyKey, parameters, trace } = call;
-  const { level, timeoutMs } = parameters as { level?: ReadLevel; timeoutMs?: number };
+  const { level, timeoutMs, receipt } = parameters as { level?: ReadLevel; timeoutMs?: number; receipt?: string };
   return {
+    ...receiptOption(receipt),
     ...(level !== undefined && { level }),
     ...(timeoutMs !== undefined && { timeoutMs }),
     ...(idempotencyKey !== null && { session: sessionOf(caller, idempotencyKey, requestOf(call)) }),

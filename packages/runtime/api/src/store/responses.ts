@@ -56,3 +56,8 @@ function resultAsJson(request: KeyRequest, result: KeyResult): object {
       return { transaction: transactionAsJson(request as TxnRequest, result) };
   }
 }
+
+/** Returns the field `receipt`, if the response has one. */
+export function receiptAsJson({ receipt }: { readonly receipt?: Uint8Array }): { readonly receipt?: string } {
+  return receipt === undefined ? {} : { receipt: Buffer.from(receipt).toString('base64') };
+}

@@ -1,6 +1,6 @@
 /** @file Checks that a call does not ignore any of its options. */
 import { checkOptions, kindOf, type OptionAdvice, type OptionRules } from '@hypersync/base/options';
-import type { CommandOptions, RequestOptions } from '../store-access.ts';
+import type { CommandOptions, ReceiptOptions, RequestOptions } from '../store-access.ts';
 import { invalidArgument } from './complaints.ts';
 
 /** The options that every request takes. */
@@ -14,6 +14,9 @@ export const COMMAND: OptionRules<CommandOptions> = {
 /** The options of a request that reads. The node checks the level, which depends on its mechanism. */
 export const QUERY: OptionRules<RequestOptions> = { level: 'string?', ...COMMAND };
 
+/** The options of a write that can return a receipt. */
+export const RECEIPT: OptionRules<ReceiptOptions> = { receipt: [true, false, 'multi-signed', undefined], ...COMMAND };
+
 const TTL = 'kv.put, lock and campaign take ttlSeconds, and personalData.put takes retainSeconds.';
 const PER_REQUEST = 'Pass it to the call that sends the request, such as commit or campaign.';
 
@@ -25,6 +28,7 @@ const ADVICE: OptionAdvice = {
   context: 'Only client.crdt and client.siblings take a context.',
   lease: "kv.put and op.put take a lease, and update keeps the key's own. A lock grants its own.",
   keepLease: "kv.put and op.put take lease: 'keep'.",
+  receipt: 'kv.put, kv.delete, commit, propose and submit take it.',
   ttl: TTL,
   ttlMs: TTL,
   ttlSeconds: TTL,
@@ -37,7 +41,11 @@ const ADVICE: OptionAdvice = {
  * Checks the options of a call, and returns those that its requests take.
  * @throws HS-2406 if an option is unknown or of the wrong kind.
  */
-export function checkCallOptions(call: string, options: object, rules: object = COMMAND): RequestOptions {
+export function checkCallOptions(
+  call: string,
+  options: object,
+  rules: object = COMMAND,
+): RequestOptions & ReceiptOptions {
   // A lease or a lock in the place of the options would be reported by one of its properties.
   if (typeof options === 'object' && options !== null && 'remainingMs' in options)
     throw invalidArgument(`The options of ${call} cannot be ${kindOf(options)}.`, ADVICE['lease']!);
@@ -45,6 +53,7 @@ export function checkCallOptions(call: string, options: object, rules: object = 
   // An `expected` that is undefined is the condition that the key does not exist.
   if ('expected' in options && !('expected' in rules))
     throw invalidArgument(`${call} has no option "expected".`, ADVICE['expected']!);
-  const { timeoutMs, signal, onOutage, onRecovery, level } = options as RequestOptions;
-  return { timeoutMs, signal, onOutage, onRecovery, level };
+  const { timeoutMs, signal, onOutage, onRecovery, level, receipt } = options as RequestOptions & ReceiptOptions;
+  const common = { timeoutMs, signal, onOutage, onRecovery, level };
+  return receipt ? { ...common, receipt } : common;
 }

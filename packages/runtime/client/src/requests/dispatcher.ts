@@ -1,5 +1,6 @@
 import { codes, HyperSyncError, isHyperSyncError, LIMITS, type Random } from '@hypersync/base';
 import { extended, NEW_SESSION, type Position, type ReadLevel, type SessionToken } from '@hypersync/interface';
+import { decodeReceipt } from '@hypersync/interface/receipt';
 import {
   checkRequestFields,
   checkStoreRequest,
@@ -21,7 +22,7 @@ import { invalidArgument } from '../arguments/complaints.ts';
 import { checkShape } from '../arguments/request-shape.ts';
 import { checkTextKey } from '../keys.ts';
 import type { Retrier } from '../retry.ts';
-import type { CommandOptions, RequestOptions } from '../store-access.ts';
+import type { CommandOptions, ReceiptOptions, RequestOptions } from '../store-access.ts';
 
 /**
  * Sends a client's reads and writes, and retries them. Two unrelated kinds of session take part:
@@ -64,7 +65,7 @@ export class Dispatcher {
   /** Validates and sends a request to the key-value store. */
   async execute<Request extends StoreRequest>(
     request: Request,
-    options: RequestOptions,
+    options: RequestOptions & ReceiptOptions,
   ): Promise<StoreResponse<Request>> {
     checkShape(request);
     checkRequestFields(request);
@@ -72,11 +73,14 @@ export class Dispatcher {
     refuseUnconfirmedWipe(request);
     if (options.level !== undefined && !isStoreQuery(request))
       throw invalidArgument(`A ${request.type} request has no read level.`, 'Leave out the option level.');
+    if (options.receipt && isStoreQuery(request))
+      throw invalidArgument(`A ${request.type} request has no receipt.`, 'Leave out the option receipt.');
     const send = (envelope: ExecuteOptions): Promise<StoreResponse<Request>> =>
       this.#connection.execute(request, envelope) as Promise<StoreResponse<Request>>;
     const response = isStoreQuery(request)
       ? await this.#retrier.query(options, () => this.#inCausalSession(() => send(this.#readOptions(options.level))))
       : await this.#once(options, send);
+    if (options.receipt) requireReceipt(response.receipt);
     if (response.position !== undefined) this.#observe(response.position);
     return response;
   }
@@ -89,7 +93,7 @@ export class Dispatcher {
   }
 
   /** Proposes a value, and waits for the decision. */
-  async write(request: Omit<ProposeRequest, 'session'>, options: CommandOptions): Promise<CommittedAnswer> {
+  async write(request: Omit<ProposeRequest, 'session'>, options: ReceiptOptions): Promise<CommittedAnswer> {
     const { value, expected } = request;
     const bytes = value.length + (expected?.length ?? 0);
     if (bytes > LIMITS.storeRequestBytes)
@@ -98,14 +102,16 @@ export class Dispatcher {
         `The write is ${bytes} bytes long; no cluster accepts more than ${LIMITS.storeRequestBytes}.`,
       );
     const answer = await this.#once(options, (operation) => this.#connection.propose({ ...operation, ...request }));
+    if (options.receipt) requireReceipt(answer.certificate);
     this.#observe(answer.position);
     return answer;
   }
 
   /** Retries `send` with one write session and sequence number, so that it takes effect at most once. */
-  #once<T>(options: CommandOptions, send: (operation: ExecuteOptions) => Promise<T>): Promise<T> {
+  #once<T>(options: ReceiptOptions, send: (operation: ExecuteOptions) => Promise<T>): Promise<T> {
+    const { receipt } = options;
     const attempt = (session: NonNullable<ExecuteOptions['session']>, repeats: number): Promise<T> =>
-      send({ session, ...(repeats > 0 && { repeats }), ...this.#after });
+      send({ session, ...(repeats > 0 && { repeats }), ...(receipt && { receipt }), ...this.#after });
     return this.#writeSessions.use((id, sequence) =>
       this.#retrier.write(options, (repeats) => this.#inCausalSession(() => attempt({ id, sequence }, repeats))),
     );
@@ -147,4 +153,13 @@ export class Dispatcher {
   #observe(position: Position): void {
     if (position.class === 'causal') this.#causalSession = extended(this.session, position);
   }
+}
+
+/** A node before version 0.6 ignores the demand for a receipt, and carries the write out. */
+function requireReceipt(receipt: Uint8Array | undefined): void {
+  if (receipt !== undefined && decodeReceipt(receipt) !== null) return;
+  throw new HyperSyncError(codes.writeOutcomeUnknown, 'The write was decided, but its node has sent no receipt.', {
+    hint: 'Do not send it as a new write. Upgrade every member, and run hypersync feature-version raise.',
+    details: { retryable: false },
+  });
 }

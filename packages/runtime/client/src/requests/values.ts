@@ -3,9 +3,9 @@ import { LIMITS } from '@hypersync/base';
 import { type OptionRules } from '@hypersync/base/options';
 import type { NodeId, Position } from '@hypersync/interface';
 import type { CommittedAnswer, ProposeRequest } from '@hypersync/network';
-import { COMMAND } from '../arguments/options.ts';
+import { COMMAND, RECEIPT } from '../arguments/options.ts';
 import { checkTextKey, type TypedValue } from '../keys.ts';
-import type { CommandOptions } from '../store-access.ts';
+import type { CommandOptions, ReceiptOptions } from '../store-access.ts';
 import { bytesOf, comparisonOf, type Value, type Writable } from '../value.ts';
 
 /** The options of a write to one key. */
@@ -19,25 +19,33 @@ export interface WriteOptions extends CommandOptions {
 
 export const WRITE: OptionRules<WriteOptions> = { expected: 'any', ...COMMAND };
 
+export const WRITE_WITH_RECEIPT: OptionRules<WriteOptions & ReceiptOptions> = { ...WRITE, ...RECEIPT };
+
 /** Result of a write. */
 export interface Written<T> {
   /** False only if the `expected` comparison failed. Every other failure is thrown. */
   readonly success: boolean;
   readonly value: T;
   /**
-   * After a failed comparison, what the key held when the node replied; null if it had no value. It is absent with
-   * `faulty`, which does not trust a single node, and from a node of version 0.1.
+   * After a failed comparison, what the key held when the node replied; null if it had no value. It is absent if
+   * `faulty` is above 0.
    */
   readonly current?: Value | null;
   /** What `apply` has returned, if the cluster runs an application's state machine. */
   readonly result?: Value;
   readonly position: Position;
   /**
-   * Transferable proof of the decision, verified with `isDecided` from the mechanism's package. Empty if the mechanism
-   * has no such proof, or if the write exceeds 1 MiB.
+   * Under a Byzantine mechanism, the receipt of the write, for `verifyReceipt`. It contains neither the key nor the
+   * value, unless the option `receipt` is set. Otherwise it is the mechanism's own proof, which is usually empty.
    */
   readonly certificate: Uint8Array;
   readonly node: NodeId;
+}
+
+/** Result of `submit` with the option `receipt`. */
+export interface Submitted {
+  readonly result: Value | null;
+  readonly receipt: Uint8Array;
 }
 
 /** Result of a read. */

@@ -1,6 +1,6 @@
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, systemRandom, type Random } from '@hypersync/base';
 import { nodeLockFiles } from '@hypersync/base/lock-files';
 import { pathExists } from '@hypersync/base/platform';
 import type { NodeId } from '@hypersync/interface';
@@ -20,13 +20,15 @@ import { CheckpointMark, MarkedBlobs } from './checkpoint-mark.ts';
 import { saveDroppedData } from './dropped-data.ts';
 import { EpochFolder, type OnCut } from './epoch-folder.ts';
 import { readExclusion, writeExclusion } from './exclusion-file.ts';
-import { GuardedFile, MARKER, rewriteReason } from './guarded-file.ts';
+import { GuardedFile, MARKER, readExpendable, rewriteReason } from './guarded-file.ts';
 import { keepState } from './keep-state.ts';
 import type { NodeStorage } from './node-storage.ts';
 import { OwnerFile } from './owner-file.ts';
 import { withRecoverySteps } from './recovery-steps.ts';
 import { durableStorageIds, type StorageIds } from './storage-ids.ts';
 import { DirectoryVolume } from './volume.ts';
+
+const ENDORSEMENTS = 'endorsements';
 
 const RECOVERY_ARCHIVE = 'before-recovery';
 
@@ -64,6 +66,7 @@ interface StorageOptions {
  * before-raise/       the files as they were before the node left an old epoch (see old-epochs/backup.ts)
  * set-aside/<n>/      the files that the node had when it found its log damaged (see set-aside.ts)
  * excluded            the node was removed, and serves nothing (see exclusion-file.ts)
+ * endorsements        the signatures of earlier members on later ones (see receipts/endorsements.ts)
  * dropped/            backups of the data that migrations have dropped or changed; never read or deleted
  * audit/              the audit log
  * audit.inventory     the names and ends of the audit log's files (see audit/inventory.ts)
@@ -119,6 +122,11 @@ export async function durableStorage(
     },
     readExclusion: () => readExclusion(directory),
     writeExclusion: (exclusion) => writeExclusion(directory, exclusion),
+    async readEndorsements() {
+      const stored = await readExpendable(join(directory, ENDORSEMENTS), LIMITS.messageBytes);
+      return stored.kind === 'intact' ? stored.content : null;
+    },
+    writeEndorsements: (encoded) => writeDurably(join(directory, ENDORSEMENTS), encoded),
     retire: (before, logEpoch) => storage.retire(before, logEpoch),
     scrub: (onFinding) => storage.scrub(onFinding),
   };
@@ -155,7 +163,7 @@ interface OpenedFiles {
   readonly repairs: Finding[];
 }
 
-class DirectoryStorage implements Omit<NodeStorage, 'readExclusion' | 'writeExclusion'> {
+class DirectoryStorage implements Omit<NodeStorage, `${'read' | 'write'}${'Exclusion' | 'Endorsements'}`> {
   readonly storageIds: StorageIds;
   readonly blobs: BlobStore;
   readonly #directory: string;

@@ -58,6 +58,10 @@ export interface NodeStorage {
   readExclusion(): Promise<StoredExclusion | null>;
   /** Durably stores why the node is out of service, or that it no longer is. Calls must not overlap. */
   writeExclusion(exclusion: StoredExclusion | null): Promise<void>;
+  /** Returns the stored signatures on changes of members, or null if they are missing or damaged. Peers have them too. */
+  readEndorsements(): Promise<Uint8Array | null>;
+  /** Durably replaces those signatures. Calls must not overlap. */
+  writeEndorsements(encoded: Uint8Array): Promise<void>;
   /** Discards all epochs older than `before`, except the one whose log is still in use. */
   retire(before: number, logEpoch?: number): Promise<void>;
   /**
@@ -78,6 +82,7 @@ export function memoryStorage(storageId?: string): NodeStorage {
   const geneses = new Map<number, Genesis>();
   let latest: EpochEntry | null = null;
   let exclusion: StoredExclusion | null = null;
+  let endorsements: Uint8Array | null = null;
   return {
     storageIds: memoryStorageIds(storageId),
     blobs: memoryBlobs(),
@@ -99,6 +104,8 @@ export function memoryStorage(storageId?: string): NodeStorage {
       void finalStates.set(epoch, new Map(finalStates.get(epoch)).set(digest, state)),
     readExclusion: async () => exclusion,
     writeExclusion: async (stored) => void (exclusion = stored),
+    readEndorsements: async () => endorsements,
+    writeEndorsements: async (encoded) => void (endorsements = encoded),
     async retire(before, logEpoch) {
       for (const epoch of disks.keys()) if (epoch < before && epoch !== logEpoch) disks.delete(epoch);
       for (const files of [geneses, votes, finalStates])

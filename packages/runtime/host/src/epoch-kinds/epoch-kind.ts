@@ -86,7 +86,7 @@ interface Deciding {
   /** Submits a client's read. The host answers it from its own state if the outcome is a position in the log. */
   read(driver: NodeDriver, ...read: Parameters<NodeDriver['read']>): void;
   /** Whether a write may share a log entry with others. */
-  mayPack(member: Replica, isStoreCommand: boolean): boolean;
+  mayPack(member: Replica): boolean;
   /** Whether the mechanism broadcasts its writes, and any member can supply those that another one lacks. */
   repairsFromAnyMember(descriptor: Descriptor): boolean;
 }

@@ -23,9 +23,7 @@ export const LOG: EpochKind = {
   // Reads share one request for the log's position. A key that cannot be encoded goes alone, and is rejected.
   read: (driver, listener, level, key, after) =>
     key.isWellFormed() ? driver.readPosition(listener, level) : driver.read(listener, level, key, after),
-  // A Byzantine mechanism certifies each entry, so a write needs its own. Store commands return no certificate.
-  mayPack: ({ state, descriptor }, isStoreCommand) =>
-    state.isPacking && (descriptor.faults.model === 'crash' || isStoreCommand),
+  mayPack: ({ state }) => state.isPacking,
   repairsFromAnyMember: ({ faults }) => faults.model !== 'crash',
 
   holdsKeys: false,

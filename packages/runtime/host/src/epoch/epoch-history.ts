@@ -12,7 +12,7 @@
 import { canonicalJson, LIMITS } from '@hypersync/base';
 import { AbiReader, AbiWriter } from '@hypersync/interface';
 import { type ClusterMember, type Epoch, type Genesis } from './epoch.ts';
-import { capsStakes } from './fault-model.ts';
+import { capsStakes, votingMembers } from './fault-model.ts';
 import { mechanismConfigOf } from './features.ts';
 import { capsAllVotes, hasHistory } from './old-rules.ts';
 
@@ -83,6 +83,11 @@ export function largestSize(genesis: History): number {
 /** Returns the members of an epoch as a verifier needs them. */
 export function votersOf({ members }: Epoch): EpochPeriod['members'] {
   return members.map(({ id, weight, publicKey }) => ({ id, weight, publicKey }));
+}
+
+/** Returns the members of a period with the weights of their votes, which are capped under proof-of-stake. */
+export function votingWeightsOf({ members, config }: EpochPeriod): EpochPeriod['members'] {
+  return votingMembers({ members, config });
 }
 
 /** Adds an epoch to the last period, or starts a new one. It copies named fields only, as the record has secrets. */

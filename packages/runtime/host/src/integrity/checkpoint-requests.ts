@@ -1,4 +1,5 @@
-import { Application, CHECKPOINT_REQUEST } from '@hypersync/state';
+import { CHECKPOINT_REQUEST } from '@hypersync/kv-model';
+import { Application } from '@hypersync/state';
 import { CheckpointSnapshots } from '../member/checkpoint-snapshots.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { currentMember, isStateLoaded, pause, type IntegrityContext } from './context.ts';

@@ -141,6 +141,8 @@ export class EpochMember {
     this.state = state;
     this.deps = deps;
     this.kind = kindOf(deps.plugin.descriptor);
+    const { faults, authentication } = deps.plugin.descriptor;
+    state.keepsProvenance = this.kind.hasLog && faults.model === 'byzantine' && authentication === 'signed';
     const { kind } = genesis.transferred;
     const keepsDedupTable = genesis.epoch.number === 1 || kind === 'application' || kind === 'checkpoint';
     this.dedupSince = keepsDedupTable ? (deps.dedupSince ?? Number.NEGATIVE_INFINITY) : performance.now();
@@ -202,7 +204,7 @@ export class EpochMember {
     return point === null ? [] : [{ key: DEFAULT_KEY, values: [toUtf8(JSON.stringify(point))] }];
   }
 
-  /** Returns the certificate of a recent log entry, or empty bytes if there is none. */
+  /** Returns the mechanism's own certificate of a recent log entry, or empty bytes if there is none. */
   certificateOf(index: number): Uint8Array {
     return this.#certificates.get(index) ?? NO_CERTIFICATE;
   }

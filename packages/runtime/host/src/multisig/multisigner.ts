@@ -99,6 +99,17 @@ export class MultiSigner {
       },
     };
     node.multiSignatures = this.#status;
+    node.receipts.mlDsa = {
+      sign: async (message) => this.#driver.sign(message),
+      verify: async (signer, message, signature) =>
+        this.#driver.verify({
+          id: 0,
+          signer,
+          publicKey: this.#keys().get(signer) ?? new Uint8Array(),
+          message,
+          signature,
+        }),
+    };
     this.#timer = setInterval(() => {
       this.#tick ??= this.#advance()
         .catch((thrown: unknown) => {
@@ -115,7 +126,7 @@ export class MultiSigner {
     if (this.#node.multiSignatures === this.#status) {
       for (const stop of this.#stopServing) stop();
       this.#recorded[Symbol.dispose]();
-      this.#node.multiSignatures = null;
+      this.#node.multiSignatures = this.#node.receipts.mlDsa = null;
     }
     await this.#tick;
   }

@@ -28,12 +28,13 @@ export class LargeCommands {
    *
    * @throws The errors of `Node.propose`.
    */
-  async propose(encoded: Uint8Array, options: ProposeOptions): Promise<Committed> {
+  async propose(whole: CommandOp, options: ProposeOptions, isProposal = false): Promise<Committed> {
+    const { value: encoded, request } = whole;
     const deadline = options.timeoutMs === undefined ? null : performance.now() + options.timeoutMs;
     const digest = digestOfCommand(encoded);
     for (let attempt = 1; ; attempt++) {
       const parts = await this.#proposeParts(split(encoded), deadline);
-      const join = new CommandOp({ type: 'join', parts, digest });
+      const join = new CommandOp({ type: 'join', parts, digest }, { request, isProposal });
       try {
         return await this.#node.propose(join, { ...pickOptions(options, PROPOSE_OPTIONS), ...timeoutUntil(deadline) });
       } catch (thrown) {

@@ -1,4 +1,4 @@
-import { codes, errorFrom, LIMITS } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
 import { checkOptions, pickOptions, type OptionRules } from '@hypersync/base/options';
 import type { ReadLevel } from '@hypersync/interface';
 import {
@@ -8,6 +8,7 @@ import {
   KEY_WATCH,
   refuseUnconfirmedWipe,
   isStoreQuery,
+  transactionOf,
   type KeyWatchBatch,
   type KeyWatchRequest,
   type KeyWrite,
@@ -62,7 +63,7 @@ import {
   type Committed,
   type ProposeOptions,
 } from '../requests/calls.ts';
-import { findLargeWrite, transactionOf } from '../requests/large-write.ts';
+import { findLargeWrite } from '../requests/large-write.ts';
 import type { MemberCapacity } from '../requests/member-limits.ts';
 import { roomForQuery, roomForResult } from '../requests/response-room.ts';
 import { canShareCommand, LeaseRenewals } from '../requests/lease-renewals.ts';
@@ -227,6 +228,11 @@ export class NodeStore {
       }
       checkStoreRequest(request, this.limits);
       refuseUnconfirmedWipe(request);
+      if (options.receipt !== undefined && isStoreQuery(request))
+        throw new HyperSyncError(
+          codes.invalidStoreRequest,
+          `A ${request.type} request has no receipt, as it only reads.`,
+        );
       return this.#execute(request, options) as Promise<StoreResponse<Request>>;
     } catch (thrown) {
       return Promise.reject(thrown);
@@ -321,6 +327,16 @@ export class NodeStore {
     return (await this.#query(request, {}).catch(asError)) as StoreResponse<RangeRequest>;
   }
 
+  /** @internal Answers a query from this node's copy, which may lag. Without the store, it is linearizable. */
+  queryLocally(query: StoreQuery, actor?: LeaseActor): Promise<StoreResponse> {
+    return this.isAvailable ? this.#query(query, { actor }).catch(asError) : this.#executeWithoutStore(query, {});
+  }
+
+  /** @internal Returns the response to a command that has been applied with this result. */
+  responseTo(command: StoreCommand, result: Uint8Array | null): Promise<StoreResponse> {
+    return this.#readResponse(this.#store(), command, result).catch(asError);
+  }
+
   /** @internal Makes the watches check whether they can go on. Call when the epoch changes or the node ends. */
   recheckWatches(): void {
     for (const watch of this.#watches) watch.wake();
@@ -337,12 +353,10 @@ export class NodeStore {
     const store = this.#store();
     const request = transactionOf(write);
     checkStoreRequest(request, this.limits);
-    const joined = await this.#largeCommands.propose(new CommandOp(request).value, options);
-    // The certificate of the last log entry does not cover the write as the client encodes it.
-    const committed = { ...joined, certificate: new Uint8Array() };
+    const committed = await this.#largeCommands.propose(new CommandOp(request), options, true);
     if (write.expected === undefined) return { ...committed, answer: null };
 
-    const { succeeded } = (await this.#readResponse(store, request, joined.answer)) as StoreResponse<TxnRequest>;
+    const { succeeded } = (await this.#readResponse(store, request, committed.answer)) as StoreResponse<TxnRequest>;
     if (succeeded) return { ...committed, answer: CHANGED };
     return { ...committed, answer: UNCHANGED, current: store.read(write.key)[0] ?? null };
   }
@@ -391,8 +405,10 @@ export class NodeStore {
   #propose(store: Store, command: StoreCommand, options: StoreOptions): Promise<StoreResponse> {
     const op = new CommandOp(options.actor === undefined ? command : { ...command, actor: options.actor });
     const isLarge = op.value.length > LIMITS.proposalBytes && command.type !== 'restore-chunk';
-    const committed = isLarge ? this.#largeCommands.propose(op.value, options) : this.#node.propose(op, options);
-    return committed.then(({ answer }) => {
+    const committed = isLarge ? this.#largeCommands.propose(op, options) : this.#node.propose(op, options);
+    return committed.then(({ answer, certificate: receipt }) => {
+      if (options.receipt !== undefined)
+        return this.#readResponse(store, command, answer, options.room).then((one) => ({ ...one, receipt }), asError);
       const revision = command.type === 'put' ? decodePlainPut(answer) : null;
       return revision === null
         ? this.#readResponse(store, command, answer, options.room).catch(asError)

@@ -17,7 +17,7 @@ import type { Health, Unreadiness, MigrationReadiness } from '../health/health.t
 import { Integrity } from '../integrity/integrity.ts';
 import { Leadership } from '../leadership/leadership.ts';
 import { isAboutToVote } from '../lifecycle/founding.ts';
-import { clusterIdOf } from '../lifecycle/knowledge.ts';
+import { clusterIdOf, isUnfounded } from '../lifecycle/knowledge.ts';
 import type { NodeDeps } from '../runner/deps.ts';
 import { EpochManager } from '../runner/epoch-manager.ts';
 import type { HeldBackups } from '../runner/held-backups.ts';
@@ -50,7 +50,9 @@ import { worstCaseBytes } from '../primitives/worst-case-memory.ts';
 import type { LowestCapacities } from '../requests/member-limits.ts';
 import { StateMemory, usageWithin } from '../requests/state-memory.ts';
 import { ProposalWindow } from '../requests/proposal-window.ts';
-import { DecisionCertifier } from '../requests/decision-certifier.ts';
+import { Endorsements } from '../receipts/endorsements.ts';
+import { Receipts } from '../receipts/receipts.ts';
+import { Verdicts } from '../receipts/verdicts.ts';
 import { LostWrites } from '../requests/lost-writes.ts';
 import { peerCallsOf, type PeerCalls } from '../requests/peer-calls.ts';
 import { DEFAULT_RETRY_POLICY, defaultTimeoutOf, submitWithRetries } from '../requests/retry.ts';
@@ -120,6 +122,11 @@ export class Node {
   security: NodeSecurity | null = null;
   /** @internal The state of the node's multi-signatures. It is null unless a `MultiSigner` runs. */
   multiSignatures: MultiSignatureStatus | null = null;
+  /** @internal */
+  readonly receipts: Receipts;
+  /** @internal Confirms this node's answers to clients that trust no single member. */
+  readonly verdicts: Verdicts;
+  readonly #endorsements: Endorsements;
   readonly #listeners = new Set<(event: NodeEvent) => void>();
   readonly #housekeeping: StoreHousekeeping;
   readonly #governor: Governor;
@@ -138,6 +145,9 @@ export class Node {
     this.#events = events;
     this.#notifier = notifier;
     this.record = new NodeStats(deps.time);
+    this.#endorsements = new Endorsements(this, deps.storage);
+    this.receipts = new Receipts(this, this.#endorsements, deps.random);
+    this.verdicts = new Verdicts(this, this.#endorsements);
     const { attemptMs, retries } = deps.retryPolicy ?? DEFAULT_RETRY_POLICY;
     const byMechanism = (): number => defaultTimeoutOf(this.isMember ? this.descriptor : null);
     this.#context = {
@@ -150,7 +160,7 @@ export class Node {
       capacities: () => this.capacities,
       stateMemory: new StateMemory(),
       record: this.record,
-      certifier: new DecisionCertifier(this),
+      receipts: this.receipts,
       lostWrites: new LostWrites((id, epoch) => this.#changes.continuation.frontierOf(id, epoch)),
       member: () => this.#runningMember(),
       delay: (what) => this.#epochs.delay ?? this.integrity.safeguard.refusalOf(what),
@@ -184,6 +194,7 @@ export class Node {
       servedSecurity: () => this.security?.settings,
       peerMessage: (from, message) => this.migration.receive(from, message),
       settleSeal: (member, end, conclude) => this.#changes.seals.settle(member, end, conclude),
+      concluded: (member, next) => this.#endorsements.leave(member, next),
       readmit: (member, readmission) => this.#changes.readmitter.request(member, readmission),
       calls: this.peerCalls,
       peerCall: (from, message) => this.peerCalls.receive(from, message),
@@ -311,6 +322,11 @@ export class Node {
   /** @internal Whether the node waits to rejoin, and which peers are not who they should be. */
   get identity(): IdentityStatus {
     return identityStatusOf(this.#epochs.lifecycle);
+  }
+
+  /** @internal Whether `clusterId` is final. */
+  get isFounded(): boolean {
+    return !isUnfounded(this.#epochs.lifecycle, this.epoch);
   }
 
   /** @internal Whether founders that have just met are about to take part. */
@@ -576,7 +592,8 @@ export class Node {
     await this.integrity.stop();
     const reason = new HyperSyncError(codes.clusterStopped, `Node "${this.id}" has been stopped.`);
     await this.#epochs.end(reason, drainMs);
-    await Promise.all([this.#changes.continuation.stop(), this.#changes.seals.stop()]);
+    await Promise.all([this.#changes.continuation.stop(), this.#changes.seals.stop(), this.#endorsements.stop()]);
+    this.verdicts.stop();
     this.#notifier.notify();
     this.store.recheckWatches();
     this.mechanism.watches.failAll(reason);
@@ -600,6 +617,8 @@ export class Node {
     this.emit(event);
     if (event.type !== 'decision') for (const listener of this.#listeners) listener(event);
     this.#governor.onEvent(event);
+    if (event.type === 'epoch') this.#endorsements.update();
+    if (event.type === 'peer' && event.peer.connected) this.#endorsements.update(event.peer.id);
     if (event.type === 'epoch' || event.type === 'node-failed') this.store.recheckWatches();
     if (event.type === 'epoch' && this.store.isAvailable) this.#housekeeping.wake();
   }

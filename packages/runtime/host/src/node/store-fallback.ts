@@ -30,14 +30,14 @@ export async function executeWithoutStore(
   const hasKeys = isKeyed(node.member.deps.plugin);
   if (request.type === 'range' && !request.revision)
     return hasKeys ? readKeys(node.mechanism.requests, request, options) : list(node, request, options);
-  if (request.type === 'delete' && hasKeys && request.previous !== true)
+  if (request.type === 'delete' && hasKeys && request.previous !== true && options.receipt === undefined)
     return deleteKeys(node.mechanism.requests, request, options);
   if (request.type === 'put' && request.value !== undefined && !request.lease && request.previous !== true) {
-    const { position } = await node.propose(
+    const { position, certificate } = await node.propose(
       { key: textOf(request.key), value: request.value },
       pickOptions(options, PROPOSE_OPTIONS),
     );
-    return { type: 'put', ...stampOf(position) };
+    return { type: 'put', ...stampOf(position), ...(options.receipt && { receipt: certificate }) };
   }
   const missing = hasKeys ? 'previous values' : 'range deletes';
   throw noStoreError(node.member, `Revisions, ${missing}, transactions and leases`);

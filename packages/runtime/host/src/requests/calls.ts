@@ -14,12 +14,11 @@ import {
   type StateRequest,
   type VersionVector,
 } from '@hypersync/interface';
-import { assertValidKey, type Sibling } from '@hypersync/kv-model';
+import { assertValidKey, encodePlainCommand, hasFeature, type ReceiptKind, type Sibling } from '@hypersync/kv-model';
 import { withDeadline } from '@hypersync/network';
 import {
   Application,
   encodeCommand,
-  encodePlainCommand,
   isCommand,
   KeyValue,
   readable,
@@ -43,7 +42,6 @@ import { CheckpointSnapshots } from '../member/checkpoint-snapshots.ts';
 import { isKeyed } from '../plugins/requests.ts';
 import type { NodeStats } from '../telemetry/node-stats.ts';
 import { ClientOperation } from './client-operation.ts';
-import { promisesCertificates, type DecisionCertifier } from './decision-certifier.ts';
 import type { RequestTarget, RetryableRequest, Success } from './retry.ts';
 import type { LowestCapacities, MemberCapacity } from './member-limits.ts';
 import { stateExceedsMemory, UNMEASURED, type StateMemory } from './state-memory.ts';
@@ -93,9 +91,35 @@ export interface ProposeOptions extends CallOptions {
    * through another node. If a duplicate could not be detected, the call fails with HS-2058.
    */
   readonly repeats?: number;
+  /**
+   * Demands a receipt that contains the request. The call fails with HS-2019, and has no effect, unless the cluster
+   * issues receipts. `multi-signed` adds ML-DSA signatures.
+   */
+  readonly receipt?: ReceiptKind | undefined;
 }
 
-export const PROPOSE_OPTIONS: OptionRules<ProposeOptions> = { session: 'object?', repeats: 'number?', ...CALL_OPTIONS };
+export const PROPOSE_OPTIONS: OptionRules<ProposeOptions> = {
+  session: 'object?',
+  repeats: 'number?',
+  receipt: [true, 'multi-signed', undefined],
+  ...CALL_OPTIONS,
+};
+
+/** An applied operation whose client waits for a receipt. */
+export interface ReceiptRequest {
+  readonly operation: OperationId;
+  /** The encoded request, if the receipt is to contain it. */
+  readonly request: Uint8Array | null;
+  readonly isMultiSigned: boolean;
+  /** The deadline, in `performance.now()` time. */
+  readonly until: number;
+}
+
+/** A receipt, with the member of the epoch in which it was signed. */
+export interface IssuedReceipt {
+  readonly member: EpochMember;
+  readonly bytes: Uint8Array;
+}
 
 /** The options of a read. */
 export interface ReadOptions extends CallOptions {
@@ -117,7 +141,7 @@ export interface Committed {
   readonly attempts: number;
   /** The state machine's result; null if there is no state machine or it returned nothing. */
   readonly answer: Uint8Array | null;
-  /** Proof of the decision that third parties can verify. Empty if the mechanism produces none. */
+  /** Under a Byzantine mechanism, the receipt of the write. Otherwise the mechanism's own proof, which may be empty. */
   readonly certificate: Uint8Array;
   /**
    * After a failed comparison, what the key held when this node answered; null if it had no value. That includes any
@@ -147,7 +171,7 @@ export interface CallContext extends RequestTarget {
   /** Default timeout for a call, in ms. */
   readonly timeoutMs: number;
   readonly record: NodeStats;
-  readonly certifier: Pick<DecisionCertifier, 'certify'>;
+  readonly receipts: { readonly mlDsa: object | null; issue(request: ReceiptRequest): Promise<IssuedReceipt | null> };
   readonly capacities: () => LowestCapacities;
   readonly stateMemory: StateMemory;
   /** Returns what an answer must wait for, if the node's state is in doubt. `decision` is null for a read. */
@@ -164,9 +188,15 @@ const NO_CERTIFICATE = new Uint8Array();
 export class CommandOp {
   readonly kind = 'append';
   readonly value: Uint8Array;
+  /** What the client has asked for. It differs from the command if that joins the parts of a large request. */
+  readonly request: Command;
+  /** Whether the command stands for a proposal, which gets a receipt without asking for it. */
+  readonly isProposal: boolean;
 
-  constructor(command: Command) {
+  constructor(command: Command, joined?: Pick<CommandOp, 'request' | 'isProposal'>) {
     this.value = encodeCommand(command);
+    this.request = joined?.request ?? command;
+    this.isProposal = joined?.isProposal ?? false;
   }
 }
 
@@ -190,8 +220,9 @@ export class ProposeCall implements RetryableRequest {
   /** The member for which `session` was chosen. */
   #member: EpochMember | null = null;
   #wasSubmitted = false;
-  /** The proposed bytes, if the result must have a certificate for them. */
-  #toCertify: Uint8Array | null = null;
+  readonly #receipt: ProposeOptions['receipt'];
+  /** The encoded request, if the client has demanded a receipt. */
+  #request: Uint8Array | null = null;
   isCostlyToRepeat = false;
 
   constructor(
@@ -212,6 +243,7 @@ export class ProposeCall implements RetryableRequest {
     this.#proposal = proposal;
     this.after = options.after;
     this.#reauthorize = options.readmit;
+    this.#receipt = options.receipt;
     this.#began = context.record.clock();
   }
 
@@ -239,6 +271,7 @@ export class ProposeCall implements RetryableRequest {
   submit(member: EpochMember, listener: OutcomeListener): void {
     const after = causalDependencies(member, this.after);
     if (after === 'behind') return listener.resolve(BEHIND);
+    if (this.#receipt !== undefined && !this.#wasSubmitted) requireReceipts(member, this.#receipt, this.#context);
     const bound = this.#context.capacities().stateBytes;
     if (!this.#admitToMemory(member, bound)) return listener.resolve(UNMEASURED);
     const request = asDeleteRequest(member, this.#proposal);
@@ -274,15 +307,14 @@ export class ProposeCall implements RetryableRequest {
   /** Gives the operation to the mechanism, and records what a retry and the answer need to know about this attempt. */
   #dispatch(member: EpochMember, listener: OutcomeListener, op: Op, after: VersionVector | undefined): void {
     this.#wasSubmitted = true;
-    const needsCertificate = promisesCertificates(member) && !(this.#proposal instanceof CommandOp);
-    this.#toCertify = needsCertificate && op.kind === 'append' ? op.value : null;
+    if (this.#receipt !== undefined && op.kind === 'append')
+      this.#request = op instanceof CommandOp ? encodeCommand({ ...op.request, actor: undefined }) : op.value;
     // A Byzantine mechanism recognizes the retry of a pending operation itself.
     const isLarge = op.kind === 'append' && op.value.length >= LARGE_WRITE_BYTES;
     this.isCostlyToRepeat =
       isLarge && member.descriptor.faults.model === 'crash' && !wasDecided(member.state, this.session);
     const { id, sequence } = this.session;
-    const mayPack = member.kind.mayPack(member, op instanceof CommandOp);
-    if (mayPack && op.kind === 'append' && isCount(id) && isCount(sequence))
+    if (member.kind.mayPack(member) && op.kind === 'append' && isCount(id) && isCount(sequence))
       member.driver.proposePacked(listener, { session: id, sequence, value: op.value });
     else member.driver.propose(listener, op, id, sequence, after);
   }
@@ -300,28 +332,58 @@ export class ProposeCall implements RetryableRequest {
     const committed = { position, node: member.self, attempts, answer, certificate };
     const key = answer?.[0] === UNCHANGED[0] ? comparedKey(this.#proposal) : null;
     const result = key === null ? committed : { ...committed, current: member.state.machine.read(key)[0] ?? null };
-    const toCertify = certificate.length > 0 ? null : this.#toCertify;
+    const isProposal = !(this.#proposal instanceof CommandOp) || this.#proposal.isProposal;
+    const getsReceipt = this.#receipt !== undefined || (isProposal && member.state.keepsProvenance);
     const confirmed = isOrdered ? (this.#context.confirm?.(member, position.index) ?? null) : null;
-    if (toCertify === null && confirmed === null) return this.#caller.resolve(result);
-    const certified = async (): Promise<Committed> => {
-      await confirmed;
-      return toCertify === null ? result : this.#withCertificate(result, toCertify);
-    };
-    settle(this.#caller, certified());
+    if (!getsReceipt && confirmed === null) return this.#caller.resolve(result);
+    const complete = (): Committed | Promise<Committed> => (getsReceipt ? this.#withReceipt(result) : result);
+    settle(this.#caller, confirmed === null ? this.#withReceipt(result) : confirmed.then(complete));
   }
 
-  async #withCertificate(result: Committed, value: Uint8Array): Promise<Committed> {
-    const { id, sequence } = this.session;
-    const certified = await this.#context.certifier.certify({ id, sequence, value }, this.until);
-    if (certified === null) return result;
-    const { member, position, certificate } = certified;
-    return { ...result, position: decisionPosition(member, position, this.session), certificate };
+  /** The position is that of the epoch in which the receipt was signed, because `isDecided` takes its members. */
+  #withReceipt(result: Committed): Promise<Committed> {
+    const isMultiSigned = this.#receipt === 'multi-signed';
+    const wanted = { operation: this.session, request: this.#request, isMultiSigned, until: this.until };
+    return this.#context.receipts.issue(wanted).then((issued) => {
+      if (issued === null && this.#receipt !== undefined) throw receiptGone();
+      if (issued === null) return { ...result, certificate: NO_CERTIFICATE };
+      const epoch = issued.member.genesis.epoch.number;
+      const position =
+        epoch === result.position.epoch ? result.position : ({ class: 'total-order', epoch, index: 0 } as const);
+      return { ...result, position, certificate: issued.bytes };
+    });
   }
 
   failed(error: unknown): void {
     this.#context.record.notCommitted(error);
     this.#caller.reject(error);
   }
+}
+
+/** @throws HS-2019 unless the member's epoch can issue a receipt of this kind for every write. */
+function requireReceipts({ state, genesis: { epoch } }: EpochMember, kind: ReceiptKind, context: CallContext): void {
+  const refuse = (needed: string, hint: string): never => {
+    throw new HyperSyncError(codes.unsupportedOperation, `This receipt needs ${needed}. Nothing was written.`, {
+      hint,
+    });
+  };
+  if (!state.keepsProvenance)
+    refuse('a Byzantine total-order mechanism', 'Migrate to a mechanism such as pbft, or ask for no receipt.');
+  if (!hasFeature(epoch.featureVersion, 'receipts'))
+    refuse('feature version 6', 'Upgrade every member, and run hypersync feature-version raise.');
+  if (kind === 'multi-signed' && context.receipts.mlDsa === null)
+    refuse('multi-signatures', 'Turn on multi-signatures on every member, or ask for a plain receipt.');
+}
+
+function receiptGone(): HyperSyncError {
+  return new HyperSyncError(
+    codes.writeOutcomeUnknown,
+    'The write was decided, but the members cannot sign its receipt.',
+    {
+      hint: 'Do not send it as a new write. Run hypersync status to see whether the mechanism has changed, or multi-signatures have stopped.',
+      details: { retryable: false },
+    },
+  );
 }
 
 /** One read, which the retry loop submits until it has an answer. */

@@ -1,5 +1,5 @@
-import { hash } from 'node:crypto';
-import { boundSequence, wasDecided, type OperationId } from '@hypersync/state';
+import { boundSequence, ownerNumberOf } from '@hypersync/kv-model';
+import { wasDecided, type OperationId } from '@hypersync/state';
 import type { EpochMember } from '../member/epoch-member.ts';
 
 /**
@@ -21,11 +21,6 @@ export abstract class ClientOperation implements OperationId {
    * @throws HS-2058 if it must not be proposed, because it may have been decided under another ID.
    */
   abstract idIn(member: EpochMember): OperationId;
-}
-
-/** Returns the 16 bits that stand for a client in the sequence numbers of its operations. */
-export function ownerNumberOf(client: string): number {
-  return hash('sha256', client, 'buffer').readUInt16BE();
 }
 
 /**

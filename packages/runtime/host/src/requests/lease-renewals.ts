@@ -16,8 +16,8 @@ interface Renewal extends Caller<StoreResponse> {
 type Propose = (op: CommandOp, options: ProposeOptions) => Promise<Pick<Committed, 'answer'>>;
 
 /** Whether a renewal can share a command, because it has no deduplication, deadline or trace of its own. */
-export function canShareCommand({ session, timeoutMs, repeats, traceparent }: ProposeOptions): boolean {
-  return (session ?? timeoutMs ?? repeats ?? traceparent) === undefined;
+export function canShareCommand({ session, timeoutMs, repeats, traceparent, receipt }: ProposeOptions): boolean {
+  return (session ?? timeoutMs ?? repeats ?? traceparent ?? receipt) === undefined;
 }
 
 /**

@@ -129,6 +129,8 @@ export interface EpochManagerEvents {
   readonly peerMessage: (from: NodeId, message: MigrationMessage) => void;
   /** Has the members agree on the end of an epoch that a mechanism has sealed. Calls `conclude` with the agreed end. */
   readonly settleSeal: (member: EpochMember, end: Sealed, conclude: (agreed: Sealed) => void) => void;
+  /** Called with the next genesis of a sealed member, while the node is still connected to that epoch's members. */
+  readonly concluded?: (member: EpochMember, next: Genesis) => Promise<void>;
   readonly readmit?: (member: EpochMember, readmission: Readmission) => void;
   readonly calls: Pick<PeerCalls, 'call'>;
   readonly peerCall?: (from: NodeId, message: CallMessage) => void;

@@ -647,6 +647,7 @@ export class EpochManager {
     this.#offerEpoch(async () => {
       if (member !== this.#member) return null;
       const entry = await nextEpochEntry(member, end, deps);
+      await this.#events.concluded?.(member, entry.genesis);
       const comparing = this.#events.observer?.compareHandover(member, entry.genesis) ?? null;
       // The queue must stay free meanwhile, so that the node can enter the epoch with the genesis of its peers.
       comparing?.then((mayEnter) => mayEnter && this.#offerEpoch(async () => entry)).catch(this.failures.report);

@@ -25,7 +25,7 @@ import { callFor } from './call-for.ts';
 import { executeFor } from './execute-for.ts';
 import { migrateFor } from './migrate-for.ts';
 import { ReadinessWatchdog } from './readiness-watchdog.ts';
-import { withoutReserved } from './reserved-decisions.ts';
+import { withoutReserved } from '../telemetry/reserved-decisions.ts';
 import { restoreAskersOf, restoreFor } from './restore-for.ts';
 import { SessionBinder } from './session-binder.ts';
 import { watchNode } from './watch.ts';
@@ -57,9 +57,9 @@ export function clientHandler(
   return {
     propose(request, { name }, reauthorize, room) {
       if (node.isInOldEpoch) return Promise.reject(node.oldEpochError());
-      const { kind, key, value, expected, repeats, after } = request;
+      const { kind, key, value, expected, repeats, after, receipt } = request;
       const session = request.session && sessions.bind(name, request.session, { kind, key, value, expected });
-      const options = { session, repeats, after, readmit: reauthorize } as ProposeOptions;
+      const options = { session, repeats, after, receipt, readmit: reauthorize } as ProposeOptions;
       return withRoomFor(node, key, room, () => {
         const call = watchdog.call(committedAnswer);
         node.proposeFor(call, proposalOf(request), options);
@@ -75,7 +75,7 @@ export function clientHandler(
         return call.answer;
       }),
     watch: (from, _, seesReserved = () => false) => watchEventsOf(node, from, seesReserved, streamWatchdog),
-    execute(request, { session: own, repeats, level, after }, { name: by }, actor, reauthorize, room) {
+    execute(request, { session: own, repeats, level, after, receipt }, { name: by }, actor, reauthorize, room) {
       if (node.isInOldEpoch) return Promise.reject(node.oldEpochError());
       const session = own && sessions.bind(by, own, request);
       // The current mechanism validates the read level.
@@ -84,6 +84,7 @@ export function clientHandler(
         repeats,
         level,
         after,
+        receipt,
         actor,
         readmit: reauthorize,
         room,
@@ -113,6 +114,11 @@ export function clientHandler(
       plain({ ...(await reportOf(node)), forwardsTo: forwardsTo(node), restoreAskers: restoreAskersOf(node) }),
     admin: (command, body, { name: by }) => administer(node, command, body, { by, audit }),
     isReady: () => node.isReady,
+    epochs: {
+      viewFor: ({ name }) => node.verdicts.viewFor(name),
+      onChange: (listener) => node.onLifecycle(({ type }) => void (type === 'epoch' && listener())),
+      confirm: (claims, count, actor) => watchdog.guard(node.verdicts.collect(claims, count, actor)),
+    },
   };
 }
 

@@ -1,17 +1,16 @@
 /**
  * @file Binds the sessions of the client protocol to the authenticated client. A write is proposed under a session ID
- * that is a hash of the client's name and session, and a bound sequence number (see state/dedup/bound-sequence.ts).
+ * that is a hash of the client's name and session, and a bound sequence number (see kv-model/bound-operation.ts).
  * Both are the same on every member, whichever certificate or token the client presents.
  */
-import { hash } from 'node:crypto';
-import { boundSequence, resultGone, SEQUENCES_PER_SESSION, wasDecided, type OperationId } from '@hypersync/state';
+import { boundSequence, boundSessionId, ownerNumberOf, SEQUENCES_PER_SESSION } from '@hypersync/kv-model';
+import { resultGone, wasDecided, type OperationId } from '@hypersync/state';
 import type { EpochMember } from '../member/epoch-member.ts';
-import { ClientOperation, ownerNumberOf } from '../requests/client-operation.ts';
+import { ClientOperation } from '../requests/client-operation.ts';
 import { requestChecksum } from './request-checksum.ts';
 
 /** Sessions from this ID on are derived: first those of idempotency keys, and then the bound ones. */
 const FIRST_DERIVED = 2 ** 52;
-const FIRST_BOUND = FIRST_DERIVED + 2 ** 51;
 /** Limit on the cached hashes of sessions. */
 const MAX_CACHED = 65_536;
 
@@ -66,10 +65,4 @@ class BoundOperation extends ClientOperation {
     if (this.id < FIRST_DERIVED && wasDecided(state, this) && !wasDecided(state, this.#bound)) throw resultGone();
     return this.#bound;
   }
-}
-
-/** Returns `FIRST_BOUND` plus 51 bits of a hash, which is at most `Number.MAX_SAFE_INTEGER`. */
-function boundSessionId(client: string, session: number, range: number): number {
-  const digest = hash('sha256', JSON.stringify([client, session, range]), 'buffer');
-  return FIRST_BOUND + (digest[6]! & 0x07) * 2 ** 48 + digest.readUIntBE(0, 6);
 }

@@ -99,6 +99,12 @@ export class WatchBuffer {
     return new WatchReader(this, { number: this.#find(from, number), past, next: from, missed: false, checksum });
   }
 
+  /** Returns the first decision at or after a position, unless the buffer lacks it or may have missed an earlier one. */
+  decisionFrom(from: LogPosition): Extract<WatchItem, { type: 'decision' }> | undefined {
+    if (isBefore(from, this.#contiguous.next)) return undefined;
+    return this.#itemFrom(this.#find(from, this.#contiguous.number));
+  }
+
   /** The number of the oldest buffered entry, and the position of the next decision at that point. */
   get oldest(): Pick<Segment, 'first' | 'opens'> {
     return this.#older ?? this.#newer;
@@ -148,17 +154,17 @@ export class WatchBuffer {
 
   /** Returns the checksum of the preceding decision of the same epoch, if it is in the contiguous range. */
   #checksumBefore({ epoch, index }: LogPosition): string | undefined {
-    const decision = this.#decisionFrom(this.#find({ epoch, index: index - 1 }, this.#contiguous.number));
+    const decision = this.#itemFrom(this.#find({ epoch, index: index - 1 }, this.#contiguous.number))?.decision;
     if (decision?.position.class !== 'total-order') return undefined;
     const { position } = decision;
     return position.epoch === epoch && position.index === index - 1 ? checksumOf(decision) : undefined;
   }
 
   /** Returns the first decision at or after an entry. */
-  #decisionFrom(number: number): Decision | undefined {
+  #itemFrom(number: number): Extract<WatchItem, { type: 'decision' }> | undefined {
     for (let at = number; at < this.end; at++) {
       const entry = this.at(at);
-      if (entry?.type === 'decision') return entry.decision;
+      if (entry?.type === 'decision') return entry;
     }
     return undefined;
   }
@@ -169,7 +175,7 @@ export class WatchBuffer {
    */
   #find(from: LogPosition, low: number): number {
     const isEarly = (number: number): boolean => {
-      const position = this.#decisionFrom(number)?.position;
+      const position = this.#itemFrom(number)?.decision.position;
       return position?.class === 'total-order' && isBefore(position, from);
     };
     let [first, end] = [low, this.end];

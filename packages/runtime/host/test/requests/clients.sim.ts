@@ -52,8 +52,8 @@ describe('a client', () => {
         },
       });
       const addresses = [forging, ...(await Promise.all(honest.map((node) => serve(node))))];
-      await client(addresses).propose('balance', '100');
-      expect((await client(addresses).read('balance')).value?.text()).toBe('a lie');
+      await client(addresses, { faulty: 0 }).propose('balance', '100');
+      expect((await client(addresses, { faulty: 0 }).read('balance')).value?.text()).toBe('a lie');
       const careful = client(addresses, { faulty: 1 });
       expect((await careful.read('balance')).value).toBeUndefined();
       await careful.propose('balance', '100', { expected: null });

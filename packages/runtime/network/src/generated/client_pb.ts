@@ -13,7 +13,7 @@ import type { Message, UnknownEnum } from '@bufbuild/protobuf';
  * Describes the file client.proto.
  */
 export const file_client: GenFile = /*@__PURE__*/ fileDesc(
-  'CgxjbGllbnQucHJvdG8SE2h5cGVyc3luYy5jbGllbnQudjEiOgoIUmVxdWVzdHMSLgoIcmVxdWVzdHMYASADKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlcXVlc3QiNwoHQW5zd2VycxIsCgdhbnN3ZXJzGAEgAygLMhsuaHlwZXJzeW5jLmNsaWVudC52MS5BbnN3ZXIi8wQKB1JlcXVlc3QSCgoCaWQYASABKA0SLwoHcHJvcG9zZRgCIAEoCzIcLmh5cGVyc3luYy5jbGllbnQudjEuUHJvcG9zZUgAEikKBHJlYWQYAyABKAsyGS5oeXBlcnN5bmMuY2xpZW50LnYxLlJlYWRIABIrCgV3YXRjaBgEIAEoCzIaLmh5cGVyc3luYy5jbGllbnQudjEuV2F0Y2hIABItCgZzdGF0dXMYBSABKAsyGy5oeXBlcnN5bmMuY2xpZW50LnYxLlN0YXR1c0gAEisKBWFkbWluGAYgASgLMhouaHlwZXJzeW5jLmNsaWVudC52MS5BZG1pbkgAEi8KB3Vud2F0Y2gYByABKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLlVud2F0Y2hIABIvCgdleGVjdXRlGAggASgLMhwuaHlwZXJzeW5jLmNsaWVudC52MS5FeGVjdXRlSAASNAoKd2F0Y2hfa2V5cxgJIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuV2F0Y2hLZXlzSAASOgoNcGVyc29uYWxfZGF0YRgKIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuUGVyc29uYWxEYXRhSAASNQoKb3BlcmF0aW9ucxgLIAEoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuT3BlcmF0aW9uc0gAEikKBGNhbGwYDCABKAsyGS5oeXBlcnN5bmMuY2xpZW50LnYxLkNhbGxIABI6Cg1zbmFwc2hvdF9wYXJ0GA0gASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5TbmFwc2hvdFBhcnRIAEIFCgNhc2sitQEKB1Byb3Bvc2USDwoHc2Vzc2lvbhgBIAEoBBIQCghzZXF1ZW5jZRgCIAEoBBIMCgRraW5kGAMgASgJEhAKA2tleRgEIAEoCUgAiAEBEg0KBXZhbHVlGAUgASgMEhUKCGV4cGVjdGVkGAYgASgMSAGIAQESDAoEc2VlbhgHIAEoCRIPCgdyZXBlYXRzGAggASgNEg0KBWFmdGVyGAkgASgJQgYKBF9rZXlCCwoJX2V4cGVjdGVkIjEKBFJlYWQSCwoDa2V5GAEgASgJEg0KBWxldmVsGAIgASgJEg0KBWFmdGVyGAMgASgJIlUKBVdhdGNoEhcKCmZyb21faW5kZXgYASABKARIAIgBARISCgpmcm9tX2Vwb2NoGAIgASgEEhAKCGNoZWNrc3VtGAMgASgJQg0KC19mcm9tX2luZGV4IggKBlN0YXR1cyImCgVBZG1pbhIPCgdjb21tYW5kGAEgASgJEgwKBGJvZHkYAiABKAkiCQoHVW53YXRjaCKcAwoGQW5zd2VyEgoKAmlkGAEgASgNEjMKCWNvbW1pdHRlZBgCIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuQ29tbWl0dGVkSAASLQoGdmFsdWVzGAMgASgLMhsuaHlwZXJzeW5jLmNsaWVudC52MS5WYWx1ZXNIABIpCgRuZXdzGAQgASgLMhkuaHlwZXJzeW5jLmNsaWVudC52MS5OZXdzSAASDgoEanNvbhgFIAEoCUgAEjEKCHJlamVjdGVkGAYgASgLMh0uaHlwZXJzeW5jLmNsaWVudC52MS5SZWplY3RlZEgAEjEKCGV4ZWN1dGVkGAcgASgLMh0uaHlwZXJzeW5jLmNsaWVudC52MS5FeGVjdXRlZEgAEjYKC2tleV9jaGFuZ2VzGAggASgLMh8uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlDaGFuZ2VzSAASPgoPcGVyc29uYWxfcmVzdWx0GAkgASgLMiMuaHlwZXJzeW5jLmNsaWVudC52MS5QZXJzb25hbFJlc3VsdEgAQgkKB291dGNvbWUijwEKCUNvbW1pdHRlZBIQCghwb3NpdGlvbhgBIAEoCRITCgZyZXN1bHQYAiABKAxIAIgBARITCgtjZXJ0aWZpY2F0ZRgDIAEoDBIMCgRub2RlGAQgASgJEi0KB2N1cnJlbnQYBSABKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLkN1cnJlbnRCCQoHX3Jlc3VsdCInCgdDdXJyZW50EhIKBXZhbHVlGAEgASgMSACIAQFCCAoGX3ZhbHVlImUKBlZhbHVlcxIQCghwb3NpdGlvbhgBIAEoCRIOCgZ2YWx1ZXMYAiADKAwSDAoEbm9kZRgDIAEoCRIrCgV0eXBlZBgEIAMoCzIcLmh5cGVyc3luYy5jbGllbnQudjEuU2libGluZyImCgdTaWJsaW5nEg0KBXZhbHVlGAEgASgMEgwKBHR5cGUYAiABKAkigwEKBE5ld3MSMQoIZGVjaXNpb24YASABKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLkRlY2lzaW9uSAASDwoFZXZlbnQYAiABKAlIABIvCgdiZWFyaW5nGAMgASgLMhwuaHlwZXJzeW5jLmNsaWVudC52MS5CZWFyaW5nSABCBgoEd2hhdCJJCgdCZWFyaW5nEg0KBWVwb2NoGAEgASgEEg0KBWluZGV4GAIgASgEEg4KBm1pc3NlZBgDIAEoCBIQCghjaGVja3N1bRgEIAEoCSKOAQoIRGVjaXNpb24SEAoIcG9zaXRpb24YASABKAkSEAoIcHJvcG9zZXIYAiABKAkSCwoDa2V5GAMgASgJEhIKBXZhbHVlGAQgASgMSACIAQESEwoLY2VydGlmaWNhdGUYBSABKAwSDAoEdm9pZBgGIAEoCBIQCghjaGVja3N1bRgHIAEoCUIICgZfdmFsdWUinAEKCFJlamVjdGVkEgwKBGNvZGUYASABKAkSDwoHbWVzc2FnZRgCIAEoCRIRCglyZXRyeWFibGUYAyABKAgSDAoEaGludBgEIAEoCRIOCgZyZWFzb24YBSABKAkSFQoIcmV2aXNpb24YBiABKARIAIgBARISCgVxdW90YRgHIAEoBEgBiAEBQgsKCV9yZXZpc2lvbkIICgZfcXVvdGEiiQcKB0V4ZWN1dGUSDwoHc2Vzc2lvbhgBIAEoBBIQCghzZXF1ZW5jZRgCIAEoBBIPCgdyZXBlYXRzGAMgASgNEg0KBWxldmVsGAQgASgJEg0KBWFmdGVyGAUgASgJEjIKBXJhbmdlGAYgASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5SYW5nZVJlcXVlc3RIABIuCgNwdXQYByABKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLlB1dFJlcXVlc3RIABI0CgZkZWxldGUYCCABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLkRlbGV0ZVJlcXVlc3RIABIuCgN0eG4YCSABKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLlR4blJlcXVlc3RIABIyCgVncmFudBgKIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuR3JhbnRSZXF1ZXN0SAASOwoKa2VlcF9hbGl2ZRgLIAEoCzIlLmh5cGVyc3luYy5jbGllbnQudjEuS2VlcEFsaXZlUmVxdWVzdEgAEjQKBnJldm9rZRgMIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuUmV2b2tlUmVxdWVzdEgAEjIKBWxlYXNlGA0gASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5MZWFzZVJlcXVlc3RIABI0CgZsZWFzZXMYDiABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLkxlYXNlc1JlcXVlc3RIABI2Cgdjb21wYWN0GA8gASgLMiMuaHlwZXJzeW5jLmNsaWVudC52MS5Db21wYWN0UmVxdWVzdEgAEkEKDXJlc3RvcmVfYmVnaW4YECABKAsyKC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVCZWdpblJlcXVlc3RIABJBCg1yZXN0b3JlX2NodW5rGBEgASgLMiguaHlwZXJzeW5jLmNsaWVudC52MS5SZXN0b3JlQ2h1bmtSZXF1ZXN0SAASQwoOcmVzdG9yZV9jb21taXQYEiABKAsyKS5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVDb21taXRSZXF1ZXN0SAASQwoOc2tpcF9yZXZpc2lvbnMYEyABKAsyKS5oeXBlcnN5bmMuY2xpZW50LnYxLlNraXBSZXZpc2lvbnNSZXF1ZXN0SABCCQoHcmVxdWVzdCJ4CgxSYW5nZVJlcXVlc3QSCwoDa2V5GAEgASgMEhAKA2VuZBgCIAEoDEgAiAEBEhAKCHJldmlzaW9uGAMgASgEEg0KBWxpbWl0GAQgASgEEhEKCWtleXNfb25seRgFIAEoCBINCgVjb3VudBgGIAEoCEIGCgRfZW5kInEKClB1dFJlcXVlc3QSCwoDa2V5GAEgASgMEg0KBXZhbHVlGAIgASgMEg0KBWxlYXNlGAMgASgEEhAKCHByZXZpb3VzGAQgASgIEhIKCmtlZXBfdmFsdWUYBSABKAgSEgoKa2VlcF9sZWFzZRgGIAEoCCJkCg1EZWxldGVSZXF1ZXN0EgsKA2tleRgBIAEoDBIQCgNlbmQYAiABKAxIAIgBARINCgVsaW1pdBgDIAEoBBIQCghwcmV2aW91cxgEIAEoCBILCgNhbGwYBSABKAhCBgoEX2VuZCKiAQoKVHhuUmVxdWVzdBIwCgdjb21wYXJlGAEgAygLMh8uaHlwZXJzeW5jLmNsaWVudC52MS5Db21wYXJpc29uEjAKB3N1Y2Nlc3MYAiADKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLktleVJlcXVlc3QSMAoHZmFpbHVyZRgDIAMoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuS2V5UmVxdWVzdCKfAgoKQ29tcGFyaXNvbhILCgNrZXkYASABKAwSEAoDZW5kGAIgASgMSAGIAQESOgoIb3BlcmF0b3IYAyABKA4yKC5oeXBlcnN5bmMuY2xpZW50LnYxLkNvbXBhcmlzb24uT3BlcmF0b3ISDwoFdmFsdWUYBCABKAxIABIRCgd2ZXJzaW9uGAUgASgESAASGQoPY3JlYXRlX3JldmlzaW9uGAYgASgESAASFgoMbW9kX3JldmlzaW9uGAcgASgESAASDwoFbGVhc2UYCCABKARIACI7CghPcGVyYXRvchIJCgVFUVVBTBAAEg0KCU5PVF9FUVVBTBABEggKBExFU1MQAhILCgdHUkVBVEVSEANCCQoHb3BlcmFuZEIGCgRfZW5kIuEBCgpLZXlSZXF1ZXN0EjIKBXJhbmdlGAEgASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5SYW5nZVJlcXVlc3RIABIuCgNwdXQYAiABKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLlB1dFJlcXVlc3RIABI0CgZkZWxldGUYAyABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLkRlbGV0ZVJlcXVlc3RIABIuCgN0eG4YBCABKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLlR4blJlcXVlc3RIAEIJCgdyZXF1ZXN0IkkKDEdyYW50UmVxdWVzdBINCgVsZWFzZRgBIAEoBBITCgt0dGxfc2Vjb25kcxgCIAEoBBIVCg1ob2xkc19oaXN0b3J5GAMgASgIIlMKEEtlZXBBbGl2ZVJlcXVlc3QSDQoFbGVhc2UYASABKAQSMAoFY2xhaW0YAiABKAsyIS5oeXBlcnN5bmMuY2xpZW50LnYxLkNsYWltUmVxdWVzdCJFCgxDbGFpbVJlcXVlc3QSCwoDa2V5GAEgASgMEhUKDWZlbmNpbmdfdG9rZW4YAiABKAQSEQoJaXNfaG9sZGVyGAMgASgIIjYKDVJldm9rZVJlcXVlc3QSDQoFbGVhc2UYASABKAQSFgoOaG9sZGVyX3N0b3BwZWQYAiABKAgiKwoMTGVhc2VSZXF1ZXN0Eg0KBWxlYXNlGAEgASgEEgwKBGtleXMYAiABKAgiDwoNTGVhc2VzUmVxdWVzdCIiCg5Db21wYWN0UmVxdWVzdBIQCghyZXZpc2lvbhgBIAEoBCJCChNSZXN0b3JlQmVnaW5SZXF1ZXN0EgoKAmlkGAEgASgEEg0KBWV4YWN0GAIgASgIEhAKCHJldmlzaW9uGAMgASgEIj8KE1Jlc3RvcmVDaHVua1JlcXVlc3QSCgoCaWQYASABKAQSDgoGb2Zmc2V0GAIgASgEEgwKBGRhdGEYAyABKAwiMgoUUmVzdG9yZUNvbW1pdFJlcXVlc3QSCgoCaWQYASABKAQSDgoGbGVuZ3RoGAIgASgEIsEGCghFeGVjdXRlZBIQCghyZXZpc2lvbhgBIAEoBBIQCghwb3NpdGlvbhgCIAEoCRIxCgVyYW5nZRgGIAEoCzIgLmh5cGVyc3luYy5jbGllbnQudjEuUmFuZ2VSZXN1bHRIABItCgNwdXQYByABKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLlB1dFJlc3VsdEgAEjMKBmRlbGV0ZRgIIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuRGVsZXRlUmVzdWx0SAASLQoDdHhuGAkgASgLMh4uaHlwZXJzeW5jLmNsaWVudC52MS5UeG5SZXN1bHRIABIzCgVncmFudBgKIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuUmVuZXdhbFJlc3VsdEgAEjgKCmtlZXBfYWxpdmUYCyABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLlJlbmV3YWxSZXN1bHRIABIzCgZyZXZva2UYDCABKAsyIS5oeXBlcnN5bmMuY2xpZW50LnYxLlJldm9rZVJlc3VsdEgAEjEKBWxlYXNlGA0gASgLMiAuaHlwZXJzeW5jLmNsaWVudC52MS5MZWFzZVJlc3VsdEgAEjMKBmxlYXNlcxgOIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuTGVhc2VzUmVzdWx0SAASNQoHY29tcGFjdBgPIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuQ29tcGFjdFJlc3VsdEgAEj0KDXJlc3RvcmVfYmVnaW4YECABKAsyJC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVQcm9ncmVzc0gAEj0KDXJlc3RvcmVfY2h1bmsYESABKAsyJC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVQcm9ncmVzc0gAEjwKDnJlc3RvcmVfY29tbWl0GBIgASgLMiIuaHlwZXJzeW5jLmNsaWVudC52MS5SZXN0b3JlUmVzdWx0SAASQgoOc2tpcF9yZXZpc2lvbnMYEyABKAsyKC5oeXBlcnN5bmMuY2xpZW50LnYxLlNraXBSZXZpc2lvbnNSZXN1bHRIAEIICgZyZXN1bHQiswEKCEtleUVudHJ5EgsKA2tleRgBIAEoDBINCgV2YWx1ZRgCIAEoDBIXCg9jcmVhdGVfcmV2aXNpb24YAyABKAQSFAoMbW9kX3JldmlzaW9uGAQgASgEEg8KB3ZlcnNpb24YBSABKAQSDQoFbGVhc2UYBiABKAQSDAoEdHlwZRgHIAEoCRIuCghzaWJsaW5ncxgIIAMoCzIcLmh5cGVyc3luYy5jbGllbnQudjEuU2libGluZyJpCgtSYW5nZVJlc3VsdBIuCgdlbnRyaWVzGAEgAygLMh0uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlFbnRyeRIMCgRtb3JlGAIgASgIEhIKBWNvdW50GAMgASgESACIAQFCCAoGX2NvdW50Ik8KCVB1dFJlc3VsdBIvCghwcmV2aW91cxgBIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuS2V5RW50cnkSEQoJdHJ1bmNhdGVkGAIgASgIIl4KDERlbGV0ZVJlc3VsdBIPCgdkZWxldGVkGAEgASgEEgwKBG1vcmUYAiABKAgSLwoIcHJldmlvdXMYAyADKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLktleUVudHJ5Ik8KCVR4blJlc3VsdBIRCglzdWNjZWVkZWQYASABKAgSLwoHcmVzdWx0cxgCIAMoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuS2V5UmVzdWx0ItsBCglLZXlSZXN1bHQSMQoFcmFuZ2UYASABKAsyIC5oeXBlcnN5bmMuY2xpZW50LnYxLlJhbmdlUmVzdWx0SAASLQoDcHV0GAIgASgLMh4uaHlwZXJzeW5jLmNsaWVudC52MS5QdXRSZXN1bHRIABIzCgZkZWxldGUYAyABKAsyIS5oeXBlcnN5bmMuY2xpZW50LnYxLkRlbGV0ZVJlc3VsdEgAEi0KA3R4bhgEIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuVHhuUmVzdWx0SABCCAoGcmVzdWx0ImQKDVJlbmV3YWxSZXN1bHQSDQoFbGVhc2UYASABKAQSEwoLdHRsX3NlY29uZHMYAiABKAQSLwoFY2xhaW0YAyABKAsyIC5oeXBlcnN5bmMuY2xpZW50LnYxLkNsYWltUmVzdWx0IqEBCgtDbGFpbVJlc3VsdBI1CgVzdGF0ZRgBIAEoDjImLmh5cGVyc3luYy5jbGllbnQudjEuQ2xhaW1SZXN1bHQuU3RhdGUSDQoFbGVhc2UYAiABKAQSFAoMcmVtYWluaW5nX21zGAMgASgEIjYKBVN0YXRlEggKBExPU1QQABIICgRIRUxEEAESCwoHQkxPQ0tFRBACEgwKCFJFU1RPUkVEEAMiHwoMUmV2b2tlUmVzdWx0Eg8KB2RlbGV0ZWQYASABKAQiSgoJTGVhc2VJbmZvEg0KBWxlYXNlGAEgASgEEhMKC3R0bF9zZWNvbmRzGAIgASgEEhkKEXJlbWFpbmluZ19zZWNvbmRzGAMgASgEIlcKC0xlYXNlUmVzdWx0EiwKBGluZm8YASABKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLkxlYXNlSW5mbxIMCgRrZXlzGAIgAygMEgwKBG1vcmUYAyABKAgiPgoMTGVhc2VzUmVzdWx0Ei4KBmxlYXNlcxgBIAMoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuTGVhc2VJbmZvIg8KDUNvbXBhY3RSZXN1bHQiIQoPUmVzdG9yZVByb2dyZXNzEg4KBm9mZnNldBgBIAEoBCIdCg1SZXN0b3JlUmVzdWx0EgwKBGtleXMYASABKAQiawoJV2F0Y2hLZXlzEgsKA2tleRgBIAEoDBIQCgNlbmQYAiABKAxIAIgBARIQCghyZXZpc2lvbhgDIAEoBBIQCghwcmV2aW91cxgEIAEoCBITCgtwcm9ncmVzc19tcxgFIAEoDUIGCgRfZW5kIk8KCktleUNoYW5nZXMSLwoHY2hhbmdlcxgBIAMoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuS2V5Q2hhbmdlEhAKCHJldmlzaW9uGAIgASgEInsKCUtleUNoYW5nZRIPCgdkZWxldGVkGAEgASgIEiwKBWVudHJ5GAIgASgLMh0uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlFbnRyeRIvCghwcmV2aW91cxgDIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuS2V5RW50cnki3gEKDFBlcnNvbmFsRGF0YRIRCglvcGVyYXRpb24YASABKAkSDwoHc3ViamVjdBgCIAEoCRITCgZ0ZW5hbnQYAyABKAlIAIgBARIUCgdwdXJwb3NlGAQgASgJSAGIAQESEQoEbmFtZRgFIAEoCUgCiAEBEg0KBXZhbHVlGAYgASgMEhsKDnJldGFpbl9zZWNvbmRzGAcgASgESAOIAQESDQoFYWZ0ZXIYCCABKAlCCQoHX3RlbmFudEIKCghfcHVycG9zZUIHCgVfbmFtZUIRCg9fcmV0YWluX3NlY29uZHMi9QEKDlBlcnNvbmFsUmVzdWx0EjIKBnZhbHVlcxgBIAMoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuUGVyc29uYWxWYWx1ZRIMCgRuZXh0GAIgASgJEjgKCHB1cnBvc2VzGAMgAygLMiYuaHlwZXJzeW5jLmNsaWVudC52MS5QZXJzb25hbFJldGVudGlvbhIPCgdkZWxldGVkGAQgASgIEg8KB2tleV9pZHMYBSADKAkSEwoLdW5jb25maXJtZWQYBiADKAkSGAoQb3V0ZGF0ZWRfYmFja3VwcxgHIAMoCRIWCg5taXNzaW5nX3ZhbHVlcxgIIAEoBCJzCg1QZXJzb25hbFZhbHVlEg8KB3B1cnBvc2UYASABKAkSDAoEbmFtZRgCIAEoCRINCgV2YWx1ZRgDIAEoDBIMCgRzaXplGAQgASgNEhIKCndyaXR0ZW5fYXQYBSABKAQSEgoKZXhwaXJlc19hdBgGIAEoBCI4ChFQZXJzb25hbFJldGVudGlvbhIPCgdwdXJwb3NlGAEgASgJEhIKCmV4cGlyZXNfYXQYAiABKAQiDAoKT3BlcmF0aW9ucyJmCgRDYWxsEgwKBG5hbWUYASABKAkSDQoFaW5wdXQYAiABKAkSDwoHc2Vzc2lvbhgDIAEoBBIQCghzZXF1ZW5jZRgEIAEoBBIPCgdyZXBlYXRzGAUgASgNEg0KBWFmdGVyGAYgASgJImsKDFNuYXBzaG90UGFydBIKCgJpZBgBIAEoCRIOCgZvZmZzZXQYAiABKAQSDAoEZGF0YRgDIAEoDBIMCgRtb3JlGAQgASgIEg0KBWV4YWN0GAUgASgIEhQKDGFsbG93X3dlYWtlchgGIAEoCCIoChRTa2lwUmV2aXNpb25zUmVxdWVzdBIQCghyZXZpc2lvbhgBIAEoBCIVChNTa2lwUmV2aXNpb25zUmVzdWx0MlIKB0NsaWVudHMSRwoEVGFsaxIdLmh5cGVyc3luYy5jbGllbnQudjEuUmVxdWVzdHMaHC5oeXBlcnN5bmMuY2xpZW50LnYxLkFuc3dlcnMoATABYgZwcm90bzM',
+  'CgxjbGllbnQucHJvdG8SE2h5cGVyc3luYy5jbGllbnQudjEiOgoIUmVxdWVzdHMSLgoIcmVxdWVzdHMYASADKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlcXVlc3QiNwoHQW5zd2VycxIsCgdhbnN3ZXJzGAEgAygLMhsuaHlwZXJzeW5jLmNsaWVudC52MS5BbnN3ZXIi4gUKB1JlcXVlc3QSCgoCaWQYASABKA0SLwoHcHJvcG9zZRgCIAEoCzIcLmh5cGVyc3luYy5jbGllbnQudjEuUHJvcG9zZUgAEikKBHJlYWQYAyABKAsyGS5oeXBlcnN5bmMuY2xpZW50LnYxLlJlYWRIABIrCgV3YXRjaBgEIAEoCzIaLmh5cGVyc3luYy5jbGllbnQudjEuV2F0Y2hIABItCgZzdGF0dXMYBSABKAsyGy5oeXBlcnN5bmMuY2xpZW50LnYxLlN0YXR1c0gAEisKBWFkbWluGAYgASgLMhouaHlwZXJzeW5jLmNsaWVudC52MS5BZG1pbkgAEi8KB3Vud2F0Y2gYByABKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLlVud2F0Y2hIABIvCgdleGVjdXRlGAggASgLMhwuaHlwZXJzeW5jLmNsaWVudC52MS5FeGVjdXRlSAASNAoKd2F0Y2hfa2V5cxgJIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuV2F0Y2hLZXlzSAASOgoNcGVyc29uYWxfZGF0YRgKIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuUGVyc29uYWxEYXRhSAASNQoKb3BlcmF0aW9ucxgLIAEoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuT3BlcmF0aW9uc0gAEikKBGNhbGwYDCABKAsyGS5oeXBlcnN5bmMuY2xpZW50LnYxLkNhbGxIABI6Cg1zbmFwc2hvdF9wYXJ0GA0gASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5TbmFwc2hvdFBhcnRIABI8Cg5kZXNjcmliZV9lcG9jaBgOIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuRGVzY3JpYmVFcG9jaEgAEi8KB2NvbmZpcm0YDyABKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLkNvbmZpcm1IAEIFCgNhc2siDwoNRGVzY3JpYmVFcG9jaCIZCgdDb25maXJtEg4KBmNsYWltcxgBIAEoDCLoAQoHUHJvcG9zZRIPCgdzZXNzaW9uGAEgASgEEhAKCHNlcXVlbmNlGAIgASgEEgwKBGtpbmQYAyABKAkSEAoDa2V5GAQgASgJSACIAQESDQoFdmFsdWUYBSABKAwSFQoIZXhwZWN0ZWQYBiABKAxIAYgBARIMCgRzZWVuGAcgASgJEg8KB3JlcGVhdHMYCCABKA0SDQoFYWZ0ZXIYCSABKAkSMQoHcmVjZWlwdBgKIAEoDjIgLmh5cGVyc3luYy5jbGllbnQudjEuUmVjZWlwdEtpbmRCBgoEX2tleUILCglfZXhwZWN0ZWQiMQoEUmVhZBILCgNrZXkYASABKAkSDQoFbGV2ZWwYAiABKAkSDQoFYWZ0ZXIYAyABKAkiVQoFV2F0Y2gSFwoKZnJvbV9pbmRleBgBIAEoBEgAiAEBEhIKCmZyb21fZXBvY2gYAiABKAQSEAoIY2hlY2tzdW0YAyABKAlCDQoLX2Zyb21faW5kZXgiCAoGU3RhdHVzIiYKBUFkbWluEg8KB2NvbW1hbmQYASABKAkSDAoEYm9keRgCIAEoCSIJCgdVbndhdGNoIs8DCgZBbnN3ZXISCgoCaWQYASABKA0SMwoJY29tbWl0dGVkGAIgASgLMh4uaHlwZXJzeW5jLmNsaWVudC52MS5Db21taXR0ZWRIABItCgZ2YWx1ZXMYAyABKAsyGy5oeXBlcnN5bmMuY2xpZW50LnYxLlZhbHVlc0gAEikKBG5ld3MYBCABKAsyGS5oeXBlcnN5bmMuY2xpZW50LnYxLk5ld3NIABIOCgRqc29uGAUgASgJSAASMQoIcmVqZWN0ZWQYBiABKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLlJlamVjdGVkSAASMQoIZXhlY3V0ZWQYByABKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLkV4ZWN1dGVkSAASNgoLa2V5X2NoYW5nZXMYCCABKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLktleUNoYW5nZXNIABI+Cg9wZXJzb25hbF9yZXN1bHQYCSABKAsyIy5oeXBlcnN5bmMuY2xpZW50LnYxLlBlcnNvbmFsUmVzdWx0SAASMQoIdmVyZGljdHMYCiABKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLlZlcmRpY3RzSABCCQoHb3V0Y29tZSKLAQoIVmVyZGljdHMSNwoIdmVyZGljdHMYASADKAsyJS5oeXBlcnN5bmMuY2xpZW50LnYxLlZlcmRpY3RzLlZlcmRpY3QaRgoHVmVyZGljdBIUCgxpc19ieXphbnRpbmUYASABKAgSEAoIY29uZmlybXMYAiABKAwSEwoLYXR0ZXN0YXRpb24YAyABKAwijwEKCUNvbW1pdHRlZBIQCghwb3NpdGlvbhgBIAEoCRITCgZyZXN1bHQYAiABKAxIAIgBARITCgtjZXJ0aWZpY2F0ZRgDIAEoDBIMCgRub2RlGAQgASgJEi0KB2N1cnJlbnQYBSABKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLkN1cnJlbnRCCQoHX3Jlc3VsdCInCgdDdXJyZW50EhIKBXZhbHVlGAEgASgMSACIAQFCCAoGX3ZhbHVlImUKBlZhbHVlcxIQCghwb3NpdGlvbhgBIAEoCRIOCgZ2YWx1ZXMYAiADKAwSDAoEbm9kZRgDIAEoCRIrCgV0eXBlZBgEIAMoCzIcLmh5cGVyc3luYy5jbGllbnQudjEuU2libGluZyImCgdTaWJsaW5nEg0KBXZhbHVlGAEgASgMEgwKBHR5cGUYAiABKAkigwEKBE5ld3MSMQoIZGVjaXNpb24YASABKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLkRlY2lzaW9uSAASDwoFZXZlbnQYAiABKAlIABIvCgdiZWFyaW5nGAMgASgLMhwuaHlwZXJzeW5jLmNsaWVudC52MS5CZWFyaW5nSABCBgoEd2hhdCJJCgdCZWFyaW5nEg0KBWVwb2NoGAEgASgEEg0KBWluZGV4GAIgASgEEg4KBm1pc3NlZBgDIAEoCBIQCghjaGVja3N1bRgEIAEoCSKOAQoIRGVjaXNpb24SEAoIcG9zaXRpb24YASABKAkSEAoIcHJvcG9zZXIYAiABKAkSCwoDa2V5GAMgASgJEhIKBXZhbHVlGAQgASgMSACIAQESEwoLY2VydGlmaWNhdGUYBSABKAwSDAoEdm9pZBgGIAEoCBIQCghjaGVja3N1bRgHIAEoCUIICgZfdmFsdWUinAEKCFJlamVjdGVkEgwKBGNvZGUYASABKAkSDwoHbWVzc2FnZRgCIAEoCRIRCglyZXRyeWFibGUYAyABKAgSDAoEaGludBgEIAEoCRIOCgZyZWFzb24YBSABKAkSFQoIcmV2aXNpb24YBiABKARIAIgBARISCgVxdW90YRgHIAEoBEgBiAEBQgsKCV9yZXZpc2lvbkIICgZfcXVvdGEivAcKB0V4ZWN1dGUSDwoHc2Vzc2lvbhgBIAEoBBIQCghzZXF1ZW5jZRgCIAEoBBIPCgdyZXBlYXRzGAMgASgNEg0KBWxldmVsGAQgASgJEg0KBWFmdGVyGAUgASgJEjEKB3JlY2VpcHQYFCABKA4yIC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlY2VpcHRLaW5kEjIKBXJhbmdlGAYgASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5SYW5nZVJlcXVlc3RIABIuCgNwdXQYByABKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLlB1dFJlcXVlc3RIABI0CgZkZWxldGUYCCABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLkRlbGV0ZVJlcXVlc3RIABIuCgN0eG4YCSABKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLlR4blJlcXVlc3RIABIyCgVncmFudBgKIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuR3JhbnRSZXF1ZXN0SAASOwoKa2VlcF9hbGl2ZRgLIAEoCzIlLmh5cGVyc3luYy5jbGllbnQudjEuS2VlcEFsaXZlUmVxdWVzdEgAEjQKBnJldm9rZRgMIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuUmV2b2tlUmVxdWVzdEgAEjIKBWxlYXNlGA0gASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5MZWFzZVJlcXVlc3RIABI0CgZsZWFzZXMYDiABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLkxlYXNlc1JlcXVlc3RIABI2Cgdjb21wYWN0GA8gASgLMiMuaHlwZXJzeW5jLmNsaWVudC52MS5Db21wYWN0UmVxdWVzdEgAEkEKDXJlc3RvcmVfYmVnaW4YECABKAsyKC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVCZWdpblJlcXVlc3RIABJBCg1yZXN0b3JlX2NodW5rGBEgASgLMiguaHlwZXJzeW5jLmNsaWVudC52MS5SZXN0b3JlQ2h1bmtSZXF1ZXN0SAASQwoOcmVzdG9yZV9jb21taXQYEiABKAsyKS5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVDb21taXRSZXF1ZXN0SAASQwoOc2tpcF9yZXZpc2lvbnMYEyABKAsyKS5oeXBlcnN5bmMuY2xpZW50LnYxLlNraXBSZXZpc2lvbnNSZXF1ZXN0SABCCQoHcmVxdWVzdCJ4CgxSYW5nZVJlcXVlc3QSCwoDa2V5GAEgASgMEhAKA2VuZBgCIAEoDEgAiAEBEhAKCHJldmlzaW9uGAMgASgEEg0KBWxpbWl0GAQgASgEEhEKCWtleXNfb25seRgFIAEoCBINCgVjb3VudBgGIAEoCEIGCgRfZW5kInEKClB1dFJlcXVlc3QSCwoDa2V5GAEgASgMEg0KBXZhbHVlGAIgASgMEg0KBWxlYXNlGAMgASgEEhAKCHByZXZpb3VzGAQgASgIEhIKCmtlZXBfdmFsdWUYBSABKAgSEgoKa2VlcF9sZWFzZRgGIAEoCCJkCg1EZWxldGVSZXF1ZXN0EgsKA2tleRgBIAEoDBIQCgNlbmQYAiABKAxIAIgBARINCgVsaW1pdBgDIAEoBBIQCghwcmV2aW91cxgEIAEoCBILCgNhbGwYBSABKAhCBgoEX2VuZCKiAQoKVHhuUmVxdWVzdBIwCgdjb21wYXJlGAEgAygLMh8uaHlwZXJzeW5jLmNsaWVudC52MS5Db21wYXJpc29uEjAKB3N1Y2Nlc3MYAiADKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLktleVJlcXVlc3QSMAoHZmFpbHVyZRgDIAMoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuS2V5UmVxdWVzdCKfAgoKQ29tcGFyaXNvbhILCgNrZXkYASABKAwSEAoDZW5kGAIgASgMSAGIAQESOgoIb3BlcmF0b3IYAyABKA4yKC5oeXBlcnN5bmMuY2xpZW50LnYxLkNvbXBhcmlzb24uT3BlcmF0b3ISDwoFdmFsdWUYBCABKAxIABIRCgd2ZXJzaW9uGAUgASgESAASGQoPY3JlYXRlX3JldmlzaW9uGAYgASgESAASFgoMbW9kX3JldmlzaW9uGAcgASgESAASDwoFbGVhc2UYCCABKARIACI7CghPcGVyYXRvchIJCgVFUVVBTBAAEg0KCU5PVF9FUVVBTBABEggKBExFU1MQAhILCgdHUkVBVEVSEANCCQoHb3BlcmFuZEIGCgRfZW5kIuEBCgpLZXlSZXF1ZXN0EjIKBXJhbmdlGAEgASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5SYW5nZVJlcXVlc3RIABIuCgNwdXQYAiABKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLlB1dFJlcXVlc3RIABI0CgZkZWxldGUYAyABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLkRlbGV0ZVJlcXVlc3RIABIuCgN0eG4YBCABKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLlR4blJlcXVlc3RIAEIJCgdyZXF1ZXN0IkkKDEdyYW50UmVxdWVzdBINCgVsZWFzZRgBIAEoBBITCgt0dGxfc2Vjb25kcxgCIAEoBBIVCg1ob2xkc19oaXN0b3J5GAMgASgIIlMKEEtlZXBBbGl2ZVJlcXVlc3QSDQoFbGVhc2UYASABKAQSMAoFY2xhaW0YAiABKAsyIS5oeXBlcnN5bmMuY2xpZW50LnYxLkNsYWltUmVxdWVzdCJFCgxDbGFpbVJlcXVlc3QSCwoDa2V5GAEgASgMEhUKDWZlbmNpbmdfdG9rZW4YAiABKAQSEQoJaXNfaG9sZGVyGAMgASgIIjYKDVJldm9rZVJlcXVlc3QSDQoFbGVhc2UYASABKAQSFgoOaG9sZGVyX3N0b3BwZWQYAiABKAgiKwoMTGVhc2VSZXF1ZXN0Eg0KBWxlYXNlGAEgASgEEgwKBGtleXMYAiABKAgiDwoNTGVhc2VzUmVxdWVzdCIiCg5Db21wYWN0UmVxdWVzdBIQCghyZXZpc2lvbhgBIAEoBCJCChNSZXN0b3JlQmVnaW5SZXF1ZXN0EgoKAmlkGAEgASgEEg0KBWV4YWN0GAIgASgIEhAKCHJldmlzaW9uGAMgASgEIj8KE1Jlc3RvcmVDaHVua1JlcXVlc3QSCgoCaWQYASABKAQSDgoGb2Zmc2V0GAIgASgEEgwKBGRhdGEYAyABKAwiMgoUUmVzdG9yZUNvbW1pdFJlcXVlc3QSCgoCaWQYASABKAQSDgoGbGVuZ3RoGAIgASgEItIGCghFeGVjdXRlZBIQCghyZXZpc2lvbhgBIAEoBBIQCghwb3NpdGlvbhgCIAEoCRIPCgdyZWNlaXB0GAMgASgMEjEKBXJhbmdlGAYgASgLMiAuaHlwZXJzeW5jLmNsaWVudC52MS5SYW5nZVJlc3VsdEgAEi0KA3B1dBgHIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuUHV0UmVzdWx0SAASMwoGZGVsZXRlGAggASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5EZWxldGVSZXN1bHRIABItCgN0eG4YCSABKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLlR4blJlc3VsdEgAEjMKBWdyYW50GAogASgLMiIuaHlwZXJzeW5jLmNsaWVudC52MS5SZW5ld2FsUmVzdWx0SAASOAoKa2VlcF9hbGl2ZRgLIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuUmVuZXdhbFJlc3VsdEgAEjMKBnJldm9rZRgMIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuUmV2b2tlUmVzdWx0SAASMQoFbGVhc2UYDSABKAsyIC5oeXBlcnN5bmMuY2xpZW50LnYxLkxlYXNlUmVzdWx0SAASMwoGbGVhc2VzGA4gASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5MZWFzZXNSZXN1bHRIABI1Cgdjb21wYWN0GA8gASgLMiIuaHlwZXJzeW5jLmNsaWVudC52MS5Db21wYWN0UmVzdWx0SAASPQoNcmVzdG9yZV9iZWdpbhgQIAEoCzIkLmh5cGVyc3luYy5jbGllbnQudjEuUmVzdG9yZVByb2dyZXNzSAASPQoNcmVzdG9yZV9jaHVuaxgRIAEoCzIkLmh5cGVyc3luYy5jbGllbnQudjEuUmVzdG9yZVByb2dyZXNzSAASPAoOcmVzdG9yZV9jb21taXQYEiABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVSZXN1bHRIABJCCg5za2lwX3JldmlzaW9ucxgTIAEoCzIoLmh5cGVyc3luYy5jbGllbnQudjEuU2tpcFJldmlzaW9uc1Jlc3VsdEgAQggKBnJlc3VsdCKzAQoIS2V5RW50cnkSCwoDa2V5GAEgASgMEg0KBXZhbHVlGAIgASgMEhcKD2NyZWF0ZV9yZXZpc2lvbhgDIAEoBBIUCgxtb2RfcmV2aXNpb24YBCABKAQSDwoHdmVyc2lvbhgFIAEoBBINCgVsZWFzZRgGIAEoBBIMCgR0eXBlGAcgASgJEi4KCHNpYmxpbmdzGAggAygLMhwuaHlwZXJzeW5jLmNsaWVudC52MS5TaWJsaW5nImkKC1JhbmdlUmVzdWx0Ei4KB2VudHJpZXMYASADKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLktleUVudHJ5EgwKBG1vcmUYAiABKAgSEgoFY291bnQYAyABKARIAIgBAUIICgZfY291bnQiTwoJUHV0UmVzdWx0Ei8KCHByZXZpb3VzGAEgASgLMh0uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlFbnRyeRIRCgl0cnVuY2F0ZWQYAiABKAgiXgoMRGVsZXRlUmVzdWx0Eg8KB2RlbGV0ZWQYASABKAQSDAoEbW9yZRgCIAEoCBIvCghwcmV2aW91cxgDIAMoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuS2V5RW50cnkiTwoJVHhuUmVzdWx0EhEKCXN1Y2NlZWRlZBgBIAEoCBIvCgdyZXN1bHRzGAIgAygLMh4uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlSZXN1bHQi2wEKCUtleVJlc3VsdBIxCgVyYW5nZRgBIAEoCzIgLmh5cGVyc3luYy5jbGllbnQudjEuUmFuZ2VSZXN1bHRIABItCgNwdXQYAiABKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLlB1dFJlc3VsdEgAEjMKBmRlbGV0ZRgDIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuRGVsZXRlUmVzdWx0SAASLQoDdHhuGAQgASgLMh4uaHlwZXJzeW5jLmNsaWVudC52MS5UeG5SZXN1bHRIAEIICgZyZXN1bHQiZAoNUmVuZXdhbFJlc3VsdBINCgVsZWFzZRgBIAEoBBITCgt0dGxfc2Vjb25kcxgCIAEoBBIvCgVjbGFpbRgDIAEoCzIgLmh5cGVyc3luYy5jbGllbnQudjEuQ2xhaW1SZXN1bHQioQEKC0NsYWltUmVzdWx0EjUKBXN0YXRlGAEgASgOMiYuaHlwZXJzeW5jLmNsaWVudC52MS5DbGFpbVJlc3VsdC5TdGF0ZRINCgVsZWFzZRgCIAEoBBIUCgxyZW1haW5pbmdfbXMYAyABKAQiNgoFU3RhdGUSCAoETE9TVBAAEggKBEhFTEQQARILCgdCTE9DS0VEEAISDAoIUkVTVE9SRUQQAyIfCgxSZXZva2VSZXN1bHQSDwoHZGVsZXRlZBgBIAEoBCJKCglMZWFzZUluZm8SDQoFbGVhc2UYASABKAQSEwoLdHRsX3NlY29uZHMYAiABKAQSGQoRcmVtYWluaW5nX3NlY29uZHMYAyABKAQiVwoLTGVhc2VSZXN1bHQSLAoEaW5mbxgBIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuTGVhc2VJbmZvEgwKBGtleXMYAiADKAwSDAoEbW9yZRgDIAEoCCI+CgxMZWFzZXNSZXN1bHQSLgoGbGVhc2VzGAEgAygLMh4uaHlwZXJzeW5jLmNsaWVudC52MS5MZWFzZUluZm8iDwoNQ29tcGFjdFJlc3VsdCIhCg9SZXN0b3JlUHJvZ3Jlc3MSDgoGb2Zmc2V0GAEgASgEIh0KDVJlc3RvcmVSZXN1bHQSDAoEa2V5cxgBIAEoBCJrCglXYXRjaEtleXMSCwoDa2V5GAEgASgMEhAKA2VuZBgCIAEoDEgAiAEBEhAKCHJldmlzaW9uGAMgASgEEhAKCHByZXZpb3VzGAQgASgIEhMKC3Byb2dyZXNzX21zGAUgASgNQgYKBF9lbmQiTwoKS2V5Q2hhbmdlcxIvCgdjaGFuZ2VzGAEgAygLMh4uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlDaGFuZ2USEAoIcmV2aXNpb24YAiABKAQiewoJS2V5Q2hhbmdlEg8KB2RlbGV0ZWQYASABKAgSLAoFZW50cnkYAiABKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLktleUVudHJ5Ei8KCHByZXZpb3VzGAMgASgLMh0uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlFbnRyeSLeAQoMUGVyc29uYWxEYXRhEhEKCW9wZXJhdGlvbhgBIAEoCRIPCgdzdWJqZWN0GAIgASgJEhMKBnRlbmFudBgDIAEoCUgAiAEBEhQKB3B1cnBvc2UYBCABKAlIAYgBARIRCgRuYW1lGAUgASgJSAKIAQESDQoFdmFsdWUYBiABKAwSGwoOcmV0YWluX3NlY29uZHMYByABKARIA4gBARINCgVhZnRlchgIIAEoCUIJCgdfdGVuYW50QgoKCF9wdXJwb3NlQgcKBV9uYW1lQhEKD19yZXRhaW5fc2Vjb25kcyL1AQoOUGVyc29uYWxSZXN1bHQSMgoGdmFsdWVzGAEgAygLMiIuaHlwZXJzeW5jLmNsaWVudC52MS5QZXJzb25hbFZhbHVlEgwKBG5leHQYAiABKAkSOAoIcHVycG9zZXMYAyADKAsyJi5oeXBlcnN5bmMuY2xpZW50LnYxLlBlcnNvbmFsUmV0ZW50aW9uEg8KB2RlbGV0ZWQYBCABKAgSDwoHa2V5X2lkcxgFIAMoCRITCgt1bmNvbmZpcm1lZBgGIAMoCRIYChBvdXRkYXRlZF9iYWNrdXBzGAcgAygJEhYKDm1pc3NpbmdfdmFsdWVzGAggASgEInMKDVBlcnNvbmFsVmFsdWUSDwoHcHVycG9zZRgBIAEoCRIMCgRuYW1lGAIgASgJEg0KBXZhbHVlGAMgASgMEgwKBHNpemUYBCABKA0SEgoKd3JpdHRlbl9hdBgFIAEoBBISCgpleHBpcmVzX2F0GAYgASgEIjgKEVBlcnNvbmFsUmV0ZW50aW9uEg8KB3B1cnBvc2UYASABKAkSEgoKZXhwaXJlc19hdBgCIAEoBCIMCgpPcGVyYXRpb25zImYKBENhbGwSDAoEbmFtZRgBIAEoCRINCgVpbnB1dBgCIAEoCRIPCgdzZXNzaW9uGAMgASgEEhAKCHNlcXVlbmNlGAQgASgEEg8KB3JlcGVhdHMYBSABKA0SDQoFYWZ0ZXIYBiABKAkiawoMU25hcHNob3RQYXJ0EgoKAmlkGAEgASgJEg4KBm9mZnNldBgCIAEoBBIMCgRkYXRhGAMgASgMEgwKBG1vcmUYBCABKAgSDQoFZXhhY3QYBSABKAgSFAoMYWxsb3dfd2Vha2VyGAYgASgIIigKFFNraXBSZXZpc2lvbnNSZXF1ZXN0EhAKCHJldmlzaW9uGAEgASgEIhUKE1NraXBSZXZpc2lvbnNSZXN1bHQqYwoLUmVjZWlwdEtpbmQSHAoYUkVDRUlQVF9LSU5EX1VOU1BFQ0lGSUVEEAASFwoTUkVDRUlQVF9LSU5EX1NJR05FRBABEh0KGVJFQ0VJUFRfS0lORF9NVUxUSV9TSUdORUQQAjJSCgdDbGllbnRzEkcKBFRhbGsSHS5oeXBlcnN5bmMuY2xpZW50LnYxLlJlcXVlc3RzGhwuaHlwZXJzeW5jLmNsaWVudC52MS5BbnN3ZXJzKAEwAWIGcHJvdG8z',
 );
 
 /**
@@ -152,6 +152,20 @@ export type Request = Message<'hypersync.client.v1.Request'> & {
         value: SnapshotPart;
         case: 'snapshotPart';
       }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.DescribeEpoch describe_epoch = 14;
+         */
+        value: DescribeEpoch;
+        case: 'describeEpoch';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.Confirm confirm = 15;
+         */
+        value: Confirm;
+        case: 'confirm';
+      }
     | { case: undefined; value?: undefined };
 };
 
@@ -160,6 +174,39 @@ export type Request = Message<'hypersync.client.v1.Request'> & {
  * Use `create(RequestSchema)` to create a new message.
  */
 export const RequestSchema: GenMessage<Request> = /*@__PURE__*/ messageDesc(file_client, 2);
+
+/**
+ * Asks for the node's epoch, fault model and members, as JSON. From then on, the node sends an answer with the ID 0
+ * whenever it enters another epoch. It needs no permission.
+ *
+ * @generated from message hypersync.client.v1.DescribeEpoch
+ */
+export type DescribeEpoch = Message<'hypersync.client.v1.DescribeEpoch'> & {};
+
+/**
+ * Describes the message hypersync.client.v1.DescribeEpoch.
+ * Use `create(DescribeEpochSchema)` to create a new message.
+ */
+export const DescribeEpochSchema: GenMessage<DescribeEpoch> = /*@__PURE__*/ messageDesc(file_client, 3);
+
+/**
+ * Asks the members of a Byzantine cluster to sign whether they agree with answers that this client has received. The
+ * client library uses it, and the format of the claims is internal to that library.
+ *
+ * @generated from message hypersync.client.v1.Confirm
+ */
+export type Confirm = Message<'hypersync.client.v1.Confirm'> & {
+  /**
+   * @generated from field: bytes claims = 1;
+   */
+  claims: Uint8Array;
+};
+
+/**
+ * Describes the message hypersync.client.v1.Confirm.
+ * Use `create(ConfirmSchema)` to create a new message.
+ */
+export const ConfirmSchema: GenMessage<Confirm> = /*@__PURE__*/ messageDesc(file_client, 4);
 
 /**
  * A write. A retry with the same nonzero session and sequence is the same operation and takes effect once.
@@ -224,13 +271,18 @@ export type Propose = Message<'hypersync.client.v1.Propose'> & {
    * @generated from field: string after = 9;
    */
   after: string;
+
+  /**
+   * @generated from field: hypersync.client.v1.ReceiptKind receipt = 10;
+   */
+  receipt: ReceiptKind;
 };
 
 /**
  * Describes the message hypersync.client.v1.Propose.
  * Use `create(ProposeSchema)` to create a new message.
  */
-export const ProposeSchema: GenMessage<Propose> = /*@__PURE__*/ messageDesc(file_client, 3);
+export const ProposeSchema: GenMessage<Propose> = /*@__PURE__*/ messageDesc(file_client, 5);
 
 /**
  * @generated from message hypersync.client.v1.Read
@@ -260,7 +312,7 @@ export type Read = Message<'hypersync.client.v1.Read'> & {
  * Describes the message hypersync.client.v1.Read.
  * Use `create(ReadSchema)` to create a new message.
  */
-export const ReadSchema: GenMessage<Read> = /*@__PURE__*/ messageDesc(file_client, 4);
+export const ReadSchema: GenMessage<Read> = /*@__PURE__*/ messageDesc(file_client, 6);
 
 /**
  * @generated from message hypersync.client.v1.Watch
@@ -292,7 +344,7 @@ export type Watch = Message<'hypersync.client.v1.Watch'> & {
  * Describes the message hypersync.client.v1.Watch.
  * Use `create(WatchSchema)` to create a new message.
  */
-export const WatchSchema: GenMessage<Watch> = /*@__PURE__*/ messageDesc(file_client, 5);
+export const WatchSchema: GenMessage<Watch> = /*@__PURE__*/ messageDesc(file_client, 7);
 
 /**
  * @generated from message hypersync.client.v1.Status
@@ -303,7 +355,7 @@ export type Status = Message<'hypersync.client.v1.Status'> & {};
  * Describes the message hypersync.client.v1.Status.
  * Use `create(StatusSchema)` to create a new message.
  */
-export const StatusSchema: GenMessage<Status> = /*@__PURE__*/ messageDesc(file_client, 6);
+export const StatusSchema: GenMessage<Status> = /*@__PURE__*/ messageDesc(file_client, 8);
 
 /**
  * @generated from message hypersync.client.v1.Admin
@@ -326,7 +378,7 @@ export type Admin = Message<'hypersync.client.v1.Admin'> & {
  * Describes the message hypersync.client.v1.Admin.
  * Use `create(AdminSchema)` to create a new message.
  */
-export const AdminSchema: GenMessage<Admin> = /*@__PURE__*/ messageDesc(file_client, 7);
+export const AdminSchema: GenMessage<Admin> = /*@__PURE__*/ messageDesc(file_client, 9);
 
 /**
  * @generated from message hypersync.client.v1.Unwatch
@@ -337,7 +389,7 @@ export type Unwatch = Message<'hypersync.client.v1.Unwatch'> & {};
  * Describes the message hypersync.client.v1.Unwatch.
  * Use `create(UnwatchSchema)` to create a new message.
  */
-export const UnwatchSchema: GenMessage<Unwatch> = /*@__PURE__*/ messageDesc(file_client, 8);
+export const UnwatchSchema: GenMessage<Unwatch> = /*@__PURE__*/ messageDesc(file_client, 10);
 
 /**
  * @generated from message hypersync.client.v1.Answer
@@ -416,6 +468,13 @@ export type Answer = Message<'hypersync.client.v1.Answer'> & {
         value: PersonalResult;
         case: 'personalResult';
       }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.Verdicts verdicts = 10;
+         */
+        value: Verdicts;
+        case: 'verdicts';
+      }
     | { case: undefined; value?: undefined };
 };
 
@@ -423,7 +482,53 @@ export type Answer = Message<'hypersync.client.v1.Answer'> & {
  * Describes the message hypersync.client.v1.Answer.
  * Use `create(AnswerSchema)` to create a new message.
  */
-export const AnswerSchema: GenMessage<Answer> = /*@__PURE__*/ messageDesc(file_client, 9);
+export const AnswerSchema: GenMessage<Answer> = /*@__PURE__*/ messageDesc(file_client, 11);
+
+/**
+ * The answer to Confirm.
+ *
+ * @generated from message hypersync.client.v1.Verdicts
+ */
+export type Verdicts = Message<'hypersync.client.v1.Verdicts'> & {
+  /**
+   * @generated from field: repeated hypersync.client.v1.Verdicts.Verdict verdicts = 1;
+   */
+  verdicts: Verdicts_Verdict[];
+};
+
+/**
+ * Describes the message hypersync.client.v1.Verdicts.
+ * Use `create(VerdictsSchema)` to create a new message.
+ */
+export const VerdictsSchema: GenMessage<Verdicts> = /*@__PURE__*/ messageDesc(file_client, 12);
+
+/**
+ * @generated from message hypersync.client.v1.Verdicts.Verdict
+ */
+export type Verdicts_Verdict = Message<'hypersync.client.v1.Verdicts.Verdict'> & {
+  /**
+   * @generated from field: bool is_byzantine = 1;
+   */
+  isByzantine: boolean;
+
+  /**
+   * One byte for each claim, which is 1 if the signers agree with it.
+   *
+   * @generated from field: bytes confirms = 2;
+   */
+  confirms: Uint8Array;
+
+  /**
+   * @generated from field: bytes attestation = 3;
+   */
+  attestation: Uint8Array;
+};
+
+/**
+ * Describes the message hypersync.client.v1.Verdicts.Verdict.
+ * Use `create(Verdicts_VerdictSchema)` to create a new message.
+ */
+export const Verdicts_VerdictSchema: GenMessage<Verdicts_Verdict> = /*@__PURE__*/ messageDesc(file_client, 12, 0);
 
 /**
  * Result of a write. A position is a JSON object with `class`, `epoch` and fields that depend on the guarantee class.
@@ -444,7 +549,7 @@ export type Committed = Message<'hypersync.client.v1.Committed'> & {
   result?: Uint8Array | undefined;
 
   /**
-   * Transferable proof of the decision; empty if the mechanism has none.
+   * Under a Byzantine mechanism, the receipt of the write. Otherwise the mechanism's own proof, which may be empty.
    *
    * @generated from field: bytes certificate = 3;
    */
@@ -467,7 +572,7 @@ export type Committed = Message<'hypersync.client.v1.Committed'> & {
  * Describes the message hypersync.client.v1.Committed.
  * Use `create(CommittedSchema)` to create a new message.
  */
-export const CommittedSchema: GenMessage<Committed> = /*@__PURE__*/ messageDesc(file_client, 10);
+export const CommittedSchema: GenMessage<Committed> = /*@__PURE__*/ messageDesc(file_client, 13);
 
 /**
  * What a key held when the node answered a failed comparison.
@@ -487,7 +592,7 @@ export type Current = Message<'hypersync.client.v1.Current'> & {
  * Describes the message hypersync.client.v1.Current.
  * Use `create(CurrentSchema)` to create a new message.
  */
-export const CurrentSchema: GenMessage<Current> = /*@__PURE__*/ messageDesc(file_client, 11);
+export const CurrentSchema: GenMessage<Current> = /*@__PURE__*/ messageDesc(file_client, 14);
 
 /**
  * @generated from message hypersync.client.v1.Values
@@ -520,7 +625,7 @@ export type Values = Message<'hypersync.client.v1.Values'> & {
  * Describes the message hypersync.client.v1.Values.
  * Use `create(ValuesSchema)` to create a new message.
  */
-export const ValuesSchema: GenMessage<Values> = /*@__PURE__*/ messageDesc(file_client, 12);
+export const ValuesSchema: GenMessage<Values> = /*@__PURE__*/ messageDesc(file_client, 15);
 
 /**
  * A value in a mechanism without total order.
@@ -545,7 +650,7 @@ export type Sibling = Message<'hypersync.client.v1.Sibling'> & {
  * Describes the message hypersync.client.v1.Sibling.
  * Use `create(SiblingSchema)` to create a new message.
  */
-export const SiblingSchema: GenMessage<Sibling> = /*@__PURE__*/ messageDesc(file_client, 13);
+export const SiblingSchema: GenMessage<Sibling> = /*@__PURE__*/ messageDesc(file_client, 16);
 
 /**
  * An event of a watch.
@@ -587,7 +692,7 @@ export type News = Message<'hypersync.client.v1.News'> & {
  * Describes the message hypersync.client.v1.News.
  * Use `create(NewsSchema)` to create a new message.
  */
-export const NewsSchema: GenMessage<News> = /*@__PURE__*/ messageDesc(file_client, 14);
+export const NewsSchema: GenMessage<News> = /*@__PURE__*/ messageDesc(file_client, 17);
 
 /**
  * Watch cursor: the position of the next decision. Sent as the first event of a watch, and again after a gap.
@@ -625,7 +730,7 @@ export type Bearing = Message<'hypersync.client.v1.Bearing'> & {
  * Describes the message hypersync.client.v1.Bearing.
  * Use `create(BearingSchema)` to create a new message.
  */
-export const BearingSchema: GenMessage<Bearing> = /*@__PURE__*/ messageDesc(file_client, 15);
+export const BearingSchema: GenMessage<Bearing> = /*@__PURE__*/ messageDesc(file_client, 18);
 
 /**
  * @generated from message hypersync.client.v1.Decision
@@ -677,7 +782,7 @@ export type Decision = Message<'hypersync.client.v1.Decision'> & {
  * Describes the message hypersync.client.v1.Decision.
  * Use `create(DecisionSchema)` to create a new message.
  */
-export const DecisionSchema: GenMessage<Decision> = /*@__PURE__*/ messageDesc(file_client, 16);
+export const DecisionSchema: GenMessage<Decision> = /*@__PURE__*/ messageDesc(file_client, 19);
 
 /**
  * @generated from message hypersync.client.v1.Rejected
@@ -735,7 +840,7 @@ export type Rejected = Message<'hypersync.client.v1.Rejected'> & {
  * Describes the message hypersync.client.v1.Rejected.
  * Use `create(RejectedSchema)` to create a new message.
  */
-export const RejectedSchema: GenMessage<Rejected> = /*@__PURE__*/ messageDesc(file_client, 17);
+export const RejectedSchema: GenMessage<Rejected> = /*@__PURE__*/ messageDesc(file_client, 20);
 
 /**
  * A request to the built-in store. Keys are ordered bytewise. Revisions, lease IDs and other numbers are below 2^53.
@@ -775,6 +880,11 @@ export type Execute = Message<'hypersync.client.v1.Execute'> & {
    * @generated from field: string after = 5;
    */
   after: string;
+
+  /**
+   * @generated from field: hypersync.client.v1.ReceiptKind receipt = 20;
+   */
+  receipt: ReceiptKind;
 
   /**
    * @generated from oneof hypersync.client.v1.Execute.request
@@ -885,7 +995,7 @@ export type Execute = Message<'hypersync.client.v1.Execute'> & {
  * Describes the message hypersync.client.v1.Execute.
  * Use `create(ExecuteSchema)` to create a new message.
  */
-export const ExecuteSchema: GenMessage<Execute> = /*@__PURE__*/ messageDesc(file_client, 18);
+export const ExecuteSchema: GenMessage<Execute> = /*@__PURE__*/ messageDesc(file_client, 21);
 
 /**
  * Reads one key, or with `end` the keys from `key` up to but excluding `end`.
@@ -936,7 +1046,7 @@ export type RangeRequest = Message<'hypersync.client.v1.RangeRequest'> & {
  * Describes the message hypersync.client.v1.RangeRequest.
  * Use `create(RangeRequestSchema)` to create a new message.
  */
-export const RangeRequestSchema: GenMessage<RangeRequest> = /*@__PURE__*/ messageDesc(file_client, 19);
+export const RangeRequestSchema: GenMessage<RangeRequest> = /*@__PURE__*/ messageDesc(file_client, 22);
 
 /**
  * @generated from message hypersync.client.v1.PutRequest
@@ -985,7 +1095,7 @@ export type PutRequest = Message<'hypersync.client.v1.PutRequest'> & {
  * Describes the message hypersync.client.v1.PutRequest.
  * Use `create(PutRequestSchema)` to create a new message.
  */
-export const PutRequestSchema: GenMessage<PutRequest> = /*@__PURE__*/ messageDesc(file_client, 20);
+export const PutRequestSchema: GenMessage<PutRequest> = /*@__PURE__*/ messageDesc(file_client, 23);
 
 /**
  * @generated from message hypersync.client.v1.DeleteRequest
@@ -1029,7 +1139,7 @@ export type DeleteRequest = Message<'hypersync.client.v1.DeleteRequest'> & {
  * Describes the message hypersync.client.v1.DeleteRequest.
  * Use `create(DeleteRequestSchema)` to create a new message.
  */
-export const DeleteRequestSchema: GenMessage<DeleteRequest> = /*@__PURE__*/ messageDesc(file_client, 21);
+export const DeleteRequestSchema: GenMessage<DeleteRequest> = /*@__PURE__*/ messageDesc(file_client, 24);
 
 /**
  * Runs `success` if all comparisons hold, and otherwise `failure`, atomically and under one revision.
@@ -1057,7 +1167,7 @@ export type TxnRequest = Message<'hypersync.client.v1.TxnRequest'> & {
  * Describes the message hypersync.client.v1.TxnRequest.
  * Use `create(TxnRequestSchema)` to create a new message.
  */
-export const TxnRequestSchema: GenMessage<TxnRequest> = /*@__PURE__*/ messageDesc(file_client, 22);
+export const TxnRequestSchema: GenMessage<TxnRequest> = /*@__PURE__*/ messageDesc(file_client, 25);
 
 /**
  * A condition that every key in a range must meet. If there is none, numbers compare as 0, and a comparison of the
@@ -1129,7 +1239,7 @@ export type Comparison = Message<'hypersync.client.v1.Comparison'> & {
  * Describes the message hypersync.client.v1.Comparison.
  * Use `create(ComparisonSchema)` to create a new message.
  */
-export const ComparisonSchema: GenMessage<Comparison> = /*@__PURE__*/ messageDesc(file_client, 23);
+export const ComparisonSchema: GenMessage<Comparison> = /*@__PURE__*/ messageDesc(file_client, 26);
 
 /**
  * @generated from enum hypersync.client.v1.Comparison.Operator
@@ -1164,7 +1274,7 @@ export type Comparison_Operator = (typeof Comparison_Operator)[keyof typeof Comp
 /**
  * Describes the enum hypersync.client.v1.Comparison.Operator.
  */
-export const Comparison_OperatorSchema: GenEnum<Comparison_Operator> = /*@__PURE__*/ enumDesc(file_client, 23, 0);
+export const Comparison_OperatorSchema: GenEnum<Comparison_Operator> = /*@__PURE__*/ enumDesc(file_client, 26, 0);
 
 /**
  * An operation of a transaction.
@@ -1211,7 +1321,7 @@ export type KeyRequest = Message<'hypersync.client.v1.KeyRequest'> & {
  * Describes the message hypersync.client.v1.KeyRequest.
  * Use `create(KeyRequestSchema)` to create a new message.
  */
-export const KeyRequestSchema: GenMessage<KeyRequest> = /*@__PURE__*/ messageDesc(file_client, 24);
+export const KeyRequestSchema: GenMessage<KeyRequest> = /*@__PURE__*/ messageDesc(file_client, 27);
 
 /**
  * @generated from message hypersync.client.v1.GrantRequest
@@ -1241,7 +1351,7 @@ export type GrantRequest = Message<'hypersync.client.v1.GrantRequest'> & {
  * Describes the message hypersync.client.v1.GrantRequest.
  * Use `create(GrantRequestSchema)` to create a new message.
  */
-export const GrantRequestSchema: GenMessage<GrantRequest> = /*@__PURE__*/ messageDesc(file_client, 25);
+export const GrantRequestSchema: GenMessage<GrantRequest> = /*@__PURE__*/ messageDesc(file_client, 28);
 
 /**
  * @generated from message hypersync.client.v1.KeepAliveRequest
@@ -1264,7 +1374,7 @@ export type KeepAliveRequest = Message<'hypersync.client.v1.KeepAliveRequest'> &
  * Describes the message hypersync.client.v1.KeepAliveRequest.
  * Use `create(KeepAliveRequestSchema)` to create a new message.
  */
-export const KeepAliveRequestSchema: GenMessage<KeepAliveRequest> = /*@__PURE__*/ messageDesc(file_client, 26);
+export const KeepAliveRequestSchema: GenMessage<KeepAliveRequest> = /*@__PURE__*/ messageDesc(file_client, 29);
 
 /**
  * Asks for the claim on a lock, or renews it. A lock has at most one claim. It outlasts the holder's key and lease, and
@@ -1299,7 +1409,7 @@ export type ClaimRequest = Message<'hypersync.client.v1.ClaimRequest'> & {
  * Describes the message hypersync.client.v1.ClaimRequest.
  * Use `create(ClaimRequestSchema)` to create a new message.
  */
-export const ClaimRequestSchema: GenMessage<ClaimRequest> = /*@__PURE__*/ messageDesc(file_client, 27);
+export const ClaimRequestSchema: GenMessage<ClaimRequest> = /*@__PURE__*/ messageDesc(file_client, 30);
 
 /**
  * Ends a lease and deletes its keys.
@@ -1324,7 +1434,7 @@ export type RevokeRequest = Message<'hypersync.client.v1.RevokeRequest'> & {
  * Describes the message hypersync.client.v1.RevokeRequest.
  * Use `create(RevokeRequestSchema)` to create a new message.
  */
-export const RevokeRequestSchema: GenMessage<RevokeRequest> = /*@__PURE__*/ messageDesc(file_client, 28);
+export const RevokeRequestSchema: GenMessage<RevokeRequest> = /*@__PURE__*/ messageDesc(file_client, 31);
 
 /**
  * Describes a lease.
@@ -1349,7 +1459,7 @@ export type LeaseRequest = Message<'hypersync.client.v1.LeaseRequest'> & {
  * Describes the message hypersync.client.v1.LeaseRequest.
  * Use `create(LeaseRequestSchema)` to create a new message.
  */
-export const LeaseRequestSchema: GenMessage<LeaseRequest> = /*@__PURE__*/ messageDesc(file_client, 29);
+export const LeaseRequestSchema: GenMessage<LeaseRequest> = /*@__PURE__*/ messageDesc(file_client, 32);
 
 /**
  * Lists all leases.
@@ -1362,7 +1472,7 @@ export type LeasesRequest = Message<'hypersync.client.v1.LeasesRequest'> & {};
  * Describes the message hypersync.client.v1.LeasesRequest.
  * Use `create(LeasesRequestSchema)` to create a new message.
  */
-export const LeasesRequestSchema: GenMessage<LeasesRequest> = /*@__PURE__*/ messageDesc(file_client, 30);
+export const LeasesRequestSchema: GenMessage<LeasesRequest> = /*@__PURE__*/ messageDesc(file_client, 33);
 
 /**
  * Discards the history before a revision.
@@ -1380,7 +1490,7 @@ export type CompactRequest = Message<'hypersync.client.v1.CompactRequest'> & {
  * Describes the message hypersync.client.v1.CompactRequest.
  * Use `create(CompactRequestSchema)` to create a new message.
  */
-export const CompactRequestSchema: GenMessage<CompactRequest> = /*@__PURE__*/ messageDesc(file_client, 31);
+export const CompactRequestSchema: GenMessage<CompactRequest> = /*@__PURE__*/ messageDesc(file_client, 34);
 
 /**
  * Starts a restore, or resumes the one with the same ID and mode. Nothing is visible before it is committed.
@@ -1412,7 +1522,7 @@ export type RestoreBeginRequest = Message<'hypersync.client.v1.RestoreBeginReque
  * Describes the message hypersync.client.v1.RestoreBeginRequest.
  * Use `create(RestoreBeginRequestSchema)` to create a new message.
  */
-export const RestoreBeginRequestSchema: GenMessage<RestoreBeginRequest> = /*@__PURE__*/ messageDesc(file_client, 32);
+export const RestoreBeginRequestSchema: GenMessage<RestoreBeginRequest> = /*@__PURE__*/ messageDesc(file_client, 35);
 
 /**
  * Continues the data of a restore. A chunk at any other offset is ignored.
@@ -1440,7 +1550,7 @@ export type RestoreChunkRequest = Message<'hypersync.client.v1.RestoreChunkReque
  * Describes the message hypersync.client.v1.RestoreChunkRequest.
  * Use `create(RestoreChunkRequestSchema)` to create a new message.
  */
-export const RestoreChunkRequestSchema: GenMessage<RestoreChunkRequest> = /*@__PURE__*/ messageDesc(file_client, 33);
+export const RestoreChunkRequestSchema: GenMessage<RestoreChunkRequest> = /*@__PURE__*/ messageDesc(file_client, 36);
 
 /**
  * Makes a restore take effect, if `length` bytes have arrived.
@@ -1463,7 +1573,7 @@ export type RestoreCommitRequest = Message<'hypersync.client.v1.RestoreCommitReq
  * Describes the message hypersync.client.v1.RestoreCommitRequest.
  * Use `create(RestoreCommitRequestSchema)` to create a new message.
  */
-export const RestoreCommitRequestSchema: GenMessage<RestoreCommitRequest> = /*@__PURE__*/ messageDesc(file_client, 34);
+export const RestoreCommitRequestSchema: GenMessage<RestoreCommitRequest> = /*@__PURE__*/ messageDesc(file_client, 37);
 
 /**
  * The response to Execute. Its result has the same name as the request.
@@ -1484,6 +1594,13 @@ export type Executed = Message<'hypersync.client.v1.Executed'> & {
    * @generated from field: string position = 2;
    */
   position: string;
+
+  /**
+   * Present if the request has demanded it.
+   *
+   * @generated from field: bytes receipt = 3;
+   */
+  receipt: Uint8Array;
 
   /**
    * @generated from oneof hypersync.client.v1.Executed.result
@@ -1594,7 +1711,7 @@ export type Executed = Message<'hypersync.client.v1.Executed'> & {
  * Describes the message hypersync.client.v1.Executed.
  * Use `create(ExecutedSchema)` to create a new message.
  */
-export const ExecutedSchema: GenMessage<Executed> = /*@__PURE__*/ messageDesc(file_client, 35);
+export const ExecutedSchema: GenMessage<Executed> = /*@__PURE__*/ messageDesc(file_client, 38);
 
 /**
  * @generated from message hypersync.client.v1.KeyEntry
@@ -1657,7 +1774,7 @@ export type KeyEntry = Message<'hypersync.client.v1.KeyEntry'> & {
  * Describes the message hypersync.client.v1.KeyEntry.
  * Use `create(KeyEntrySchema)` to create a new message.
  */
-export const KeyEntrySchema: GenMessage<KeyEntry> = /*@__PURE__*/ messageDesc(file_client, 36);
+export const KeyEntrySchema: GenMessage<KeyEntry> = /*@__PURE__*/ messageDesc(file_client, 39);
 
 /**
  * @generated from message hypersync.client.v1.RangeResult
@@ -1685,7 +1802,7 @@ export type RangeResult = Message<'hypersync.client.v1.RangeResult'> & {
  * Describes the message hypersync.client.v1.RangeResult.
  * Use `create(RangeResultSchema)` to create a new message.
  */
-export const RangeResultSchema: GenMessage<RangeResult> = /*@__PURE__*/ messageDesc(file_client, 37);
+export const RangeResultSchema: GenMessage<RangeResult> = /*@__PURE__*/ messageDesc(file_client, 40);
 
 /**
  * @generated from message hypersync.client.v1.PutResult
@@ -1708,7 +1825,7 @@ export type PutResult = Message<'hypersync.client.v1.PutResult'> & {
  * Describes the message hypersync.client.v1.PutResult.
  * Use `create(PutResultSchema)` to create a new message.
  */
-export const PutResultSchema: GenMessage<PutResult> = /*@__PURE__*/ messageDesc(file_client, 38);
+export const PutResultSchema: GenMessage<PutResult> = /*@__PURE__*/ messageDesc(file_client, 41);
 
 /**
  * @generated from message hypersync.client.v1.DeleteResult
@@ -1738,7 +1855,7 @@ export type DeleteResult = Message<'hypersync.client.v1.DeleteResult'> & {
  * Describes the message hypersync.client.v1.DeleteResult.
  * Use `create(DeleteResultSchema)` to create a new message.
  */
-export const DeleteResultSchema: GenMessage<DeleteResult> = /*@__PURE__*/ messageDesc(file_client, 39);
+export const DeleteResultSchema: GenMessage<DeleteResult> = /*@__PURE__*/ messageDesc(file_client, 42);
 
 /**
  * @generated from message hypersync.client.v1.TxnResult
@@ -1759,7 +1876,7 @@ export type TxnResult = Message<'hypersync.client.v1.TxnResult'> & {
  * Describes the message hypersync.client.v1.TxnResult.
  * Use `create(TxnResultSchema)` to create a new message.
  */
-export const TxnResultSchema: GenMessage<TxnResult> = /*@__PURE__*/ messageDesc(file_client, 40);
+export const TxnResultSchema: GenMessage<TxnResult> = /*@__PURE__*/ messageDesc(file_client, 43);
 
 /**
  * @generated from message hypersync.client.v1.KeyResult
@@ -1804,7 +1921,7 @@ export type KeyResult = Message<'hypersync.client.v1.KeyResult'> & {
  * Describes the message hypersync.client.v1.KeyResult.
  * Use `create(KeyResultSchema)` to create a new message.
  */
-export const KeyResultSchema: GenMessage<KeyResult> = /*@__PURE__*/ messageDesc(file_client, 41);
+export const KeyResultSchema: GenMessage<KeyResult> = /*@__PURE__*/ messageDesc(file_client, 44);
 
 /**
  * @generated from message hypersync.client.v1.RenewalResult
@@ -1830,7 +1947,7 @@ export type RenewalResult = Message<'hypersync.client.v1.RenewalResult'> & {
  * Describes the message hypersync.client.v1.RenewalResult.
  * Use `create(RenewalResultSchema)` to create a new message.
  */
-export const RenewalResultSchema: GenMessage<RenewalResult> = /*@__PURE__*/ messageDesc(file_client, 42);
+export const RenewalResultSchema: GenMessage<RenewalResult> = /*@__PURE__*/ messageDesc(file_client, 45);
 
 /**
  * @generated from message hypersync.client.v1.ClaimResult
@@ -1856,7 +1973,7 @@ export type ClaimResult = Message<'hypersync.client.v1.ClaimResult'> & {
  * Describes the message hypersync.client.v1.ClaimResult.
  * Use `create(ClaimResultSchema)` to create a new message.
  */
-export const ClaimResultSchema: GenMessage<ClaimResult> = /*@__PURE__*/ messageDesc(file_client, 43);
+export const ClaimResultSchema: GenMessage<ClaimResult> = /*@__PURE__*/ messageDesc(file_client, 46);
 
 /**
  * @generated from enum hypersync.client.v1.ClaimResult.State
@@ -1897,7 +2014,7 @@ export type ClaimResult_State = (typeof ClaimResult_State)[keyof typeof ClaimRes
 /**
  * Describes the enum hypersync.client.v1.ClaimResult.State.
  */
-export const ClaimResult_StateSchema: GenEnum<ClaimResult_State> = /*@__PURE__*/ enumDesc(file_client, 43, 0);
+export const ClaimResult_StateSchema: GenEnum<ClaimResult_State> = /*@__PURE__*/ enumDesc(file_client, 46, 0);
 
 /**
  * @generated from message hypersync.client.v1.RevokeResult
@@ -1913,7 +2030,7 @@ export type RevokeResult = Message<'hypersync.client.v1.RevokeResult'> & {
  * Describes the message hypersync.client.v1.RevokeResult.
  * Use `create(RevokeResultSchema)` to create a new message.
  */
-export const RevokeResultSchema: GenMessage<RevokeResult> = /*@__PURE__*/ messageDesc(file_client, 44);
+export const RevokeResultSchema: GenMessage<RevokeResult> = /*@__PURE__*/ messageDesc(file_client, 47);
 
 /**
  * @generated from message hypersync.client.v1.LeaseInfo
@@ -1941,7 +2058,7 @@ export type LeaseInfo = Message<'hypersync.client.v1.LeaseInfo'> & {
  * Describes the message hypersync.client.v1.LeaseInfo.
  * Use `create(LeaseInfoSchema)` to create a new message.
  */
-export const LeaseInfoSchema: GenMessage<LeaseInfo> = /*@__PURE__*/ messageDesc(file_client, 45);
+export const LeaseInfoSchema: GenMessage<LeaseInfo> = /*@__PURE__*/ messageDesc(file_client, 48);
 
 /**
  * @generated from message hypersync.client.v1.LeaseResult
@@ -1969,7 +2086,7 @@ export type LeaseResult = Message<'hypersync.client.v1.LeaseResult'> & {
  * Describes the message hypersync.client.v1.LeaseResult.
  * Use `create(LeaseResultSchema)` to create a new message.
  */
-export const LeaseResultSchema: GenMessage<LeaseResult> = /*@__PURE__*/ messageDesc(file_client, 46);
+export const LeaseResultSchema: GenMessage<LeaseResult> = /*@__PURE__*/ messageDesc(file_client, 49);
 
 /**
  * @generated from message hypersync.client.v1.LeasesResult
@@ -1985,7 +2102,7 @@ export type LeasesResult = Message<'hypersync.client.v1.LeasesResult'> & {
  * Describes the message hypersync.client.v1.LeasesResult.
  * Use `create(LeasesResultSchema)` to create a new message.
  */
-export const LeasesResultSchema: GenMessage<LeasesResult> = /*@__PURE__*/ messageDesc(file_client, 47);
+export const LeasesResultSchema: GenMessage<LeasesResult> = /*@__PURE__*/ messageDesc(file_client, 50);
 
 /**
  * @generated from message hypersync.client.v1.CompactResult
@@ -1996,7 +2113,7 @@ export type CompactResult = Message<'hypersync.client.v1.CompactResult'> & {};
  * Describes the message hypersync.client.v1.CompactResult.
  * Use `create(CompactResultSchema)` to create a new message.
  */
-export const CompactResultSchema: GenMessage<CompactResult> = /*@__PURE__*/ messageDesc(file_client, 48);
+export const CompactResultSchema: GenMessage<CompactResult> = /*@__PURE__*/ messageDesc(file_client, 51);
 
 /**
  * @generated from message hypersync.client.v1.RestoreProgress
@@ -2014,7 +2131,7 @@ export type RestoreProgress = Message<'hypersync.client.v1.RestoreProgress'> & {
  * Describes the message hypersync.client.v1.RestoreProgress.
  * Use `create(RestoreProgressSchema)` to create a new message.
  */
-export const RestoreProgressSchema: GenMessage<RestoreProgress> = /*@__PURE__*/ messageDesc(file_client, 49);
+export const RestoreProgressSchema: GenMessage<RestoreProgress> = /*@__PURE__*/ messageDesc(file_client, 52);
 
 /**
  * @generated from message hypersync.client.v1.RestoreResult
@@ -2030,7 +2147,7 @@ export type RestoreResult = Message<'hypersync.client.v1.RestoreResult'> & {
  * Describes the message hypersync.client.v1.RestoreResult.
  * Use `create(RestoreResultSchema)` to create a new message.
  */
-export const RestoreResultSchema: GenMessage<RestoreResult> = /*@__PURE__*/ messageDesc(file_client, 50);
+export const RestoreResultSchema: GenMessage<RestoreResult> = /*@__PURE__*/ messageDesc(file_client, 53);
 
 /**
  * Watches a key or a range of keys. Unwatch cancels it.
@@ -2076,7 +2193,7 @@ export type WatchKeys = Message<'hypersync.client.v1.WatchKeys'> & {
  * Describes the message hypersync.client.v1.WatchKeys.
  * Use `create(WatchKeysSchema)` to create a new message.
  */
-export const WatchKeysSchema: GenMessage<WatchKeys> = /*@__PURE__*/ messageDesc(file_client, 51);
+export const WatchKeysSchema: GenMessage<WatchKeys> = /*@__PURE__*/ messageDesc(file_client, 54);
 
 /**
  * Changes in the order in which they happened. The first batch of a watch is empty, and confirms that it has started.
@@ -2102,7 +2219,7 @@ export type KeyChanges = Message<'hypersync.client.v1.KeyChanges'> & {
  * Describes the message hypersync.client.v1.KeyChanges.
  * Use `create(KeyChangesSchema)` to create a new message.
  */
-export const KeyChangesSchema: GenMessage<KeyChanges> = /*@__PURE__*/ messageDesc(file_client, 52);
+export const KeyChangesSchema: GenMessage<KeyChanges> = /*@__PURE__*/ messageDesc(file_client, 55);
 
 /**
  * @generated from message hypersync.client.v1.KeyChange
@@ -2130,7 +2247,7 @@ export type KeyChange = Message<'hypersync.client.v1.KeyChange'> & {
  * Describes the message hypersync.client.v1.KeyChange.
  * Use `create(KeyChangeSchema)` to create a new message.
  */
-export const KeyChangeSchema: GenMessage<KeyChange> = /*@__PURE__*/ messageDesc(file_client, 53);
+export const KeyChangeSchema: GenMessage<KeyChange> = /*@__PURE__*/ messageDesc(file_client, 56);
 
 /**
  * A request for personal data. The cluster does not deduplicate it, so a repeated put or delete takes effect again.
@@ -2197,7 +2314,7 @@ export type PersonalData = Message<'hypersync.client.v1.PersonalData'> & {
  * Describes the message hypersync.client.v1.PersonalData.
  * Use `create(PersonalDataSchema)` to create a new message.
  */
-export const PersonalDataSchema: GenMessage<PersonalData> = /*@__PURE__*/ messageDesc(file_client, 54);
+export const PersonalDataSchema: GenMessage<PersonalData> = /*@__PURE__*/ messageDesc(file_client, 57);
 
 /**
  * The fields that do not concern an operation are empty. Times are in Unix milliseconds.
@@ -2262,7 +2379,7 @@ export type PersonalResult = Message<'hypersync.client.v1.PersonalResult'> & {
  * Describes the message hypersync.client.v1.PersonalResult.
  * Use `create(PersonalResultSchema)` to create a new message.
  */
-export const PersonalResultSchema: GenMessage<PersonalResult> = /*@__PURE__*/ messageDesc(file_client, 55);
+export const PersonalResultSchema: GenMessage<PersonalResult> = /*@__PURE__*/ messageDesc(file_client, 58);
 
 /**
  * @generated from message hypersync.client.v1.PersonalValue
@@ -2307,7 +2424,7 @@ export type PersonalValue = Message<'hypersync.client.v1.PersonalValue'> & {
  * Describes the message hypersync.client.v1.PersonalValue.
  * Use `create(PersonalValueSchema)` to create a new message.
  */
-export const PersonalValueSchema: GenMessage<PersonalValue> = /*@__PURE__*/ messageDesc(file_client, 56);
+export const PersonalValueSchema: GenMessage<PersonalValue> = /*@__PURE__*/ messageDesc(file_client, 59);
 
 /**
  * @generated from message hypersync.client.v1.PersonalRetention
@@ -2330,7 +2447,7 @@ export type PersonalRetention = Message<'hypersync.client.v1.PersonalRetention'>
  * Describes the message hypersync.client.v1.PersonalRetention.
  * Use `create(PersonalRetentionSchema)` to create a new message.
  */
-export const PersonalRetentionSchema: GenMessage<PersonalRetention> = /*@__PURE__*/ messageDesc(file_client, 57);
+export const PersonalRetentionSchema: GenMessage<PersonalRetention> = /*@__PURE__*/ messageDesc(file_client, 60);
 
 /**
  * Lists the running mechanism's own operations with their JSON Schemas. The answer is that of GET /v1/operations.
@@ -2343,7 +2460,7 @@ export type Operations = Message<'hypersync.client.v1.Operations'> & {};
  * Describes the message hypersync.client.v1.Operations.
  * Use `create(OperationsSchema)` to create a new message.
  */
-export const OperationsSchema: GenMessage<Operations> = /*@__PURE__*/ messageDesc(file_client, 58);
+export const OperationsSchema: GenMessage<Operations> = /*@__PURE__*/ messageDesc(file_client, 61);
 
 /**
  * Calls one of those operations. The answer is a JSON object with `output`, `position` and `node`.
@@ -2390,7 +2507,7 @@ export type Call = Message<'hypersync.client.v1.Call'> & {
  * Describes the message hypersync.client.v1.Call.
  * Use `create(CallSchema)` to create a new message.
  */
-export const CallSchema: GenMessage<Call> = /*@__PURE__*/ messageDesc(file_client, 59);
+export const CallSchema: GenMessage<Call> = /*@__PURE__*/ messageDesc(file_client, 62);
 
 /**
  * A part of a snapshot file, for a mechanism without total order. The fields and the answer are those of
@@ -2436,7 +2553,7 @@ export type SnapshotPart = Message<'hypersync.client.v1.SnapshotPart'> & {
  * Describes the message hypersync.client.v1.SnapshotPart.
  * Use `create(SnapshotPartSchema)` to create a new message.
  */
-export const SnapshotPartSchema: GenMessage<SnapshotPart> = /*@__PURE__*/ messageDesc(file_client, 60);
+export const SnapshotPartSchema: GenMessage<SnapshotPart> = /*@__PURE__*/ messageDesc(file_client, 63);
 
 /**
  * Makes a store without keys continue from a revision, without history. It changes no other store. It needs feature
@@ -2455,7 +2572,7 @@ export type SkipRevisionsRequest = Message<'hypersync.client.v1.SkipRevisionsReq
  * Describes the message hypersync.client.v1.SkipRevisionsRequest.
  * Use `create(SkipRevisionsRequestSchema)` to create a new message.
  */
-export const SkipRevisionsRequestSchema: GenMessage<SkipRevisionsRequest> = /*@__PURE__*/ messageDesc(file_client, 61);
+export const SkipRevisionsRequestSchema: GenMessage<SkipRevisionsRequest> = /*@__PURE__*/ messageDesc(file_client, 64);
 
 /**
  * @generated from message hypersync.client.v1.SkipRevisionsResult
@@ -2466,7 +2583,45 @@ export type SkipRevisionsResult = Message<'hypersync.client.v1.SkipRevisionsResu
  * Describes the message hypersync.client.v1.SkipRevisionsResult.
  * Use `create(SkipRevisionsResultSchema)` to create a new message.
  */
-export const SkipRevisionsResultSchema: GenMessage<SkipRevisionsResult> = /*@__PURE__*/ messageDesc(file_client, 62);
+export const SkipRevisionsResultSchema: GenMessage<SkipRevisionsResult> = /*@__PURE__*/ messageDesc(file_client, 65);
+
+/**
+ * The receipt that a write demands. The node refuses the write with HS-2019 if the cluster cannot issue it.
+ *
+ * @generated from enum hypersync.client.v1.ReceiptKind
+ */
+export const ReceiptKind = {
+  /**
+   * @generated from enum value: RECEIPT_KIND_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED: 0,
+
+  /**
+   * A receipt that contains the request.
+   *
+   * @generated from enum value: RECEIPT_KIND_SIGNED = 1;
+   */
+  SIGNED: 1,
+
+  /**
+   * The same with ML-DSA signatures.
+   *
+   * @generated from enum value: RECEIPT_KIND_MULTI_SIGNED = 2;
+   */
+  MULTI_SIGNED: 2,
+} as const;
+
+/**
+ * The receipt that a write demands. The node refuses the write with HS-2019 if the cluster cannot issue it.
+ *
+ * @generated from enum hypersync.client.v1.ReceiptKind
+ */
+export type ReceiptKind = (typeof ReceiptKind)[keyof typeof ReceiptKind] | UnknownEnum;
+
+/**
+ * Describes the enum hypersync.client.v1.ReceiptKind.
+ */
+export const ReceiptKindSchema: GenEnum<ReceiptKind> = /*@__PURE__*/ enumDesc(file_client, 0);
 
 /**
  * @generated from service hypersync.client.v1.Clients

@@ -10,7 +10,7 @@ import {
 } from '@hypersync/base';
 import * as codec from '../rpc/codec.ts';
 import { ClientLink } from './link.ts';
-import { MAX_REQUEST_BYTES } from '../rpc/messages.ts';
+import { MAX_REQUEST_BYTES, NOTICE_ID } from '../rpc/messages.ts';
 import type {
   ClientWatchEvent,
   CommittedAnswer,
@@ -36,6 +36,7 @@ import type {
   StoreRequest,
   StoreResponse,
 } from '@hypersync/kv-model';
+import type { Verdict } from '@hypersync/kv-model/claims';
 import { ClientWatch, sizeOfBatch, sizeOfEvent } from './watch.ts';
 import type { Answer } from '../generated/client_pb.ts';
 import { readClientCredentials, type PemCredentials } from '../tls/client-credentials.ts';
@@ -112,6 +113,14 @@ export interface StoreConnection extends ClientConnection {
 export interface NodeConnection extends ClientConnection {
   /** Node ID in the most recent server certificate; null for plaintext or a certificate without one. */
   readonly node: string | null;
+  /**
+   * Returns the node's view of its epoch. A node before version 0.6 rejects it with HS-2019 or HS-2207.
+   *
+   * @param outdated Called once, when the node enters another epoch or the connection ends.
+   */
+  describeEpoch(outdated?: (isLost: boolean) => void): Promise<JsonValue>;
+  /** Returns the members' verdicts on encoded claims. */
+  confirm(claims: Uint8Array): Promise<readonly Verdict[]>;
 }
 
 /**
@@ -201,6 +210,7 @@ class Connection implements NodeConnection, StoreConnection {
   /** A second connection to the same node, on which lease renewals overtake large messages. It ends with the first. */
   #leaseLane: Connection | null = null;
   readonly #watchIds = new Set<number>();
+  readonly #onOutdated: ((isLost: boolean) => void)[] = [];
   #isDraining = false;
   #lastId = 0;
   #closed = false;
@@ -211,9 +221,13 @@ class Connection implements NodeConnection, StoreConnection {
       opened: () => this.#sendUnsent(),
       renewed: () => void this.#reconnectWhenIdle(),
       received: (frame) => {
-        for (const answer of codec.decodeAnswers(frame)) this.#pending.get(answer.id)?.(answer);
+        for (const answer of codec.decodeAnswers(frame)) {
+          if (answer.id === NOTICE_ID) this.#outdate(false);
+          else this.#pending.get(answer.id)?.(answer);
+        }
       },
       lost: ({ code, message }) => {
+        this.#outdate(true);
         const error = new HyperSyncError(code, message, { details: { sent: true } });
         this.#fail((id) => !this.#unsent.has(id), error);
         this.#closeLeaseLane(error);
@@ -240,6 +254,17 @@ class Connection implements NodeConnection, StoreConnection {
 
   status(): Promise<JsonValue> {
     return this.#request(encoderOf({ case: 'status', value: {} }), codec.jsonAnswer);
+  }
+
+  describeEpoch(outdated?: (isLost: boolean) => void): Promise<JsonValue> {
+    if (outdated !== undefined) this.#onOutdated.push(outdated);
+    return this.#request(encoderOf({ case: 'describeEpoch', value: {} }), codec.jsonAnswer);
+  }
+
+  confirm(claims: Uint8Array): Promise<readonly Verdict[]> {
+    return this.#request(encoderOf({ case: 'confirm', value: { claims } }), ({ outcome }) =>
+      outcome.case === 'verdicts' ? outcome.value.verdicts : undefined,
+    );
   }
 
   admin(command: string, body: JsonValue): Promise<JsonValue> {
@@ -309,6 +334,10 @@ class Connection implements NodeConnection, StoreConnection {
     this.#fail((id) => !this.#unsent.has(id), interrupted);
     this.#fail(() => true, closedError());
     this.#closeLeaseLane(interrupted);
+  }
+
+  #outdate(isLost: boolean): void {
+    for (const outdated of this.#onOutdated.splice(0)) outdated(isLost);
   }
 
   #sendUnsent(): void {

@@ -27,6 +27,7 @@ import type {
   StoreRequest,
   StoreResponse,
 } from '@hypersync/kv-model';
+import type { EpochView, Verdict } from '@hypersync/kv-model/claims';
 import type { AccessGuard, ClientIdentity } from '@hypersync/access';
 
 /**
@@ -98,6 +99,17 @@ export interface ClientHandler {
   admin(command: string, body: JsonValue, client: ClientIdentity): Promise<JsonValue>;
   /** Whether the node can serve requests, for the gRPC health service. If absent, it always can. */
   isReady?(): boolean;
+  /** If it is absent, its requests fail with HS-2019. */
+  readonly epochs?: EpochHandler;
+}
+
+/** Serves the clients that trust no single member. */
+export interface EpochHandler {
+  viewFor(client: ClientIdentity): EpochView;
+  /** Calls `listener` whenever the node enters an epoch, until the returned function is called. */
+  onChange(listener: () => void): () => void;
+  /** Collects the members' verdicts on `count` encoded claims. `actor` says whose leases the client sees. */
+  confirm(claims: Uint8Array, count: number, actor: LeaseActor | undefined): Promise<readonly Verdict[]>;
 }
 
 /** A watch whose events can stay at their source until the client has room for them. */

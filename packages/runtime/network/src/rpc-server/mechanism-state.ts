@@ -25,7 +25,7 @@ export function serveMechanismState(
       return handler.operations?.() ?? notOffered();
     case 'call': {
       const call = { name: ask.value.name, input: parseOperationInput(ask.value.input || '{}') };
-      const options = decodeExecuteOptions({ ...ask.value, level: '' });
+      const options = decodeExecuteOptions({ ...ask.value, level: '', receipt: 0 });
       return handler.call?.(call, options, client, guard, admitWrite, room) ?? notOffered();
     }
     case 'snapshotPart':

@@ -1,6 +1,7 @@
 /** @file Encodes the replies of a session. */
 import { codes, HyperSyncError, type JsonValue } from '@hypersync/base';
 import type { StoreResponse } from '@hypersync/kv-model';
+import type { Verdict } from '@hypersync/kv-model/claims';
 import { encodeAnswer, rejectedOutcome } from '../rpc/codec.ts';
 import { encodePage } from '../rpc/fast-list-codec.ts';
 import { encodeExecuted } from '../rpc/fast-store-codec.ts';
@@ -37,6 +38,9 @@ export function applied(id: number, response: StoreResponse, maxBytes: number): 
 /** Encodes a reply whose content is JSON. */
 export const json = (id: number, value: JsonValue | object): Uint8Array =>
   encodeAnswer(id, { case: 'json', value: JSON.stringify(value) });
+
+export const verdicts = (id: number, all: readonly Verdict[]): Uint8Array =>
+  encodeAnswer(id, { case: 'verdicts', value: { verdicts: [...all] } });
 
 /** Encodes a result, or a rejection if encoding it throws. */
 export function orRejection<T>(

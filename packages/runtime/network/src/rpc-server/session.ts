@@ -24,11 +24,13 @@ import {
   declaredFrameBytes,
   MAX_REPLY_BYTES,
   MAX_REQUEST_BYTES,
+  NOTICE_ID,
   UNDECLARED_REPLY_BYTES,
   type ProposeRequest,
 } from '../rpc/messages.ts';
 import { decodeExecuteOptions, decodeKeyWatch, decodeStoreRequest } from '../rpc/store-requests.ts';
 import { decodeWrite, isStoreQuery, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
+import { DECISIONS, epochsOf, serveClaims } from './claims.ts';
 import type { ClientHandler } from './handler.ts';
 import { paced, pollWithin } from './paced-watch.ts';
 import { servePersonalData } from './personal-data.ts';
@@ -48,7 +50,7 @@ import { encodeKeyChanges } from '../rpc/fast-list-codec.ts';
 import { serveMechanismState } from './mechanism-state.ts';
 import { divideFrame, releaseParts, type FramePart, type OpenRequest } from './open-request.ts';
 import { sendReceipts } from './receipts.ts';
-import { applied, executed, json, limitReached, orRejection, rejection, tooLarge } from './replies.ts';
+import { applied, executed, json, limitReached, orRejection, rejection, tooLarge, verdicts } from './replies.ts';
 import { ReplyQueue } from './reply-queue.ts';
 import { InputError, readFrames } from './request-frames.ts';
 import { errorForClient } from '../rpc/codec.ts';
@@ -74,8 +76,6 @@ export interface SessionDeps {
 
 const STATUS = permissionsFor('cluster:read');
 const ADMINISTRATION = permissionsFor('cluster:admin');
-/** The decision stream has the writes to all keys, and the events of the node. */
-const DECISIONS = [...permissionsFor('keys:watch'), ...STATUS];
 
 /** While a stream has fewer open requests than this, a tiny request such as a lease renewal needs no admission. */
 const FREE_REQUESTS = 8;
@@ -102,6 +102,8 @@ export class ClientSession implements Reader {
   #watchTurn: Promise<unknown> = Promise.resolve();
   /** The size of the last event of a watch, while that may still be queued. */
   #eventBytes = 0;
+  /** Ends the notices of new epochs. Null unless the client has asked for them. */
+  #unsubscribe: (() => void) | null = null;
 
   constructor(call: Call, deps: SessionDeps) {
     this.#deps = deps;
@@ -119,6 +121,7 @@ export class ClientSession implements Reader {
         stop?.();
         room?.close();
       }
+      this.#unsubscribe?.();
       this.#replies.abandon();
       deps.quota.remove(this);
     });
@@ -265,6 +268,10 @@ export class ClientSession implements Reader {
         const result = serveMechanismState(ask, this.#deps, this.#roomOf(open), () => this.#admitProposal());
         return this.#reply(open, result, json);
       }
+      case 'describeEpoch':
+        return this.#reply(open, this.#describeEpoch(), json);
+      case 'confirm':
+        return this.#reply(open, serveClaims(ask.value.claims, this.#deps), verdicts);
       case 'status':
         guard.require(STATUS);
         return this.#reply(open, handler.status(client), json);
@@ -281,6 +288,12 @@ export class ClientSession implements Reader {
           'This node does not support the request type; the client may be newer than the node.',
         );
     }
+  }
+
+  async #describeEpoch(): Promise<object> {
+    const epochs = epochsOf(this.#deps.handler);
+    this.#unsubscribe ??= epochs.onChange(() => this.#answer(NOTICE_ID, json(NOTICE_ID, null)));
+    return epochs.viewFor(this.#deps.client);
   }
 
   #execute(request: StoreRequest, message: Execute, room: Room): Promise<StoreResponse> {

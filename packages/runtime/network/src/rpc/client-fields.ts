@@ -36,6 +36,7 @@ export const PROPOSE = {
   seen: 7,
   repeats: 8,
   after: 9,
+  receipt: 10,
 } as const;
 export const PUT_REQUEST = { key: 1, value: 2, lease: 3, previous: 4, keepValue: 5, keepLease: 6 } as const;
 export const PUT_RESULT = { previous: 1, truncated: 2 } as const;

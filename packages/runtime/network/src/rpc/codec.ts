@@ -27,6 +27,7 @@ import type {
 } from './messages.ts';
 import { plainView } from '../grpc/frame-writer.ts';
 import { decodeFrequentAnswer, decodeFrequentRequest } from './fast-decoder.ts';
+import { decodeReceiptKind } from './receipt-kind.ts';
 import { isStoreRefusal } from './store-refusal.ts';
 import {
   AnswerSchema,
@@ -157,6 +158,7 @@ export function proposeRequest(request: Propose): ProposeRequest {
   if (seen !== '') read.seen = seenPosition(seen);
   if (repeats > 0) read.repeats = repeats;
   if (after !== '') read.after = sessionToken(after);
+  if (request.receipt > 0) read.receipt = decodeReceiptKind(request.receipt);
   return read;
 }
 

@@ -8,6 +8,7 @@ import { ANSWER, COMMITTED, CURRENT, PROPOSE, READ, REQUEST, VALUES } from './cl
 import { listOfOne } from './list-of-one.ts';
 import type { CommittedAnswer, ProposeRequest, ReadRequest, ValuesAnswer } from './messages.ts';
 import { bytes, count, newWriter, text } from '../protobuf/fields.ts';
+import { encodeReceiptKind } from './receipt-kind.ts';
 import { writeSiblings } from './siblings.ts';
 
 const [fields, item] = [newWriter(), newWriter()];
@@ -28,6 +29,7 @@ export function encodeProposal(id: number, request: ProposeRequest): Uint8Array 
   if (seen !== undefined) text(fields, PROPOSE.seen, JSON.stringify(seen));
   count(fields, PROPOSE.repeats, repeats);
   if (after !== undefined) text(fields, PROPOSE.after, JSON.stringify(after));
+  count(fields, PROPOSE.receipt, encodeReceiptKind(request.receipt));
   return listOfOne(id, REQUEST.propose, fields);
 }
 

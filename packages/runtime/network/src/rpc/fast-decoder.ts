@@ -74,6 +74,7 @@ function readPropose(reader: AbiReader): Propose | null {
     seen: '',
     repeats: 0,
     after: '',
+    receipt: 0,
   };
   while (!reader.atEnd) {
     const tag = reader.byte();

@@ -50,7 +50,7 @@ type SmallResult = Extract<StoreResult, { readonly type: keyof typeof BODY_FIELD
  * @throws RangeError for a number that is not a non-negative integer.
  */
 export function encodeExecute(id: number, request: StoreRequest, options: ExecuteOptions): Uint8Array | null {
-  if (!isFrequent(request)) return null;
+  if (!isFrequent(request) || options.receipt !== undefined) return null;
   const { session, repeats = 0, level = '', after } = options;
   resetWriters();
   count(envelope, EXECUTE.session, session?.id ?? 0);
@@ -70,7 +70,7 @@ export function encodeExecuted(id: number, response: StoreResponse): Uint8Array 
   count(envelope, EXECUTED.revision, response.revision);
   if (response.position !== undefined) text(envelope, EXECUTED.position, JSON.stringify(response.position));
   const result: StoreResult = response;
-  if (!isSmall(result)) return null;
+  if (!isSmall(result) || response.receipt !== undefined) return null;
   if (result.type === 'keep-alive') {
     count(body, RENEWAL_RESULT.lease, result.lease);
     count(body, RENEWAL_RESULT.ttlSeconds, result.ttlSeconds);

@@ -67,7 +67,16 @@ export function readExecute(reader: AbiReader): pb.Execute | null {
   const sequence = fields.uint64(EXECUTE.sequence);
   const request = fields.message(EXECUTE.range, readRangeRequest) ?? fields.message(EXECUTE.put, readPutRequest);
   if (request === null || !fields.atEnd) return null;
-  return { $typeName: 'hypersync.client.v1.Execute', session, sequence, repeats: 0, level: '', after: '', request };
+  return {
+    $typeName: 'hypersync.client.v1.Execute',
+    session,
+    sequence,
+    repeats: 0,
+    level: '',
+    after: '',
+    receipt: 0,
+    request,
+  };
 }
 
 /** Reads an `Executed` with the result of a put, or that of a range with at most one entry. */
@@ -77,7 +86,7 @@ export function readExecuted(reader: AbiReader): pb.Executed | null {
   const result = fields.message(EXECUTED.range, readRangeResult) ?? fields.message(EXECUTED.put, readPutResult);
   return result === null || !fields.atEnd
     ? null
-    : { $typeName: 'hypersync.client.v1.Executed', revision, position: '', result };
+    : { $typeName: 'hypersync.client.v1.Executed', revision, position: '', receipt: EMPTY, result };
 }
 
 function readRangeRequest(fields: FieldReader): pb.Execute['request'] {

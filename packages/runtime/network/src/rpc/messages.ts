@@ -1,10 +1,13 @@
 import { LIMITS, type JsonValue } from '@hypersync/base';
 import type { NodeId, Position, SessionToken } from '@hypersync/interface';
-import type { LogPosition, Sibling } from '@hypersync/kv-model';
+import type { LogPosition, ReceiptKind, Sibling } from '@hypersync/kv-model';
 import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 
 /** gRPC method path of the client stream. */
 export const CLIENT_METHOD = '/hypersync.client.v1.Clients/Talk';
+
+/** The ID of the answer with which a node announces that it has entered another epoch. */
+export const NOTICE_ID = 0;
 
 /**
  * Maximum size of a frame of requests, in bytes: the store's largest request, with the encoding of many operations. A
@@ -56,6 +59,8 @@ export interface ProposeRequest {
   readonly repeats?: number;
   /** Causal session token: what the client has read and written at any node. */
   readonly after?: SessionToken;
+  /** Demands a receipt that contains the request. */
+  readonly receipt?: ReceiptKind | undefined;
 }
 
 /** A client's read of one key. */
@@ -68,7 +73,8 @@ export interface ReadRequest {
 }
 
 /** What accompanies a store request: the operation ID of a command, or the consistency level of a query. */
-export type ExecuteOptions = Pick<ProposeRequest, 'session' | 'repeats' | 'after'> & Pick<ReadRequest, 'level'>;
+export type ExecuteOptions = Pick<ProposeRequest, 'session' | 'repeats' | 'after' | 'receipt'> &
+  Pick<ReadRequest, 'level'>;
 
 /** Reply to a proposal. */
 export interface CommittedAnswer {

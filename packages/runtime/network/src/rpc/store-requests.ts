@@ -16,15 +16,21 @@ import {
 } from '@hypersync/kv-model';
 import { ownBytes, pooledBytes, sessionToken, type Ask } from './codec.ts';
 import type { ExecuteOptions } from './messages.ts';
+import { decodeReceiptKind, encodeReceiptKind } from './receipt-kind.ts';
 
 type RequestInit = NonNullable<MessageInitShape<typeof pb.ExecuteSchema>['request']>;
 type KeyRequestInit = NonNullable<MessageInitShape<typeof pb.KeyRequestSchema>['request']>;
 
 /** Converts a store request to its message. */
-export function executeAsk(request: StoreRequest, { session, repeats = 0, level = '', after }: ExecuteOptions): Ask {
+export function executeAsk(request: StoreRequest, options: ExecuteOptions): Ask {
+  const { session, repeats = 0, level = '', after } = options;
+  const receipt = encodeReceiptKind(options.receipt);
   const operation = { session: BigInt(session?.id ?? 0), sequence: BigInt(session?.sequence ?? 0), repeats };
   const token = after === undefined ? '' : JSON.stringify(after);
-  return { case: 'execute', value: { ...operation, level, after: token, request: encodeStoreRequest(request) } };
+  return {
+    case: 'execute',
+    value: { ...operation, level, after: token, receipt, request: encodeStoreRequest(request) },
+  };
 }
 
 /** Converts the call of a mechanism's operation to its message. */
@@ -121,6 +127,7 @@ export function decodeExecuteOptions({
   repeats,
   level,
   after,
+  receipt,
 }: Omit<pb.Execute, '$typeName' | 'request'>): ExecuteOptions {
   const operation = { id: Number(session), sequence: Number(sequence) };
   if (!Number.isSafeInteger(operation.id) || !Number.isSafeInteger(operation.sequence))
@@ -130,6 +137,7 @@ export function decodeExecuteOptions({
   if (repeats > 0) options.repeats = repeats;
   if (level !== '') options.level = level;
   if (after !== '') options.after = sessionToken(after, codes.invalidStoreRequest);
+  if (receipt > 0) options.receipt = decodeReceiptKind(receipt);
   return options;
 }
 

@@ -22,7 +22,8 @@ type KeyResultInit = NonNullable<MessageInitShape<typeof pb.KeyResultSchema>['re
 /** Converts a store response to its message. */
 export function executedOutcome(response: StoreResponse): Outcome {
   const position = response.position === undefined ? '' : JSON.stringify(response.position);
-  return { case: 'executed', value: { revision: BigInt(response.revision), position, result: encodeResult(response) } };
+  const { revision, receipt = new Uint8Array() } = response;
+  return { case: 'executed', value: { revision: BigInt(revision), position, receipt, result: encodeResult(response) } };
 }
 
 function encodeResult(result: StoreResult): ResultInit {
@@ -113,8 +114,9 @@ function encodeLease(info: LeaseInfo): MessageInitShape<typeof pb.LeaseInfoSchem
  */
 export function storeResponse({ outcome }: pb.Answer): StoreResponse | undefined {
   if (outcome.case !== 'executed') return undefined;
-  const { revision, position } = outcome.value;
+  const { revision, position, receipt } = outcome.value;
   const response = { ...decodeResult(outcome.value), revision: Number(revision) };
+  if (receipt.length > 0) return { ...response, receipt };
   return position === '' ? response : { ...response, position: JSON.parse(position) as Position<'causal'> };
 }
 

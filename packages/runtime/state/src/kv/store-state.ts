@@ -51,6 +51,8 @@ const RESTORE_SECONDS = 3600;
  * adds and removes leases only in its last step.
  */
 export class StoreState {
+  /** The command that each `join` has put together. */
+  readonly joinedBy = new WeakMap<Command, Command>();
   readonly keyspace: IsolatedKeyspace;
   readonly leases: LeaseTable;
   readonly uptimeReports = new UptimeReports();
@@ -310,7 +312,8 @@ export class StoreState {
       case 'part':
         return { type: 'part', locator: this.#parts.add(keyspace, proposer, command.bytes, rules.isMember) };
       case 'join':
-        return yield* this.#execute(this.#join(command, proposer, rules), proposer, rules);
+        this.joinedBy.set(command, this.#join(command, proposer, rules));
+        return yield* this.#execute(this.joinedBy.get(command)!, proposer, rules);
       case 'checkpoint':
         // Every cleaning ends with a checkpoint.
         this.#wantsCleaning = true;

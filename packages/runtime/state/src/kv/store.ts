@@ -9,7 +9,7 @@ import { UNCHANGED } from '../machine/key-value.ts';
 import type { RecentValues } from '../machine/recent-values.ts';
 import { BuiltInMachine } from '../machine/state-machine.ts';
 import { complete, type Work } from '../machine/work.ts';
-import { decodeCommand, isCommand, type Command } from './commands/command.ts';
+import { decodeCommand, encodeCommand, isCommand, type Command } from './commands/command.ts';
 import type { KeyIndex } from './index/key-index.ts';
 import { LeaseClock } from './leases/lease-clock.ts';
 import { readKey } from './keyspace/queries.ts';
@@ -50,6 +50,8 @@ export class Store extends BuiltInMachine implements Persistence {
   /** Why the state cannot be used: it is being replaced, or a command failed halfway. */
   #unusable: HyperSyncError | null = null;
   #isBusy = false;
+  /** The command that was begun last; null if that value was no valid command. */
+  #lastCommand: Command | null = null;
   /** Resolved when the work in progress ends; null if nobody waits for that. */
   #idle: PromiseWithResolvers<void> | null = null;
   /** Resolves once the callers that waited for the last command have run. */
@@ -109,12 +111,13 @@ export class Store extends BuiltInMachine implements Persistence {
 
   #begin(state: StoreState, value: Uint8Array, proposer: NodeId): Uint8Array | null | Work<Uint8Array | null> {
     const from = state.keyspace.state.revision;
+    this.#lastCommand = null;
     try {
       if (!isCommand(value)) {
         const write = decodeWrite(value);
         return write === null ? null : state.write(write, this.rules);
       }
-      const command = decodeCommand(value, this.rules.featureVersion);
+      const command = (this.#lastCommand = decodeCommand(value, this.rules.featureVersion));
       if (command === null) throw new Refusal('malformed');
       if (command.type !== 'put') return this.#run(state, this.#execute(state, command, proposer));
       const result = state.put(command, this.rules);
@@ -136,6 +139,13 @@ export class Store extends BuiltInMachine implements Persistence {
   /** Resolves when the store is no longer busy. The store then stays idle until the next turn of the event loop. */
   async untilIdle(): Promise<void> {
     if (this.#isBusy) await (this.#idle ??= Promise.withResolvers<void>()).promise;
+  }
+
+  requestIn(value: Uint8Array): Uint8Array {
+    const begun = this.#lastCommand;
+    const joined = begun?.type === 'join' ? this.#state.joinedBy.get(begun) : undefined;
+    if (joined === undefined && begun?.actor === undefined) return value;
+    return encodeCommand({ ...(joined ?? begun!), actor: undefined });
   }
 
   tookEffect(result: Uint8Array | null): boolean {

@@ -7,7 +7,7 @@ import { kindOf } from '@hypersync/base/options';
 import { fallbackIf } from '@hypersync/base/system-error';
 import type { KeyedValues } from '@hypersync/interface';
 import type { LogPosition } from '@hypersync/kv-model';
-import { decodeApplicationCommand, isCheckpointRequest } from './application-commands.ts';
+import { decodeApplicationCommand, isCheckpointRequest } from '@hypersync/kv-model';
 import { isStreaming, type Machine, type StateMachine } from './state-machine.ts';
 
 export const CHUNK_BYTES: number = 4 * 1024 * 1024;

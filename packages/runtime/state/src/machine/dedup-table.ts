@@ -1,12 +1,12 @@
 import { NO_SESSION_ID, type AbiReader, type AbiWriter } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
+import { hasFeature, haveSameCounter } from '@hypersync/kv-model';
 import { RESULT_DROPPED, type Retention } from './dedup/retention.ts';
-import type { OperationResult, Session } from './dedup/session.ts';
+import type { OperationResult, Provenance, Session } from './dedup/session.ts';
 import { SessionList } from './dedup/session-list.ts';
 import { SessionRetention } from './dedup/session-retention.ts';
 import { WINDOW_FORMAT, WindowRetention } from './dedup/window-retention.ts';
 
-export type { OperationResult } from './dedup/session.ts';
+export type { OperationResult, Provenance } from './dedup/session.ts';
 
 /** Returned by `indexOf` for an operation that the table would take for a new one, although it was decided. */
 export const EVICTED_EARLY = -1;
@@ -22,6 +22,8 @@ export class DedupTable {
   readonly #sessions = new SessionList();
   readonly #retention: Retention;
   #isTracking = false;
+  /** Whether the table was read from the encoding of feature version 2, whose operations it may not all keep. */
+  wasConverted = false;
   /** Whether a decision has come without its session. The writes of packed entries have theirs regardless. */
   #hasUntracked = false;
   /**
@@ -65,6 +67,20 @@ export class DedupTable {
     this.#retention.sessionOf(session, sequence)?.setIndex(sequence, index);
   }
 
+  provenanceOf(session: number, sequence: number): Provenance | null {
+    return this.#retention.sessionOf(session, sequence)?.provenanceOf(sequence) ?? null;
+  }
+
+  /** Sets an operation's provenance, if the table has the operation. */
+  setProvenance(session: number, sequence: number, provenance: Provenance): void {
+    this.#retention.sessionOf(session, sequence)?.setProvenance(sequence, provenance);
+  }
+
+  /** Returns the sequence number of the bound operation that differs from this one at most in its checksum. */
+  findBound(session: number, sequence: number): number | undefined {
+    return this.#retention.sessionOf(session, sequence)?.findNeighbor(sequence, haveSameCounter);
+  }
+
   /** Stores the result of a new operation. Session 0 means no session and is ignored. */
   record(session: number, sequence: number, answer: OperationResult, now = Number.NEGATIVE_INFINITY): void {
     this.#isTracking = true;
@@ -106,6 +122,7 @@ export class DedupTable {
       reader.list(() => table.record(session, reader.uint(), reader.flag() ? reader.bytes() : null));
     }
     table.#isTracking = false;
+    table.wasConverted = true;
     return table;
   }
 
@@ -116,5 +133,41 @@ export class DedupTable {
 
   readIndexes(reader: AbiReader): void {
     this.#sessions.forEach((session) => session.readIndexes(reader));
+  }
+
+  /** Forgets in which decisions the operations were last seen, because a new epoch numbers its own from 1. */
+  resetIndexes(): void {
+    this.#sessions.forEach((session) => session.forEach((sequence) => session.setIndex(sequence, 0)));
+  }
+
+  /** Encodes the operations' provenances, in the order of `write`. It writes nothing if no operation has one. */
+  writeProvenances(writer: AbiWriter): void {
+    const start = writer.length;
+    let hasAny = false;
+    this.#sessions.forEach((session) =>
+      session.forEach((sequence) => {
+        const provenance = session.provenanceOf(sequence);
+        writer.flag(provenance !== null);
+        if (provenance === null) return;
+        hasAny = true;
+        writer.bytes(Buffer.from(provenance.digest, 'latin1'));
+        writer.uint(provenance.epoch);
+        writer.uint(provenance.index);
+        writer.flag(provenance.tookEffect);
+      }),
+    );
+    if (!hasAny) writer.truncate(start);
+  }
+
+  readProvenances(reader: AbiReader): void {
+    const read = (): Provenance => ({
+      digest: Buffer.from(reader.bytes()).toString('latin1'),
+      epoch: reader.uint(),
+      index: reader.uint(),
+      tookEffect: reader.flag(),
+    });
+    this.#sessions.forEach((session) =>
+      session.forEach((sequence) => session.setProvenance(sequence, reader.flag() ? read() : null)),
+    );
   }
 }

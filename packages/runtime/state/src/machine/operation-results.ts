@@ -27,6 +27,15 @@ export function wasDecided(state: ReplicatedState, operation: OperationId): bool
   return answer !== SUPERSEDED && answer !== SEQUENCE_REUSED;
 }
 
+/** Whether this member remembers a decision of the operation, with its result. */
+export function hasResult(state: ReplicatedState, operation: OperationId): boolean {
+  return (
+    isRecognized(state, operation) &&
+    wasDecided(state, operation) &&
+    state.answer(operation.id, operation.sequence) !== RESULT_DROPPED
+  );
+}
+
 /**
  * Returns the result of an operation whose log entry the member has applied.
  *

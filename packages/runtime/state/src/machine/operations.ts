@@ -11,7 +11,7 @@ import {
   type ReadLevel,
 } from '@hypersync/interface';
 import { assertValidKey, decodeWrite, encodeWrite, type KeyWrite } from '@hypersync/kv-model';
-import { escapedCommandIn } from './application-commands.ts';
+import { escapedCommandIn } from '@hypersync/kv-model';
 
 /**
  * Something to propose: a value, a value under a key, a point, or an operation of the mechanism interface. Strings are

@@ -1,9 +1,10 @@
+import { hash } from 'node:crypto';
 import { invariant } from '@hypersync/base';
 import { AbiReader, AbiWriter, type Decision, type NodeId } from '@hypersync/interface';
 import { FEATURES, hasFeature } from '@hypersync/kv-model';
 import { Application } from './application.ts';
 import { isOffer, OfferCollector } from './state-offers.ts';
-import { DedupTable, type OperationResult } from './dedup-table.ts';
+import { DedupTable, type OperationResult, type Provenance } from './dedup-table.ts';
 import { UNCHANGED } from './key-value.ts';
 import type { PackedWrite } from './packed-entry.ts';
 import { ResultDigests } from './result-digests.ts';
@@ -41,6 +42,8 @@ export class ReplicatedState {
   machine: Machine;
   /** Null for a built-in machine, whose whole state is cheap to compare. */
   results: ResultDigests | null = null;
+  /** Whether to remember the provenance of each request, which costs a hash. All members of an epoch must agree. */
+  keepsProvenance = false;
   #epoch = 0;
   #isPacking = false;
   #featureVersion = 1;
@@ -234,9 +237,30 @@ export class ReplicatedState {
   }
 
   /** Remembers a result, and returns whether its write took effect. */
-  #record({ session, sequence }: PackedWrite, result: OperationResult, now: number): boolean {
+  #record({ session, sequence, value }: PackedWrite, result: OperationResult, now: number): boolean {
+    const { machine } = this;
     this.#dedup.record(session, sequence, result, now);
-    return this.machine instanceof BuiltInMachine ? this.machine.tookEffect(result) : result !== UNCHANGED;
+    const tookEffect = machine instanceof BuiltInMachine ? machine.tookEffect(result) : result !== UNCHANGED;
+    if (this.keepsProvenance) {
+      const digest = hash('sha256', machine instanceof BuiltInMachine ? machine.requestIn(value) : value, 'latin1');
+      this.#dedup.setProvenance(session, sequence, {
+        digest,
+        epoch: this.#epoch,
+        index: this.#applied + 1,
+        tookEffect,
+      });
+    }
+    return tookEffect;
+  }
+
+  /** Returns null unless the operation is remembered, and was applied in an epoch that keeps provenances. */
+  provenanceOf(session: number, sequence: number): Provenance | null {
+    return this.#dedup.provenanceOf(session, sequence);
+  }
+
+  /** Returns the sequence number of the bound operation that differs from this one at most in its checksum. */
+  findBound(session: number, sequence: number): number | undefined {
+    return this.#dedup.findBound(session, sequence);
   }
 
   /** In an epoch with packing, returns the index of an operation's decision, or 0 if none is known. */
@@ -286,11 +310,15 @@ export class ReplicatedState {
     this.#adopt(index, applied, dedup);
   }
 
-  /** Encodes the number of decisions and the index of each remembered operation, if entries may be packed. */
+  /**
+   * Encodes the number of decisions and the index of each remembered operation, if entries may be packed. The
+   * operations' provenances follow, from feature version 6 on.
+   */
   #writeNumbering(writer: AbiWriter): void {
     if (!this.#isPacking) return;
     writer.uint(this.#applied);
     this.#dedup.writeIndexes(writer);
+    if (hasFeature(this.#featureVersion, 'receipts')) this.#dedup.writeProvenances(writer);
   }
 
   #adopt(index: number, applied: number, dedup: DedupTable): void {
@@ -318,12 +346,15 @@ export class ReplicatedState {
 
 /**
  * Reads the rest of a snapshot that was taken after the log entry `index`, and returns the number of decisions up to
- * there. At the start of an epoch the numbering is that of the previous one, and is ignored.
+ * there. At the start of an epoch the numbering is that of the previous one, so only the provenances are kept.
  */
 function readNumbering(reader: AbiReader, index: number, dedup: DedupTable): number {
-  if (index === 0 || reader.atEnd) return index;
+  if (reader.atEnd || (index === 0 && dedup.wasConverted)) return index;
   const applied = reader.uint();
   dedup.readIndexes(reader);
+  if (!reader.atEnd) dedup.readProvenances(reader);
   reader.end();
-  return applied;
+  if (index > 0) return applied;
+  dedup.resetIndexes();
+  return 0;
 }

@@ -98,6 +98,8 @@ export abstract class BuiltInMachine implements Machine {
   abstract prepareCheckpoint(): Work;
   /** Whether the command with this result was carried out. */
   abstract tookEffect(result: Uint8Array | null): boolean;
+  /** Returns the command that has just been applied as its client encodes it: in one piece, and without an actor. */
+  abstract requestIn(command: Uint8Array): Uint8Array;
   abstract read(key: string): readonly Uint8Array[];
 
   /** Applies a command at once. */

@@ -1,5 +1,5 @@
 /**
- * @file The certificate that hosts issue when the mechanism has none: statements that a value was decided, signed by
+ * @file The certificate that hosts up to release 0.5.0 issued when the mechanism had none: statements that a value was decided, signed by
  * members with more than a third of the epoch's weight, and so by an honest one. It starts with a zero byte, where a
  * mechanism's certificate has the length of its proof.
  */
@@ -19,13 +19,6 @@ export function attestedStatement(epoch: Epoch, { members }: WeightTable, value:
     .list(members, (w, { id, weight }) => void w.string(id).varint(weight))
     .raw(sha256(value));
   return signedBytes({ domain: DOMAIN, epoch }, payload.finish());
-}
-
-export function encodeAttestations(signatures: ReadonlyMap<NodeId, Uint8Array>): Uint8Array {
-  return new ByteWriter(256)
-    .varint(MARKER)
-    .list([...signatures], (w, [signer, signature]) => void w.string(signer).bytes(signature))
-    .finish();
 }
 
 /** Returns the signatures to verify; null if the certificate is of another kind, malformed or names a non-member. */

@@ -77,6 +77,15 @@ export const TIMEOUT: Parameters = {
   },
 };
 
+export const RECEIPT: Parameters = {
+  receipt: {
+    in: 'query',
+    description:
+      'Demands a receipt that contains the request. `multi-signed` adds ML-DSA signatures. If the cluster cannot issue it, the answer is HS-2019 and nothing is written.',
+    schema: { type: 'string', enum: ['signed', 'multi-signed'] },
+  },
+};
+
 /** The parameters of every read. */
 export const QUERY: Parameters = {
   level: {

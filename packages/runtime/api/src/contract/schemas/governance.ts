@@ -102,22 +102,32 @@ export const GOVERNANCE_SCHEMAS: Readonly<Record<string, Schema>> = {
     ),
     evidence: text("The signed statements in the mechanism's own encoding, as base64."),
   }),
-  Epochs: object("A page of the cluster's record of its epochs.", {
-    recordedSince: count('The oldest epoch on record.'),
-    periods: list(ref('EpochPeriod'), 'Oldest first.'),
-    next: orNull(count('The `since` of the next page; null on the last one.')),
-  }),
+  Epochs: object(
+    "A page of the cluster's record of its epochs.",
+    {
+      clusterId: orNull(text("The cluster's ID; null until it is founded.")),
+      recordedSince: count('The oldest epoch on record.'),
+      periods: list(ref('EpochPeriod'), 'Oldest first.'),
+      next: orNull(count('The `since` of the next page; null on the last one.')),
+    },
+    ['clusterId'],
+  ),
   EpochPeriod: object('Consecutive epochs with the same mechanism, settings, members and voting weights.', {
     firstEpoch: count('The first epoch of the period.'),
     lastEpoch: count('Its last epoch so far.'),
     mechanism: text('Mechanism ID.'),
     config: CONFIG,
     members: list(
-      object('One member.', {
-        id: text('Node ID.'),
-        weight: count('The voting weight in effect.'),
-        publicKey: text('Its Ed25519 key as 64 hex digits; empty if it has none.'),
-      }),
+      object(
+        'One member.',
+        {
+          id: text('Node ID.'),
+          weight: count('The recorded weight.'),
+          votingWeight: count('The weight of its vote, if the mechanism caps the recorded one.'),
+          publicKey: text('Its Ed25519 key as 64 hex digits; empty if it has none.'),
+        },
+        ['votingWeight'],
+      ),
       'Sorted by ID.',
     ),
   }),

@@ -29,6 +29,7 @@ const oneProperty = (description: string, properties: Properties): Schema => ({
 
 const SELECTS = 'It selects a `key`, a `prefix`, or the keys `from` one and before another (`to`).';
 const RANGE = { key: ref('Value'), prefix: ref('Value'), from: ref('Value'), to: ref('Value') };
+const RECEIPT = { receipt: text('The receipt in base64, if the request has demanded one.') };
 const REVISION = { revision: count('The revision of the store after the request; 0 if the cluster has no revisions.') };
 const LEASE = { lease: count('Lease ID.'), ttlSeconds: count('Time to live, in seconds.') };
 const LEASE_INFO = { ...LEASE, remainingSeconds: count('The time left, as the responding node measures it.') };
@@ -89,8 +90,12 @@ export const STORE_SCHEMAS: Properties = {
     delete: flag('Whether it may delete the key.'),
   }),
   Put: sparse('A write to the key in the path.', PUT),
-  Written: sparse('Result of a write.', { ...WRITTEN, ...REVISION, ...SESSION }, ['revision']),
-  Deleted: object('Result of a delete.', { ...DELETED, ...REVISION, ...SESSION }, ['deleted', 'session']),
+  Written: sparse('Result of a write.', { ...WRITTEN, ...REVISION, ...RECEIPT, ...SESSION }, ['revision']),
+  Deleted: object('Result of a delete.', { ...DELETED, ...REVISION, ...RECEIPT, ...SESSION }, [
+    'deleted',
+    'receipt',
+    'session',
+  ]),
   Transaction: sparse(
     `Runs \`success\` if all comparisons hold, and otherwise \`failure\`, under one revision. By default it may have ${LIMITS.txnOperations} operations in each branch and as many comparisons. It cannot put a key that it also writes elsewhere.`,
     {
@@ -131,7 +136,7 @@ export const STORE_SCHEMAS: Properties = {
     delete: object('Result of a delete.', DELETED),
     transaction: object('Result of a nested transaction.', OUTCOME),
   }),
-  Transacted: object('Result of a transaction.', { ...OUTCOME, ...REVISION }),
+  Transacted: object('Result of a transaction.', { ...OUTCOME, ...REVISION, ...RECEIPT }, ['receipt']),
   Compaction: object('The history to discard.', { revision: integer('The oldest revision to keep.', 1) }),
   Compacted: object('Result of a compaction.', REVISION),
   Change: object(

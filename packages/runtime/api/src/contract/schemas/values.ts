@@ -99,9 +99,15 @@ export const VALUE_SCHEMAS: Readonly<Record<string, Schema>> = {
       mutates: flag(
         'For the crdt mechanism: the value is an encoded mutation of the object under the key, such as a counter increment.',
       ),
+      receipt: {
+        type: 'string',
+        enum: ['signed', 'multi-signed'],
+        description:
+          'Demands that `certificate` is a receipt that contains the request. `multi-signed` adds ML-DSA signatures.',
+      },
       timeoutMs: TIMEOUT,
     },
-    ['key', 'expected', 'mutates', 'timeoutMs'],
+    ['key', 'expected', 'mutates', 'receipt', 'timeoutMs'],
   ),
   Committed: object(
     'A proposal that has been committed under the guarantee of the mechanism.',
@@ -114,7 +120,11 @@ export const VALUE_SCHEMAS: Readonly<Record<string, Schema>> = {
       ),
       answer: refOrNull('Value', "Result from the application's state machine."),
       position: ref('Position'),
-      certificate: orNull(text('Transferable proof of the decision, in base64; null if the mechanism has none.')),
+      certificate: orNull(
+        text(
+          "Under a Byzantine mechanism, the receipt of the write, in base64. Otherwise it is the mechanism's own proof, or null.",
+        ),
+      ),
       node: text('ID of the responding node.'),
       attempts: count('Number of attempts that the node made. The proposal was decided once.'),
     },

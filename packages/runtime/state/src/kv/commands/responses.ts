@@ -34,6 +34,20 @@ export function encodeResult(result: CommandResult, revision: number): Uint8Arra
   return new Uint8Array(Buffer.from(JSON.stringify([revision, result])));
 }
 
+/** What a receipt states about the result of a command. It leaves out the entries that the command has read. */
+export interface ResultSummary {
+  readonly revision: number;
+  readonly succeeded?: boolean | undefined;
+  readonly deleted?: number | undefined;
+}
+
+/** Summarizes the output of `encodeResult`. Returns null for any other result of the store. */
+export function summaryOf(encoded: Uint8Array | null): ResultSummary | null {
+  if (encoded?.[0] !== '['.charCodeAt(0)) return null;
+  const [revision, { succeeded, deleted }] = JSON.parse(Buffer.from(encoded).toString()) as [number, ResultSummary];
+  return { revision, succeeded, deleted };
+}
+
 /** Returns the locator of a part of a large command. */
 export function decodePartResult(encoded: Uint8Array | null): Locator {
   const [, result] = encoded === null ? [] : (JSON.parse(Buffer.from(encoded).toString()) as [number, CommandResult]);
@@ -98,9 +112,9 @@ function* expand(source: Source, request: KeyRequest | undefined, result: KeyRes
       return previous === undefined ? rest : { ...rest, previous: (yield* entriesAt(source, [previous]))[0]! };
     }
     case 'txn': {
-      const requests = request?.type === 'txn' ? request[result.succeeded ? 'success' : 'failure'] : [];
+      const requests = request?.type === 'txn' ? request[result.succeeded ? 'success' : 'failure'] : undefined;
       const results: KeyResult[] = [];
-      for (const [i, one] of result.results.entries()) results.push(yield* expand(source, requests[i], one));
+      for (const [i, one] of result.results.entries()) results.push(yield* expand(source, requests?.[i], one));
       return { ...result, results };
     }
   }

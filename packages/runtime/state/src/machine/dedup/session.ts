@@ -6,6 +6,16 @@ export const SESSION_DEPTH = 16;
 /** What a state machine has returned for an operation; null if it returned nothing. */
 export type OperationResult = Uint8Array | null;
 
+/** What a member needs, besides the result, to testify that it has applied a request. */
+export interface Provenance {
+  /** The SHA-256 of the request, with one character for each byte. */
+  readonly digest: string;
+  /** The position of the decision that applied the request. */
+  readonly epoch: number;
+  readonly index: number;
+  readonly tookEffect: boolean;
+}
+
 type Visitor = (sequence: number, answer: OperationResult, stamp: number) => void;
 
 /**
@@ -22,6 +32,8 @@ export class Session {
   readonly #indexes: number[] = [];
   /** For each operation, the value of the table's operation counter when it was recorded. */
   readonly #stamps: number[] = [];
+  /** Null unless the operation was applied under a Byzantine mechanism. */
+  readonly #provenances: (Provenance | null)[] = [];
   /** The slot of the oldest operation. It is 0 unless the session is full. */
   #first = 0;
   /** Operations up to this sequence number may have been dropped. */
@@ -56,6 +68,15 @@ export class Session {
     return at < 0 ? undefined : this.#indexes[at];
   }
 
+  provenanceOf(sequence: number): Provenance | null {
+    return this.#provenances[this.#findSlot(sequence)] ?? null;
+  }
+
+  setProvenance(sequence: number, provenance: Provenance | null): void {
+    const at = this.#findSlot(sequence);
+    if (at >= 0) this.#provenances[at] = provenance;
+  }
+
   setAnswer(sequence: number, answer: OperationResult): void {
     const at = this.#findSlot(sequence);
     if (at >= 0) this.#answers[at] = answer;
@@ -74,11 +95,13 @@ export class Session {
     }
   }
 
-  /** Whether the nearest sequence number on either side of `sequence` matches it. */
-  hasNeighbor(sequence: number, matches: (sequence: number, neighbor: number) => boolean): boolean {
+  /** Returns the nearest sequence number on either side of `sequence` that matches it, if there is one. */
+  findNeighbor(sequence: number, matches: (sequence: number, neighbor: number) => boolean): number | undefined {
     const rank = this.#rankAtOrBefore(sequence);
-    if (rank >= 0 && matches(sequence, this.#sequenceAt(rank))) return true;
-    return rank + 1 < this.size && matches(sequence, this.#sequenceAt(rank + 1));
+    if (rank >= 0 && matches(sequence, this.#sequenceAt(rank))) return this.#sequenceAt(rank);
+    return rank + 1 < this.size && matches(sequence, this.#sequenceAt(rank + 1))
+      ? this.#sequenceAt(rank + 1)
+      : undefined;
   }
 
   /** Whether the session is full of later operations. */
@@ -132,6 +155,7 @@ export class Session {
     this.#answers[at] = answer;
     this.#indexes[at] = 0;
     this.#stamps[at] = stamp;
+    this.#provenances[at] = null;
     return replaced;
   }
 
@@ -157,7 +181,7 @@ export class Session {
 
   #remove(rank: number): void {
     this.floor = Math.max(this.floor, this.#sequenceAt(rank));
-    const columns: unknown[][] = [this.#sequences, this.#answers, this.#indexes, this.#stamps];
+    const columns: unknown[][] = [this.#sequences, this.#answers, this.#indexes, this.#stamps, this.#provenances];
     for (const column of columns) {
       if (this.#first > 0) column.push(...column.splice(0, this.#first));
       column.splice(rank, 1);
@@ -170,6 +194,7 @@ export class Session {
     this.#answers[to] = this.#answers[from]!;
     this.#indexes[to] = this.#indexes[from]!;
     this.#stamps[to] = this.#stamps[from]!;
+    this.#provenances[to] = this.#provenances[from] ?? null;
   }
 
   unlink(): void {

@@ -1,5 +1,5 @@
 import type { AbiReader, AbiWriter } from '@hypersync/interface';
-import { haveSameCounter, ownerOf } from './bound-sequence.ts';
+import { haveSameCounter, ownerOf } from '@hypersync/kv-model';
 import { RESULT_DROPPED, SEQUENCE_REUSED, SUPERSEDED, WINDOW_OPERATIONS, type Retention } from './retention.ts';
 import type { OperationResult, Session } from './session.ts';
 import type { SessionList } from './session-list.ts';
@@ -50,7 +50,7 @@ export class WindowRetention implements Retention {
   judge(session: Session, sequence: number): OperationResult | undefined {
     if (session.hasPassed(sequence)) return SUPERSEDED;
     if (session.owner === 0) return undefined;
-    return session.hasNeighbor(sequence, haveSameCounter) ? SEQUENCE_REUSED : undefined;
+    return session.findNeighbor(sequence, haveSameCounter) === undefined ? undefined : SEQUENCE_REUSED;
   }
 
   record(id: number, sequence: number, answer: OperationResult, now: number): void {

@@ -11,7 +11,11 @@
  * Its session ID has the highest bit set too. To a mechanism, and up to feature version 2, it is an ordinary
  * sequence number that grows with each write.
  */
+import { hash } from 'node:crypto';
+
 const BOUND = 2 ** 52;
+/** The derived session IDs below this one are those of idempotency keys. */
+const FIRST_BOUND = BOUND + 2 ** 51;
 const OWNER_UNIT = 2 ** 36;
 const COUNTER_UNIT = 2 ** 24;
 
@@ -34,4 +38,23 @@ export function ownerOf(session: number, sequence: number): number {
 /** Whether two bound sequence numbers differ at most in the checksum of their requests. */
 export function haveSameCounter(one: number, other: number): boolean {
   return Math.floor(one / COUNTER_UNIT) === Math.floor(other / COUNTER_UNIT);
+}
+
+/** Returns the 16 bits that stand for a client in the sequence numbers of its operations. */
+export function ownerNumberOf(client: string): number {
+  return hash('sha256', client, 'buffer').readUInt16BE();
+}
+
+/** Returns `FIRST_BOUND` plus 51 bits of a hash, which is at most `Number.MAX_SAFE_INTEGER`. */
+export function boundSessionId(client: string, session: number, range: number): number {
+  const digest = hash('sha256', JSON.stringify([client, session, range]), 'buffer');
+  return FIRST_BOUND + (digest[6]! & 0x07) * 2 ** 48 + digest.readUIntBE(0, 6);
+}
+
+/** Returns the ID under which a client's operation is proposed, except for the checksum of its request. */
+export function boundOperationOf(client: string, id: number, sequence: number): { id: number; sequence: number } {
+  return {
+    id: boundSessionId(client, id, Math.floor(sequence / SEQUENCES_PER_SESSION)),
+    sequence: boundSequence(ownerNumberOf(client), sequence, 0),
+  };
 }

@@ -3,7 +3,7 @@
  * plain command is decided as it is. The few plain commands that could be taken for something else get a prefix.
  */
 import { concatBytes, toUtf8 } from '@hypersync/base';
-import { decodeWrite } from '@hypersync/kv-model';
+import { decodeWrite } from './key-write.ts';
 
 /** The first byte of the host's own values, such as a state offer. It is invalid UTF-8. */
 const RESERVED = 0xfc;

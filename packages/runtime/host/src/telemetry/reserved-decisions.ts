@@ -11,7 +11,7 @@ export function withoutReserved(decision: Decision, maySee: () => boolean): Deci
   return { ...decision, key: '', value: NOTHING, certificate: NOTHING };
 }
 
-function canHoldReserved({ position, key, value }: Decision): boolean {
+export function canHoldReserved({ position, key, value }: Decision): boolean {
   if (position.class !== 'total-order') return isReserved(key);
   // An offer or a slice can be cut at any byte, so the reserved prefix may be in another part.
   if (isOffer(value) || isSlice(value)) return true;
