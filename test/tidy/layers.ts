@@ -141,7 +141,7 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(
     8,
     'packages/examples',
-    'agents client host consensus-kit governance mechanism-crdt mechanism-pbft',
+    'agents client host consensus-kit governance mechanism-crdt',
     'yaml @hypersync/runtime',
   ),
   rules(

@@ -31,7 +31,7 @@ export function addGovernance(addGroup: AddGroup): void {
   )
     .option('--epoch <number>', 'only this epoch')
     .option('--since <number>', 'leave out the periods that ended before this epoch')
-    .option('--out <file>', 'write them to a new file, with which certificates verify offline');
+    .option('--out <file>', 'write them to a new file, with which receipts verify offline');
   withExample(viaApi(epochs), 'epochs --out epochs.json');
   const enable = add<EnableFlags>('enable', 'enable governance, or change its settings', async (context, flags) =>
     (await changes()).enable(context, flags),

@@ -1,8 +1,8 @@
 // Four tellers book transfers while the cluster migrates from raft to pbft, which tolerates Byzantine members.
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Client } from '@hypersync/client';
 import { runExample } from '../cluster.ts';
-import { verifyReceipt } from './audit.ts';
 import { open, readBook, transfer, type Transfer } from './ledger.ts';
 
 const ACCOUNTS = ['ada', 'bob', 'cleo'] as const;
@@ -40,9 +40,7 @@ await runExample(async (clients, folder) => {
   for (const [name, cents] of Object.entries(balances)) console.log(`${name} has ${(cents / 100).toFixed(2)}`);
   console.log(`total: ${(total / 100).toFixed(2)}`);
 
-  const receipt = await first.propose('closing', balances);
-  const audit = (claim: typeof balances): Promise<boolean> =>
-    verifyReceipt(join(folder, 'n1/node.yaml'), receipt, ['closing', claim]);
-  console.log(`receipt verifies for these balances: ${await audit(balances)}`);
-  console.log(`receipt verifies for forged balances: ${await audit({ ...balances, ada: 100_000_000 })}`);
+  const { receipt } = await first.kv.put('payments/closing', { to: 'ada', cents: balances['ada'] }, { receipt: true });
+  writeFileSync(join(folder, 'payment.receipt'), receipt!);
+  console.log('wrote payment.receipt');
 });

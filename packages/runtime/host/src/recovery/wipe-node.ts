@@ -37,6 +37,7 @@ const FILES = [
   'application.copy',
   'node',
   'excluded',
+  'endorsements',
 ];
 
 export interface WipeOptions {

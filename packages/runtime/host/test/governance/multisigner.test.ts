@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sha256Hex } from '@hypersync/base';
+import { verifyReceipt } from '@hypersync/client';
 import { expect, it, onTestFinished } from 'vitest';
 import { multiSignatureDriver } from '../../src/driver/multi-signatures.ts';
 import { multisigMetrics } from '../../src/metrics/multisig-metrics.ts';
@@ -13,6 +14,7 @@ import {
   type MultiSignatureCertificate,
 } from '../../src/multisig/certificate.ts';
 import { MultiSigner } from '../../src/multisig/multisigner.ts';
+import { listEpochs } from '../../src/node/epoch-report.ts';
 import type { Node } from '../../src/node/node.ts';
 import { fixtureHost } from '../fixture-host.ts';
 import { realMechanism } from '../real-mechanism.ts';
@@ -110,6 +112,35 @@ it.each([
   expect(certificate.members.map(({ weight }) => weight)).toEqual(weights);
   expect((await verifyCertificate(certificate, keys)).signers.length).toBeGreaterThanOrEqual(3);
 });
+
+it('a multi-signed receipt has the ML-DSA signatures of more than two thirds of the members', async () => {
+  const host = await fixtureHost([await realMechanism('simple-bft')]);
+  await using running = await startNodes({ host, mechanism: 'simple-bft', nodes: 4 });
+  const folder = mkdtempSync(join(tmpdir(), 'hypersync-multisigner-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const privateKeys = new Map(running.nodes.map(({ id }) => [id, newKey()]));
+  const keys = new Map([...privateKeys].map(([id, key]) => [id, multiSignatureDriver(key).publicKey]));
+  await using closing = new AsyncDisposableStack();
+  // The fourth member signs with a key that is not listed.
+  for (const node of running.nodes) {
+    const own = {
+      directory: join(folder, node.id),
+      privateKey: node.id === 'n4' ? newKey() : privateKeys.get(node.id)!,
+    };
+    closing.adopt(new MultiSigner(node, { ...own, keys: () => keys, onIssued() {}, onError() {} }), (one) =>
+      one.close(),
+    );
+  }
+  const node = running.nodes[0]!;
+  const receiptOf = async (receipt: true | 'multi-signed') =>
+    (await node.propose({ key: 'invoice', value: 'paid' }, { receipt, timeoutMs: 60_000 })).certificate;
+  const claim = { receipt: await receiptOf('multi-signed'), record: listEpochs(node), mlDsaKeys: keys };
+  expect(verifyReceipt(claim).tookEffect).toBe(true);
+  const mlDsaKeys = new Map(keys).set('n2', multiSignatureDriver(newKey()).publicKey);
+  expect(() => verifyReceipt({ ...claim, mlDsaKeys })).toThrow(/only 2 of the 4 ML-DSA keys/);
+  const receipt = await receiptOf(true);
+  expect(() => verifyReceipt({ ...claim, receipt })).toThrow(/only 0 of the 4/);
+}, 180_000);
 
 it('uses recorded keys in place of stale lines, also after a restart without their revoked holder', async () => {
   const host = await fixtureHost([await realMechanism('raft')]);
