@@ -10,9 +10,8 @@ if (recordFile === undefined || receiptFile === undefined) {
 
 try {
   const { request, position } = verifyReceipt({ record: readFileSync(recordFile), receipt: readFileSync(receiptFile) });
-  const payment = request.type === 'put' && request.value !== undefined ? request : null;
-  if (payment === null) throw new TypeError('The receipt is not that of a payment.');
-  console.log(`${new Value(payment.key).text()} = ${new Value(payment.value!).text()}, in epoch ${position.epoch}`);
+  if (request.type !== 'put' || request.value === undefined) throw new TypeError('The receipt is not for a payment.');
+  console.log(`${new Value(request.key).text()} = ${new Value(request.value).text()}, in epoch ${position.epoch}`);
 } catch (error) {
   if (!isHyperSyncError(error) || error.code !== errorCodes.invalidReceipt) throw error;
   console.error(error.message);

@@ -35,8 +35,9 @@ export function isDecided(claim: DecisionClaim, config: Readonly<Record<string, 
 }
 
 /**
- * Resolves to true if `claim.certificate`, as release 0.5.0 or an earlier one issued it, proves that the members ordered
- * `claim.value` in `claim.epoch`. It proves only the order and not the outcome, so the write may have had no effect.
+ * Resolves to true if `claim.certificate`, as release 0.5.0 or an earlier one issued it, proves that the members
+ * ordered `claim.value` in `claim.epoch`. It proves only the order and not the outcome, so the write may have had no
+ * effect.
  *
  * @param config The settings of that epoch, as the cluster exports them. Unless their `weighting` is `capped`,
  * only the uncapped stakes count, so that a certificate without the large holders is rejected. With `onlyCappedVotes`,

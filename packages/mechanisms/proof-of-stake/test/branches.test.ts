@@ -1,6 +1,7 @@
 /**
  * @file A random search for forks in the rules of the chain alone. It is much faster than the simulator, so it reaches
- * histories in which reputations drift for over a hundred staking epochs. The adversary controls every message and vote.
+ * histories in which reputations drift for over a hundred staking epochs. The adversary controls every message and
+ * vote.
  */
 import { Prng } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';

@@ -22,9 +22,9 @@ export type ConnectOptions = ClientOptions & {
    */
   readonly timeoutMs?: number;
   /**
-   * By default, the client learns the cluster's fault model. Under a Byzantine mechanism, it then accepts an answer only
-   * if members with more than a third of the weight have signed it. With 0, it trusts the one node that it asks. With
-   * f above 0, it needs at least 2f + 1 addresses, queries every node and accepts f + 1 matching replies.
+   * By default, the client learns the cluster's fault model. Under a Byzantine mechanism, it then accepts an answer
+   * only if members with more than a third of the weight have signed it. With 0, it trusts the one node that it asks.
+   * With f above 0, it needs at least 2f + 1 addresses, queries every node and accepts f + 1 matching replies.
    */
   readonly faulty?: number;
   /**

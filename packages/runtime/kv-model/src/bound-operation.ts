@@ -8,7 +8,7 @@
  * | 12 | The low bits of the client's own sequence number |
  * | 24 | A checksum of the request |
  *
- * Its session ID has the highest bit set too. To a mechanism, and up to feature version 2, it is an ordinary
+ * Its session ID has the highest bit set too. To a mechanism, it is an ordinary
  * sequence number that grows with each write.
  */
 import { hash } from 'node:crypto';

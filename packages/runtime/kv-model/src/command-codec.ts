@@ -141,7 +141,7 @@ const MAX_DEPTH = 256;
  * Reads the fields of a client's request.
  * @throws RangeError if they are malformed, or the type is not that of a client's request.
  */
-export function readRequest(reader: AbiReader, type: CommandType | undefined, depth = 0): StoreCommand | RangeRequest {
+export function readRequest(reader: AbiReader, type: string | undefined, depth = 0): StoreCommand | RangeRequest {
   if (depth > MAX_DEPTH) throw new RangeError('invalid command');
   switch (type) {
     case 'range':
@@ -184,6 +184,7 @@ export function readRequest(reader: AbiReader, type: CommandType | undefined, de
       return { type, id: reader.uint(), offset: reader.uint(), bytes: reader.bytes() };
     case 'restore-commit':
       return { type, id: reader.uint(), length: reader.uint() };
+    case undefined:
     default:
       throw new RangeError('invalid command');
   }

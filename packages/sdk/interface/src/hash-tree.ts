@@ -1,6 +1,7 @@
 /**
  * @file Merkle trees with the shape of RFC 6962: nodes are paired from the left, and an unpaired node moves up a level
- * unchanged. Callers start their leaves with another byte than `NODE_TAG`, so that an inner node cannot pass for a leaf.
+ * unchanged. Callers start their leaves with another byte than `NODE_TAG`, so that an inner node cannot pass for a
+ * leaf.
  */
 
 /** SHA-256. The caller supplies it, because a plugin has no native implementation and a host needs one for speed. */

@@ -51,7 +51,9 @@ export function onProve(s: State, from: NodeId, { numbers }: Of<'PROVE'>): void 
   s.served.answer(s.fx, from, s.now, () => encodeMessage({ t: 'PREPARED', certificates }, s.setup.shape));
 }
 
-/** Keeps the votes that we lack for the sender's unproven claims, so that no peer can make us verify or store others. */
+/**
+ * Keeps the votes that we lack for the sender's unproven claims, so that no peer can make us verify or store others.
+ */
 export function filterPrepared(s: State, from: NodeId, message: Of<'PREPARED'>): Of<'PREPARED'> | null {
   const changes = collectedChanges(s);
   const claims = changes.find(({ sender }) => sender === from)?.prepared ?? [];

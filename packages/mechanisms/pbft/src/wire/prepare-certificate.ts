@@ -8,8 +8,8 @@ export interface PrepareVote extends SignedBy {
 }
 
 /**
- * The signed votes behind an entry of P. They need not be a quorum by themselves, because a member's Q entry in a signed
- * VIEW-CHANGE stands in for its vote.
+ * The signed votes behind an entry of P. They need not be a quorum by themselves, because a member's Q entry in a
+ * signed VIEW-CHANGE stands in for its vote.
  */
 export interface PrepareCertificate {
   readonly claim: Claim;

@@ -160,7 +160,9 @@ export function votingSets({ stakes, dynasty, leaked }: ChainState): readonly St
   return dynasty === null ? [stakes] : [stakes, stakesOf(dynasty.rear, leaked)];
 }
 
-/** Returns whether `ids` hold strictly more than 2/3 of each voting set. Sums stay below 2^44, so products are exact. */
+/**
+ * Returns whether `ids` hold strictly more than 2/3 of each voting set. Sums stay below 2^44, so products are exact.
+ */
 export function isSupermajority(state: ChainState, ids: ReadonlySet<NodeId>): boolean {
   return votingSets(state).every((stakes) => 3 * stakeOf(stakes, ids) > 2 * totalStake(stakes));
 }

@@ -185,10 +185,10 @@ export class ConfirmedConnection implements StoreConnection {
     const failure = new Promise<never>(
       (_, reject) => void early.catch((error: unknown) => isFinal(error) || reject(error)),
     );
-    const model = await Promise.race([learning, failure]).catch(async (error: unknown) => {
+    const model = await Promise.race([learning, failure]).catch(async () => {
       // The request's own error says more than that of the lookup. If it succeeds, the node has become ready meanwhile.
       await early;
-      return this.#trust.ask().catch(() => Promise.reject(unconfirmed(error)));
+      return this.#trust.ask().catch((again: unknown) => Promise.reject(unconfirmed(again)));
     });
     if (model !== 'byzantine')
       return this.#unconfirmed(model) === this.#direct ? early : request.send(this.#unconfirmed(model));

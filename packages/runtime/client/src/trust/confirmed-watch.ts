@@ -122,7 +122,9 @@ const CONFIRM_MS = 30_000;
 /** The most items that are confirmed together. */
 const MAX_GROUP = 256;
 
-/** A watch that, under the Byzantine fault model, yields only what the members confirm. Otherwise it fails with HS-2215. */
+/**
+ * A watch that, under the Byzantine fault model, yields only what the members confirm. Otherwise it fails with HS-2215.
+ */
 export class ConfirmedWatch<Item> implements AsyncIterableIterator<Item> {
   readonly #source: AsyncIterableIterator<Item>;
   readonly #claims: WatchClaims<Item>;
@@ -187,7 +189,8 @@ export class ConfirmedWatch<Item> implements AsyncIterableIterator<Item> {
       group.push(next.value);
     }
     const claims = this.#claims.advance(group)();
-    const verdicts = Promise.all(claims?.map((claim) => this.#deps.confirms(claim)) ?? [false]);
+    if (claims === null) throw unconfirmed();
+    const verdicts = Promise.all(claims.map((claim) => this.#deps.confirms(claim)));
     if ((await withDeadline(verdicts, CONFIRM_MS, () => [false])).includes(false)) throw unconfirmed();
     this.#confirmed = group.slice(1);
     return { done: false, value: first };

@@ -75,14 +75,13 @@ export class ClusterTrust {
 
   /** Asks the members, unless that is already happening. Throws like `current`. */
   ask(): Promise<FaultModel> {
-    if (this.#learning !== null) return this.#learning;
-    const learning = (this.#learning = this.#learn());
-    const done = (): void => void (this.#learning = null);
-    learning.then(done, done);
-    return learning;
+    this.#learning ??= this.#learn().finally(() => (this.#learning = null));
+    return this.#learning;
   }
 
-  /** Asks the members in the background. The cluster may have changed in a way that no signature shows, as in a rebuild. */
+  /**
+   * Asks the members in the background. The cluster may have changed in a way that no signature shows, as in a rebuild.
+   */
   reconsider(): void {
     // A call that needs the answer asks again, and reports the error.
     this.ask().catch(() => undefined);
@@ -113,6 +112,7 @@ export class ClusterTrust {
       if (this.model !== 'byzantine') this.model = null;
     };
     const own = reportOf(first, outdated);
+    // Whatever the cause, this member will announce no epoch. `#poll` reports the error if nobody else answers.
     own.catch(() => outdated(true));
     const isSettled = this.#trustsFirst && !this.#isProvisional && modelOf((await own).view) === 'crash';
     const sides =

@@ -58,7 +58,9 @@ export interface NodeStorage {
   readExclusion(): Promise<StoredExclusion | null>;
   /** Durably stores why the node is out of service, or that it no longer is. Calls must not overlap. */
   writeExclusion(exclusion: StoredExclusion | null): Promise<void>;
-  /** Returns the stored signatures on changes of members, or null if they are missing or damaged. Peers have them too. */
+  /**
+   * Returns the stored signatures on changes of members, or null if they are missing or damaged. Peers have them too.
+   */
   readEndorsements(): Promise<Uint8Array | null>;
   /** Durably replaces those signatures. Calls must not overlap. */
   writeEndorsements(encoded: Uint8Array): Promise<void>;

@@ -148,27 +148,7 @@ export class Node {
     this.#endorsements = new Endorsements(this, deps.storage);
     this.receipts = new Receipts(this, this.#endorsements, deps.random);
     this.verdicts = new Verdicts(this, this.#endorsements);
-    const { attemptMs, retries } = deps.retryPolicy ?? DEFAULT_RETRY_POLICY;
-    const byMechanism = (): number => defaultTimeoutOf(this.isMember ? this.descriptor : null);
-    this.#context = {
-      attemptMs,
-      get timeoutMs(): number {
-        return deps.retryPolicy === undefined ? byMechanism() : attemptMs * (1 + retries);
-      },
-      notifier,
-      window: new ProposalWindow(deps.plan),
-      capacities: () => this.capacities,
-      stateMemory: new StateMemory(),
-      record: this.record,
-      receipts: this.receipts,
-      lostWrites: new LostWrites((id, epoch) => this.#changes.continuation.frontierOf(id, epoch)),
-      member: () => this.#runningMember(),
-      delay: (what) => this.#epochs.delay ?? this.integrity.safeguard.refusalOf(what),
-      confirm: (member, decision) => this.integrity.safeguard.confirm(member, decision),
-      admitWrite: () => this.#epochs.health.requireWorkingDisk(),
-      congestion: () => this.#epochs.links.congestion,
-      hasEnded: () => this.ended !== null,
-    };
+    this.#context = this.#createContext(deps, notifier);
     this.#onEvent = deps.onEvent ?? (() => undefined);
     this.#traces = deps.traces;
     this.#release = deps.release;
@@ -208,6 +188,30 @@ export class Node {
       preflight: (epoch, coordinator) => this.#preflight(epoch, coordinator, deps),
     });
     this.migration = this.#changes.migration;
+  }
+
+  #createContext(deps: NodeDeps, notifier: ChangeNotifier): CallContext {
+    const { attemptMs, retries } = deps.retryPolicy ?? DEFAULT_RETRY_POLICY;
+    const byMechanism = (): number => defaultTimeoutOf(this.isMember ? this.descriptor : null);
+    return {
+      attemptMs,
+      get timeoutMs(): number {
+        return deps.retryPolicy === undefined ? byMechanism() : attemptMs * (1 + retries);
+      },
+      notifier,
+      window: new ProposalWindow(deps.plan),
+      capacities: () => this.capacities,
+      stateMemory: new StateMemory(),
+      record: this.record,
+      receipts: this.receipts,
+      lostWrites: new LostWrites((id, epoch) => this.#changes.continuation.frontierOf(id, epoch)),
+      member: () => this.#runningMember(),
+      delay: (what) => this.#epochs.delay ?? this.integrity.safeguard.refusalOf(what),
+      confirm: (member, decision) => this.integrity.safeguard.confirm(member, decision),
+      admitWrite: () => this.#epochs.health.requireWorkingDisk(),
+      congestion: () => this.#epochs.links.congestion,
+      hasEnded: () => this.ended !== null,
+    };
   }
 
   /** Throws if this node could not enter an epoch. */

@@ -75,7 +75,7 @@ export class ClaimChecks {
    */
   async check({ client, claims }: Claims, actor: LeaseActor | undefined): Promise<Uint8Array> {
     const reads = this.#readsOf(claims);
-    await Promise.all(new Set(reads.map((read) => read?.floor)));
+    await Promise.all(new Set(reads.flatMap((read) => read?.floor ?? [])));
     const checks = claims.map(async (claim, i) => {
       try {
         return await this.#isTrue(claim, reads[i], client, actor);
@@ -107,6 +107,7 @@ export class ClaimChecks {
         return { floor: (floor ??= this.#node.readBarrier().then(() => this.#revision)) };
       });
     });
+    // `check` throws the error. The next claim with such a nonce gets a new barrier.
     floor?.catch(() => added.forEach((nonce) => this.#reads.delete(nonce)));
     if (this.#reads.size > MAX_READS) for (const old of this.#reads.keys().take(MAX_READS / 2)) this.#reads.delete(old);
     return reads;
@@ -157,6 +158,7 @@ export class ClaimChecks {
       seen.add(entry(current()));
       return false;
     };
+    // A read that fails here fails for the next claim too, which reports it.
     void this.#node.until(follow, FOLLOW_MS).catch(() => seen.clear());
     return false;
   }

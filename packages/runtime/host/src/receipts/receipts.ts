@@ -190,7 +190,9 @@ export class Receipts {
   }
 }
 
-/** A multi-signed receipt has the thresholds of the other multi-signatures: two thirds of the members and the weight. */
+/**
+ * A multi-signed receipt has the thresholds of the other multi-signatures: two thirds of the members and the weight.
+ */
 function suffices(record: MemberRecord, signatures: readonly MemberSignature[], isMultiSigned: boolean): boolean {
   const signers = signatures.map(({ member }) => member);
   if (!isMultiSigned) return includesHonest(record, signers);

@@ -74,7 +74,9 @@ export interface Poll {
   readonly until: number;
   /** Gives this member's own answer. */
   readonly own: () => Promise<Uint8Array>;
-  /** Takes a member's answer, which is empty if its release does not know the topic. Resolves to true to end the poll. */
+  /**
+   * Takes a member's answer, which is empty if its release does not know the topic. Resolves to true to end the poll.
+   */
   readonly take: (from: NodeId, answer: Uint8Array) => Promise<boolean>;
 }
 
@@ -94,7 +96,7 @@ export function poll(node: SigningNode, member: EpochMember, asked: Poll): Promi
   const ask = async (id: NodeId): Promise<void> => {
     while (isOpen()) {
       const answer = await answerOf(id);
-      if (answer !== null) return void (!isOver && (await asked.take(id, answer)) && resolve(true));
+      if (answer !== null) return !isOver && (await asked.take(id, answer)) ? resolve(true) : undefined;
       await new Promise((resume) => setTimeout(resume, RETRY_MS).unref());
     }
     resolve(false);

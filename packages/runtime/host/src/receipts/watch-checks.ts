@@ -53,6 +53,7 @@ export class WatchChecks {
     const cursor = known?.from === claim.from && known.skip === claim.skip ? known : this.#openCursor(name, claim);
     cursor.expiry.refresh();
     const checked = cursor.idle.then(() => this.#compare(cursor, claim));
+    // The caller gets the error.
     cursor.idle = checked.then(
       () => cursor.ahead.reduce((bytes, one) => bytes + sizeOf(one), 0) > MAX_AHEAD_BYTES && this.#close(name, cursor),
       () => this.#close(name, cursor),

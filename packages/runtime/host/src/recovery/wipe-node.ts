@@ -36,8 +36,8 @@ const FILES = [
   'application',
   'application.copy',
   'node',
-  'excluded',
   'endorsements',
+  'excluded',
 ];
 
 export interface WipeOptions {

@@ -99,7 +99,9 @@ export class WatchBuffer {
     return new WatchReader(this, { number: this.#find(from, number), past, next: from, missed: false, checksum });
   }
 
-  /** Returns the first decision at or after a position, unless the buffer lacks it or may have missed an earlier one. */
+  /**
+   * Returns the first decision at or after a position, unless the buffer lacks it or may have missed an earlier one.
+   */
   decisionFrom(from: LogPosition): Extract<WatchItem, { type: 'decision' }> | undefined {
     if (isBefore(from, this.#contiguous.next)) return undefined;
     return this.#itemFrom(this.#find(from, this.#contiguous.number));

@@ -186,9 +186,10 @@ describe('a default client', () => {
       const watch = app.kv.watch('count');
       await watch.next();
       const lock = await app.lock('job');
-      let [count, isOver] = [0, false];
+      let count = 0;
+      const over = new AbortController();
       const counting = (async () => {
-        for (await app.propose('count', '0'); !isOver; count++) {
+        for (await app.propose('count', '0'); !over.signal.aborted; count++) {
           expect((await app.propose('count', String(count + 1), { expected: String(count) })).success).toBe(true);
           expect((await app.kv.get('count'))?.value.text()).toBe(String(count + 1));
           await world.simulation.pass(50);
@@ -201,7 +202,7 @@ describe('a default client', () => {
       lie((real) => real);
       await world.migrate({ mechanism: 'raft' }, { allowWeaker: true });
       await world.simulation.pass(1000);
-      isOver = true;
+      over.abort();
       await counting;
 
       const seen: number[] = [];
@@ -216,14 +217,14 @@ describe('a default client', () => {
 
   it('reads a key that changes all the time', () =>
     withLiar(async ({ addresses, client, honest }) => {
-      let isOver = false;
+      const over = new AbortController();
       const write = async (writer: number) => {
-        for (let i = 0; !isOver; i++) await honest.kv.put('hot', `${writer} ${i}`);
+        for (let i = 0; !over.signal.aborted; i++) await honest.kv.put('hot', `${writer} ${i}`);
       };
       const writers = [1, 2, 3].map(write);
       const reader = client([addresses[0]!], { timeoutMs: 1000 });
       for (let i = 0; i < 10; i++) await Promise.all([reader.kv.get('hot'), reader.read('hot')]);
-      isOver = true;
+      over.abort();
       await Promise.all(writers);
       expect((await reader.kv.get('hot'))?.version).toBeGreaterThan(20);
     }));

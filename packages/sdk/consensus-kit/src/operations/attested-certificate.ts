@@ -1,7 +1,7 @@
 /**
- * @file The certificate that hosts up to release 0.5.0 issued when the mechanism had none: statements that a value was decided, signed by
- * members with more than a third of the epoch's weight, and so by an honest one. It starts with a zero byte, where a
- * mechanism's certificate has the length of its proof.
+ * @file The certificate that hosts up to release 0.5.0 issued when the mechanism had none: statements that a value was
+ * decided, signed by members with more than a third of the epoch's weight, and so by an honest one. It starts with a
+ * zero byte, where a mechanism's certificate has the length of its proof.
  */
 import type { Epoch, NodeId } from '@hypersync/interface';
 import { MAX_ID_BYTES, signedBytes } from '../authenticator.ts';

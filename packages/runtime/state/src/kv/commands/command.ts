@@ -154,7 +154,7 @@ function write(writer: AbiWriter, command: Command): void {
 }
 
 function read(reader: AbiReader): Command | RangeRequest {
-  const type = COMMAND_TYPES[reader.byte()];
+  const type: string = COMMAND_TYPES[reader.byte()] ?? '';
   switch (type) {
     case 'expire':
       return { type, leases: reader.list(() => ({ id: reader.uint(), renewals: reader.uint() })) };
