@@ -234,7 +234,7 @@ export class ConfirmedConnection implements StoreConnection {
 
   /** Adds to a failed comparison what the key holds, which a receipt does not state. */
   async #withCurrent(key: string, answer: CommittedAnswer): Promise<CommittedAnswer> {
-    if (answer.result?.[0] !== 0 || answer.current !== undefined) return answer;
+    if (this.#trust.view === null || answer.result?.[0] !== 0 || answer.current !== undefined) return answer;
     const found = await this.execute({ type: 'range', key: toUtf8(key) });
     return { ...answer, current: (found.type === 'range' && found.entries[0]?.value) || null };
   }
