@@ -6,6 +6,7 @@ import { DEFAULT_KEY } from '@hypersync/state';
 import type { Committed } from '../../packages/runtime/host/src/requests/calls.ts';
 import type { Node } from '../../packages/runtime/host/src/node/node.ts';
 import { applicationAt, proposalFor } from './application/machine.ts';
+import type { DefaultClients } from './byzantine/default-clients.ts';
 import { READINGS } from './judge/decisions.ts';
 import { textsOf, type Judge } from './judge/judge.ts';
 import { BY_PLAN, isLinearizable, type Write } from './judge/ledger.ts';
@@ -25,6 +26,7 @@ export class Clients {
   readonly #site: Site;
   readonly #judge: Judge;
   readonly #random: Prng;
+  readonly #defaults: DefaultClients | null;
   /** The data directory that each write went to. Only that one is sure to know the write, and so can delete it. */
   readonly #directories = new WeakMap<Write, unknown>();
   /** The requests in flight that publish an event, with the epoch in which each began. */
@@ -35,14 +37,15 @@ export class Clients {
   #inFlight = 0;
   #turn = 0;
 
-  constructor(site: Site, judge: Judge, random: Prng) {
+  constructor(site: Site, judge: Judge, random: Prng, defaults: DefaultClients | null) {
+    this.#defaults = defaults;
     this.#site = site;
     this.#judge = judge;
     this.#random = random;
   }
 
   get isIdle(): boolean {
-    return this.#inFlight === 0;
+    return this.#inFlight === 0 && this.#defaults?.isIdle !== false;
   }
 
   /** Starts a burst of requests that thins out, and lasts until the next call or `stop`. */
@@ -52,6 +55,7 @@ export class Clients {
     const next = (): void => {
       if (turn !== this.#turn) return;
       if (this.#inFlight < MAX_IN_FLIGHT) this.#site.spawn(this.#request());
+      if (this.#defaults !== null) this.#site.spawn(this.#defaults.request());
       this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSES_MS[1]);
       this.#site.world.simulation.clock.after(this.#random.between(1, 1000 * this.#pauseMs), next);
     };
@@ -62,11 +66,17 @@ export class Clients {
     this.#turn++;
   }
 
+  close(): void {
+    this.#defaults?.close();
+  }
+
   /** Writes a new key, publishes an event or gives a reading, as the node's mechanism requires. */
   async write(name: string, options: { readonly timeoutMs?: number; readonly isLarge?: true } = {}): Promise<string> {
     const { isLarge = false, ...timeout } = options;
     const node = this.#site.nodeOf(name);
     if (node?.isMember !== true) return 'not running';
+    // The traitor could write anything in place of the request.
+    if (this.#judge.membership.isTraitor(name)) return 'not honest';
     const { ledger } = this.#judge;
     const outcomeOf = (result: Result<unknown>): string => (result.kind === 'ok' ? 'ok' : result.code);
     if (node.descriptor.guarantee === 'approximate') {
@@ -123,7 +133,7 @@ export class Clients {
   }
 
   async #request(): Promise<unknown> {
-    const { running } = this.#site;
+    const running = this.#site.running.filter((name) => !this.#judge.membership.isTraitor(name));
     if (running.length === 0) return;
     const name = this.#random.pick(running);
     const node = this.#site.nodeOf(name)!;
@@ -191,6 +201,8 @@ export class Clients {
     const node = this.#site.nodeOf(name)!;
     const proposal = proposalFor(node, key, value);
     const result = await this.#call(what, name, () => node.propose(proposal, options));
+    if (result.kind === 'ok' && applicationAt(node) === null && this.#judge.covers(name))
+      this.#judge.auditor?.present(name, result.value.certificate, { key, value });
     if (result.kind !== 'ok' || applicationAt(node) === null) return result;
     const { position, answer } = result.value;
     // A command that is retried under a mechanism without a log becomes a plain value there.

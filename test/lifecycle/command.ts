@@ -6,8 +6,18 @@ import { ROLES, type Variant } from './directed.ts';
 import { EPISODES, type Restrictions } from './draw.ts';
 import { knownFaultOf } from './known-faults.ts';
 import { describeMisses, replay, type Life } from './life.ts';
-import { formatScript, integerOf, oneOf, parseScript, STATE_KINDS, VERBS } from './script.ts';
-import { allPairs, APPLICATIONS, crashPoints, randomLives, rounds, STORMS, WIPES, type Search } from './searches.ts';
+import { BYZANTINE_VERBS, formatScript, integerOf, oneOf, parseScript, STATE_KINDS, VERBS } from './script.ts';
+import {
+  allPairs,
+  APPLICATIONS,
+  crashPoints,
+  randomLives,
+  rounds,
+  STORMS,
+  TRAITORS,
+  WIPES,
+  type Search,
+} from './searches.ts';
 import { shrink } from './shrink.ts';
 import { checkStep, STEP_HELP } from './steps.ts';
 import { Tally } from './tally.ts';
@@ -35,6 +45,7 @@ Narrower searches:
   --storms N       N lives with rival migrations, crashes, partitions and bad disks
   --wipes N        N lives in which members lose their data during changes of epoch
   --apps N         N lives with an application that throws, differs and changes its version
+  --byzantine N    N lives with a Byzantine member, governance, receipts and default clients
   --rounds N       migrate back and forth N times while members crash
   --pairs          migrate between every ordered pair of mechanisms
   --crashes        crash a member at every step of a migration
@@ -49,7 +60,7 @@ type Say = (line: string) => void;
 
 function parse(args: readonly string[]) {
   const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
-  const numbers = { seed: text, seeds: text, storms: text, wipes: text, apps: text, rounds: text };
+  const numbers = { seed: text, seeds: text, storms: text, wipes: text, apps: text, byzantine: text, rounds: text };
   const texts = { between: { ...text, multiple: true } as const, episodes: text, state: text, at: text, save: text };
   const flags = { story: flag, trace: flag, shrink: flag, pairs: flag, crashes: flag, help: flag };
   const options = { ...numbers, ...texts, ...flags };
@@ -69,7 +80,7 @@ const isDirected = ({ pairs, crashes, rounds: times }: Flags): boolean =>
 
 /** Throws if a flag would have no effect. */
 function checkCombination(flags: Flags, files: readonly string[]): void {
-  const searches = (['seeds', 'storms', 'wipes', 'apps', 'rounds', 'pairs', 'crashes'] as const).filter(
+  const searches = (['seeds', 'storms', 'wipes', 'apps', 'byzantine', 'rounds', 'pairs', 'crashes'] as const).filter(
     (name) => flags[name],
   );
   const drawing = Object.keys(flags).find((name) => !['story', 'trace', 'shrink'].includes(name));
@@ -112,12 +123,12 @@ function searchFor(
     if (flags.crashes === true) return { search: crashPoints(between, at, variant), shared };
     return { search: rounds(between, countOf('rounds', flags.rounds), variant), shared };
   }
-  const name = (['storms', 'wipes', 'apps'] as const).find((one) => flags[one] !== undefined) ?? 'seeds';
+  const name = (['storms', 'wipes', 'apps', 'byzantine'] as const).find((one) => flags[one] !== undefined) ?? 'seeds';
   const episodes = flags.episodes
     ?.split(',')
     .map((one) => EPISODES[EPISODE_NAMES.indexOf(oneOf('kind of episode', EPISODE_NAMES, kebab(one)))]!);
   const only: Restrictions = {
-    ...{ storms: STORMS, wipes: WIPES, apps: APPLICATIONS, seeds: {} }[name],
+    ...{ storms: STORMS, wipes: WIPES, apps: APPLICATIONS, byzantine: TRAITORS, seeds: {} }[name],
     ...(between.length > 0 && { mechanisms: between.flat() }),
     ...(episodes !== undefined && { episodes }),
     ...(state !== undefined && { state }),
@@ -130,8 +141,8 @@ function searchFor(
 }
 
 function tellStory({ script: { setup }, story, violation }: Life, say: Say): void {
-  const { seed, mechanism, size, state, weight, latencyMs } = setup;
-  const cluster = `mechanism ${mechanism}, size ${size}, state ${state}`;
+  const { seed, mechanism, size, state, weight, latencyMs, traitor } = setup;
+  const cluster = `mechanism ${mechanism}, size ${size}, state ${state}${traitor ? `, traitor ${traitor}` : ''}`;
   say(`The story of seed ${seed}, ${cluster}, weight ${weight}, latency ${latencyMs}:\n${story.join('\n')}\n`);
   if (violation !== null) say(`It breaks the promise "${violation.promise}": ${violation.message}\n`);
 }
@@ -188,7 +199,8 @@ async function run(flags: Flags, search: Search, shared: string, say: Say): Prom
   }
 
   const all = `${lives} ${lives === 1 ? 'life' : 'lives'}`;
-  const drawable = isDrawn && lives > 1 ? VERBS.filter((verb) => verb !== 'wait') : [];
+  const undrawn = ['wait', ...(flags.byzantine === undefined ? BYZANTINE_VERBS : [])];
+  const drawable = isDrawn && lives > 1 ? VERBS.filter((verb) => !undrawn.includes(verb)) : [];
   say(`\nCounts for ${all}, before any shrinking (see test/lifecycle/README.md):`);
   say([...tally.lines(drawable.map((verb) => `event ${verb}`)), '', ...firstFinds.values(), ...misses].join('\n'));
   const { user, system } = process.cpuUsage();

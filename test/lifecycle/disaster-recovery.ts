@@ -93,6 +93,7 @@ export class DisasterRecovery {
     const running = site.names.filter((name) => site.isOn(name));
     for (const name of running) site.kill(name);
     await site.pass(100);
+    this.#judge.auditor?.forget();
     this.#judge.historyBreaks();
     for (const name of survivors) await ledger.excuseUnlessAt('the survivor lacked them', [name]);
     for (const name of survivors) {
@@ -123,6 +124,7 @@ export class DisasterRecovery {
       world.host(id).file = { id, peers, mechanism, joins: false };
     }
     world.oracle.forgetCluster();
+    this.#judge.auditor?.forget();
     membership.rebuilt(first, wiped);
     ledger.excuse('the cluster was rebuilt');
     ledger.droppedThrough = 0;
@@ -147,7 +149,7 @@ export class DisasterRecovery {
 
   #keyedNode(name: string): Node | null {
     const node = this.#site.nodeOf(name);
-    if (node?.isMember !== true || this.#judge.membership.isStray(name)) return null;
+    if (node?.isMember !== true || !this.#judge.membership.isSound(name)) return null;
     return node.descriptor.guarantee === 'total-order' || isKeyed(node.member.deps.plugin) ? node : null;
   }
 

@@ -4,6 +4,7 @@ import { OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
 import { namesApplication } from '../../packages/runtime/host/src/epoch/features.ts';
 import { ORDERED } from '../world/mechanisms.ts';
 import { DIFFERENCES } from './application/machine.ts';
+import { ATTACKS, LIES } from './byzantine/traitor.ts';
 import type { LifeParts } from './judge/verdict.ts';
 import { install, live, type Life } from './life.ts';
 import { HOST_NAMES, type LifeEvent, type Setup, type Verb } from './script.ts';
@@ -22,6 +23,8 @@ const FAMILIES = [
   ['crdt', 'merkle-tree', 'vector-clock', 'gossip'],
 ];
 
+const BYZANTINE = ['simple-bft', 'pbft', 'tendermint', 'hotstuff', 'proof-of-stake', 'proof-of-stake'];
+
 const STATES = ['store', 'store', 'store', 'store', 'inline', 'streamed'] as const;
 
 /** No episode begins after this time. Many short lives find more than a few long ones. */
@@ -33,6 +36,8 @@ export interface Restrictions extends Partial<Pick<Setup, 'size' | 'state'>> {
   readonly episodes?: readonly Episode[];
   /** Draws only an application's state machine, and mostly clusters in which it can differ. */
   readonly isAboutApplication?: true;
+  /** Draws a Byzantine mechanism with receipts, governance and, in most lives, a traitor. */
+  readonly isByzantine?: true;
 }
 
 export async function liveAtRandom(
@@ -40,6 +45,7 @@ export async function liveAtRandom(
   only: Restrictions = {},
   onTrace?: (line: string) => void,
 ): Promise<Life> {
+  if (only.isByzantine) return liveWithTraitor(seed, only, onTrace);
   const random = new Prng(seed, 2);
   const { host } = await install();
   const {
@@ -61,7 +67,8 @@ export async function liveAtRandom(
       ),
     state: only.state ?? random.pick(STATES.slice(isAboutApplication ? -2 : 0)),
     weight: descriptor.capabilities.weights ? random.pick([1, 2, 100, 100]) : 1,
-    latencyMs: random.pick([0, 0, 80]),
+    // Only over slow links is an old copy still waiting for its readmission when the next event may happen.
+    latencyMs: random.pick([0, 0, episodes.includes('oldCopy') ? 300 : 80]),
   };
   const targets = only.mechanisms ?? [drawMechanism(), drawMechanism(), mechanism];
   if (setup.state === 'store')
@@ -75,6 +82,35 @@ export async function liveAtRandom(
     (parts) => new Author(parts, random, targets).write(all),
     onTrace,
   );
+}
+
+function liveWithTraitor(seed: number, only: Restrictions, onTrace?: (line: string) => void): Promise<Life> {
+  const random = new Prng(seed, 6);
+  const mechanism = random.pick(only.mechanisms ?? BYZANTINE);
+  const size = only.size ?? random.pick([4, 4, 4, 5, 5, 7]);
+  const traitor = random.chance(5, 6) ? random.pick(HOST_NAMES.slice(0, size)) : 'none';
+  const setup: Setup = {
+    seed,
+    mechanism,
+    size,
+    state: only.state ?? 'store',
+    weight: 1,
+    latencyMs: random.pick([0, 0, 80]),
+    traitor,
+  };
+  // A crash-tolerant mechanism would trust the traitor.
+  const targets = only.mechanisms ?? [mechanism, random.pick(BYZANTINE), traitor === 'none' ? 'raft' : mechanism];
+  const episodes = only.episodes ?? [
+    ...random.sample(OUTAGES, random.between(1, 2)),
+    ...random.sample(
+      CHANGES.filter((one) => one !== 'disaster'),
+      random.between(1, 2),
+    ),
+    ...random.sample(OF_GOVERNANCE, random.between(1, 2)),
+    ...(mechanism === 'proof-of-stake' ? (['exit'] as const) : []),
+    ...(traitor === 'none' ? [] : (['betray'] as const)),
+  ];
+  return live(setup, (parts) => new Author(parts, random, targets).write(episodes), onTrace);
 }
 
 type Events = Generator<LifeEvent, void>;
@@ -100,7 +136,17 @@ const CHANGES = [
 
 const OF_APPLICATION = ['exception', 'divergence', 'divergence', 'deploy', 'reuse'] as const;
 
-export const EPISODES = [...OUTAGES, ...CHANGES, ...new Set(OF_APPLICATION), 'raise'] as const;
+const OF_GOVERNANCE = ['govern', 'stake'] as const;
+
+export const EPISODES = [
+  ...OUTAGES,
+  ...CHANGES,
+  ...new Set(OF_APPLICATION),
+  'raise',
+  ...OF_GOVERNANCE,
+  'exit',
+  'betray',
+] as const;
 
 export type Episode = (typeof EPISODES)[number];
 
@@ -126,6 +172,7 @@ class Author implements Record<Episode, () => Events> {
     // The first founder's configuration becomes the most outdated, and the last founder may be the heaviest.
     this.#unlucky = this.#random.pick([this.#members[0]!, this.#members.at(-1)!]);
     if (this.#random.chance(7, 8)) yield this.#now('await-ready', ...this.#members);
+    if (episodes.includes('betray')) yield* this.betray();
     for (let left = this.#random.between(2, 5); left > 0 && !this.#isOld; left--) {
       const needsCopies = episodes.includes('oldCopy') || episodes.includes('clone');
       if (needsCopies && (this.#copies === 0 || this.#random.chance(1, 2)))
@@ -364,6 +411,31 @@ class Author implements Record<Episode, () => Events> {
     yield* this.#command(this.#soon('raise', this.#via()));
   }
 
+  /** The traitor changes its ways. Many attacks keep its own node from serving, and most lies need one that does. */
+  *betray(): Events {
+    const random = this.#random;
+    yield this.#soon('attack', random.chance(1, 3) ? 'none' : random.pick(ATTACKS));
+    for (let left = random.between(1, 3); left > 0; left--) yield this.#soon('lie', random.pick(LIES));
+  }
+
+  *govern(): Events {
+    yield* this.#command(this.#soon('govern', this.#via(), this.#random.pick(['5', '5', '12'])));
+  }
+
+  *stake(): Events {
+    const stake = this.#random.pick(['1000', '1200', '2000', '100000']);
+    yield* this.#command(this.#soon('stake', this.#via(), this.#member(), stake));
+  }
+
+  /** No validator exits from among four. */
+  *exit(): Events {
+    if (this.#parts.judge.membership.members.length < 5) yield* this.#add();
+    yield* this.#command(this.#soon('exit', this.#via(), this.#member()));
+    yield this.#burst();
+    yield* this.#meanwhile();
+    if (this.#random.chance(1, 2)) yield* this.#command(this.#soon('activate', this.#via()));
+  }
+
   *#rollOut(hosts: readonly string[], versions: string): Events {
     for (const name of hosts) {
       yield this.#soon('deploy', name, versions);
@@ -404,6 +476,10 @@ class Author implements Record<Episode, () => Events> {
     if (labels.length === 0) return;
     yield this.#now('await-ready', ...this.#members);
     yield { ...this.#now(verb, victim, this.#random.pick(labels)), afterMs: 1000 };
+    if (verb === 'clone' || this.#parts.site.isReady(victim)) return;
+    // The copy must still know of its loss after a restart.
+    yield this.#now('crash', victim);
+    yield this.#soon('start', victim);
   }
 
   *#add(): Events {
@@ -430,7 +506,7 @@ class Author implements Record<Episode, () => Events> {
   }
 
   get #members(): readonly string[] {
-    return this.#parts.judge.membership.members;
+    return this.#parts.judge.membership.honest;
   }
 
   #member(): string {

@@ -1,5 +1,6 @@
 /** @file Carries out each kind of event. README.md says what they mean. */
 import type { Mistake } from './application/machine.ts';
+import type { Attack, Lie } from './byzantine/traitor.ts';
 import { BEYOND_MODEL, type Outcome } from './faults.ts';
 import { probe, recover, type LifeParts } from './judge/verdict.ts';
 import { HOST_KINDS, kindOf, type LifeEvent, type Verb } from './script.ts';
@@ -8,6 +9,8 @@ import { HOST_KINDS, kindOf, type LifeEvent, type Verb } from './script.ts';
 const PATIENCE_MS = 12_000;
 /** The time in which a node notices a silent peer or a hung disk. */
 const DETECTION_MS = 6000;
+
+const NO_TRAITOR = 'skipped: there is no traitor';
 
 type Action = (parts: LifeParts, ...args: string[]) => Outcome | void | Promise<Outcome | void>;
 
@@ -70,6 +73,16 @@ const ACTIONS: Readonly<Record<Verb, Action>> = {
   migrate: ({ operator }, via, mechanism) => operator.migrate(via, { mechanism }),
   configure: ({ operator }, via) => operator.configure(via),
   raise: ({ operator }, via) => operator.raise(via),
+  attack: ({ site, traitor }, attack) => {
+    if (traitor === null || !site.names.includes(traitor.name)) return NO_TRAITOR;
+    traitor.attack = attack as Attack;
+    return site.isOn(traitor.name) ? site.restart(traitor.name) : 'done';
+  },
+  lie: ({ traitor }, lie) => (traitor === null ? NO_TRAITOR : void (traitor.lie = lie as Lie)),
+  govern: ({ operator }, via, seconds) => operator.govern(via, { epochSeconds: Number(seconds) }),
+  stake: ({ operator }, via, name, stake) => operator.govern(via, { stakes: { [name]: Number(stake) } }),
+  exit: ({ operator }, via, name) => operator.standBy(via, name),
+  activate: ({ operator }, via) => operator.standBy(via, ''),
   throw: ({ deployment }, name, often) => deployment.spoil(name, 'throw', often === 'always'),
   differ: ({ deployment }, name, part, often) => deployment.spoil(name, part as Mistake, often === 'always'),
   fix: ({ deployment }, name) => deployment.deploy(name),
@@ -94,7 +107,7 @@ const ACTIONS: Readonly<Record<Verb, Action>> = {
   },
   'await-ready': async ({ site, judge: { membership } }, ...names) => {
     const isDone = (name: string): boolean =>
-      !site.isOn(name) || !membership.members.includes(name) || (site.isReady(name) && membership.isIntact(name));
+      !site.isOn(name) || !membership.honest.includes(name) || (site.isReady(name) && membership.isIntact(name));
     return (await site.until(() => names.every(isDone), PATIENCE_MS)) ? 'done' : 'timed out';
   },
   'await-commands': async ({ site, operator }) =>

@@ -136,7 +136,7 @@ export class DataFaults {
     const files = snapshot?.hosts.get(name);
     if (snapshot === undefined || files === undefined) return 'skipped: no such snapshot';
     // Only members that have seen the newer log can notice an old copy, and only clusters with IDs a former one.
-    const isNoticed = site.isConnected && membership.members.every((one) => site.isReady(one));
+    const isNoticed = site.isConnected && membership.honest.every((one) => site.isReady(one));
     const isOfFormer = snapshot.rebuilds < membership.rebuilds;
     const canTell = !isOfFormer || files.clusterFile?.clusterId != null;
     if (!membership.mayLose(name) || !isNoticed || !canTell || site.now - snapshot.at < LEAST_AGE_MS)

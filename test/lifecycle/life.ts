@@ -1,8 +1,11 @@
 /** @file Runs one life of a cluster, from its founding to the last check. */
 import { Prng } from '@hypersync/consensus-kit';
+import { publicKeyOf } from '../world/machine.ts';
 import { MECHANISMS, mechanismsAt, type Installed } from '../world/mechanisms.ts';
 import { Simulation } from '../world/simulation.ts';
 import { World, type WorldOptions } from '../world/world.ts';
+import { DefaultClients } from './byzantine/default-clients.ts';
+import { Traitor } from './byzantine/traitor.ts';
 import { Clients } from './clients.ts';
 import { Deployment } from './application/deployment.ts';
 import { DisasterRecovery } from './disaster-recovery.ts';
@@ -10,7 +13,7 @@ import { endFaults, perform } from './events.ts';
 import { DataFaults, type Outcome } from './faults.ts';
 import { Judge } from './judge/judge.ts';
 import { checkData, checkEpochs, probe, type LifeParts } from './judge/verdict.ts';
-import { Violation } from './judge/violation.ts';
+import { BeyondModel, Violation } from './judge/violation.ts';
 import { Operator } from './operator.ts';
 import { formatEvent, HOST_NAMES, kindOf, LEADER, type LifeEvent, type Script, type Setup } from './script.ts';
 import { Site } from './site.ts';
@@ -18,6 +21,8 @@ import { watchSteps } from './steps.ts';
 import { Tally } from './tally.ts';
 
 const POLL_MS = 100;
+/** A scheduled end of the epoch can overtake the operator's command. */
+const GOVERNANCE_ATTEMPTS = 8;
 
 /** Yields the events of a life. It may look at the cluster, but must change nothing, or its list would not repeat. */
 export type EventSource = (parts: LifeParts) => Iterable<LifeEvent>;
@@ -52,13 +57,16 @@ export function install(): Promise<Installed> {
   return (installing ??= mechanismsAt(MECHANISMS, { realDurations: true, shortLogs: true, smallParts: true }));
 }
 
-function optionsOf({ mechanism, size, featureVersion, weight }: Setup, deployment: Deployment): WorldOptions {
+function optionsOf(setup: Setup, deployment: Deployment, traitor: Traitor | null): WorldOptions {
+  const { mechanism, size, featureVersion, weight } = setup;
+  const keyOf = (id: string): string => (setup.traitor === undefined ? id : publicKeyOf(id));
   return {
+    ...(traitor !== null && { faulty: { [traitor.name]: traitor.wrap } }),
     mechanisms: [mechanism],
     nodes: HOST_NAMES.slice(0, size),
     machine: (host) => deployment.machineFor(host),
     ...(featureVersion !== undefined && { featureVersion }),
-    member: (id) => ({ publicKey: id, weight: id === HOST_NAMES[size - 1] ? weight : 1 }),
+    member: (id) => ({ publicKey: keyOf(id), weight: id === HOST_NAMES[size - 1] ? weight : 1 }),
     geometry: { bytes: 16_384, records: 16 },
     realDurations: true,
     reporting: true,
@@ -76,13 +84,14 @@ export async function live(setup: Setup, source: EventSource, onTrace?: (line: s
   const [events, outcomes, misses]: [LifeEvent[], Outcome[], Miss[]] = [[], [], []];
   // One life in four runs on overloaded machines.
   const conditions = { seed: setup.seed, story: onTrace, ...(setup.seed % 4 === 0 && { stalls: 300 }) };
+  const traitor = setup.traitor === undefined || setup.traitor === 'none' ? null : new Traitor(setup.traitor);
   let parts = null as LifeParts | null;
   const [result] = await Promise.allSettled([
-    Simulation.run(conditions, async (simulation) => {
+    Simulation.run({ ...conditions, ...(setup.traitor !== undefined && { intervals: true }) }, async (simulation) => {
       const deployment = new Deployment(setup.state);
-      const world = new World(simulation, installed, optionsOf(setup, deployment));
+      const world = new World(simulation, installed, optionsOf(setup, deployment, traitor));
       world.network.latencyMs = setup.latencyMs;
-      parts = assemble(world, deployment, setup.seed);
+      parts = assemble(world, deployment, setup, traitor);
       for (const event of source(parts)) {
         events.push(event);
         outcomes.push(await happen(parts, event, misses));
@@ -91,7 +100,12 @@ export async function live(setup: Setup, source: EventSource, onTrace?: (line: s
     }),
   ]);
   const { site, judge } = parts ?? {};
-  const violation = result.status === 'fulfilled' ? null : violationOf((result.reason as Error).cause);
+  const cause: unknown = result.status === 'fulfilled' ? null : (result.reason as Error).cause;
+  if (cause instanceof BeyondModel) {
+    site?.tell('the life ends, because the traitor has a third of the weight');
+    site?.tally.count('lives with', 'an early end beyond the fault model');
+  }
+  const violation = result.status === 'fulfilled' || cause instanceof BeyondModel ? null : violationOf(cause);
   if (violation !== null) site?.tell(`the promise "${violation.promise}" is broken`);
   if (violation?.promise === 'one-record') violation.message += judge?.membership.describeRivalRecords() ?? '';
   return {
@@ -123,9 +137,13 @@ function violationOf(thrown: unknown): Violation {
   return violation;
 }
 
-function assemble(world: World, deployment: Deployment, seed: number): LifeParts {
+function assemble(world: World, deployment: Deployment, setup: Setup, traitor: Traitor | null): LifeParts {
   const site = new Site(world);
-  const judge = new Judge(site, world.firstEpoch(world.hosts[0]!.file).epoch, deployment.hasApplication);
+  const { epoch } = world.firstEpoch(world.hosts[0]!.file);
+  const judge = new Judge(site, epoch, deployment.hasApplication, setup.traitor);
+  if (!judge.membership.tolerates(epoch)) throw new BeyondModel();
+  const hasDefaults = judge.auditor !== null && !deployment.hasApplication;
+  const defaults = hasDefaults ? new DefaultClients(site, judge, traitor, new Prng(setup.seed, 5)) : null;
   deployment.attach(site, judge);
   const operator = new Operator(site, judge);
   const poll = (): void => {
@@ -141,7 +159,8 @@ function assemble(world: World, deployment: Deployment, seed: number): LifeParts
     deployment,
     faults: new DataFaults(site, judge),
     recovery: new DisasterRecovery(site, judge, operator, deployment),
-    clients: new Clients(site, judge, new Prng(seed, 3)),
+    clients: new Clients(site, judge, new Prng(setup.seed, 3), defaults),
+    traitor,
   };
 }
 
@@ -186,13 +205,14 @@ async function conclude(parts: LifeParts): Promise<void> {
   // The manual says to repeat a restore that was interrupted.
   if (judge.ledger.isRestoring) {
     site.tell('the operator repeats the restore');
-    recovery.restore(judge.membership.members[0]!);
+    recovery.restore(judge.membership.honest[0]!);
   }
   await site.until(() => clients.isIdle && operator.isIdle, 60_000);
   await endFaults(parts);
   await deployment.checkSwitch();
+  await endGovernance(parts);
   await endFaults(parts);
-  const { members, latest } = judge.membership;
+  const { honest: members, latest } = judge.membership;
   site.checked('recovery', `all members (${members.join(' ')}) are ready in epoch ${latest.number}`);
   site.checked('no-false-removal', 'no member has stayed stopped');
   site.checked('no-silent-split', 'no other host has served beside the cluster without an alarm');
@@ -202,5 +222,19 @@ async function conclude(parts: LifeParts): Promise<void> {
   await checkEpochs(parts);
   judge.register.close();
   operator.checkRefusals();
+  judge.auditor?.checkAgain();
+  clients.close();
   await site.world.stop();
+}
+
+/** Turns governance off, because the last checks need an epoch that lasts. */
+async function endGovernance(parts: LifeParts): Promise<void> {
+  const { site, judge, operator } = parts;
+  const { membership } = judge;
+  for (let left = GOVERNANCE_ATTEMPTS; membership.latest.governance !== undefined; left--) {
+    if (left === 0) throw new Violation('recovery', 'the operator cannot turn governance off');
+    await endFaults(parts);
+    operator.govern(membership.honest[0]!, null);
+    await site.until(() => operator.isIdle, 60_000);
+  }
 }

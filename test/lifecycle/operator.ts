@@ -1,5 +1,6 @@
 import { errorFrom } from '@hypersync/base';
 import { FEATURE_VERSION, type Epoch } from '../../packages/runtime/host/src/epoch/epoch.ts';
+import type { GovernanceChange } from '../../packages/runtime/host/src/governance/requests.ts';
 import { requiredAuthorizers } from '../../packages/runtime/host/src/migration/compatibility.ts';
 import type { MigrationTarget } from '../../packages/runtime/host/src/migration/coordinator.ts';
 import type { Node } from '../../packages/runtime/host/src/node/node.ts';
@@ -103,6 +104,23 @@ export class Operator {
     });
   }
 
+  /** Turns governance on, if it is off, and changes its settings or stakes. Null turns it off. */
+  govern(via: string, governance: GovernanceChange): Outcome {
+    if (this.#judge.membership.isStray(via)) return 'skipped: the node has strayed';
+    return this.#change(governance?.stakes ? 'stake' : 'govern', via, ({ mechanism }) => ({ mechanism, governance }));
+  }
+
+  /** Lets one validator of proof-of-stake exit, and any other return. With an empty name, all return. */
+  standBy(via: string, standby: string): Outcome {
+    if (this.#judge.membership.isStray(via)) return 'skipped: the node has strayed';
+    const config = { standby, exitDelayEpochs: 1, activationDelayEpochs: 1 };
+    return this.#change(standby === '' ? 'activate' : 'exit', via, (epoch) =>
+      epoch.mechanism === 'proof-of-stake' && (epoch.config['standby'] ?? '') !== standby
+        ? { mechanism: epoch.mechanism, config }
+        : null,
+    );
+  }
+
   /** Checks that no change has taken effect although its command said that nothing had changed. */
   checkRefusals(): void {
     for (const { command, isDone } of this.#refused) {
@@ -122,7 +140,7 @@ export class Operator {
       site.create(name, site.world.blankFiles({ id: name, peers, mechanism, joins: true }));
       membership.joins(name);
     }
-    if (membership.isStray(name)) return null;
+    if (!membership.isSound(name)) return null;
     site.start(name);
     return { mechanism, members: [...members, site.world.member(name)].sort((a, b) => (a.id < b.id ? -1 : 1)) };
   }
@@ -136,9 +154,11 @@ export class Operator {
     if (target === null) return 'skipped: nothing to change';
     const { mechanism, members = node.epoch.members } = target;
     const { profile, config } = site.world.installed.host.plugin(mechanism).entry;
-    if (members.length < profile.minNodes) return 'skipped: too few members';
+    // An expulsion can leave fewer members than a mechanism is founded with.
+    if (members.length < profile.minNodes && target.governance === undefined) return 'skipped: too few members';
     const next = { number: node.epoch.number + 1, mechanism, members, config: config as Epoch['config'] };
     const isStray = membership.isStray(via);
+    if (membership.isTraitor(via) || !membership.tolerates(next)) return BEYOND_MODEL;
     const removes = node.epoch.members.some((old) => !members.some(({ id }) => id === old.id));
     const weakens = mechanism !== node.epoch.mechanism || removes;
     const blank = members.map(({ id }) => id).filter((id) => !membership.isIntact(id));
@@ -156,7 +176,9 @@ export class Operator {
 
       const isDone = (epoch: Epoch): boolean => epoch.number > from.number && meets(epoch, from, target);
       const said = `"${command}" at ${via} has ended with ${result}`;
-      if (isRefused && target.config !== undefined) this.#refused.push({ command: said, isDone });
+      // A later command may ask for the same exit again.
+      if (isRefused && target.config !== undefined && !('standby' in target.config))
+        this.#refused.push({ command: said, isDone });
       // A member that has removed itself knows of the next epoch before another one has entered it.
       const isLeaving = !members.some(({ id }) => id === via) || errors.length > 1;
       if (result === 'ok' && !isLeaving && !membership.epochs.some(isDone))
@@ -170,7 +192,7 @@ export class Operator {
     const { members } = node.epoch;
     if (requiredAuthorizers(node.descriptor, node.epoch) === 1 && node.descriptor.faults.model === 'crash')
       return [node];
-    const others = members.filter(({ id }) => id !== node.id && !this.#judge.membership.isStray(id));
+    const others = members.filter(({ id }) => id !== node.id && this.#judge.membership.isSound(id));
     return [node, ...others.flatMap(({ id }) => this.#site.nodeOf(id) ?? []).filter(({ isMember }) => isMember)];
   }
 

@@ -23,7 +23,7 @@ interface Step {
 }
 
 const serving = ({ site, judge: { membership } }: StepParts): string | undefined =>
-  membership.members.find((name) => site.isReady(name) && !membership.isStray(name));
+  membership.honest.find((name) => site.isReady(name) && !membership.isStray(name));
 
 const unusedName = ({ world }: Site): string | undefined =>
   HOST_NAMES.find((one) => !world.hosts.some((known) => known.name === one));
@@ -159,7 +159,7 @@ const STEPS: readonly Step[] = [
  */
 export async function followPrintedSteps(parts: StepParts, tried: string[]): Promise<boolean> {
   const { site, judge } = parts;
-  const { members } = judge.membership;
+  const { members, honest } = judge.membership;
   const taken = (name: string, host: string): true => {
     tried.push(`${name} ${host}`);
     site.tally.count('printed step', name);
@@ -167,14 +167,14 @@ export async function followPrintedSteps(parts: StepParts, tried: string[]): Pro
     return true;
   };
   for (const { name, text, take } of STEPS)
-    for (const host of members) {
+    for (const host of honest) {
       const match = text.exec(site.statusOf(host));
       const isFutile = tried.filter((step) => step === `${name} ${host}`).length >= 3;
       if (match !== null && !isFutile && (await take(parts, host, match))) return taken(name, host);
     }
 
   // The manual's advice for a member that returns after those that it knows were replaced.
-  const outdated = members.find((name) => {
+  const outdated = honest.find((name) => {
     const { peers } = site.world.host(name).file;
     const isBehind = site.world.host(name).directory.latest?.genesis.epoch.number !== judge.membership.latest.number;
     return isBehind && !listsOnly(peers, members);

@@ -5,7 +5,7 @@ import { MECHANISMS, ORDERED } from '../world/mechanisms.ts';
 import { liveAtRandom } from './draw.ts';
 import { expectNoNewFault } from './expect-life.ts';
 import { STATE_KINDS } from './script.ts';
-import { APPLICATIONS, STORMS, WIPES } from './searches.ts';
+import { APPLICATIONS, STORMS, TRAITORS, WIPES } from './searches.ts';
 
 it.each(MECHANISMS)('a random life under %s finds no new fault', async (mechanism) => {
   expectNoNewFault(await liveAtRandom(SEED + MECHANISMS.indexOf(mechanism), { mechanisms: [mechanism] }));
@@ -21,4 +21,10 @@ it.each(STATE_KINDS)('migrations under crashes and partitions find no new fault 
 
 it.each(['exception', 'divergence', 'deploy'] as const)("an application's %s finds no new fault", async (episode) => {
   expectNoNewFault(await liveAtRandom(SEED, { ...APPLICATIONS, episodes: [episode, 'crash'] }));
+});
+
+it.each(['pbft', 'tendermint'])('a life with a Byzantine member under %s finds no new fault', async (mechanism) => {
+  expectNoNewFault(
+    await liveAtRandom(SEED + ORDERED.indexOf(mechanism), { ...TRAITORS, mechanisms: [mechanism], size: 4 }),
+  );
 });

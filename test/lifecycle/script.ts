@@ -1,8 +1,10 @@
 /** @file The text form of a life: a cluster's setup and a list of events. README.md describes the format. */
 import { OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
 import { FEATURE_VERSION } from '../../packages/runtime/host/src/epoch/epoch.ts';
+import { GOVERNANCE_RANGES, MAX_STAKE } from '../../packages/runtime/host/src/epoch/governance-record.ts';
 import { MECHANISMS } from '../world/mechanisms.ts';
 import { DIFFERENCES } from './application/machine.ts';
+import { ATTACKS, LIES } from './byzantine/traitor.ts';
 import { cloneOf } from './judge/membership.ts';
 import { PROMISES, type Promised } from './judge/violation.ts';
 import { checkStep, isStepOfAnyHost } from './steps.ts';
@@ -23,6 +25,8 @@ export interface Setup {
   readonly weight: number;
   /** The one-way delay between any two hosts. */
   readonly latencyMs: number;
+  /** The founder that is Byzantine, or `none`. With either, members sign receipts and default clients check them. */
+  readonly traitor?: string;
 }
 
 /** Each kind of event, with its arguments. */
@@ -57,6 +61,12 @@ const USAGES = {
   migrate: 'VIA MECHANISM',
   configure: 'VIA',
   raise: 'VIA',
+  attack: 'ATTACK',
+  lie: 'LIE',
+  govern: 'VIA SECONDS',
+  stake: 'VIA MEMBER STAKE',
+  exit: 'VIA MEMBER',
+  activate: 'VIA',
   throw: 'HOST OFTEN',
   differ: 'HOST PART OFTEN',
   fix: 'HOST',
@@ -77,6 +87,9 @@ const USAGES = {
 export type Verb = keyof typeof USAGES;
 
 export const VERBS = Object.keys(USAGES) as readonly Verb[];
+
+/** The events that only the lives of `--byzantine` draw. */
+export const BYZANTINE_VERBS: readonly Verb[] = ['attack', 'lie', 'govern', 'stake', 'exit', 'activate'];
 
 /** Returns the word of an event's usage that stands for an argument. */
 export function kindOf(verb: Verb, index: number): string | undefined {
@@ -123,6 +136,7 @@ export function formatScript({ setup, events, breaks }: Script): string {
     ...(setup.state === 'store' ? [] : [`state ${setup.state}`]),
     ...(setup.weight === 1 ? [] : [`weight ${setup.weight}`]),
     ...(setup.latencyMs === 0 ? [] : [`latency ${setup.latencyMs}`]),
+    ...(setup.traitor === undefined ? [] : [`traitor ${setup.traitor}`]),
     ...(breaks === undefined ? [] : [`breaks ${breaks}`]),
   ];
   return `${head.join('\n')}\n\n${events.map((event) => `${formatEvent(event)}\n`).join('')}`;
@@ -139,7 +153,7 @@ export function integerOf(what: string, text: string, least = 1, most = 2 ** 32 
   throw new Error(`${what} needs an integer from ${least} to ${most}, not "${text}".`);
 }
 
-const SETTINGS = ['seed', 'mechanism', 'size', 'feature-version', 'state', 'weight', 'latency', 'breaks'];
+const SETTINGS = ['seed', 'mechanism', 'size', 'feature-version', 'state', 'weight', 'latency', 'traitor', 'breaks'];
 
 /** Throws an error that names `source` and the line which is wrong. */
 export function parseScript(text: string, source: string): Script {
@@ -180,11 +194,14 @@ export function parseScript(text: string, source: string): Script {
     return integer(name, 1, most)!;
   };
   const featureVersion = integer('feature-version', OLDEST_SERVED_VERSION, FEATURE_VERSION);
+  const size = required('size', MAX_MEMBERS);
+  const traitor = setting('traitor', (value) => oneOf('founder', [...HOST_NAMES.slice(0, size), 'none'], value));
   const setup = {
+    ...(traitor !== undefined && { traitor }),
     ...(featureVersion !== undefined && { featureVersion }),
     seed: integer('seed', 1) ?? 1,
     mechanism: setting('mechanism', (value) => oneOf('mechanism', MECHANISMS, value)) ?? 'raft',
-    size: required('size', MAX_MEMBERS),
+    size,
     state: setting('state', (value) => oneOf('state', STATE_KINDS, value)) ?? 'store',
     weight: integer('weight', 1) ?? 1,
     latencyMs: integer('latency', 0, 1000) ?? 0,
@@ -236,6 +253,14 @@ function checkArgument(kind: string, text: string, { hosts, labels }: Names): un
       return integerOf(kind, text, 1, 10_000);
     case 'MECHANISM':
       return oneOf('mechanism', MECHANISMS, text);
+    case 'ATTACK':
+      return oneOf('attack', ATTACKS, text);
+    case 'LIE':
+      return oneOf('lie', LIES, text);
+    case 'SECONDS':
+      return integerOf(kind, text, GOVERNANCE_RANGES.epochSeconds.min, GOVERNANCE_RANGES.epochSeconds.max);
+    case 'STAKE':
+      return integerOf(kind, text, 0, MAX_STAKE);
     case 'PART':
       return oneOf('part that differs', DIFFERENCES, text);
     case 'OFTEN':

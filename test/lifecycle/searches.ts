@@ -32,6 +32,9 @@ export const WIPES: Restrictions = {
 /** Every life has an application, and most run mechanisms that call its state machine. */
 export const APPLICATIONS: Restrictions = { isAboutApplication: true };
 
+/** Every life runs a Byzantine mechanism, and most have a traitor. */
+export const TRAITORS: Restrictions = { isByzantine: true };
+
 /** An epoch of crdt ends with all members and one state, and one of quorum with a quorum and differing states. */
 const CRASH_PAIRS = ['raft,paxos', 'paxos,raft', 'raft,pbft', 'crdt,raft', 'quorum,raft'].map((pair) =>
   pair.split(','),

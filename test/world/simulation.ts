@@ -38,6 +38,8 @@ export interface Conditions {
    * during the run, and virtual time stands still while a request for a file is pending.
    */
   readonly realIo?: true;
+  /** Makes intervals virtual without `realIo`, for a part of the client library that runs without sockets. */
+  readonly intervals?: true;
 }
 
 export interface Simulated<T> {
@@ -91,6 +93,7 @@ export class Simulation {
     const simulation = new Simulation(conditions);
     const restore = simulation.clock.install();
     const restoreMore = conditions.realIo ? simulation.clock.installForServices() : seedIds(conditions.seed);
+    const restoreIntervals = conditions.intervals && simulation.clock.installForServices();
     try {
       const value = await simulation.#drive(scenario(simulation));
       return { value, trace: simulation.#trace.update(simulation.#unhashed).digest('hex') };
@@ -98,6 +101,7 @@ export class Simulation {
       const what = cause instanceof Error ? cause.message : String(cause);
       throw new Error(`seed ${conditions.seed}, after ${simulation.ms} simulated ms: ${what}`, { cause });
     } finally {
+      restoreIntervals?.();
       restoreMore();
       restore();
       Simulation.#current = null;

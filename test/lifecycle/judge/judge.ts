@@ -3,12 +3,14 @@ import { commitsLocally } from '../../../packages/runtime/host/src/epoch-kinds/k
 import type { NodeEvent } from '../../../packages/runtime/host/src/epoch/node-event.ts';
 import { describeEvent } from '../../../packages/runtime/host/src/telemetry/event-texts.ts';
 import type { Site } from '../site.ts';
+import { Auditor } from './auditor.ts';
 import { Decisions } from './decisions.ts';
 import { BY_PLAN, Ledger, type Write } from './ledger.ts';
 import { cloneOf, Membership } from './membership.ts';
 import { Plans } from './plans.ts';
 import { Reference } from './reference.ts';
 import { Register } from './register.ts';
+import { BeyondModel } from './violation.ts';
 
 /** The events of a node that appear in the story. */
 const TOLD: readonly NodeEvent['type'][] = ['identity', 'forgetful', 'stranger', 'node-failed', 'state-damaged'];
@@ -24,6 +26,10 @@ export class Judge {
   readonly register: Register;
   readonly decisions: Decisions;
   readonly reference: Reference;
+  /** Null unless the members sign receipts that can be verified. */
+  readonly auditor: Auditor | null;
+  /** How often the history has started again. */
+  breaks = 0;
   /** The last time at which a host was down or the network was impaired. */
   disturbedAt = 0;
   /** The members whose clones have signed conflicting messages. */
@@ -35,9 +41,10 @@ export class Judge {
   readonly #abandoned = new Set<string>();
   readonly #lastTold = new Map<string, string>();
 
-  constructor(site: Site, first: Epoch, hasApplication: boolean) {
+  constructor(site: Site, first: Epoch, hasApplication: boolean, traitor: string | undefined) {
     this.#site = site;
-    this.membership = new Membership(site, first);
+    this.membership = new Membership(site, first, traitor ?? null);
+    this.auditor = traitor === undefined ? null : new Auditor(site, this.membership);
     this.ledger = new Ledger(site, hasApplication);
     this.plans = new Plans(site, this.ledger);
     this.register = new Register(site);
@@ -48,7 +55,7 @@ export class Judge {
     site.onStartFailed = (name, error) => this.reference.failed(name, error);
     const { world } = site;
     world.oracle.allowDamage();
-    world.isJudged = (name) => !this.membership.isStray(name);
+    world.isJudged = (name) => this.membership.isSound(name);
     world.onEvent = (event, name) => this.#onEvent(event, name);
   }
 
@@ -59,7 +66,7 @@ export class Judge {
 
   poll(): void {
     const { world } = this.#site;
-    const isWhole = world.network.isWhole && this.membership.members.every((name) => this.#site.isReady(name));
+    const isWhole = world.network.isWhole && this.membership.honest.every((name) => this.#site.isReady(name));
     if (!isWhole) this.disturbedAt = this.#site.now;
     this.membership.poll();
     this.reference.poll();
@@ -94,6 +101,7 @@ export class Judge {
 
   /** Call when the cluster's history starts again from a survivor or a backup. */
   historyBreaks(): void {
+    this.breaks++;
     this.register.close();
     this.decisions.forget();
     this.reference.forget();
@@ -103,7 +111,11 @@ export class Judge {
   #onEvent(event: NodeEvent, name: string): void {
     const site = this.#site;
     const { membership } = this;
+    if (membership.isTraitor(name)) return;
+    if (event.type === 'decision' && !membership.isStray(name))
+      this.auditor?.decided(name, event.decision, event.applied);
     if (event.type === 'epoch') {
+      for (const { member } of event.convictions ?? []) this.#checkGuilt(name, member, 'has expelled');
       const epoch = site.world.host(name).directory.latest?.genesis.epoch;
       // The disk may have been lost just now.
       if (epoch?.number !== event.epoch) return;
@@ -117,8 +129,8 @@ export class Judge {
       membership.holds(name, `the stop sign of epoch ${event.end.position.epoch}`, event.end.sign.metadata);
     } else if (event.type === 'evidence' && event.report.provable) {
       this.#tell(name, `logs: ${describeEvent(event).text}`);
-      if (site.world.hosts.some((host) => host.name === cloneOf(event.report.culprit)))
-        this.convicted.add(event.report.culprit);
+      if (this.#hasHadClone(event.report.culprit)) this.convicted.add(event.report.culprit);
+      this.#checkGuilt(name, event.report.culprit, 'claims proof against');
     } else if (event.type === 'leader') {
       if (event.leader === event.node) this.#tell(name, `leads in term ${event.term}`);
     } else if (event.type === 'decision' && event.applied && !membership.isStray(name)) {
@@ -132,6 +144,17 @@ export class Judge {
     }
   }
 
+  #hasHadClone(name: string): boolean {
+    return this.#site.world.hosts.some((host) => host.name === cloneOf(name));
+  }
+
+  /** Only the traitor signs conflicting messages, and a member together with its clone. */
+  #checkGuilt(accuser: string, culprit: string, what: string): void {
+    if (this.membership.isStray(accuser)) return;
+    if (this.membership.isTraitor(culprit) || this.#hasHadClone(culprit)) return;
+    this.#site.fail('no-false-conviction', `${accuser} ${what} ${culprit}, which is honest`);
+  }
+
   #tell(name: string, what: string): void {
     if (this.#lastTold.get(name) !== what) this.#site.tell(`  ${name} ${what}`);
     this.#lastTold.set(name, what);
@@ -141,6 +164,9 @@ export class Judge {
     const { ledger, membership } = this;
     const [from, to] = [this.#site.descriptorOf(previous.mechanism), this.#site.descriptorOf(next.mechanism)];
     this.#site.tally.count('epoch', `${from.guarantee} to ${to.guarantee}`);
+    if (!membership.tolerates(next)) this.#site.world.simulation.fail(new BeyondModel());
+    if (previous.members.some(({ id }) => membership.isTraitor(id) && !membership.members.includes(id)))
+      this.#site.tally.count('lives with', 'a traitor that lost its seat');
     if (to.guarantee !== 'total-order' && to.guarantee !== 'register') this.register.close();
     // The plan of such a change says that it drops the history of events.
     if (from.id !== to.id) ledger.excuse(BY_PLAN, ({ isEvent }) => isEvent);

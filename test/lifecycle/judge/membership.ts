@@ -19,6 +19,7 @@ const textOf = (epoch: Epoch): string => Buffer.from(encodeEpoch(epoch)).toStrin
 /** Knows which epochs and hosts really belong to the cluster, and which faults the manual's fault model allows. */
 export class Membership {
   readonly #site: Site;
+  readonly #traitor: string | null;
   readonly #epochs = new Map<number, Epoch>();
   /** For each stop sign and each epoch's record, the texts that were seen and the hosts that have each. */
   readonly #holders = new Map<string, Map<string, Set<string>>>();
@@ -41,14 +42,20 @@ export class Membership {
   /** Called when a member is ready for the first time since it was added or lost data. */
   onReady: (name: string) => void = () => {};
 
-  constructor(site: Site, first: Epoch) {
+  constructor(site: Site, first: Epoch, traitor: string | null) {
     this.#site = site;
+    this.#traitor = traitor;
     this.latest = first;
     for (const name of this.members) this.#withoutData.add(name);
   }
 
   get members(): readonly string[] {
     return this.latest.members.map(({ id }) => id);
+  }
+
+  /** The members without the traitor. */
+  get honest(): readonly string[] {
+    return this.members.filter((name) => !this.isTraitor(name));
   }
 
   get epochs(): readonly Epoch[] {
@@ -74,9 +81,29 @@ export class Membership {
     return this.#strays.has(name);
   }
 
-  /** Whether a member has its data, the right state and no clone. */
+  isTraitor(name: string): boolean {
+    return name === this.#traitor;
+  }
+
+  /** Whether the oracles judge a host as one that follows the protocol in this cluster. */
+  isSound(name: string): boolean {
+    return !this.isStray(name) && !this.isTraitor(name);
+  }
+
+  /** Whether an epoch's mechanism tolerates the traitor. The weight of a validator that exits does not count. */
+  tolerates(epoch: Epoch): boolean {
+    if (!epoch.members.some(({ id }) => this.isTraitor(id))) return true;
+    const descriptor = this.#site.descriptorOf(epoch.mechanism);
+    if (descriptor.faults.model === 'crash' || descriptor.guarantee !== 'total-order') return false;
+    const { voters } = quorumOf(descriptor, epoch);
+    const others = voters.filter(({ id }) => !this.isTraitor(id) && id !== epoch.config['standby']);
+    const own = voters.find(({ id }) => this.isTraitor(id))!.weight;
+    return 2 * own < others.reduce((sum, { weight }) => sum + weight, 0);
+  }
+
+  /** Whether an honest member has its data, the right state and no clone. */
   isIntact(name: string): boolean {
-    if (this.differing.has(name)) return false;
+    if (this.differing.has(name) || this.isTraitor(name)) return false;
     return !this.#withoutData.has(name) && !this.#strays.has(name) && !this.#site.names.includes(cloneOf(name));
   }
 
@@ -86,6 +113,7 @@ export class Membership {
 
   /** Whether the promises cover a host's answers. An old copy that needs today's quorum for them is covered. */
   isTrusted(name: string): boolean {
+    if (this.isTraitor(name)) return false;
     if (!this.#strays.has(name)) return true;
     return !this.needsNoQuorum && this.members.length > 1 && this.#isInCluster(name, this.latest.number);
   }
@@ -94,7 +122,7 @@ export class Membership {
   survives(epoch: Epoch, victim?: string): boolean {
     const descriptor = this.#site.descriptorOf(epoch.mechanism);
     const isKept = (id: string): boolean => id !== victim && (this.isIntact(id) || !this.members.includes(id));
-    const kept = epoch.members.map(({ id }) => id).filter(isKept);
+    const kept = epoch.members.map(({ id }) => id).filter((id) => isKept(id) && id !== epoch.config['standby']);
     if (commitsLocally(descriptor)) return kept.some((id) => this.members.includes(id));
     return quorumOf(descriptor, epoch).isMetBy(kept);
   }
@@ -219,7 +247,7 @@ export class Membership {
     // A founder that needs no quorum is ready before it knows the ID.
     for (const name of this.members)
       if (this.isIntact(name)) this.#clusterId ??= this.#site.nodeOf(name)?.clusterId ?? null;
-    if (!this.members.every((name) => this.isIntact(name))) return;
+    if (!this.honest.every((name) => this.isIntact(name))) return;
     this.isDisaster = false;
     this.#haveAllBeenReady = true;
   }

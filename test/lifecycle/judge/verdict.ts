@@ -4,6 +4,7 @@ import { sha512Hex } from '@hypersync/base';
 import { DEFAULT_KEY } from '@hypersync/state';
 import { encodeGenesis } from '../../../packages/runtime/host/src/epoch/epoch.ts';
 import { WRONG_KEY } from '../application/machine.ts';
+import type { Traitor } from '../byzantine/traitor.ts';
 import type { Clients } from '../clients.ts';
 import { followPrintedSteps, type StepParts } from '../printed-steps.ts';
 import type { Site } from '../site.ts';
@@ -13,6 +14,7 @@ import { Violation } from './violation.ts';
 
 export interface LifeParts extends StepParts {
   readonly clients: Clients;
+  readonly traitor: Traitor | null;
 }
 
 /** The time that failure detectors and reconnects get, before `status` must be true and the operator steps in. */
@@ -39,7 +41,7 @@ function waitingReadingsAt(site: Site, name: string): number {
 export async function probe({ site, judge, clients }: LifeParts, settleMs: number): Promise<void> {
   const { membership } = judge;
   await site.pass(settleMs);
-  const { latest, members } = membership;
+  const { latest, honest: members } = membership;
   const ready = new Set(members.filter((name) => site.isReady(name) && !membership.isStray(name)));
   // An approximate agreement needs the readings of a quorum.
   const isApproximate = site.descriptorOf(latest.mechanism).guarantee === 'approximate';
@@ -82,10 +84,11 @@ export async function probe({ site, judge, clients }: LifeParts, settleMs: numbe
 export async function recover(parts: LifeParts): Promise<void> {
   const { site, judge, operator } = parts;
   const { membership } = judge;
-  const outsiders = (): readonly string[] => site.names.filter((name) => !membership.members.includes(name));
+  const outsiders = (): readonly string[] =>
+    site.names.filter((name) => !membership.members.includes(name) && !membership.isTraitor(name));
   const isWell = (name: string): boolean =>
     membership.isIntact(name) && site.isReady(name) && site.nodeOf(name)!.epoch.number === membership.latest.number;
-  const isHealthy = (): boolean => operator.isIdle && membership.members.every(isWell);
+  const isHealthy = (): boolean => operator.isIdle && membership.honest.every(isWell);
   if (await site.until(() => isHealthy() && !outsiders().some((name) => site.isReady(name)), NOTICE_MS)) return;
 
   await site.until(() => operator.isIdle, RECOVERY_MS);
@@ -100,10 +103,10 @@ export async function recover(parts: LifeParts): Promise<void> {
   for (let steps = 0, stepAt = site.now; steps < MAX_STEPS && site.now < stepAt + RECOVERY_MS;) {
     if (await site.until(isHealthy, steps === 0 ? 2000 : NOTICE_MS / 2)) return;
     if (operator.isIdle && (await followPrintedSteps(parts, taken))) [steps, stepAt] = [steps + 1, site.now];
-    else if (membership.members.some(isDelayed)) [steps, stepAt] = [steps + 0.5, site.now];
+    else if (membership.honest.some(isDelayed)) [steps, stepAt] = [steps + 0.5, site.now];
   }
   if (isHealthy()) return;
-  const { members } = membership;
+  const { honest: members } = membership;
   const removed = members.find((name) => site.nodeOf(name)?.ended?.code === 'HS-2052');
   if (removed !== undefined)
     throw new Violation(
@@ -130,7 +133,7 @@ function describeStuck({ site, judge: { membership } }: LifeParts, name: string)
 
 /** Describes a host that serves beside the cluster without an alarm, although one calls the other. */
 function findSplit({ site, judge: { membership } }: LifeParts): string | null {
-  const serving = site.names.filter((name) => site.isReady(name));
+  const serving = site.names.filter((name) => site.isReady(name) && !membership.isTraitor(name));
   const inside = serving.filter((name) => membership.members.includes(name) && !membership.isStray(name));
   const calls = (from: string, to: string): boolean => site.nodeOf(from)!.peers.some(({ id }) => id === to);
   const hasAlarm = (name: string): boolean => site.nodeOf(name)!.identity.alarms.length > 0;
@@ -145,7 +148,7 @@ function findSplit({ site, judge: { membership } }: LifeParts): string | null {
 /** Checks that all members come to hold the same data, and that it has every acknowledged write. */
 export async function checkData({ site, judge, clients }: LifeParts): Promise<void> {
   const { membership, ledger } = judge;
-  const { members, latest } = membership;
+  const { honest: members, latest } = membership;
   const { guarantee } = site.descriptorOf(latest.mechanism);
   if (guarantee === 'approximate') return ledger.summarize(() => false);
   if (guarantee === 'register') {
@@ -188,7 +191,7 @@ export async function checkData({ site, judge, clients }: LifeParts): Promise<vo
 
 /** Checks that the members of a log have started their epoch from one state, and drop the earlier epochs. */
 export async function checkEpochs({ site, judge: { membership } }: LifeParts): Promise<void> {
-  const { members, latest } = membership;
+  const { honest: members, latest } = membership;
   if (site.descriptorOf(latest.mechanism).guarantee !== 'total-order') return;
   const geneses = members.map((name) => sha512Hex(encodeGenesis(site.nodeOf(name)!.member.genesis)));
   if (new Set(geneses).size > 1) {
