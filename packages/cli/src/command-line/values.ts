@@ -255,5 +255,7 @@ function withTimeout(command: Command): Command {
 
 /** Adds `--clients` and the credential flags, for commands that read or write over gRPC, which deduplicates retries. */
 function viaClients(command: Command): Command {
-  return withCredentials(command.option('--clients <list>', 'comma-separated host:port of client services'));
+  command.option('--clients <list>', 'comma-separated host:port of client services');
+  command.option('--faulty <count>', '0 trusts one member, also under a Byzantine mechanism; f compares f + 1 replies');
+  return withCredentials(command);
 }

@@ -116,7 +116,11 @@ export class ClusterTrust {
     own.catch(() => outdated(true));
     const isSettled = this.#trustsFirst && !this.#isProvisional && modelOf((await own).view) === 'crash';
     const sides =
-      this.view !== null ? this.#routes.sides() : addresses.length > 1 && !isSettled ? this.#routes.sides(0) : [];
+      modelOf(this.view) === 'byzantine'
+        ? this.#routes.sides()
+        : addresses.length > 1 && !isSettled
+          ? this.#routes.sides(0)
+          : [];
     const view = await this.#poll(own, sides);
     const model = modelOf(view);
     this.view = model === 'crash' ? null : view;
@@ -158,10 +162,8 @@ export class ClusterTrust {
   /** Returns the view to believe, or undefined if the reports do not tell yet. */
   #choose(reports: readonly Report[], isFinal: boolean, isComplete: boolean): EpochView | null | undefined {
     const known = this.view;
-    if (known !== null && !this.#isProvisional) {
-      const successor = successorOf(known, reports);
-      return successor !== undefined ? successor.view : isFinal ? known : undefined;
-    }
+    if (known !== null && modelOf(known) === 'byzantine' && !this.#isProvisional)
+      return successorOf(known, reports) ?? (isFinal ? known : undefined);
     const [largest, second] = groupsOf(reports);
     if (largest === undefined) return undefined;
     const { view } = largest[0]!;
@@ -169,23 +171,27 @@ export class ClusterTrust {
     const isTie = second?.length === largest.length && modelOf(view) !== 'unsigned';
     if (isFinal ? isTie : largest.length < needed || second !== undefined) return undefined;
     this.#isProvisional = largest.length < needed && !isComplete;
-    // A faulty member of the group must not make the client refuse the true epoch as an earlier one.
-    return view && { ...view, epoch: Math.min(...largest.map((report) => report.view?.epoch ?? view.epoch)) };
+    return viewOf(largest);
   }
 }
 
-/** Returns a report of a later epoch, or of a rebuilt cluster, that more than a third of the known weight has given. */
-function successorOf(known: EpochView, reports: readonly Report[]): Report | undefined {
+/** Returns the view of a later epoch, or of a rebuilt cluster, that more than a third of the known weight has given. */
+function successorOf(known: EpochView, reports: readonly Report[]): EpochView | undefined {
   const isLater = ({ view }: Report): boolean =>
-    view === null
-      ? modelOf(known) === 'unsigned'
-      : view.epoch > known.epoch || view.record.cluster !== known.record.cluster;
+    view !== null &&
+    (view.record.cluster !== known.record.cluster ||
+      view.epoch > known.epoch ||
+      (view.epoch === known.epoch && view.isByzantine && view.client !== known.client));
   const isVouchedFor = (group: readonly Report[]): boolean =>
     includesHonest(known, new Set(group.map(({ member }) => member)));
-  // The lowest epoch of the group is one that an honest member has reached.
-  return groupsOf(reports.filter(isLater))
-    .find(isVouchedFor)
-    ?.toSorted((a, b) => (a.view?.epoch ?? 0) - (b.view?.epoch ?? 0))[0];
+  const group = groupsOf(reports.filter(isLater)).find(isVouchedFor);
+  return group && viewOf(group)!;
+}
+
+/** Returns a group's view with its lowest epoch, so that a faulty member cannot make the true epoch look outdated. */
+function viewOf(group: readonly Report[]): EpochView | null {
+  const { view } = group[0]!;
+  return view && { ...view, epoch: Math.min(...group.map((report) => report.view?.epoch ?? view.epoch)) };
 }
 
 async function reportOf(route: Connection, outdated?: (isLost: boolean) => void): Promise<Report> {

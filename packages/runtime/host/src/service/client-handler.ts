@@ -114,18 +114,18 @@ export function clientHandler(
       plain({ ...(await reportOf(node)), forwardsTo: forwardsTo(node), restoreAskers: restoreAskersOf(node) }),
     admin: (command, body, { name: by }) => administer(node, command, body, { by, audit }),
     isReady: () => node.isReady,
-    epochs: epochHandler(node, watchdog),
+    epochs: epochHandler(node),
   };
 }
 
-function epochHandler(node: Node, watchdog: ReadinessWatchdog): NonNullable<ClientHandler['epochs']> {
+function epochHandler(node: Node): NonNullable<ClientHandler['epochs']> {
   return {
     viewFor: ({ name }) => node.verdicts.viewFor(name),
     onChange: (listener) =>
       node.onLifecycle(({ type }) => {
         if (type === 'epoch') listener();
       }),
-    confirm: (claims, count, actor) => watchdog.guard(node.verdicts.collect(claims, count, actor)),
+    confirm: (claims, count, actor) => node.verdicts.collect(claims, count, actor),
   };
 }
 

@@ -232,8 +232,8 @@ describe('a default client', () => {
   it('gets the same results as one that trusts its member, and receipts on request', () =>
     withLiar(async ({ addresses, client, nodes }) => {
       const app = client([addresses[0]!], { timeoutMs: 5000 });
-      const record = listEpochs(nodes[0]);
       const put = await app.kv.put('a', '1', { receipt: true, ttlSeconds: 60 });
+      const record = listEpochs(nodes[0]);
       expect(verifyReceipt({ record, receipt: put.receipt!, write: { key: 'a', value: '1' } }).revision).toBe(
         put.revision,
       );

@@ -116,7 +116,7 @@ export interface NodeConnection extends ClientConnection {
   /**
    * Returns the node's view of its epoch. A node before version 0.6 rejects it with HS-2019 or HS-2207.
    *
-   * @param outdated Called once, when the node enters another epoch or the connection ends.
+   * @param outdated Called whenever the node enters another epoch or the connection ends. It replaces the one before.
    */
   describeEpoch(outdated?: (isLost: boolean) => void): Promise<JsonValue>;
   /** Returns the members' verdicts on encoded claims. */
@@ -210,7 +210,7 @@ class Connection implements NodeConnection, StoreConnection {
   /** A second connection to the same node, on which lease renewals overtake large messages. It ends with the first. */
   #leaseLane: Connection | null = null;
   readonly #watchIds = new Set<number>();
-  readonly #onOutdated: ((isLost: boolean) => void)[] = [];
+  #onOutdated: ((isLost: boolean) => void) | undefined;
   #isDraining = false;
   #lastId = 0;
   #closed = false;
@@ -222,12 +222,12 @@ class Connection implements NodeConnection, StoreConnection {
       renewed: () => void this.#reconnectWhenIdle(),
       received: (frame) => {
         for (const answer of codec.decodeAnswers(frame)) {
-          if (answer.id === NOTICE_ID) this.#outdate(false);
+          if (answer.id === NOTICE_ID) this.#onOutdated?.(false);
           else this.#pending.get(answer.id)?.(answer);
         }
       },
       lost: ({ code, message }) => {
-        this.#outdate(true);
+        this.#onOutdated?.(true);
         const error = new HyperSyncError(code, message, { details: { sent: true } });
         this.#fail((id) => !this.#unsent.has(id), error);
         this.#closeLeaseLane(error);
@@ -257,7 +257,7 @@ class Connection implements NodeConnection, StoreConnection {
   }
 
   describeEpoch(outdated?: (isLost: boolean) => void): Promise<JsonValue> {
-    if (outdated !== undefined) this.#onOutdated.push(outdated);
+    this.#onOutdated = outdated ?? this.#onOutdated;
     return this.#request(encoderOf({ case: 'describeEpoch', value: {} }), codec.jsonAnswer);
   }
 
@@ -334,10 +334,6 @@ class Connection implements NodeConnection, StoreConnection {
     this.#fail((id) => !this.#unsent.has(id), interrupted);
     this.#fail(() => true, closedError());
     this.#closeLeaseLane(interrupted);
-  }
-
-  #outdate(isLost: boolean): void {
-    for (const outdated of this.#onOutdated.splice(0)) outdated(isLost);
   }
 
   #sendUnsent(): void {

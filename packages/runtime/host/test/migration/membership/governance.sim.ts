@@ -41,14 +41,14 @@ describe.each(MECHANISMS)('%s', (mechanism) => {
       const shares = governanceReportOf(world.node('h')).members.map(({ weight }) => weight.toFixed(3));
       expect(shares).toEqual([...Array<string>(5).fill('0.150'), ...Array<string>(3).fill('0.083')]);
       for (const id of ['f', 'g', 'h']) world.kill(id);
-      const { position, certificate } = await write(world, 'a');
+      const { certificate } = await write(world, 'a');
 
-      // The certificate verifies with the record of its epoch, and not with that of the one before.
+      // The receipt verifies with the record of its epoch, and not with that of the one before.
       const { isDecided } = (await import(`../../../../../mechanisms/${mechanism}/src/decision.ts`)) as Verifier;
       const { verify } = simulatedKeys(world.simulation);
       const value = asDecided('a', 'v');
-      const isProvenBy = ({ members, config }: EpochPeriod) =>
-        isDecided({ epoch: position.epoch, members, value, certificate, verify }, config);
+      const isProvenBy = ({ firstEpoch, members, config }: EpochPeriod) =>
+        isDecided({ epoch: firstEpoch, members, value, certificate, verify }, config);
       expect(await Promise.all(listEpochs(world.node('b')).periods.map(isProvenBy))).toEqual([false, true]);
     });
   });
