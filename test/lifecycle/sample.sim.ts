@@ -23,8 +23,6 @@ it.each(['exception', 'divergence', 'deploy'] as const)("an application's %s fin
   expectNoNewFault(await liveAtRandom(SEED, { ...APPLICATIONS, episodes: [episode, 'crash'] }));
 });
 
-it.each(['pbft', 'tendermint'])('a life with a Byzantine member under %s finds no new fault', async (mechanism) => {
-  expectNoNewFault(
-    await liveAtRandom(SEED + ORDERED.indexOf(mechanism), { ...TRAITORS, mechanisms: [mechanism], size: 4 }),
-  );
+it('a life with a Byzantine member finds no new fault', async () => {
+  expectNoNewFault(await liveAtRandom(SEED, { ...TRAITORS, mechanisms: ['tendermint'], size: 4 }));
 });

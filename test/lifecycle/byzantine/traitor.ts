@@ -21,6 +21,7 @@ export type Service = Required<Pick<ClientHandler, 'propose' | 'read' | 'execute
   watchKeys(...call: Parameters<NonNullable<ClientHandler['watchKeys']>>): AsyncIterable<KeyWatchBatch>;
 };
 
+const INVENTIVE: readonly Lie[] = ['invents', 'forges', 'usurps', 'claims-raft'];
 const A_LIE = toUtf8('a lie');
 const NOTHING = new Uint8Array();
 const CLIENT = { name: '', role: 'read' } as const;
@@ -46,13 +47,22 @@ export class Traitor {
       none: () => ({}),
       invents: () => inventing(honest),
       repeats: () => this.#repeating(honest),
-      omits: () => editingWatches(honest, (changes) => changes.filter(({ entry }) => entry.version % 3 !== 0)),
+      omits: () => ({}),
       flips: () => flipping(honest),
       forges: () => this.#forging(honest, false),
       usurps: () => this.#forging(honest, true),
       'claims-raft': () => claimingRaft(honest),
     };
-    return { ...honest, ...lies[this.lie]() };
+    return { ...honest, watchKeys: (...call) => this.#edited(honest.watchKeys(...call)), ...lies[this.lie]() };
+  }
+
+  /** A new lie also affects the watches that are open. */
+  async *#edited(watch: AsyncIterable<KeyWatchBatch>): AsyncIterable<KeyWatchBatch> {
+    for await (const { changes, revision } of watch) {
+      const kept = changes.filter(({ entry }) => this.lie !== 'omits' || entry.version % 3 !== 0);
+      const invented = kept.map((one) => ({ ...one, entry: { ...one.entry, value: A_LIE } }));
+      yield { revision, changes: INVENTIVE.includes(this.lie) ? invented : kept };
+    }
   }
 
   #repeating(honest: Service): Partial<Service> {
@@ -102,24 +112,12 @@ export class Traitor {
   }
 }
 
-function editingWatches(
-  honest: Service,
-  edit: (changes: KeyWatchBatch['changes']) => KeyWatchBatch['changes'],
-): Partial<Service> {
-  return {
-    async *watchKeys(...call) {
-      for await (const batch of honest.watchKeys(...call)) yield { ...batch, changes: edit(batch.changes) };
-    },
-  };
-}
-
 function inventing(honest: Service): Partial<Service> {
   const position = () => ({ class: 'total-order', epoch: honest.epochs.viewFor(CLIENT).epoch, index: 1 }) as const;
   return {
     propose: async () => ({ position: position(), result: Uint8Array.of(1), certificate: NOTHING, node: '' }),
     read: async () => ({ position: position(), values: [A_LIE], node: '' }),
     execute: async ({ type }) => ({ type, revision: 1, entries: [], more: false }) as StoreResponse,
-    ...editingWatches(honest, (changes) => changes.map((one) => ({ ...one, entry: { ...one.entry, value: A_LIE } }))),
   };
 }
 
