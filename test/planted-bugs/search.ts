@@ -46,7 +46,9 @@ export interface Finding {
 /** Returns the options that `campaignRun` draws for a seed, with the bug's overrides applied. */
 export function runOf(simulation: ComplianceOptions, overrides: RunOverrides, seed: number): SimulationOptions {
   const { nodes, members, config, attackers, workload, explorer: _e, check: _c, test: _t, ...rest } = overrides;
-  const drawn = campaignRun(simulation, seed).options;
+  // The parts of a mechanism's own scenario depend on each other, so overrides apply only to the standard runs.
+  const { ownScenario: _s, ...standard } = simulation;
+  const drawn = campaignRun(Object.keys(overrides).length === 0 ? simulation : standard, seed).options;
   const { nodes: _n, members: _m, attackers: drawnAttackers, ...base } = drawn;
   // If the bug sets the cluster size, drop the attackers that were drawn for a different size.
   const isSized = nodes !== undefined || members !== undefined;

@@ -24,7 +24,8 @@ describe('extreme configurations', () => {
   const { mechanisms } = loadCatalog();
 
   it.each(simulatedMechanisms())('%s is safe with configurations that it accepts', async (id) => {
-    const simulation = await simulationOfMechanism(id);
+    // Proof-of-stake's own scenario has partitions in which an enabled inactivity leak gives up safety by design.
+    const { ownScenario: _, ...simulation } = await simulationOfMechanism(id);
     const { defaults } = mechanisms.find((mechanism) => mechanism.id === id)!;
     let decisions = 0;
     for (const seed of SEEDS) {

@@ -36,6 +36,11 @@ describe('a certificate of release 0.5.0', () => {
     },
   );
 
+  it('proves nothing with the votes of a large holder alone, if only capped votes count', async () => {
+    const claim = claimOf(ISSUED.find(({ name }) => name.includes('large holder'))!);
+    expect(await wasOrdered(claim, { weighting: 'capped', onlyCappedVotes: true })).toBe(false);
+  });
+
   it('proves nothing if its link skips a staking epoch, because the block may have been abandoned', async () => {
     const skipping = ISSUED.find(({ linkEpochs }) => linkEpochs === 2)!;
     expect(await wasOrdered(claimOf(skipping), skipping.config)).toBe(false);

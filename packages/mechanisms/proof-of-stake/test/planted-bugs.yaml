@@ -134,7 +134,7 @@
   replacement: "convict(s, block.proposer, verdictOn("
   story: >-
     The proposer that included the evidence is convicted instead of the offender.
-  run: { nodes: 4, attackers: [double-voting], seal: true }
+  run: { nodes: 4, attackers: [double-voting], seal: true, faults: none, duration: 500000 }
 - id: known-bundle-signature-not-checked
   file: ../../sdk/consensus-kit/src/operations/signed-batch-pool.ts
   anchor: "return known !== undefined && sameBytes(known.signature, signature);"
@@ -185,3 +185,43 @@
   replacement: "[];"
   story: "A busy side of a fork has forgotten the votes that contradict the other side's, so nobody is proven guilty."
   run: { test: { file: test/pace.test.ts, name: expose double voters although } }
+- id: dynasty-ends-without-finality
+  file: src/chain/transition.ts
+  anchor: "if (basis.finalized.epoch < dynasty.epoch) return dynasty;"
+  replacement: ""
+  story: >-
+    An exit takes effect once its epochs have elapsed, also on a branch that finalizes nothing. The members that stay
+    become a quorum on one side of a partition, while those that leave are still a quorum on the other.
+- id: rear-set-not-counted
+  file: src/chain/chain-state.ts
+  anchor: "return dynasty === null ? [stakes] : [stakes, stakesOf(dynasty.rear, leaked)];"
+  replacement: "return [stakes];"
+  story: >-
+    A link needs only the forward set. A branch that has seen an exit take effect and one that has not then finalize
+    with different validators.
+  run: { test: { file: test/branches.test.ts, name: while validators exit } }
+- id: reputation-changes-both-sets-at-once
+  file: src/chain/transition.ts
+  anchor: "rear: dynasty.forward };"
+  replacement: "rear: new Map([...dynasty.forward, ...weightsFrom(basis, rules)]) };"
+  story: >-
+    The rear set keeps its members but takes the new weights. After a long time without finality, the weights of one
+    branch jump so far that its quorums hardly overlap those of another.
+  run: { test: { file: test/branches.test.ts, name: while reputations change } }
+- id: leaving-member-stops-voting-early
+  file: src/chain/registry.ts
+  anchor: "dynasty.forward.has(id) || dynasty.rear.has(id)"
+  replacement: "dynasty.forward.has(id)"
+  story: "A validator stops voting when it leaves the forward set, so the rear set lacks a quorum and the dynasty never ends."
+- id: exit-without-dynasties
+  file: src/state.ts
+  anchor: "if (sequence === null || !this.rules.hasDynasties) return null;"
+  replacement: "if (sequence === null) return null;"
+  story: "A member requests its exit at feature version 5, whose rules let the exit fork the chain."
+  run: { test: { file: test/pace.test.ts, name: refuses to exit at feature version 5 } }
+- id: proof-accepts-a-longer-link
+  file: src/finality-proof.ts
+  anchor: "target?.epoch !== checkpoint.epoch + 1"
+  replacement: "target === undefined || target.epoch > checkpoint.epoch + 2"
+  story: "A link over two epochs counts as proof of finality, although the chain may have abandoned its source."
+  run: { test: { file: test/decision.test.ts, name: proves nothing if its link skips a staking epoch } }

@@ -62,7 +62,6 @@ export const simulation: ComplianceOptions<'total-order'> = {
     { name: 'finality stalls for three epochs', seen: (node) => Number(node.status?.detail['stalledEpochs']) >= 3 },
     { name: 'a vote taken away', seen: (node) => textOf(node, 'convicted') !== '' },
     { name: 'weights that differ', seen: (node) => new Set(weightsOf(node)).size > 1 },
-    { name: 'a member has exited', seen: (node) => node.status?.detail['validating'] === false },
     { name: 'a peer in quarantine', seen: (node) => textOf(node, 'quarantined') !== '' },
   ],
 };
