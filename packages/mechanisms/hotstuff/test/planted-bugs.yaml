@@ -129,6 +129,7 @@
   story: >-
     The QC of the last commit is restored for the commit but not as the highest QC. It is then never treated as new, so
     the member stays one round behind forever.
+  run: { test: { file: test/recovery.test.ts, name: keeps the QC of its last commit } }
 - id: old-qc-lowers-round
   file: src/rounds.ts
   anchor: 'if (qc.round >= s.round) enterRound(s, qc.round + 1);'

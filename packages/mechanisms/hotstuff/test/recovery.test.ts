@@ -194,6 +194,17 @@ describe('a member that was unreachable', () => {
     for (const id of cluster.ids) expect(cluster.detail(id, 'checkpointIndex')).toBe(1);
   });
 
+  it('keeps the QC of its last commit across a restart', () => {
+    const cluster = new Cluster(4);
+    decideOne(cluster);
+    const before = cluster.detail('n1', 'highQcRound');
+    cluster.passes = () => false;
+    cluster.crash('n1');
+    cluster.restart('n1');
+    cluster.settle();
+    expect(cluster.detail('n1', 'highQcRound')).toBe(before);
+  });
+
   it('learns of a commit whose QC is not embedded in later blocks', () => {
     const cluster = new Cluster(4);
     const author = leaderOf(cluster, 1);
