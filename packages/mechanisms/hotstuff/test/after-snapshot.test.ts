@@ -34,6 +34,16 @@ function reportedQcs(cluster: Cluster): Set<number> {
   return new Set(own.flatMap(({ message }) => (message.t === 'timeout' ? [message.highQc.round] : [])));
 }
 
+it('keeps the QC that it has reported in a timeout across a restart', () => {
+  const cluster = new Cluster(4);
+  const { qc } = installSnapshot(cluster).block;
+  cluster.inject('n1', 'n2', { t: 'sync', highQc: qc, tc: null });
+  cluster.settle();
+  expect(reportedQcs(cluster)).toEqual(new Set([qc.round]));
+  restart(cluster);
+  expect(reportedQcs(cluster)).toEqual(new Set([qc.round]));
+});
+
 describe.each([2, 3] as const)('after a snapshot, a member of a %i-chain', (chainLength) => {
   it.each([
     ['keeps running', () => {}],

@@ -78,8 +78,8 @@
   file: src/state.ts
   anchor: 'if (this.highQc.round > this.saved.qc) writes.push(journal.highQc(this.highQc));'
   replacement: ''
-  story: The QC that a vote rests on is not on disk with it, so that after a restart time-outs claim a lower one.
-  run: { faults: { power-cut: 8, slow-disk: 6 } }
+  story: The highest QC is not on disk with a vote or timeout, so that after a restart timeouts claim a lower one.
+  run: { test: { file: test/after-snapshot.test.ts, name: keeps the QC that it has reported } }
 - id: majority-certifies
   file: src/vote-set.ts
   anchor: 'return this.#table.hasByzantineQuorum(signatures.keys()) ? makeQc(vote, signatures) : null;'
