@@ -108,11 +108,18 @@ export function requireApplicationRecords(epoch: Epoch, what: string): void {
   requireFeature(epoch, 'applicationRecords', what);
 }
 
-/** @throws HS-2019 if `next` newly puts members of proof of stake on standby, while their exit could fork the chain. */
-export function requireSafeStandby(next: Epoch, current: Epoch): void {
+/** Up to this many members, the cap on stakes gives all members equal votes, whatever their reputation. */
+const EQUAL_VOTES_MEMBERS = 6;
+
+/** @throws HS-2019 if `next` newly lets the weights of proof of stake change, while that could fork the chain. */
+export function requireSafeStakes(next: Epoch, current: Epoch): void {
+  if (next.mechanism !== 'proof-of-stake') return;
   const { standby = '' } = next.config;
-  if (next.mechanism === 'proof-of-stake' && standby !== '' && standby !== current.config['standby'])
-    requireFeature(next, 'dynasties', 'Members on standby');
+  if (standby !== '' && standby !== current.config['standby']) requireFeature(next, 'dynasties', 'Members on standby');
+  const followsReputation = (epoch: Epoch): boolean =>
+    mechanismConfigOf(epoch)['weighting'] === 'capped' && epoch.members.length > EQUAL_VOTES_MEMBERS;
+  if (followsReputation(next) && !followsReputation(current))
+    requireFeature(next, 'dynasties', `Capped stakes among more than ${EQUAL_VOTES_MEMBERS} members`);
 }
 
 function requireFeature(epoch: Epoch, feature: Feature, what: string): void {

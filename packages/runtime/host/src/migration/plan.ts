@@ -13,7 +13,7 @@ import { includesHonestMember } from '../epoch/fault-model.ts';
 import {
   applicationOf,
   nextFeatures,
-  requireSafeStandby,
+  requireSafeStakes,
   withApplication,
   withSecurity,
   withUpgradePolicy,
@@ -161,8 +161,8 @@ export function requestEpoch(
   const changed = nextSettings({ descriptor, defaults }, base, changesIn(target));
   const settings = raisesFormat(current, { mechanism, ...format }) ? withCurrentNames(descriptor, changed) : changed;
   const plain = { number: current.number + 1, mechanism, ...settings, members, ...features, ...format };
-  requireSafeStandby(plain, current);
   const governed = withGovernance(withIdentity(plain, current), descriptor, genesis, target.governance);
+  requireSafeStakes(governed, current);
   const secured = withSecurity(withUpgradePolicy(governed, current, target.unattended), current, target.security);
   const application = current.application ?? (machine === undefined ? null : applicationOf(current, machine));
   return withApplication(withCredentials(secured, current, target.credentials), application, target.application);

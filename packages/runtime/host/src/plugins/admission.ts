@@ -67,7 +67,7 @@ export function admitPlugin(verified: VerifiedPlugin, interfaceRange: string): A
 }
 
 /** The mechanisms whose rules change at feature version 6. A build that predates the change would disagree there. */
-const CHANGED_RULES: ReadonlySet<string> = new Set(['proof-of-stake']);
+const CHANGED_RULES: ReadonlySet<string> = new Set(['pbft', 'proof-of-stake']);
 
 /** Returns the newest feature version at which a plugin can run, or infinity if it has no limit. */
 export function pluginFeatureVersion({ id, entry, descriptor }: AdmittedPlugin): number {
