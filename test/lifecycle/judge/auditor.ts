@@ -108,7 +108,7 @@ export class Auditor {
     const what = `the receipt from ${host} for key "${write.key}" = ${write.value?.trim()}`;
     let proven: ProvenWrite;
     try {
-      proven = verifyReceipt({ record, receipt, write: write as never, acceptFailed: true });
+      proven = verifyReceipt({ record, receipt, write, acceptFailed: true });
     } catch (thrown) {
       const refusal = `${what} does not verify with the ${which} record: ${errorFrom(thrown).message}`;
       if (!this.#membership.isTraitor(host)) this.#site.fail('true-receipt', refusal);
