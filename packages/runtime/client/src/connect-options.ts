@@ -74,14 +74,19 @@ export function connectionFor(given: ConnectOptions): StoreConnection {
   // A connection that is opened in the middle of a renewal needs the last valid files too.
   const options = files === undefined ? given : { ...given, credentialSource: followCredentialFiles(files) };
   const { faulty, followsLeader = true } = options;
-  const connect = (addresses: readonly string[]): Connection => connectClient({ ...options, addresses });
+  let routes: Routes | undefined;
+  const onProgress = (): void => {
+    if (routes !== undefined) routes.progressAt = performance.now();
+    options.onProgress?.();
+  };
+  const connect = (addresses: readonly string[]): Connection => connectClient({ ...options, addresses, onProgress });
   const direct = (first: Connection): StoreConnection =>
     followsLeader && options.addresses.length > 1 ? new FollowLeader(options.addresses, connect, first) : first;
   const confirmed = (): StoreConnection => {
-    const routes = new Routes(options.addresses, connect);
-    const fanOut = (tolerated: number): StoreConnection =>
-      new ByzantineConnection(options, tolerated, () => routes.first);
-    return new ConfirmedConnection(direct(routes.first), routes, fanOut, options.random ?? systemRandom);
+    routes = new Routes(options.addresses, connect);
+    const { first } = routes;
+    const fanOut = (tolerated: number): StoreConnection => new ByzantineConnection(options, tolerated, () => first);
+    return new ConfirmedConnection(direct(first), routes, fanOut, options.random ?? systemRandom);
   };
   if (faulty === undefined) return confirmed();
   return faulty === 0 ? direct(connect(options.addresses)) : new ByzantineConnection(options, faulty, confirmed);

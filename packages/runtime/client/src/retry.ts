@@ -52,6 +52,11 @@ export function isTransient(error: unknown): error is HyperSyncError {
   return error.details['retryable'] === true || TRANSIENT.includes(error.code);
 }
 
+/** Whether an error is a member's answer to a request, as opposed to a failure to get one. */
+export function isRefusal(error: unknown): boolean {
+  return !isTransient(error) && !isNodeFailure(error) && !isClosed(error);
+}
+
 /** Whether one attempt may have taken effect. Its details can rule out what its code leaves open. */
 function leavesDoubt(error: unknown): boolean {
   if (!isHyperSyncError(error)) return false;

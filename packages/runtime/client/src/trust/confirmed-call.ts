@@ -2,7 +2,7 @@
 import { errorFrom } from '@hypersync/base';
 import { isStoreRefusal, withDeadline } from '@hypersync/network';
 import { asUncertain } from '../errors.ts';
-import { isClosed, isNodeFailure, isTransient } from '../retry.ts';
+import { isClosed, isRefusal } from '../retry.ts';
 import { unconfirmed } from './confirmer.ts';
 import { includesHonest, type ClusterTrust } from './fault-model.ts';
 import { memberOf, type Connection, type Routes } from './routes.ts';
@@ -19,6 +19,11 @@ type Outcome<T> =
 
 /** The least time for which a member may be silent before another is asked too. */
 const MIN_PATIENCE_MS = 2000;
+/**
+ * No further member is asked after this time. The caller may have given up, and a write that is sent much later could
+ * miss the cluster's memory of its first attempt.
+ */
+const MAX_SEARCH_MS = 30_000;
 
 /**
  * Sends calls to the preferred member, and to further ones if that is silent or gives an answer that cannot be signed,
@@ -41,6 +46,7 @@ export class ConfirmedCalls {
     const outcomes: Outcome<T>[] = [];
     const asked = new Set<string>();
     const start = (route: Connection): void => void pending.set(route, this.#outcomeOf(route, ask));
+    const began = performance.now();
     start(first);
     for (;;) {
       const next = pending.size === 1 ? pending.values().next().value! : Promise.race(pending.values());
@@ -58,6 +64,13 @@ export class ConfirmedCalls {
         if (outcomes.length === 1 && outcome.fingerprint === undefined && pending.size === 0)
           return this.#settle(outcome, outcomes);
       }
+      if (performance.now() - began > MAX_SEARCH_MS) {
+        this.#routes.moveOn(first);
+        if (pending.size === 0) throw unconfirmed();
+        continue;
+      }
+      // A copy of a large request would only slow down the link further.
+      if (outcome === null && performance.now() - this.#routes.progressAt < MIN_PATIENCE_MS) continue;
       for (const route of [...pending.keys(), ...outcomes.map((one) => one.route)]) asked.add(memberOf(route));
       const another = await this.#routes.another(asked);
       if (another !== undefined && !pending.has(another)) start(another);
@@ -72,7 +85,7 @@ export class ConfirmedCalls {
       this.#usualMs += (performance.now() - began - this.#usualMs) / 4;
       return { route, ...answered };
     } catch (error) {
-      if (isTransient(error) || isNodeFailure(error) || isClosed(error)) return { route, error };
+      if (!isRefusal(error)) return { route, error };
       const { code, details } = errorFrom(error);
       return { route, error, fingerprint: `${code} ${String(details['reason'])}` };
     }

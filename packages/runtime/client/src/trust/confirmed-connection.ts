@@ -13,7 +13,7 @@ import type {
   ValuesAnswer,
 } from '@hypersync/network';
 import { askForPersonalData, personalFingerprintOf } from '../agreed-personal-data.ts';
-import { isClosed, isNodeFailure, isTransient } from '../retry.ts';
+import { isRefusal } from '../retry.ts';
 import { ConfirmedCalls, type Answered } from './confirmed-call.ts';
 import { ConfirmedWatch, DecisionClaims, KeyClaims, type WatchClaims } from './confirmed-watch.ts';
 import { Confirmer, unconfirmed } from './confirmer.ts';
@@ -122,7 +122,7 @@ export class ConfirmedConnection implements StoreConnection {
         return { value, fingerprint: personalFingerprintOf(value) };
       });
     return askForPersonalData(request, (change) => route.personalData(change), askAll).catch((error: unknown) => {
-      if (isTransient(error) || isNodeFailure(error)) this.#routes.moveOn(route);
+      if (!isRefusal(error)) this.#routes.moveOn(route);
       throw error;
     });
   }
@@ -183,7 +183,7 @@ export class ConfirmedConnection implements StoreConnection {
     const learning = this.#trust.ask();
     const early = request.send(this.#direct);
     const failure = new Promise<never>(
-      (_, reject) => void early.catch((error: unknown) => isFinal(error) || reject(error)),
+      (_, reject) => void early.catch((error: unknown) => isRefusal(error) || reject(error)),
     );
     const model = await Promise.race([learning, failure]).catch(async () => {
       // The request's own error says more than that of the lookup. If it succeeds, the node has become ready meanwhile.
@@ -273,14 +273,18 @@ export class ConfirmedConnection implements StoreConnection {
       trust: this.#trust,
       confirms: (claim) => this.#confirmer.confirms(route, claim),
       distrust: () => this.#routes.moveOn(route),
+      confirmRefusal: (error) =>
+        this.#calls.run(async (member) => {
+          if (member === route) throw error;
+          const watch = open(member);
+          await watch.next().finally(() => void watch.return?.());
+          return { value: undefined };
+        }, route),
     });
   }
 }
 
 const isLinearizable = ({ level = 'linearizable' }: { readonly level?: string }): boolean => level === 'linearizable';
-
-/** Whether an error is a member's answer to the request, as opposed to a failure to get one. */
-const isFinal = (error: unknown): boolean => !isTransient(error) && !isNodeFailure(error) && !isClosed(error);
 
 function claimOfQuery(query: Model.StoreQuery, response: Model.StoreResponse, nonce: string | undefined): Claim {
   const common = { nonce, current: response.revision, digest: digestOfAnswer(response) };

@@ -3,9 +3,9 @@ import { endOfTurn } from '@hypersync/base/event-loop';
 import type { KeyWatchBatch, KeyWatchRequest, LogPosition } from '@hypersync/kv-model';
 import { digestOfChanges, digestOfDecision, NO_DECISION, textRangeOf, type Claim } from '@hypersync/kv-model/claims';
 import { withDeadline, type ClientWatchEvent } from '@hypersync/network';
-import { isClosed } from '../retry.ts';
+import { isClosed, isRefusal } from '../retry.ts';
 import { unconfirmed } from './confirmer.ts';
-import type { ClusterTrust } from './fault-model.ts';
+import type { ClusterTrust, FaultModel } from './fault-model.ts';
 
 /** Follows the position of a watch, and says what the members must confirm. */
 export interface WatchClaims<Item> {
@@ -113,6 +113,8 @@ interface WatchDeps {
   confirms(claim: Claim): Promise<boolean>;
   /** Makes the client resume the watch at another member. */
   distrust(): void;
+  /** Has further members open the watch. Throws their refusal if they agree with this one, and resolves if not. */
+  confirmRefusal(error: unknown): Promise<void>;
 }
 
 /** How often an idle watch asks whether it has missed something. A member that stays silent for one more is left. */
@@ -130,6 +132,7 @@ export class ConfirmedWatch<Item> implements AsyncIterableIterator<Item> {
   readonly #claims: WatchClaims<Item>;
   readonly #deps: WatchDeps;
   readonly #timer = setInterval(() => void this.#checkIdle(), IDLE_MS).unref();
+  #hasStarted = false;
   #confirmed: Item[] = [];
   /** The read of the source that the last group has left open. */
   #reading: Promise<IteratorResult<Item>> | null = null;
@@ -152,12 +155,16 @@ export class ConfirmedWatch<Item> implements AsyncIterableIterator<Item> {
     try {
       const first = await this.#receive();
       if (first.done === true) return first;
+      this.#hasStarted = true;
       if ((trust.model ?? (await trust.ask())) === 'byzantine') return await this.#confirmFrom(first.value);
       this.#claims.advance([first.value]);
       return first;
     } catch (error) {
-      if (trust.model === 'byzantine' && !isClosed(error)) this.#deps.distrust();
-      throw error;
+      if (isClosed(error) || (isRefusal(error) ? await this.#modelOr(error) : trust.model) !== 'byzantine') throw error;
+      if (!isRefusal(error) || this.#hasStarted) this.#deps.distrust();
+      else await this.#deps.confirmRefusal(error);
+      // A true refusal is repeated when the watch is resumed.
+      throw isRefusal(error) ? unconfirmed(error) : error;
     }
   }
 
@@ -165,6 +172,11 @@ export class ConfirmedWatch<Item> implements AsyncIterableIterator<Item> {
     clearInterval(this.#timer);
     this.#confirmed = [];
     return (await this.#source.return?.()) ?? { done: true, value: undefined };
+  }
+
+  /** Returns the fault model. If no member tells it, the watch's own error says more than that of the lookup. */
+  async #modelOr(error: unknown): Promise<FaultModel> {
+    return this.#deps.trust.model ?? this.#deps.trust.ask().catch(() => Promise.reject(error));
   }
 
   #receive(): Promise<IteratorResult<Item>> {

@@ -14,6 +14,8 @@ const CONNECT_MS = 1000;
 export class Routes {
   readonly addresses: readonly string[];
   readonly first: Connection;
+  /** When a large request or reply last made progress on a slow link, in `performance.now()` time. */
+  progressAt = Number.NEGATIVE_INFINITY;
   readonly #connect: (addresses: readonly string[]) => Connection;
   #sides: Connection[] = [];
   #preferred: Connection;

@@ -275,17 +275,20 @@ describe('a default client', () => {
 });
 
 describe('the watches of a default client', () => {
+  const COMPACTED = new HyperSyncError('HS-2401', 'Compacted.', { details: { reason: 'compacted' } });
   const hasChanges = (batch: KeyWatchBatch) => batch.changes.length > 0;
   const EDITS: Readonly<Record<string, (batch: KeyWatchBatch) => KeyWatchBatch | Promise<never>>> = {
-    forges: (batch) => ({
+    'forges some': (batch) => ({
       ...batch,
       changes: batch.changes.map((one) => ({ ...one, entry: { ...one.entry, value: toUtf8('lie') } })),
     }),
-    omits: (batch) => ({ ...batch, changes: batch.changes.filter(({ entry }) => entry.version !== 2) }),
-    withholds: (batch) => (hasChanges(batch) ? never() : batch),
+    'omits some': (batch) => ({ ...batch, changes: batch.changes.filter(({ entry }) => entry.version !== 2) }),
+    'refuses to start': () => Promise.reject(COMPACTED),
+    'refuses to go on': (batch) => (hasChanges(batch) ? Promise.reject(COMPACTED) : batch),
+    'withholds them': (batch) => (hasChanges(batch) ? never() : batch),
   };
 
-  it.each(Object.keys(EDITS))('report every change if a member %s some', (name) =>
+  it.each(Object.keys(EDITS))('report every change if a member %s', (name) =>
     withLiar(async ({ addresses, client, honest, lie }) => {
       lie((real) => ({
         async *watchKeys(...call) {
@@ -299,6 +302,15 @@ describe('the watches of a default client', () => {
       for await (const { changes } of watch)
         if (seen.push(...changes.map(({ entry }) => entry.value.text())) >= 3) break;
       expect(seen).toEqual(['1', '2', '3']);
+    }),
+  );
+
+  it.each([1, 4])('end with a true refusal, given %i addresses', (count) =>
+    withLiar(async ({ addresses, client, honest }) => {
+      await honest.kv.put('k', '1');
+      await honest.kv.compact((await honest.kv.put('k', '2')).revision);
+      const watch = client(addresses.slice(0, count)).kv.watch('k', { revision: 1 });
+      await expect(watch.next()).rejects.toMatchObject({ code: 'HS-2401' });
     }),
   );
 
