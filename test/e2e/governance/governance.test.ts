@@ -69,7 +69,7 @@ it('runs the example of the manual, and refuses bad input without a change', asy
   // A write is proved after its epoch has ended and its weights no longer apply.
   for (const [name, path] of Object.entries({ runtime: 'runtime', 'mechanism-pbft': 'plugins/pbft' }))
     cpSync(join(host.folder, 'root/current', path), join(host.folder, 'node_modules/@hypersync', name), COPY);
-  writeFileSync(join(host.folder, 'verify.mjs'), blocksOf(PROOF_PAGE, 'Verify a certificate', 'js')[0]!);
+  writeFileSync(join(host.folder, 'verify.mjs'), blocksOf(PROOF_PAGE, "Verify with a mechanism's package", 'js')[0]!);
   writeFileSync(join(host.folder, 'receipt.mjs'), RECEIPT);
   const steps = [
     `node receipt.mjs write ${/client_address: "(.*)"/.exec(readFileSync(paths[0]!, 'utf8'))![1]}`,

@@ -26,7 +26,9 @@ export class DefaultClients {
   readonly #judge: Judge;
   readonly #traitor: Traitor | null;
   readonly #random: Prng;
-  /** The first lasts for the whole life. The second is replaced now and then, so that it starts at the traitor again. */
+  /**
+   * The first lasts for the whole life. The second is replaced now and then, so that it starts at the traitor again.
+   */
   readonly #connections: StoreConnection[] = [];
   #keys: Keys | null = null;
   #watch: AsyncIterator<KeyWatchBatch> | null = null;

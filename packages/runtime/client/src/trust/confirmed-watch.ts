@@ -131,13 +131,12 @@ export class ConfirmedWatch<Item> implements AsyncIterableIterator<Item> {
   readonly #source: AsyncIterableIterator<Item>;
   readonly #claims: WatchClaims<Item>;
   readonly #deps: WatchDeps;
-  readonly #timer = setInterval(() => void this.#checkIdle(), IDLE_MS).unref();
   #hasStarted = false;
   #confirmed: Item[] = [];
   /** The read of the source that the last group has left open. */
   #reading: Promise<IteratorResult<Item>> | null = null;
   /** The consumer's wait for the source, with the number of checks that have found a missing event or failed. */
-  #waiting: { readonly fail: (error: unknown) => void; isIdle: boolean; doubts: number } | null = null;
+  #waiting: { readonly fail: (error: unknown) => void; doubts: number } | null = null;
 
   constructor(source: AsyncIterableIterator<Item>, claims: WatchClaims<Item>, deps: WatchDeps) {
     this.#source = source;
@@ -169,7 +168,6 @@ export class ConfirmedWatch<Item> implements AsyncIterableIterator<Item> {
   }
 
   async return(): Promise<IteratorResult<Item>> {
-    clearInterval(this.#timer);
     this.#confirmed = [];
     return (await this.#source.return?.()) ?? { done: true, value: undefined };
   }
@@ -182,10 +180,14 @@ export class ConfirmedWatch<Item> implements AsyncIterableIterator<Item> {
   #receive(): Promise<IteratorResult<Item>> {
     const reading = this.#reading ?? this.#source.next();
     this.#reading = null;
+    const timer = setInterval(() => void this.#checkIdle(), IDLE_MS).unref();
     return new Promise<IteratorResult<Item>>((resolve, fail) => {
-      this.#waiting = { fail, isIdle: false, doubts: 0 };
+      this.#waiting = { fail, doubts: 0 };
       reading.then(resolve, fail);
-    }).finally(() => (this.#waiting = null));
+    }).finally(() => {
+      clearInterval(timer);
+      this.#waiting = null;
+    });
   }
 
   /** Confirms an item together with those that have arrived behind it, and returns it. */
@@ -212,7 +214,6 @@ export class ConfirmedWatch<Item> implements AsyncIterableIterator<Item> {
     const waiting = this.#waiting;
     const { trust } = this.#deps;
     if (waiting === null || trust.model === 'crash' || trust.model === 'unsigned') return;
-    if (!waiting.isIdle) return void (waiting.isIdle = true);
     try {
       if ((await trust.current()) !== 'byzantine') return;
       // A check counts as a doubt until it is answered, because the member may withhold that answer too.
