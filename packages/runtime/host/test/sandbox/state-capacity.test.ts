@@ -33,7 +33,7 @@ it('a sandbox has room for the full state of each of two to eight writers, inclu
 it('a sandbox has room for a stored or inherited state that exceeds the limit', () => {
   const genesis = { epoch: epochOf(1), transferred: { kind: 'own', state: new Uint8Array(500) } } as const;
   const plugin = { descriptor: { ...declaring, capabilities: {} } };
-  const member = new EpochMember('n0', genesis, null as never, { plugin, snapshots: () => ({}) } as never);
+  const member = new EpochMember('n0', genesis, {} as never, { plugin, snapshots: () => ({}) } as never);
   expect([member.capacityFor(0), member.capacityFor(900)]).toEqual([1000, 1800]);
 });
 

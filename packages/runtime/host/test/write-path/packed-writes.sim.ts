@@ -148,15 +148,14 @@ describe('under raft', () => {
 });
 
 describe('under pbft', () => {
-  it('a proposal keeps its own entry and certificate among packed commands', () =>
+  it('proposals share an entry with commands, and each gets its own receipt', () =>
     witnessing({ mechanism: 'pbft', size: 4 }, async ({ node, decisions }) => {
       const [, proposed] = await Promise.all([putAll(node, numbers(10)), proposeAll(node, numbers(10), 'certified')]);
-      expect(node.member.state.logIndex).toBe(11);
+      expect(node.member.state.logIndex).toBe(1);
       expect(new Set(proposed.map(({ certificate }) => Buffer.from(certificate).toString('hex'))).size).toBe(10);
       for (const one of proposed) {
         const decision = decisions.get('n1')![indexOf(one) - 1]!;
         expect(fromUtf8(decision.value.subarray(-9))).toBe('certified');
-        expect(decision.certificate).toEqual(one.certificate);
       }
     }));
 
