@@ -44,9 +44,9 @@ export async function inServedCluster<T>(
   const { nodes = ['n1', 'n2', 'n3'], joiners = [], late = [] } = options;
   const ids = [...nodes, ...joiners];
   const addressOf = (id: NodeId): string => `127.0.0.1:${FIRST_PORTS.peers + ids.indexOf(id)}`;
-  const member = (id: NodeId) => ({ publicKey: publicKeyOf(id) });
-  const defaults = { featureVersion: FEATURE_VERSION, reporting: true, identity: {}, addressOf, member } as const;
-  const all = { ...defaults, ...options, nodes, realIo: true } as const;
+  const member = (id: NodeId) => ({ publicKey: publicKeyOf(id), ...options.member?.(id) });
+  const defaults = { featureVersion: FEATURE_VERSION, reporting: true, identity: {}, addressOf } as const;
+  const all = { ...defaults, ...options, nodes, member, realIo: true } as const;
   // It is outside the scenario, which stays unfinished if an oracle fails the run.
   using opened = new DisposableStack();
   const { value } = await inWorld(all, async (world) => {
