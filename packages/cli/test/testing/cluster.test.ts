@@ -47,7 +47,10 @@ it('members restart from their own data, with new objects and at the same addres
 
   expect(stateMachine).toHaveBeenCalledTimes(7);
   expect((await client.submit('2'))?.text()).toBe('7');
-  expect((await cluster.connect('n4').read('sum')).value?.text()).toBe('new code');
+  // A client would not accept what only one member reads.
+  expect((await cluster.node('n4').read('sum')).values.map((bytes) => Buffer.from(bytes).toString())).toEqual([
+    'new code',
+  ]);
 });
 
 it('the cluster switches to new rules once every member has restarted with them', async () => {

@@ -273,9 +273,9 @@ export class ConfirmedConnection implements StoreConnection {
       trust: this.#trust,
       confirms: (claim) => this.#confirmer.confirms(route, claim),
       distrust: () => this.#routes.moveOn(route),
-      confirmRefusal: (error) =>
+      confirmRefusal: (refusal) =>
         this.#calls.run(async (member) => {
-          if (member === route) throw error;
+          if (member === route) throw refusal;
           const watch = open(member);
           await watch.next().finally(() => void watch.return?.());
           return { value: undefined };

@@ -173,8 +173,8 @@ export class ConfirmedWatch<Item> implements AsyncIterableIterator<Item> {
   }
 
   /** Returns the fault model. If no member tells it, the watch's own error says more than that of the lookup. */
-  async #modelOr(error: unknown): Promise<FaultModel> {
-    return this.#deps.trust.model ?? this.#deps.trust.ask().catch(() => Promise.reject(error));
+  async #modelOr(refusal: unknown): Promise<FaultModel> {
+    return this.#deps.trust.model ?? this.#deps.trust.ask().catch(() => Promise.reject(refusal));
   }
 
   #receive(): Promise<IteratorResult<Item>> {
