@@ -85,7 +85,7 @@ class MemoryConnection implements Pick<Connection, Used> {
       },
       next: () => this.#call(next),
       return: async () => {
-        // A liar's generator ends only after its pending read, which may fail like any other.
+        // A Byzantine member's generator ends only after its pending read, which may fail like any other.
         source?.return?.().catch(() => undefined);
         return { done: true, value: undefined };
       },

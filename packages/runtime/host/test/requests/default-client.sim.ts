@@ -22,7 +22,7 @@ interface Cluster extends SimulatedNodes {
   readonly balance: () => Promise<string>;
 }
 
-function withLiar(
+function withByzantineMember(
   scenario: (cluster: Cluster) => Promise<void>,
   mechanism = 'pbft',
   featureVersion = 6,
@@ -30,10 +30,10 @@ function withLiar(
   return withNodes(
     { mechanism, others: [mechanism === 'raft' ? 'pbft' : 'raft'], size: 4, featureVersion },
     async (cluster) => {
-      const [liar, ...others] = cluster.nodes;
-      const handler = clientHandler(liar);
+      const [byzantine, ...others] = cluster.nodes;
+      const handler = clientHandler(byzantine);
       const addresses = [
-        await cluster.serve(liar, { handler }),
+        await cluster.serve(byzantine, { handler }),
         ...(await Promise.all(others.map((node) => cluster.serve(node)))),
       ];
       const balance = async () => {
@@ -49,7 +49,7 @@ function withLiar(
         await new Promise<void>((resolve) => proxy.listen({ port: 0 }, resolve));
         return `127.0.0.1:${(proxy.address() as net.AddressInfo).port}`;
       };
-      const lie = (make: Lie) => void Object.assign(handler, make(clientHandler(liar)));
+      const lie = (make: Lie) => void Object.assign(handler, make(clientHandler(byzantine)));
       await scenario({ ...cluster, addresses, honest: cluster.client([addresses[1]!], { faulty: 0 }), lie, balance });
     },
   );
@@ -108,7 +108,7 @@ const LIES: Readonly<Record<string, Lie>> = {
   }),
 };
 
-/** Runs each kind of call with a client of its own, which starts at the liar. A call may fail, but not be wrong. */
+/** Runs each kind of call with a client of its own, which starts at n1. A call may fail, but not be wrong. */
 async function work(connect: () => Promise<Client>, honest: Client): Promise<number> {
   const stored = async (key: string) => (await honest.kv.get(key))?.value.text();
   const calls: ((client: Client, value: string) => Promise<unknown>)[] = [
@@ -143,7 +143,7 @@ async function work(connect: () => Promise<Client>, honest: Client): Promise<num
 
 describe('a default client', () => {
   it.each(Object.keys(LIES))('with all addresses gets right answers if a member %s', (name) =>
-    withLiar(async ({ addresses, client, honest, lie }) => {
+    withByzantineMember(async ({ addresses, client, honest, lie }) => {
       lie(LIES[name]!);
       // A member that uses up the session with another request makes the write fail.
       expect(await work(async () => client(addresses), honest)).toBeLessThanOrEqual(
@@ -155,7 +155,7 @@ describe('a default client', () => {
   it.each(['invents answers', 'claims that the cluster runs raft'])(
     'behind a load balancer gets right answers if its member later %s',
     (name) =>
-      withLiar(async ({ balance, client, honest, lie }) => {
+      withByzantineMember(async ({ balance, client, honest, lie }) => {
         const clients = await Promise.all([1, 2, 3, 4].map(async () => client([await balance()])));
         for (const one of clients) await one.kv.get('warm');
         lie(LIES[name]!);
@@ -163,15 +163,15 @@ describe('a default client', () => {
       }),
   );
 
-  it('with the address of a liar alone gets an error, and with faulty: 0 the lie', () =>
-    withLiar(async ({ addresses: [address], client, lie }) => {
+  it('with the address of a Byzantine member alone gets an error, and with faulty: 0 the lie', () =>
+    withByzantineMember(async ({ addresses: [address], client, lie }) => {
       lie(inventing);
       await expect(client([address!], { timeoutMs: 3000 }).read('k')).rejects.toMatchObject({ code: 'HS-2215' });
       expect((await client([address!], { faulty: 0 }).read('k')).value?.text()).toBe('a lie');
     }));
 
   it('compares replies at feature version 5', () =>
-    withLiar(
+    withByzantineMember(
       async ({ addresses, client, honest, lie }) => {
         lie(inventing);
         expect(await work(async () => client(addresses), honest)).toBe(0);
@@ -181,7 +181,7 @@ describe('a default client', () => {
     ));
 
   it.each(['all addresses', 'a load balancer'])('with %s keeps working from raft to pbft and back', (kind) =>
-    withLiar(async ({ addresses, balance, client, honest, lie, world }) => {
+    withByzantineMember(async ({ addresses, balance, client, honest, lie, world }) => {
       const app = client(kind === 'all addresses' ? addresses : [await balance()], { followsLeader: false });
       const watch = app.kv.watch('count');
       await watch.next();
@@ -216,7 +216,7 @@ describe('a default client', () => {
   );
 
   it('reads a key that changes all the time', () =>
-    withLiar(async ({ addresses, client, honest }) => {
+    withByzantineMember(async ({ addresses, client, honest }) => {
       const over = new AbortController();
       const write = async (writer: number) => {
         for (let i = 0; !over.signal.aborted; i++) await honest.kv.put('hot', `${writer} ${i}`);
@@ -230,7 +230,7 @@ describe('a default client', () => {
     }));
 
   it('gets the same results as one that trusts its member, and receipts on request', () =>
-    withLiar(async ({ addresses, client, nodes }) => {
+    withByzantineMember(async ({ addresses, client, nodes }) => {
       const app = client([addresses[0]!], { timeoutMs: 5000 });
       const put = await app.kv.put('a', '1', { receipt: true, ttlSeconds: 60 });
       const record = listEpochs(nodes[0]);
@@ -289,7 +289,7 @@ describe('the watches of a default client', () => {
   };
 
   it.each(Object.keys(EDITS))('report every change if a member %s', (name) =>
-    withLiar(async ({ addresses, client, honest, lie }) => {
+    withByzantineMember(async ({ addresses, client, honest, lie }) => {
       lie((real) => ({
         async *watchKeys(...call) {
           for await (const batch of real.watchKeys!(...call)) yield await EDITS[name]!(batch);
@@ -306,7 +306,7 @@ describe('the watches of a default client', () => {
   );
 
   it.each([1, 4])('end with a true refusal, given %i addresses', (count) =>
-    withLiar(async ({ addresses, client, honest }) => {
+    withByzantineMember(async ({ addresses, client, honest }) => {
       await honest.kv.put('k', '1');
       await honest.kv.compact((await honest.kv.put('k', '2')).revision);
       const watch = client(addresses.slice(0, count)).kv.watch('k', { revision: 1 });
@@ -315,7 +315,7 @@ describe('the watches of a default client', () => {
   );
 
   it('report every decision if a member skips one', () =>
-    withLiar(async ({ addresses, client, honest, lie }) => {
+    withByzantineMember(async ({ addresses, client, honest, lie }) => {
       lie((real) => ({
         async *watch(...call) {
           for await (const event of real.watch(...call))
@@ -330,7 +330,7 @@ describe('the watches of a default client', () => {
     }));
 
   it('survive idleness, a compaction and a revision that spans batches', () =>
-    withLiar(async ({ addresses, client, honest, world }) => {
+    withByzantineMember(async ({ addresses, client, honest, world }) => {
       const watch = client([addresses[0]!]).kv.watch({ prefix: 'w/' }, { previous: true });
       await watch.next();
       const next = watch.next();
