@@ -111,10 +111,13 @@ export class ConfirmedCalls {
       : asUncertain(outcome.error);
   }
 
-  /** Ends a call for which no further member can be reached. The word of those that agree is then all there is. */
+  /** Ends a call for which no further member can be reached. With few addresses, there may be none to wait for. */
   #settleWithout<T>(outcomes: readonly Outcome<T>[]): T {
     const last = outcomes.at(-1)!;
-    if (outcomes.every(({ fingerprint }) => fingerprint === last.fingerprint)) return this.#settle(last, outcomes);
+    const isUnanimous = outcomes.every(({ fingerprint }) => fingerprint === last.fingerprint);
+    if (isUnanimous && this.#routes.tolerated === 0) return this.#settle(last, outcomes);
+    // A refused connection says nothing about the data.
+    if (isUnanimous && 'error' in last && last.route.address === null) throw last.error;
     throw unconfirmed(outcomes.find((outcome) => 'error' in outcome)?.error);
   }
 }

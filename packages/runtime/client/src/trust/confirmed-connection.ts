@@ -220,7 +220,9 @@ export class ConfirmedConnection implements StoreConnection {
     // A write has no receipt if it was applied under another fault model, and then any digest is confirmed.
     if (certificate.length === 0) {
       const claim = { kind: 'write', session, sequence, requests: [], digest: digestOf([result]) } as const;
-      return this.#ifConfirmed(route, claim, { position: answer.position, result, certificate, node });
+      // Nobody confirms the position, but the write precedes the start of the known epoch.
+      const position = { class: 'total-order', epoch: this.#trust.view?.epoch ?? 0, index: 0 } as const;
+      return this.#ifConfirmed(route, claim, { position, result, certificate, node });
     }
     const receipt = this.#confirmer.receiptOf(certificate, request.session!, digestsOfProposal(request));
     if (receipt === null) return null;

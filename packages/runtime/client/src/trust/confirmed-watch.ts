@@ -172,8 +172,9 @@ export class ConfirmedWatch<Item> implements AsyncIterableIterator<Item> {
     return (await this.#source.return?.()) ?? { done: true, value: undefined };
   }
 
-  /** Returns the fault model. If no member tells it, the watch's own error says more than that of the lookup. */
+  /** Returns the fault model. */
   async #modelOr(refusal: unknown): Promise<FaultModel> {
+    // Whatever has stopped the lookup, the watch's own error says more.
     return this.#deps.trust.model ?? this.#deps.trust.ask().catch(() => Promise.reject(refusal));
   }
 

@@ -19,7 +19,7 @@ interface Report {
   readonly view: EpochView | null;
 }
 
-/** How long a client waits for further addresses, once one has answered. */
+/** How long a client waits for further addresses, once one has answered. It then goes on, or tries again. */
 const PATIENCE_MS = 1000;
 /** How often a client asks again, while too few of its addresses have answered. */
 const RECHECK_MS = 5000;
@@ -47,8 +47,8 @@ export function includesHonest({ record: { members } }: EpochView, some: Readonl
 
 /**
  * What a client believes about its cluster. It first asks all its addresses, and believes what most members say. Under
- * the crash fault model, its member announces each new epoch, and it asks everybody again after each lost connection.
- * Once it knows of a Byzantine epoch, only more than a third of that epoch's weight can change its mind.
+ * the crash fault model, it asks again when its member announces an epoch, and after each lost connection. Once it
+ * knows of a Byzantine epoch, only more than a third of that epoch's weight can change its mind.
  */
 export class ClusterTrust {
   /** Null while the client has to ask. */
@@ -59,8 +59,8 @@ export class ClusterTrust {
   #learning: Promise<FaultModel> | null = null;
   /** Whether too few members have been heard to rule out that the client has believed a faulty one. */
   #isProvisional = false;
-  /** Whether the first route still leads to a member that the client has trusted under the crash fault model. */
-  #trustsFirst = false;
+  /** Whether the last inquiry has found the crash fault model. */
+  #knewCrash = false;
   #recheck: NodeJS.Timeout | undefined;
   #isClosed = false;
 
@@ -68,7 +68,7 @@ export class ClusterTrust {
     this.#routes = routes;
   }
 
-  /** @throws HS-2215 if the members disagree, or the error of the first route if none answers. */
+  /** @throws HS-2215 if too few members agree, or the error of the first route if none answers. */
   current(): FaultModel | Promise<FaultModel> {
     return this.model ?? this.ask();
   }
@@ -106,25 +106,21 @@ export class ClusterTrust {
   async #learn(): Promise<FaultModel> {
     const { first, addresses } = this.#routes;
     let isOutdated = false;
-    const outdated = (isLost: boolean): void => {
+    const outdated = (): void => {
       isOutdated = true;
-      this.#trustsFirst &&= !isLost;
       if (this.model !== 'byzantine') this.model = null;
     };
     const own = reportOf(first, outdated);
     // Whatever the cause, this member will announce no epoch. `#poll` reports the error if nobody else answers.
-    own.catch(() => outdated(true));
-    const isSettled = this.#trustsFirst && !this.#isProvisional && modelOf((await own).view) === 'crash';
+    own.catch(outdated);
     const sides =
-      modelOf(this.view) === 'byzantine'
-        ? this.#routes.sides()
-        : addresses.length > 1 && !isSettled
-          ? this.#routes.sides(0)
-          : [];
+      modelOf(this.view) === 'byzantine' ? this.#routes.sides() : addresses.length > 1 ? this.#routes.sides(0) : [];
     const view = await this.#poll(own, sides);
     const model = modelOf(view);
+    // The member whose word the client is about to take must agree, even if it answers last.
+    if (model === 'crash' && (await own.then((report) => isAhead(report, view), outdated))) throw disagreement();
     this.view = model === 'crash' ? null : view;
-    this.#trustsFirst = model === 'crash' && (isSettled || !isOutdated);
+    this.#knewCrash = model === 'crash';
     this.model = isOutdated && model !== 'byzantine' ? null : model;
     if (model !== 'byzantine') this.#routes.closeSides();
     clearTimeout(this.#recheck);
@@ -166,13 +162,23 @@ export class ClusterTrust {
       return successorOf(known, reports) ?? (isFinal ? known : undefined);
     const [largest, second] = groupsOf(reports);
     if (largest === undefined) return undefined;
-    const { view } = largest[0]!;
-    const needed = Math.max(2, Math.floor((this.#routes.addresses.length - 1) / 3) + 1);
+    const view = viewOf(largest);
+    const { tolerated } = this.#routes;
+    const isFew = largest.length <= Math.max(1, tolerated);
     const isTie = second?.length === largest.length && modelOf(view) !== 'unsigned';
-    if (isFinal ? isTie : largest.length < needed || second !== undefined) return undefined;
-    this.#isProvisional = largest.length < needed && !isComplete;
-    return viewOf(largest);
+    if (isFinal ? isTie : isFew || second !== undefined) return undefined;
+    if (reports.some((report) => isAhead(report, view))) return undefined;
+    // The silence of the others is no reason to believe a few members, unless they repeat what the client knew.
+    const isNews = !this.#knewCrash || modelOf(view) !== 'crash';
+    if (isFew && !isComplete && tolerated > 0 && isNews) return undefined;
+    this.#isProvisional = isFew && !isComplete;
+    return view;
   }
+}
+
+/** Whether a member reports a Byzantine epoch after a view under the crash fault model, whose members may just lag. */
+function isAhead(report: Report, view: EpochView | null): boolean {
+  return view?.isByzantine === false && report.view?.isByzantine === true && report.view.epoch > view.epoch;
 }
 
 /** Returns the view of a later epoch, or of a rebuilt cluster, that more than a third of the known weight has given. */
@@ -194,7 +200,7 @@ function viewOf(group: readonly Report[]): EpochView | null {
   return view && { ...view, epoch: Math.min(...group.map((report) => report.view?.epoch ?? view.epoch)) };
 }
 
-async function reportOf(route: Connection, outdated?: (isLost: boolean) => void): Promise<Report> {
+async function reportOf(route: Connection, outdated?: () => void): Promise<Report> {
   try {
     const view: unknown = await route.describeEpoch(outdated);
     if (isEpochView(view)) return { member: memberOf(route), view };
@@ -210,9 +216,9 @@ async function reportOf(route: Connection, outdated?: (isLost: boolean) => void)
 function disagreement(): HyperSyncError {
   return new HyperSyncError(
     codes.repliesDisagree,
-    "The client's addresses disagree on the cluster's members and mechanism.",
+    "Too few of the client's addresses agree on the cluster's members and mechanism.",
     {
-      hint: 'Give the client the addresses of all members, and of no other node.',
+      hint: 'Give the client the addresses of all members, and of no other node. To trust one member, set faulty to 0.',
       details: { retryable: true, sent: true },
     },
   );

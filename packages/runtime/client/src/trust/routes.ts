@@ -14,6 +14,8 @@ const CONNECT_MS = 1000;
 export class Routes {
   readonly addresses: readonly string[];
   readonly first: Connection;
+  /** How many faulty members the addresses can outvote. The smallest Byzantine cluster has four members. */
+  readonly tolerated: number;
   /** When a large request or reply last made progress on a slow link, in `performance.now()` time. */
   progressAt = Number.NEGATIVE_INFINITY;
   readonly #connect: (addresses: readonly string[]) => Connection;
@@ -23,6 +25,7 @@ export class Routes {
 
   constructor(addresses: readonly string[], connect: (addresses: readonly string[]) => Connection) {
     this.addresses = [...new Set(addresses)];
+    this.tolerated = Math.floor((this.addresses.length - 1) / 3);
     this.#connect = connect;
     this.#preferred = this.first = connect(addresses);
   }

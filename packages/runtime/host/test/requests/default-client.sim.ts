@@ -3,7 +3,7 @@ import net from 'node:net';
 import { HyperSyncError, toUtf8 } from '@hypersync/base';
 import { compare, op, verifyReceipt, type Client } from '@hypersync/client';
 import type { KeyWatchBatch, StoreResponse } from '@hypersync/kv-model';
-import type { ClientHandler } from '@hypersync/network';
+import { openClientService, type ClientHandler } from '@hypersync/network';
 import { describe, expect, it } from 'vitest';
 import { listEpochs } from '../../src/node/epoch-report.ts';
 import { clientHandler } from '../../src/service/client-handler.ts';
@@ -169,6 +169,65 @@ describe('a default client', () => {
       await expect(client([address!], { timeoutMs: 3000 }).read('k')).rejects.toMatchObject({ code: 'HS-2215' });
       expect((await client([address!], { faulty: 0 }).read('k')).value?.text()).toBe('a lie');
     }));
+
+  it('with all addresses does not believe a member because the others are slow', () =>
+    withByzantineMember(async ({ addresses: [address], client, honest, lie, nodes, serve, world }) => {
+      await honest.kv.put('k', 'true');
+      lie(claimingRaft);
+      const slowly = (node: (typeof nodes)[0]) => {
+        const handler = clientHandler(node);
+        const until = world.simulation.ms + 8000;
+        const viewFor: NonNullable<ClientHandler['epochs']>['viewFor'] = (name) => {
+          if (world.simulation.ms < until) throw new HyperSyncError('HS-2017', 'Too slow.');
+          return handler.epochs!.viewFor(name);
+        };
+        return serve(node, { handler: { ...handler, epochs: { ...handler.epochs!, viewFor } } });
+      };
+      const app = client([address!, ...(await Promise.all(nodes.slice(1).map(slowly)))]);
+      expect((await app.read('k')).value?.text()).toBe('true');
+    }));
+
+  it('with all addresses takes no refusal from the only member that it still reaches', () =>
+    withByzantineMember(async ({ addresses: [address], client, lie, nodes }) => {
+      const open = (node: (typeof nodes)[0]) =>
+        openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: null, handler: clientHandler(node) });
+      const others = await Promise.all(nodes.slice(1).map(open));
+      const app = client([address!, ...others.map((one) => one.address)], { timeoutMs: 5000 });
+      const lease = await app.leases.grant(60);
+      await Promise.all(others.map((one) => one.close({ drainMs: 0 })));
+      lie(LIES['refuses everything']!);
+      await expect(app.leases.get(lease.id)).rejects.toMatchObject({ code: 'HS-2215' });
+    }));
+
+  it('with all addresses learns of a migration that happened while it was idle', () =>
+    withByzantineMember(async ({ addresses, client, honest, lie, world }) => {
+      const app = client(addresses, { followsLeader: false });
+      await app.propose('k', 'old');
+      await world.migrate({ mechanism: 'pbft' }, {});
+      await honest.propose('k', 'true');
+      lie(claimingRaft);
+      expect((await app.read('k')).value?.text()).toBe('true');
+    }, 'raft'));
+
+  it('with all addresses does not go by members that have yet to follow a migration', () =>
+    withByzantineMember(async ({ addresses: [address], client, honest, lie, nodes, serve, world }) => {
+      await world.migrate({ mechanism: 'pbft' }, {});
+      await honest.kv.put('k', 'true');
+      const until = world.simulation.ms + 3000;
+      const lagging = (node: (typeof nodes)[0]) => {
+        const handler = clientHandler(node);
+        const viewFor: NonNullable<ClientHandler['epochs']>['viewFor'] = (name) => ({
+          ...handler.epochs!.viewFor(name),
+          ...(world.simulation.ms < until && { epoch: 1, isByzantine: false }),
+        });
+        return serve(node, { handler: { ...handler, epochs: { ...handler.epochs!, viewFor } } });
+      };
+      const others = await Promise.all(nodes.slice(1).map(lagging));
+      const app = client([address!, ...others], { followsLeader: false });
+      await app.read('k');
+      lie(inventing);
+      expect((await app.read('k')).value?.text()).toBe('true');
+    }, 'raft'));
 
   it('compares replies at feature version 5', () =>
     withByzantineMember(

@@ -118,7 +118,7 @@ export interface NodeConnection extends ClientConnection {
    *
    * @param outdated Called whenever the node enters another epoch or the connection ends. It replaces the one before.
    */
-  describeEpoch(outdated?: (isLost: boolean) => void): Promise<JsonValue>;
+  describeEpoch(outdated?: () => void): Promise<JsonValue>;
   /** Returns the members' verdicts on encoded claims. */
   confirm(claims: Uint8Array): Promise<readonly Verdict[]>;
 }
@@ -210,7 +210,7 @@ class Connection implements NodeConnection, StoreConnection {
   /** A second connection to the same node, on which lease renewals overtake large messages. It ends with the first. */
   #leaseLane: Connection | null = null;
   readonly #watchIds = new Set<number>();
-  #onOutdated: ((isLost: boolean) => void) | undefined;
+  #onOutdated: (() => void) | undefined;
   #isDraining = false;
   #lastId = 0;
   #closed = false;
@@ -222,12 +222,12 @@ class Connection implements NodeConnection, StoreConnection {
       renewed: () => void this.#reconnectWhenIdle(),
       received: (frame) => {
         for (const answer of codec.decodeAnswers(frame)) {
-          if (answer.id === NOTICE_ID) this.#onOutdated?.(false);
+          if (answer.id === NOTICE_ID) this.#onOutdated?.();
           else this.#pending.get(answer.id)?.(answer);
         }
       },
       lost: ({ code, message }) => {
-        this.#onOutdated?.(true);
+        this.#onOutdated?.();
         const error = new HyperSyncError(code, message, { details: { sent: true } });
         this.#fail((id) => !this.#unsent.has(id), error);
         this.#closeLeaseLane(error);
@@ -256,7 +256,7 @@ class Connection implements NodeConnection, StoreConnection {
     return this.#request(encoderOf({ case: 'status', value: {} }), codec.jsonAnswer);
   }
 
-  describeEpoch(outdated?: (isLost: boolean) => void): Promise<JsonValue> {
+  describeEpoch(outdated?: () => void): Promise<JsonValue> {
     this.#onOutdated = outdated ?? this.#onOutdated;
     return this.#request(encoderOf({ case: 'describeEpoch', value: {} }), codec.jsonAnswer);
   }
