@@ -1,7 +1,10 @@
 import { availableParallelism } from 'node:os';
 import { codes, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import type { Guarantee } from '@hypersync/interface';
+import { OLDEST_SERVED_VERSION } from '@hypersync/kv-model';
 import { DEFAULT_LIMITS } from '@hypersync/sandbox';
+import { FEATURE_VERSION } from '../epoch/epoch.ts';
+import { pluginFeatureVersion } from '../plugins/admission.ts';
 import type { Host } from '../plugins/host.ts';
 import { reusableRealmSource, type RealmSource } from '../plugins/realms.ts';
 import type { Cluster } from './cluster.ts';
@@ -118,7 +121,10 @@ async function agreement({ host, realms, deadline }: Lane, mechanism: string, no
   let cluster: Cluster | null = null;
   const limit = timeLimit(deadline, mechanism);
   try {
-    const forming = startClusterIn(realms, { host, mechanism, nodes, time, purpose: 'diagnosis' });
+    // The plugin of an older installation is tested at the newest version at which it can serve.
+    const newest = Math.min(FEATURE_VERSION, pluginFeatureVersion(host.plugin(mechanism)));
+    const featureVersion = Math.max(OLDEST_SERVED_VERSION, newest);
+    const forming = startClusterIn(realms, { host, mechanism, nodes, featureVersion, time, purpose: 'diagnosis' });
     // A cluster that starts after the timeout must still be stopped. The race below reports a failed start.
     forming.then((late) => limit.over() && void late.stop({ drainMs: 0 })).catch(() => {});
     cluster = await Promise.race([forming, limit.reached]);

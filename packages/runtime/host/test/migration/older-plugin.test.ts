@@ -27,7 +27,7 @@ describe('a plugin that declares an old feature version', () => {
   beforeAll(async () => {
     const raft = await bundledMechanism('raft');
     // The numbers suggest the opposite of what the builds declare.
-    current = await fixtureHost([raft, await pbftBuild('1.0.0', 5)], { runtime: runtimeEntry('0.2.0') });
+    current = await fixtureHost([raft, await pbftBuild('1.0.0', 6)], { runtime: runtimeEntry('0.2.0') });
     older = await fixtureHost([raft, await pbftBuild('7.0.0', 4)], { runtime: runtimeEntry('7.0.0') });
   });
 
