@@ -15,13 +15,15 @@ const CASES = catalog.rules.timeouts!.flatMap(({ mechanism, upToMs }) =>
   }),
 );
 
-/** Writes through each of these members, and returns how many round trips the slowest write took. */
+/** Writes through each of these members, and returns how many round trips the mechanism took for the slowest write. */
 async function slowestWrite(world: World, ids: string, roundTripMs: number): Promise<number> {
   let slowestMs = 0;
   for (const id of ids.repeat(2)) {
     const began = world.simulation.ms;
     await put(world, id, `${id} ${began}`);
-    slowestMs = Math.max(slowestMs, world.simulation.ms - began);
+    // The host collects the signatures of a receipt in one round trip after the decision.
+    const receiptMs = world.node(id).member.state.keepsProvenance ? roundTripMs : 0;
+    slowestMs = Math.max(slowestMs, world.simulation.ms - began - receiptMs);
     await world.simulation.pass(roundTripMs);
   }
   return slowestMs / roundTripMs;
