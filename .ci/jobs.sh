@@ -83,7 +83,8 @@ job_planted-bugs() {
 
 job_lifecycle() {
   local search status=0
-  for search in '--seeds 3000' '--apps 300' '--storms 200' '--wipes 200' '--rounds 200' --pairs --crashes; do
+  for search in '--seeds 3000' '--apps 300' '--byzantine 300' '--storms 200' '--wipes 200' '--rounds 200' \
+    --pairs --crashes; do
     # shellcheck disable=SC2086
     npm run -s lifecycle -- $search --seed "$HYPERSYNC_FIRST_SEED" || status=$?
   done
