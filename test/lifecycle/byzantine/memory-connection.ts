@@ -26,7 +26,8 @@ export function connectInMemory(site: Site, hosts: readonly string[], serve: Ser
   return new ConfirmedConnection(routes.first, routes, () => routes.first, random);
 }
 
-type Used = 'address' | 'node' | 'propose' | 'read' | 'execute' | 'confirm' | 'describeEpoch' | 'watchKeys' | 'close';
+type Calls = 'propose' | 'read' | 'execute' | 'confirm' | 'describeEpoch' | 'watchKeys';
+type Used = Calls | 'address' | 'node' | 'release' | 'close';
 
 /** Stays with one node until that stops, and then turns to the next host. Faults of the network do not affect it. */
 class MemoryConnection implements Pick<Connection, Used> {
@@ -67,7 +68,7 @@ class MemoryConnection implements Pick<Connection, Used> {
     this.#call(async ({ epochs }) => {
       const stop = epochs.onChange(() => {
         stop();
-        outdated?.(false);
+        outdated?.();
       });
       return epochs.viewFor(CLIENT) as unknown as JsonValue;
     });
@@ -90,6 +91,10 @@ class MemoryConnection implements Pick<Connection, Used> {
         return { done: true, value: undefined };
       },
     };
+  }
+
+  release(): void {
+    this.close();
   }
 
   close(): void {

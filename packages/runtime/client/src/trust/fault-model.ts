@@ -122,7 +122,7 @@ export class ClusterTrust {
     this.view = model === 'crash' ? null : view;
     this.#knewCrash = model === 'crash';
     this.model = isOutdated && model !== 'byzantine' ? null : model;
-    if (model !== 'byzantine') this.#routes.closeSides();
+    if (model !== 'byzantine') this.#routes.releaseSides();
     clearTimeout(this.#recheck);
     // The next call reports the error, if there is one.
     const recheck = (): void => void this.ask().catch(() => (this.model = null));

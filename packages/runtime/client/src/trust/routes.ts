@@ -67,15 +67,17 @@ export class Routes {
     return all.find(isNew);
   }
 
-  closeSides(): void {
+  /** Closes the side routes. Their calls and watches continue on the first route. */
+  releaseSides(): void {
     this.#preferred = this.first;
-    for (const route of this.#sides.splice(0)) route.close();
+    for (const route of this.#sides.splice(0)) route.release();
   }
 
   /** Closes the side routes for good. The owner of the first route closes that one. */
   close(): void {
     this.#isClosed = true;
-    this.closeSides();
+    this.#preferred = this.first;
+    for (const route of this.#sides.splice(0)) route.close();
   }
 }
 

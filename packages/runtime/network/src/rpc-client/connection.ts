@@ -121,6 +121,8 @@ export interface NodeConnection extends ClientConnection {
   describeEpoch(outdated?: () => void): Promise<JsonValue>;
   /** Returns the members' verdicts on encoded claims. */
   confirm(claims: Uint8Array): Promise<readonly Verdict[]>;
+  /** Closes a connection of a client that goes on. Requests and watches fail as after a loss, so they are repeated. */
+  release(): void;
 }
 
 /**
@@ -166,6 +168,9 @@ const closedError = (details: ErrorDetails = {}): HyperSyncError =>
     hint: 'Create a new client; a closed client cannot be reused.',
     details: { ...details, closed: true },
   });
+
+const releasedError = (details: ErrorDetails = {}): HyperSyncError =>
+  new HyperSyncError(codes.connectionLost, 'The client has turned to another node.', { details });
 
 const LARGEST_ID = 0xffff_ffff;
 /** How long new requests are held back, so that those in flight can finish before a change of certificate. */
@@ -214,6 +219,7 @@ class Connection implements NodeConnection, StoreConnection {
   #isDraining = false;
   #lastId = 0;
   #closed = false;
+  #closedError = closedError;
 
   constructor(options: ClientOptions, tls: CredentialSource | null) {
     this.#connectTo = (address) => new Connection({ ...options, addresses: [address] }, tls);
@@ -327,12 +333,17 @@ class Connection implements NodeConnection, StoreConnection {
     this.#link.leave(cause);
   }
 
+  release(): void {
+    this.#closedError = releasedError;
+    this.close();
+  }
+
   close(): void {
     this.#closed = true;
     this.#link.close();
-    const interrupted = closedError({ sent: true });
+    const interrupted = this.#closedError({ sent: true });
     this.#fail((id) => !this.#unsent.has(id), interrupted);
-    this.#fail(() => true, closedError());
+    this.#fail(() => true, this.#closedError());
     this.#closeLeaseLane(interrupted);
   }
 
@@ -409,7 +420,7 @@ class Connection implements NodeConnection, StoreConnection {
     const open = this.#pending.size;
     if (this.#closed || open >= LIMITS.clientRequests) {
       const error = this.#closed
-        ? closedError()
+        ? this.#closedError()
         : new HyperSyncError(
             codes.inFlightLimitReached,
             `In-flight limit reached: this client has ${open} open requests.`,
