@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { generateKeyPairSync } from 'node:crypto';
+import { mkdtempSync, rmSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ERRORS } from '@hypersync/base';
@@ -138,6 +139,17 @@ describe('validate', () => {
     const keyless = file('{ type: simple-bft }', ['b', 'c', 'd']);
     const { code, err } = await program(hostWith('simple-bft'), 'validate', keyless);
     expect([code, err]).toEqual([78, expect.stringMatching(/HS-2056[^]*have no public key: a, b, c, d/)]);
+  });
+
+  it('refuses members that share a key', async () => {
+    const path = file('{ type: simple-bft }', ['b', 'c', 'd']);
+    const key = (name: string) => `"${name}:1", public_key: "${(name === 'd' ? 'd' : 'b').repeat(64)}"`;
+    const pem = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' });
+    writeFileSync(join(folder, 'signing.key'), pem, { mode: 0o600 });
+    const keyed = readFileSync(path, 'utf8').replace(/"([b-d]):1"/g, (_, name: string) => key(name));
+    writeFileSync(path, keyed.replace('tls_enabled: false', '$&, signing_key_file: signing.key'));
+    const { code, err } = await program(hostWith('simple-bft'), 'validate', path);
+    expect([code, err]).toEqual([78, expect.stringContaining('members b and c have the same public key')]);
   });
 
   it('reports the line and column of an error', async () => {

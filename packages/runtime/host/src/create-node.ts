@@ -14,7 +14,7 @@ import { claimForMachine, durableStorage, lockDataFolder } from './datadir/durab
 import type { NodeStorage } from './datadir/node-storage.ts';
 import { isLogLost } from './datadir/recovery-steps.ts';
 import { canRejoin, isBeingSetAside, setAside, withSetAside } from './datadir/set-aside.ts';
-import { keyRingFrom } from './driver/key-ring.ts';
+import { keyRingFrom, requireDistinctKeys } from './driver/key-ring.ts';
 import { checkStateMachine } from './embedded/check-machine.ts';
 import { reserveMachine, untilCurrent, warnOfApplication } from './embedded/start-application.ts';
 import type { Epoch, Genesis } from './epoch/epoch.ts';
@@ -462,6 +462,7 @@ function firstEpoch(
   const plugin = options.host.plugin(options.mechanism);
   const { descriptor } = plugin;
   const epoch = firstRecord(plugin, membersOf(options), mayFound ? options : { ...options, featureVersion: undefined });
+  if (mayFound) requireDistinctKeys(descriptor, epoch.members);
   return governEpoch(withGovernance(epoch, descriptor, null, options.governance), descriptor, null);
 }
 

@@ -39,7 +39,7 @@ export type { NodeStats, NumberedEvent, Traffic } from './telemetry/node-stats.t
 export type { ActivitySample } from './telemetry/activity.ts';
 export { describeEvent, type EventDescription } from './telemetry/event-texts.ts';
 export { LOG_LEVELS, logEvents, openLog, type Log, type LogLevel } from './telemetry/log.ts';
-export { publicKeyOf, requirePublicKeys } from './driver/key-ring.ts';
+export { publicKeyOf, requireDistinctKeys, requirePublicKeys } from './driver/key-ring.ts';
 export { verifyConviction } from './governance/verify-proof.ts';
 export { requireValidConfig, validateMechanismConfig } from './plugins/config.ts';
 export { licenseWarning, type LicenseWarning } from './plugins/license-warning.ts';

@@ -32,11 +32,7 @@ export function createKeyRing(members: readonly NodeId[]): KeyRing {
  * Builds a key ring from this node's private key and the members' public keys (64 hex digits each). No signature
  * verifies for a member without a key.
  */
-export function keyRingFrom(
-  self: NodeId,
-  privateKey: KeyObject | null,
-  members: readonly { readonly id: NodeId; readonly publicKey: string }[],
-): KeyRing {
+export function keyRingFrom(self: NodeId, privateKey: KeyObject | null, members: readonly Keyed[]): KeyRing {
   const named = members.filter(({ publicKey }) => publicKey !== '');
   const keys = new Map(named.map(({ id, publicKey }) => [id, publicKeyFrom(publicKey)]));
   return ringOf(
@@ -74,6 +70,35 @@ export function requirePublicKeys(
       codes.memberCannotSign,
       `Mechanism "${mechanism}" signs its messages, but these members have no public key: ${keyless.join(', ')}. Start every member with its signing key and the public keys of its peers.`,
     );
+}
+
+interface Keyed {
+  readonly id: NodeId;
+  readonly publicKey: string;
+}
+
+/**
+ * Checks that no two members share a key if the mechanism signs its messages, because its holder would vote twice.
+ *
+ * @param before The members so far. They may keep their keys, so that their cluster can change until it is repaired.
+ * @throws HS-1007 if two members do.
+ */
+export function requireDistinctKeys(
+  { authentication }: Pick<Descriptor, 'authentication'>,
+  members: readonly Keyed[],
+  before: readonly Keyed[] = [],
+): void {
+  if (authentication !== 'signed') return;
+  const isNew = ({ id, publicKey }: Keyed): boolean =>
+    publicKey !== '' && !before.some((one) => one.id === id && one.publicKey === publicKey);
+  const groups = Map.groupBy(members, ({ publicKey }) => publicKey).values();
+  const sharing = groups.find((group) => group.length > 1 && group.some(isNew));
+  if (sharing === undefined) return;
+  throw new HyperSyncError(
+    codes.invalidConfiguration,
+    `The members ${sharing.map(({ id }) => id).join(' and ')} have the same public key, so one host could sign for both.`,
+    { hint: 'Give each member a signing key of its own. Run "hypersync certs" to generate keys.' },
+  );
 }
 
 /**

@@ -4,6 +4,7 @@ import type { OptionRules } from '@hypersync/base/options';
 import { site } from '@hypersync/base/steps';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
 import type { StateMachine } from '@hypersync/state';
+import { requireDistinctKeys } from '../driver/key-ring.ts';
 import { mayDecide } from '../lifecycle/ballots.ts';
 import { describeConviction, readmitted } from '../epoch/convictions.ts';
 import { withCredentials } from '../epoch/credentials.ts';
@@ -155,6 +156,7 @@ export function requestEpoch(
   const members = withAddresses(withConfiguredWeights(genesis, target.members), current, target.addresses).map(
     (member) => ({ ...member, publicKey: member.publicKey || (keys?.get(member.id) ?? '') }),
   );
+  requireDistinctKeys(descriptor, members, mechanism === current.mechanism ? current.members : []);
   const features = nextFeatures(current, target);
   const format = nextFormat(descriptor, current, target.format);
   const base = mechanism === current.mechanism ? current : { config: defaults };

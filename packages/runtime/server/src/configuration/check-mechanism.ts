@@ -1,6 +1,12 @@
 import type { Selection } from '@hypersync/api';
 import { codes, HyperSyncError } from '@hypersync/base';
-import { checkNodes, requirePublicKeys, validateMechanismConfig, type Host } from '@hypersync/host';
+import {
+  checkNodes,
+  requireDistinctKeys,
+  requirePublicKeys,
+  validateMechanismConfig,
+  type Host,
+} from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { hasEpochs } from './data-directory.ts';
 
@@ -22,6 +28,7 @@ export async function checkMechanism(
     if (configuration.joins) checkNodes(1, entry, host.limits, 'present');
     else checkNodes(members, entry, host.limits);
     requirePublicKeys(descriptor, keylessIn(configuration));
+    if (!configuration.joins) requireDistinctKeys(descriptor, keysIn(configuration));
   }
   const [problem] = await validateMechanismConfig(host, mechanism, config, members);
   if (problem === undefined) return;
@@ -30,6 +37,10 @@ export async function checkMechanism(
     codes.invalidMechanismConfig,
     `${mechanism} rejects protocol.config.${key}: it must be ${allowed} (${reason}).`,
   );
+}
+
+function keysIn({ nodeId, publicKey, peers }: NodeConfiguration): readonly { id: string; publicKey: string }[] {
+  return [{ id: nodeId, publicKey }, ...peers].map((one) => ({ id: one.id, publicKey: one.publicKey ?? '' }));
 }
 
 /** Returns the members without a public key. This node's public key is derived from its signing key. */

@@ -70,6 +70,17 @@ describe.each(MECHANISMS)('%s', (mechanism) => {
   });
 });
 
+it('no member is added with the key of another, unless the mechanism signs nothing', () =>
+  inWorld(
+    { mechanisms: ['pbft', 'raft'], nodes: [FAULTY, ...HONEST], member: (id) => ({ publicKey: id }) },
+    async (world) => {
+      const { migration, epoch } = world.node('b');
+      const members = [...epoch.members, { id: 'e', address: 'e:1', weight: 1, publicKey: 'a' }];
+      await expect(migration.start({ mechanism: 'pbft', members })).rejects.toThrow('a and e have the same public key');
+      expect((await migration.plan({ mechanism: 'raft', members })).problem).not.toContain('public key');
+    },
+  ));
+
 it('a cluster at feature version 5 keeps no proof, because members of the release before would not', () =>
   underAttack(
     ['pbft'],
