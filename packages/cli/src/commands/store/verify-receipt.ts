@@ -1,4 +1,4 @@
-import { bytesToJson, LIMITS, readUserText } from '@hypersync/base';
+import { bytesToJson, codes, HyperSyncError, LIMITS, readUserText } from '@hypersync/base';
 import { isObject } from '@hypersync/base/shape';
 import { verifyReceipt, type ReceiptClaim } from '@hypersync/client';
 import { absolute, usageError, type Context } from '../../context.ts';
@@ -39,11 +39,12 @@ export async function verifyReceiptFile(context: Context, flags: ReceiptFlags, f
     ...(flags.members !== undefined && { mlDsaKeys: readMemberKeys(absolute(environment, flags.members)) }),
   });
   const shown = asJson(request) as Record<string, unknown>;
-  const { clusterId, position, tookEffect } = proven;
+  const { clusterId, position, tookEffect, comparisons = [] } = proven;
   const lines = [
     `The receipt is valid: cluster ${clusterId} applied this request as decision ${position.index} of epoch ${position.epoch}.`,
     oneLine(JSON.stringify(shown)),
-    tookEffect ? 'It took effect.' : 'Its comparison failed.',
+    tookEffect ? 'It took effect.' : 'A comparison failed.',
+    ...(comparisons.length > 1 ? [`Its transactions succeeded as follows, in order: ${comparisons.join(', ')}.`] : []),
     ...(result === undefined ? [] : [oneLine(`Its result was ${JSON.stringify(result)}.`)]),
   ];
   const body = { ...proven, request: shown, ...(result && { result: result.toJSON() }) };
@@ -64,7 +65,8 @@ function receiptIn(text: string): string {
   try {
     const json: unknown = JSON.parse(text);
     const receipt = isObject(json) ? (json['receipt'] ?? json['certificate']) : json;
-    return typeof receipt === 'string' ? receipt : '';
+    if (typeof receipt === 'string' && receipt !== '') return receipt;
+    throw new HyperSyncError(codes.invalidReceipt, 'The input is JSON without a receipt or a certificate.');
   } catch (thrown) {
     if (!(thrown instanceof SyntaxError)) throw thrown;
     return /^receipt: (\S+)/m.exec(text)?.[1] ?? text;

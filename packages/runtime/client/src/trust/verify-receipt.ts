@@ -38,8 +38,10 @@ export interface ProvenWrite {
   readonly position: LogPosition;
   /** A request to the store, or a command of an application's state machine. */
   readonly request: StoreCommand | { readonly type: 'command'; readonly command: Uint8Array };
-  /** False if a comparison failed. A transaction has then run its `failure` operations. */
+  /** False if a comparison failed, also a nested one. Its transaction has then run its `failure` operations. */
   readonly tookEffect: boolean;
+  /** For a transaction of `client.kv`, whether its comparisons held, and then those of each nested one that has run. */
+  readonly comparisons?: readonly boolean[];
   /** The store's revision after a put, delete or transaction of `client.kv`, and how many keys a delete removed. */
   readonly revision?: number;
   readonly deleted?: number;
@@ -225,6 +227,5 @@ function outcomeOf(
   // The result of a comparison only repeats `tookEffect`.
   if (result === null || (!isStoreCommand && request.type === 'txn')) return {};
   if (!isStoreCommand || result[0] !== '{'.charCodeAt(0)) return { result: new Value(result) };
-  const { revision, deleted } = new Value(result).json<{ revision: number; deleted?: number }>();
-  return { revision, ...(deleted !== undefined && { deleted }) };
+  return new Value(result).json<Pick<ProvenWrite, 'revision' | 'deleted' | 'comparisons'>>();
 }

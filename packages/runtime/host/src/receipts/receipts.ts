@@ -210,7 +210,7 @@ function treeOf({ state }: EpochMember, seed: Uint8Array, operations: readonly O
     const answer = state.answer(id, sequence);
     const summary = state.machine instanceof Store ? summaryOf(answer) : null;
     const result = summary === null ? answer : toUtf8(JSON.stringify(summary));
-    const tookEffect = provenance.tookEffect && summary?.succeeded !== false;
+    const tookEffect = provenance.tookEffect && summary?.comparisons?.includes(false) !== true;
     const applied = { ...provenance, session: id, sequence, digest: Buffer.from(digest, 'latin1'), tookEffect, result };
     return { applied, salt: salts.subarray(i * SALT_BYTES, (i + 1) * SALT_BYTES) };
   });

@@ -314,6 +314,18 @@ describe('a default client', () => {
         type: 'txn',
         success: { length: 3 },
       });
+      const guarded = (expected: string) => ({
+        type: 'txn' as const,
+        compare: [compare.value('a', '=', expected)],
+        success: [op.put(`c${expected}`, expected)],
+        failure: [],
+      });
+      const { receipt: nested } = await app.kv.txn().success(guarded('0'), guarded('1')).commit({ receipt: true });
+      expect(() => verifyReceipt({ record, receipt: nested! })).toThrow(/did not take effect/);
+      expect(verifyReceipt({ record, receipt: nested!, acceptFailed: true })).toMatchObject({
+        tookEffect: false,
+        comparisons: [true, false, true],
+      });
       expect((await app.leases.list()).length).toBe(1);
       await expect(app.leases.revoke(77)).rejects.toMatchObject({ code: 'HS-2403' });
 
@@ -324,7 +336,7 @@ describe('a default client', () => {
           .tookEffect,
       ).toBe(true);
       const { receipt } = await app.kv.delete({ all: true }, { receipt: true });
-      expect(verifyReceipt({ record, receipt: receipt! }).deleted).toBe(3);
+      expect(verifyReceipt({ record, receipt: receipt! }).deleted).toBe(4);
       const submitted = await app.submit('note', { receipt: true });
       expect(verifyReceipt({ record, receipt: submitted.receipt }).request).toEqual({
         type: 'command',
@@ -363,6 +375,25 @@ describe('the watches of a default client', () => {
       expect(seen).toEqual(['1', '2', '3']);
     }),
   );
+
+  it('go on after a migration to raft if they have moved to another member', () =>
+    withByzantineMember(async ({ addresses, client, honest, lie, world }) => {
+      lie(() => ({
+        async *watchKeys() {
+          yield await Promise.reject(new HyperSyncError('HS-2017', 'Too slow.'));
+        },
+      }));
+      const watch = client(addresses, { followsLeader: false }).kv.watch('k');
+      await watch.next();
+      lie((real) => real);
+      const next = watch.next();
+      await world.migrate({ mechanism: 'raft' }, { allowWeaker: true });
+      await world.simulation.pass(12_000);
+      await honest.kv.put('k', 'after');
+      let { value: batch } = await next;
+      while (batch?.changes.length === 0) ({ value: batch } = await watch.next());
+      expect(batch?.changes[0].entry.value.text()).toBe('after');
+    }));
 
   it.each([1, 4])('end with a true refusal, given %i addresses', (count) =>
     withByzantineMember(async ({ addresses, client, honest }) => {

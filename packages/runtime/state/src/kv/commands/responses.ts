@@ -37,15 +37,21 @@ export function encodeResult(result: CommandResult, revision: number): Uint8Arra
 /** What a receipt states about the result of a command. It leaves out the entries that the command has read. */
 export interface ResultSummary {
   readonly revision: number;
-  readonly succeeded?: boolean | undefined;
+  /** For a transaction, whether its comparisons held, and then those of each nested one that has run, in order. */
+  readonly comparisons?: readonly boolean[] | undefined;
   readonly deleted?: number | undefined;
 }
 
 /** Summarizes the output of `encodeResult`. Returns null for any other result of the store. */
 export function summaryOf(encoded: Uint8Array | null): ResultSummary | null {
   if (encoded?.[0] !== '['.charCodeAt(0)) return null;
-  const [revision, { succeeded, deleted }] = JSON.parse(Buffer.from(encoded).toString()) as [number, ResultSummary];
-  return { revision, succeeded, deleted };
+  const [revision, result] = JSON.parse(Buffer.from(encoded).toString()) as [number, CommandResult];
+  if (result.type === 'txn') return { revision, comparisons: comparisonsIn(result) };
+  return { revision, deleted: 'deleted' in result ? result.deleted : undefined };
+}
+
+function comparisonsIn(result: StoreResult<Locator>): readonly boolean[] {
+  return result.type === 'txn' ? [result.succeeded, ...result.results.flatMap(comparisonsIn)] : [];
 }
 
 /** Returns the locator of a part of a large command. */
