@@ -363,7 +363,7 @@ export class ProposeCall implements RetryableRequest {
 /** @throws HS-2019 unless the member's epoch can issue a receipt of this kind for every write. */
 function requireReceipts({ state, genesis: { epoch } }: EpochMember, kind: ReceiptKind, context: CallContext): void {
   const refuse = (needed: string, hint: string): never => {
-    throw new HyperSyncError(codes.unsupportedOperation, `This receipt needs ${needed}. Nothing was written.`, {
+    throw new HyperSyncError(codes.unsupportedOperation, `This receipt needs ${needed}, so this attempt was refused.`, {
       hint,
     });
   };
