@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { freePort } from '@hypersync/network';
 import { createNode, type CreateNodeOptions, type NewNode } from '../src/create-node.ts';
-import type { Node } from '../src/node/node.ts';
+import { Node } from '../src/node/node.ts';
 import type { Host } from '../src/plugins/host.ts';
 import { durableStorage } from '../src/datadir/durable-storage.ts';
 import { firstRecord } from '../src/epoch/first-epoch.ts';
@@ -30,7 +30,14 @@ export async function startOldNode(host: Host, dataDir: string, featureVersion: 
   await (
     await durableStorage(dataDir, 'a')
   ).begin({ genesis: { epoch, transferred: { kind: 'nothing' } }, offer: null });
-  return actAsEarlierRelease(await (await singleNode(host, dataDir)).start());
+  // The node must not ask for the raise while it starts, either.
+  const real = Object.getOwnPropertyDescriptors(Node.prototype);
+  actAsEarlierRelease(Node.prototype);
+  try {
+    return actAsEarlierRelease(await (await singleNode(host, dataDir)).start());
+  } finally {
+    Object.defineProperties(Node.prototype, real);
+  }
 }
 
 /** Writes keys whose values of 512 KiB each hold their number. Eight of them fill a segment of the store. */
