@@ -29,6 +29,7 @@ export class PreviousEpoch {
   readonly #deps: NodeDeps;
   #droppedBefore = 1;
   #resumed = { epoch: 0, done: Promise.resolve() };
+  #dropped: Promise<unknown> = Promise.resolve();
 
   constructor(deps: NodeDeps) {
     this.#deps = deps;
@@ -47,7 +48,19 @@ export class PreviousEpoch {
   }
 
   /** Discards all epochs before that of a member. `member` is cleared synchronously. Rejects if the storage fails. */
-  async drop({ genesis, self }: EpochMember): Promise<void> {
+  drop(current: EpochMember): Promise<void> {
+    const dropped = this.#drop(current);
+    this.#dropped = Promise.allSettled([this.#dropped, dropped]);
+    return dropped;
+  }
+
+  /** Resolves once no file is being deleted any more, because the data directory may then get another owner. */
+  async end(reason: HyperSyncError): Promise<void> {
+    this.#droppedBefore = Number.POSITIVE_INFINITY;
+    await Promise.all([this.member?.end(reason), this.#dropped]);
+  }
+
+  async #drop({ genesis, self }: EpochMember): Promise<void> {
     const current = genesis.epoch.number;
     if (current <= this.#droppedBefore) return;
     this.#droppedBefore = current;
