@@ -15,7 +15,7 @@ export const LIFE_BUGS: readonly LifeBug[] = [
   {
     id: 'receipt-of-failed-comparison',
     file: `${HOST}/receipts/receipts.ts`,
-    anchor: 'provenance.tookEffect && summary?.succeeded !== false',
+    anchor: 'provenance.tookEffect && summary?.comparisons?.includes(false) !== true',
     replacement: 'true',
     breaks: 'true-receipt',
   },
