@@ -9,6 +9,8 @@ export type Activity = (typeof ACTIVITIES)[number];
 
 const VALUE = 'v'.repeat(256);
 const REQUESTS = 10;
+/** One approximate agreement takes up to 60,000 messages, so periodic work needs no averaging out there. */
+const AGREEMENTS = 2;
 /** Comparisons of the state are frequent after a start, and have their usual interval after this time. */
 const SETTLE_MS = 35_000;
 const IDLE_MS = 20_000;
@@ -31,9 +33,10 @@ export async function measureWork(mechanism: string, size: number): Promise<Reco
     const idle = await workOf(world, IDLE_MS / 1000, () => world.simulation.pass(1000));
     const follower = all.findLast(({ id, leader }) => id !== leader)!;
     await write(follower, all);
+    const writes = follower.descriptor.guarantee === 'approximate' ? AGREEMENTS : REQUESTS;
     return {
       idle,
-      write: await workOf(world, REQUESTS, () => write(follower, all)),
+      write: await workOf(world, writes, () => write(follower, all)),
       read: await workOf(world, REQUESTS, () => follower.read('key', PATIENCE)),
     };
   });
