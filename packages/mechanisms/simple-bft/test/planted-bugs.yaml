@@ -30,7 +30,7 @@
 - id: second-notarize-vote
   file: src/ballots.ts
   anchor: "if (vote.kind === 'notarize') return notarized === '';"
-  replacement: "if (vote.kind === 'notarize') return true;"
+  replacement: "if (vote.kind === 'notarize') return notarized !== hashKey(vote.hash);"
   story: "A node that restarts, or sees a second proposal, votes for it too."
   run: { attackers: [equivocating], faults: { crash: 20 } }
 - id: majority-for-two-thirds
