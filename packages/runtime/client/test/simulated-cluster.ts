@@ -1,6 +1,7 @@
 /** @file The counterpart of `serveCluster` in virtual time, for tests that put their own handlers in front of nodes. */
 import { aroundEach, beforeAll } from 'vitest';
 import { SEED } from '../../../../test/seed.ts';
+import { publicKeyOf } from '../../../../test/world/machine.ts';
 import { mechanismsAt, type Installed } from '../../../../test/world/mechanisms.ts';
 import { Simulation } from '../../../../test/world/simulation.ts';
 import { SimulatedSockets } from '../../../../test/world/sockets.ts';
@@ -40,6 +41,7 @@ export function simulateEachTest(...mechanisms: readonly string[]): SimulateClus
       ...tuning,
       mechanisms: [mechanism],
       nodes: ids,
+      member: (id) => ({ publicKey: publicKeyOf(id) }),
       featureVersion: FEATURE_VERSION,
     });
     await world.start();
