@@ -104,7 +104,12 @@ export async function issueDraft(
   const terms = { ...grant, ...place, vendor: workspace.vendor, issuedAt };
   const signer = newestSigner(keyring, 'licenses');
   const token = await signToken(terms, signer);
-  const record = { terms, key: signer.id, digest: tokenDigest(token), ...(renews && { renews }) };
+  const record = {
+    terms,
+    key: signer.id,
+    digest: tokenDigest(token),
+    ...(renews && { renews, replaces: [renews.serial] }),
+  };
   await add(record);
 
   const file = tokenPath(workspace, terms.serial);

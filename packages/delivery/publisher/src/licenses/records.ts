@@ -34,6 +34,16 @@ export interface LicenseRecord {
   readonly digest?: string;
   /** For a license renewal, the license that it continues, and the time from which its days were counted. */
   readonly renews?: { readonly serial: string; readonly from: number };
+  /** The serial numbers of the licenses that it replaces from its start. Read it with {@link replacedSerials}. */
+  readonly replaces?: readonly string[];
+}
+
+/**
+ * Lists the serial numbers of the licenses that a license replaces. If several unrevoked licenses replace the same one,
+ * the last issued of those that have started applies. Releases up to 0.5.0 recorded only what a license renews.
+ */
+export function replacedSerials({ replaces, renews }: LicenseRecord): readonly string[] {
+  return replaces ?? (renews === undefined ? [] : [renews.serial]);
 }
 
 /** The path of the license ledger, relative to the tree. */
@@ -173,6 +183,7 @@ const isRecord = shape.record<LicenseRecord>({
   key: shape.anyText,
   digest: shape.optional(shape.anyText),
   renews: shape.optional(shape.record({ serial: shape.anyText, from: integer })),
+  replaces: shape.optional(shape.list(shape.anyText)),
 });
 
 function damaged(path: string): HyperSyncError {
