@@ -179,6 +179,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'runner',
     'integrity',
     'leadership',
+    'license',
     'upgrade',
     'security',
     'node',

@@ -1,13 +1,13 @@
 /** @file The updater's changes to a real installation. They take the same locks and checks as the commands. */
 import { codes, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { MAX_NOTES_LENGTH, shape, type Offer, type Order, type Selector } from '@hypersync/base/updater';
-import { contentDigest } from '@hypersync/manifest';
+import { contentDigest, parseTier } from '@hypersync/manifest';
 import { runtimeCapabilities } from '@hypersync/manifest/builds';
 import type { WriteSession } from '@hypersync/store';
 import { prepare } from '../activation/apply.ts';
 import { verifyGeneration } from '../commands/verify.ts';
 import type { Context } from '../context.ts';
-import { installedTier } from '../installed.ts';
+import { installedTier, licenseAction } from '../installed.ts';
 import { makePlan, targetOf, type Plan } from '../planning/plan.ts';
 import { skippedLines } from '../planning/plan-text.ts';
 import { describeWithdrawal } from '../planning/withdrawals.ts';
@@ -25,6 +25,7 @@ import { findNodes } from '../nodes/find-nodes.ts';
 import { checkNode } from './check-node.ts';
 import type { Job, NodePaths } from './journal.ts';
 import { refuseRecalled } from './recalls.ts';
+import { offeredTier, releaseToKeep, withClusterLicense, withLicenseToSave } from './tier-change.ts';
 import { ensureUnits } from './units.ts';
 import type { Installation, Prepared } from './updater.ts';
 
@@ -47,12 +48,13 @@ export class HostInstallation implements Installation {
     return this.#withOrigin(selector, async (origin) => {
       const plan = await this.#plan(origin);
       const recalled = plan.withdrawn.filter(({ installed, level }) => installed && level !== 'hidden');
-      const installed = installedGeneration(plan);
+      const installed = this.#installedGeneration(plan);
       const equivalent = this.#equivalentGeneration(selector, origin, plan);
       return {
         release: plan.release,
         name: plan.name,
         notes: notesOf(plan),
+        tier: selector.tier === undefined ? undefined : offeredTier(origin, plan),
         target: plan.target?.release,
         isBehind: await origin.selection.isBehind(),
         declined: this.#rolledBack().slice(-MAX_DECLINED),
@@ -79,12 +81,18 @@ export class HostInstallation implements Installation {
   #equivalentGeneration({ byContents }: Selector, origin: Origin, plan: Plan): number | undefined {
     const lock = findLock(this.#context, this.#running());
     const isDamaged = plan.damage !== undefined || plan.changes.some(({ action }) => action === 'repair');
-    if (byContents !== true || lock === null || isDamaged) return undefined;
+    if (byContents !== true || lock?.tier !== plan.tier || isDamaged) return undefined;
     // A generation can lack recalled mechanisms of its release.
     const hasMechanisms =
       targetOf(origin, plan).mechanisms.toSorted().join() === Object.keys(lock.plugins).sort().join();
     const hasContents = contentsOf(this.#context, lock) === contentDigest(origin.manifest.manifest);
     return hasMechanisms && hasContents ? lock.generation : undefined;
+  }
+
+  /** Returns the active generation if it is intact and is what is planned. New metadata alone needs no restart. */
+  #installedGeneration({ base, tier, release, changes, damage }: Plan): number | null {
+    const isSame = base?.release === release && tier === installedTier(this.#context) && damage === undefined;
+    return isSame && changes.every(({ action }) => action === 'keep') ? base.generation : null;
   }
 
   async #hasContentsOf({ selection, manifest: { manifest } }: Origin, release: number): Promise<boolean> {
@@ -109,9 +117,9 @@ export class HostInstallation implements Installation {
       const plan = await this.#plan(origin);
       if (plan.release !== order.release)
         throw refusal(`The host is now offered release ${plan.release}, and not release ${order.release}.`);
-      const installed = installedGeneration(plan);
+      const installed = this.#installedGeneration(plan);
       if (installed === null) await onWrite(Math.max(0, ...session.state.generations.map(({ id }) => id)) + 1);
-      const generation = installed ?? (await prepare(context, session, origin, plan));
+      const generation = installed ?? (await prepare(context, session, withLicenseToSave(context, origin), plan));
       await checkNode(context, this.#node, generation, origin.manifest.manifest.runtime.entry);
       const choice = await choiceAfter(order.selector, plan, origin.selection);
       const equivalent = this.#equivalentGeneration(order.selector, origin, plan);
@@ -130,10 +138,10 @@ export class HostInstallation implements Installation {
     );
   }
 
-  activate({ release, generation, choice }: Job): Promise<void> {
+  activate({ release, tier, generation, choice }: Job): Promise<void> {
     const activate = async (session: WriteSession): Promise<void> => {
       const { id, lock } = await verifyGeneration(this.#context, generation);
-      if (lock.manifest.release !== release || lock.tier !== installedTier(this.#context))
+      if (lock.manifest.release !== release || lock.tier !== (tier ?? installedTier(this.#context)))
         throw refusal('The installation was changed after the release had been prepared.');
       await this.#switchTo(session, id, choice);
     };
@@ -197,15 +205,15 @@ export class HostInstallation implements Installation {
     return (await makePlan(this.#context, origin)).plan;
   }
 
-  async #withOrigin<T>(
-    { release, channel, isAsked, step }: Selector,
-    body: (origin: Origin) => Promise<T>,
-  ): Promise<T> {
-    const tier = installedTier(this.#context);
-    if (tier === null)
+  async #withOrigin<T>(selector: Selector, body: (origin: Origin) => Promise<T>): Promise<T> {
+    const { release, channel, isAsked, step } = selector;
+    const installed = installedTier(this.#context);
+    if (installed === null)
       throw new HyperSyncError(codes.notInstalled, `Nothing is installed in ${this.#context.store.root}.`);
+    const tier = selector.tier === undefined ? installed : parseTier(selector.tier);
     const running = this.#running();
     const wanted = {
+      ...(selector.tier !== undefined && release === null && channel === null && releaseToKeep(this.#context)),
       ...(release !== null && { release }),
       ...(channel !== null && { channel }),
       ...(running !== null && { running }),
@@ -213,7 +221,8 @@ export class HostInstallation implements Installation {
       isAsked,
       isForCluster: true,
     };
-    const origin = await openOrigin(this.#context, tier, 'upgrade', { wanted });
+    const context = await withClusterLicense(this.#context, selector.license);
+    const origin = await openOrigin(context, tier, licenseAction(context, tier), { wanted });
     try {
       return await body(origin);
     } finally {
@@ -247,12 +256,6 @@ export class HostInstallation implements Installation {
       void finish?.(release, code);
     }
   }
-}
-
-/** Returns the active generation if it is intact and has the planned release. New metadata alone needs no restart. */
-function installedGeneration({ base, release, changes, damage }: Plan): number | null {
-  const isSame = base?.release === release && damage === undefined && changes.every(({ action }) => action === 'keep');
-  return isSame ? base.generation : null;
 }
 
 /**

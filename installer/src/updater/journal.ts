@@ -8,6 +8,8 @@ import { isChoice, type Choice } from '../releases/choice.ts';
 /** An updater's work on one upgrade. */
 export interface Job extends JobStatus {
   readonly release: number;
+  /** Set if the upgrade changes the tier. */
+  readonly tier?: string | undefined;
   readonly timeoutSeconds: number;
   /** Whether `generation` was written for this upgrade, and so is removed if the host does not keep it. */
   readonly isOwnGeneration: boolean;
@@ -30,6 +32,7 @@ interface Entry extends NodePaths {
 
 const hasJobFields = shape.record<Omit<Job, keyof JobStatus>>({
   release: shape.count,
+  tier: shape.optional(shape.text),
   timeoutSeconds: shape.count,
   isOwnGeneration: shape.flag,
   equivalent: shape.optional(shape.count),

@@ -19,7 +19,7 @@ export async function refuseRecalled(context: Context, generation: number): Prom
   for (const { name, version } of packagesOf(prepared)) {
     if (installed.some((one) => one.name === name && one.version === version)) continue;
     const yank = yankOf(revocations, name, version);
-    if (yank !== null && yank.level !== 'hidden')
+    if (yank?.level === 'block' || yank?.level === 'quarantine')
       throw new HyperSyncError(codes.upgradeNotPossible, `The vendor has recalled ${name} ${version}: ${yank.reason}`);
   }
 }

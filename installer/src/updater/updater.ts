@@ -156,7 +156,7 @@ export class Updater {
     return node.phase === 'running' && this.#hasTimedOut(this.#changedAt) ? 'end' : null;
   }
 
-  async #begin({ upgrade, release, action, timeoutSeconds }: Order): Promise<void> {
+  async #begin({ upgrade, release, selector, action, timeoutSeconds }: Order): Promise<void> {
     if (action === 'end') return;
     // A host that has joined since a rollback declines that release too, so that all hosts are offered the same one.
     const state = action === 'decline' ? 'dropped' : 'preparing';
@@ -164,6 +164,7 @@ export class Updater {
     const job: Job = {
       upgrade,
       release,
+      ...(selector.tier !== undefined && { tier: selector.tier }),
       timeoutSeconds,
       state: isLost ? 'kept' : state,
       problem: isLost ? 'The updater has lost its journal, so it does not know what the node ran before.' : null,
@@ -293,8 +294,9 @@ export class Updater {
 
   async #endIfAsked(job: Job, action: Order['action'] | null): Promise<void> {
     if (action !== 'end' && action !== 'decline') return;
-    if (job.state === 'dropped' || job.state === 'reverted')
-      await this.#deps.installation.discard(job, { declines: action === 'decline' || job.state === 'reverted' });
+    // A failed change of tier says nothing about the release, which the host goes on running.
+    const declines = job.tier === undefined && (action === 'decline' || job.state === 'reverted');
+    if (job.state === 'dropped' || job.state === 'reverted') await this.#deps.installation.discard(job, { declines });
     await this.#save({ ...job, isEnded: true });
     this.#deps.log(`The upgrade to release ${job.release} has ended.`);
   }

@@ -16,6 +16,7 @@ import { adviseOnUsageError, missingCommandError, takenFlagsError } from './comm
 import { addGovernance } from './command-line/governance.ts';
 import { addSnapshot } from './command-line/snapshot.ts';
 import { SPELLINGS } from './command-line/spellings.ts';
+import { addLicense } from './command-line/license.ts';
 import { addUpgrade } from './command-line/upgrade.ts';
 import { addValues } from './command-line/values.ts';
 import { overview } from './command-line/overview.ts';
@@ -117,6 +118,7 @@ function addCommands(program: Command, isNeeded: (name: string) => boolean, add:
   program.commandsGroup('Manage a cluster:');
   addCluster(add, addGroup);
   onDemand('upgrade', addUpgrade);
+  onDemand('license', addLicense);
   onDemand('governance', addGovernance);
   program.commandsGroup('Back up and restore:');
   onDemand('snapshot', addSnapshot);

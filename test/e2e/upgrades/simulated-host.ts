@@ -217,6 +217,7 @@ export class SimulatedHost {
         run,
         generation,
         release: generation,
+        tier: 'pro',
         cluster: () => world.view(this),
         updater: () => node.heard,
         save: (part) => this.#write('part', isAlive, () => (this.disk.part = part)),

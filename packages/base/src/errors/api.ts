@@ -64,7 +64,7 @@ export const API_ERRORS = {
   'HS-2309': {
     title: 'Mechanism is not included in the tier',
     cause: 'The mechanism requires a higher tier than the installed or requested one.',
-    hint: 'Choose a mechanism in this tier, or install the tier named in the message with hyper-install --tier TIER and restart the nodes.',
+    hint: 'Choose a mechanism in this tier, or move the cluster to the tier named in the message with hypersync upgrade --tier TIER.',
     exit: 77,
     http: 403,
   },

@@ -88,14 +88,14 @@ export const HOST_ERRORS = {
     title: 'Mechanism is not installed',
     cause:
       'The current generation has no plugin for this mechanism. The name is misspelled, or the installed tier does not include it.',
-    hint: 'Run hypersync list to see the installed mechanisms, or hyper-install --tier TIER to install another tier.',
+    hint: 'Run hypersync list to see the installed mechanisms, or hypersync upgrade --tier TIER to move a cluster to another tier.',
     exit: 64,
     http: 404,
   },
   'HS-2013': {
     title: 'Node limit exceeded',
     cause: 'The cluster would have more nodes than the installed tier or the license allows.',
-    hint: 'Use fewer nodes, or install a tier with a higher limit. The message gives the limit and the tier.',
+    hint: 'Use fewer nodes, or move to a tier with a higher limit with hypersync upgrade --tier TIER. The message gives the limit and the tier.',
     exit: 77,
     http: 403,
   },

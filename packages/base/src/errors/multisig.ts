@@ -19,7 +19,7 @@ export const MULTISIG_ERRORS = {
   'HS-2682': {
     title: 'Feature is not in this tier',
     cause: 'The configuration enables a feature that only higher tiers have.',
-    hint: 'Remove the setting, or install the tier that the message names with hyper-install --tier.',
+    hint: 'Remove the setting, or first move the cluster to the tier that the message names with hypersync upgrade --tier TIER.',
     exit: 77,
     http: 403,
   },

@@ -55,6 +55,21 @@ export const UPGRADE_ERRORS = {
     exit: 65,
     http: 409,
   },
+  'HS-2805': {
+    title: 'Cluster cannot use the license',
+    cause:
+      'The license is invalid, revoked, out of date or replaced, or it does not cover the tier or the members of the cluster. The cluster keeps its present license.',
+    hint: 'Use the newest file from your vendor, exactly as it was sent.',
+    exit: 77,
+    http: 422,
+  },
+  'HS-2806': {
+    title: 'License has not reached every member',
+    cause: 'The cluster has the license, but a member that is up does not use it, or its updater has not saved it.',
+    hint: 'Resolve what the message names, or read the log of that updater. The member then takes the license by itself.',
+    exit: 75,
+    http: 503,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -66,4 +81,6 @@ export const UPGRADE_CODES = {
   upgradeFailed: 'HS-2802',
   upgradeStuck: 'HS-2803',
   noUpgrade: 'HS-2804',
+  licenseRefused: 'HS-2805',
+  licenseNotSpread: 'HS-2806',
 } as const satisfies Record<string, keyof typeof UPGRADE_ERRORS>;

@@ -32,6 +32,7 @@ function installerSteps(commands: Record<'license' | 'upgrade' | 'tier' | 'rollb
     [mention('(?:license|again with --license) FILE(?! --force)'), commands.license],
     [mention('upgrade'), commands.upgrade],
     [mention('--tier ("[^"]+"|[\\w-]+)'), commands.tier],
+    [/(?:sudo )?hypersync upgrade --tier ('[^']+'|[\w-]+)/g, commands.tier],
     [mention('rollback(?: --to \\w+)?'), commands.rollback],
   ];
 }
@@ -55,6 +56,8 @@ export function composeSteps(node: string): Steps {
     renewClient: client,
     issueClient: client('NAME'),
     renewLicense: `run ${license}`,
+    changeTier: (tier, licenseFile) =>
+      `run deploy.sh --compose PROJECT --tier ${shellWord(tier)}${licenseFile === undefined ? '' : ` --license ${licenseFile}`}`,
     inspect: `run docker compose logs ${node} to see whether the node runs, or what it waits for`,
     start: (name) => `run ${up} --no-deps ${name}`,
     enable: (setting) => `set ${setting}: true in cluster/${node}/node.yaml, and run docker compose restart ${node}`,
@@ -94,6 +97,8 @@ export function podSteps(pod: string, namespace: string): Steps {
       `give the client the present files of the Secret ${set}-client-${name}, which the rollout renews`,
     issueClient: `run ${upgrade} --set clients.NAME=ROLE, and mount the Secret ${set}-client-NAME`,
     renewLicense: `run ${license}, or update your licenseSecret`,
+    changeTier: (tier, licenseFile) =>
+      `run ${upgrade} --set tier=${shellWord(tier)}${licenseFile === undefined ? '' : ` --set-file license=${licenseFile}`}`,
     inspect: `run ${kubectl} logs ${pod} to see whether the node runs, or what it waits for`,
     start: (name) => `run ${kubectl} describe pod ${name} to see whether it starts`,
     enable: (setting) => `run ${upgrade} --set config.${setting}=true`,

@@ -6,6 +6,9 @@ const WITH_CA = 'where DIRECTORY has the CA';
 const ADD_MEMBER =
   'hypersync members add NAME=HOST:PORT --public-key KEY on a member, with the entry for that node in the peers of its node.yaml';
 
+const tierFlags = (tier: string, licenseFile?: string): string =>
+  `--tier ${shellWord(tier)}${licenseFile === undefined ? '' : ` --license ${licenseFile}`}`;
+
 export const PROCESS_STEPS: Steps = {
   hypersync: () => 'hypersync',
   restoreKey: (name) =>
@@ -15,7 +18,8 @@ export const PROCESS_STEPS: Steps = {
   renewClient: (name, role = 'ROLE') =>
     `run hypersync certs --clients ${shellWord(name)}=${role} --out DIRECTORY, ${WITH_CA}, and give the client its new files`,
   issueClient: `run hypersync certs --clients NAME=ROLE --out DIRECTORY, ${WITH_CA}`,
-  renewLicense: 'run hyper-install license FILE on each member',
+  renewLicense: 'run hypersync license set FILE',
+  changeTier: (tier, licenseFile) => `run hypersync upgrade ${tierFlags(tier, licenseFile)}`,
   inspect: 'check that the node is running (hypersync serve, or the application that embeds it)',
   start: (name) => `start node "${name}"`,
   enable: (setting) => `start it with --${setting} true`,
@@ -35,6 +39,9 @@ export const PROCESS_STEPS: Steps = {
 /** An application has no flags of `serve`, and `hypersync recover` cannot run its state machine. */
 export const EMBEDDED_STEPS: Steps = {
   ...PROCESS_STEPS,
+  renewLicense: 'run hyper-install license FILE on each host',
+  changeTier: (tier, licenseFile) =>
+    `run hyper-install ${tierFlags(tier, licenseFile)} on each host, and restart the applications one at a time`,
   enable: (setting) => `start it with the option ${setting}s: true of createNode`,
   rejoin: ({ forgets } = {}) => `stop it, run ${wipeCommand(forgets)}, and ${EMBEDDED_STEPS.enable('join')}`,
   joinOther: () => EMBEDDED_STEPS.rejoin({ forgets: true }),
@@ -56,7 +63,8 @@ export function serviceSteps(node: string, configuration: string | null): Steps 
   return {
     ...PROCESS_STEPS,
     hypersync: () => 'sudo hypersync',
-    renewLicense: 'run sudo hyper-install license FILE on each member',
+    renewLicense: 'run sudo hypersync license set FILE',
+    changeTier: (tier, licenseFile) => `run sudo hypersync upgrade ${tierFlags(tier, licenseFile)}`,
     inspect: `run systemctl status hypersync@${node}.service to see whether the node runs, or what it waits for`,
     start: (name) => `run sudo systemctl start hypersync@${name}${where(name)}`,
     enable: (setting) => `set ${setting}: true in its node.yaml, and run sudo systemctl restart hypersync@${node}`,

@@ -12,6 +12,8 @@ export interface Steps {
   readonly issueClient: string;
   /** Installs a license that the vendor has sent. */
   readonly renewLicense: string;
+  /** Moves the cluster to a tier, by default with its present license or the successor of that. */
+  readonly changeTier: (tier: string, licenseFile?: string) => string;
   /** Shows why the node does not answer. */
   readonly inspect: string;
   /** Starts a member that is stopped. */

@@ -1,17 +1,22 @@
 /**
  * @file The messages between a node and its updater, one JSON object per line. Each side repeats its whole state, so
- * a restart of either loses nothing. A node can name a release or a channel and say when, and nothing else.
+ * a restart of either loses nothing. A node can name a release, a channel, a tier and a signed license, and say when.
  */
+import { LIMITS } from '../limits.ts';
 import { count, flag, list, nullable, oneOf, optional, record, text, textUpTo } from '../shape.ts';
 
 export const MAX_NOTES_LENGTH = 16_000;
 
-/** What the operator asked for. With neither field, a host follows its saved channel or pin. */
+/** What the operator asked for. Without a release, a channel or a tier, a host follows its saved channel or pin. */
 export interface Selector {
   readonly release: string | null;
   readonly channel: string | null;
   /** Whether an operator has named the channel, and so asks for its release even if the host has rolled it back. */
   readonly isAsked: boolean;
+  /** The tier to move to. Without a release or a channel, the host keeps its release and what it follows. */
+  readonly tier?: string | undefined;
+  /** The token of a license for that tier. */
+  readonly license?: string | undefined;
   /** A required step that some members have yet to take. A host that is on it offers to stay there. */
   readonly step?: number | undefined;
   /** The releases that the cluster has gone back from. A host that has joined since declines them too. */
@@ -48,6 +53,8 @@ export interface NodeState {
   /** Whether the cluster can do without the node at this moment. */
   readonly mayRestart: boolean;
   readonly order: Order | null;
+  /** The cluster's license, for the updater to save if the saved one still has the serial number `replaces`. */
+  readonly license?: { readonly token: string; readonly replaces: string | null } | undefined;
 }
 
 /**
@@ -83,6 +90,16 @@ export interface JobStatus {
 export interface UpdaterState {
   readonly type: 'updater';
   readonly job: JobStatus | null;
+  /** The token of the saved license's successor, if the host cannot use that as it is. */
+  readonly successor?: string | undefined;
+}
+
+/** What a tier would give to a host. A node limit of 0 means unlimited. */
+export interface OfferedTier {
+  readonly id: string;
+  /** The lower of the limits of the tier and the license. */
+  readonly maxNodes: number;
+  readonly mechanisms: readonly { readonly id: string; readonly minNodes: number; readonly maxNodes: number }[];
 }
 
 /** What a host would install. */
@@ -90,6 +107,8 @@ export interface Offer {
   readonly release: number;
   readonly name: string | null;
   readonly notes: string | null;
+  /** Set if the selector names a tier. */
+  readonly tier?: OfferedTier | undefined;
   /** Set if the release is a required step. It is the release that the host is on its way to. */
   readonly target?: number | undefined;
   /** Whether the release would take the node back. */
@@ -131,10 +150,14 @@ export interface OfferReply extends OfferResult {
   readonly id: number;
 }
 
+const token = textUpTo(LIMITS.licenseBytes);
+
 export const isSelector = record<Selector>({
   release: nullable(textUpTo(80)),
   channel: nullable(textUpTo(80)),
   isAsked: flag,
+  tier: optional(textUpTo(80)),
+  license: optional(token),
   step: optional(count),
   declined: optional(list(count)),
   stopped: optional(count),
@@ -158,6 +181,7 @@ export const isNodeState = record<NodeState>({
       timeoutSeconds: count,
     }),
   ),
+  license: optional(record<NonNullable<NodeState['license']>>({ token, replaces: nullable(text) })),
 });
 
 export const isJobStatus = record<JobStatus>({
@@ -170,13 +194,24 @@ export const isJobStatus = record<JobStatus>({
   isEnded: flag,
 });
 
-export const isUpdaterState = record<UpdaterState>({ type: oneOf('updater'), job: nullable(isJobStatus) });
+export const isUpdaterState = record<UpdaterState>({
+  type: oneOf('updater'),
+  job: nullable(isJobStatus),
+  successor: optional(token),
+});
 
 export const isOffer = record<Offer>({
   release: count,
   name: nullable(text),
   notes: nullable(textUpTo(MAX_NOTES_LENGTH)),
   channel: nullable(text),
+  tier: optional(
+    record<OfferedTier>({
+      id: text,
+      maxNodes: count,
+      mechanisms: list(record<OfferedTier['mechanisms'][number]>({ id: text, minNodes: count, maxNodes: count })),
+    }),
+  ),
   target: optional(count),
   isBehind: optional(flag),
   declined: optional(list(count)),

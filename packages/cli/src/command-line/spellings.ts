@@ -93,6 +93,7 @@ export const SPELLINGS: Spellings = {
     'feature-version': ['show'],
     quota: ['show', 'set'],
     invite: ['issue'],
+    license: ['show'],
     upgrade: ['start'],
     'upgrade auto': ['show'],
   },

@@ -15,6 +15,7 @@ const START = `
 Examples:
   hypersync upgrade start --channel stable     # follow a channel from now on
   hypersync upgrade start --release 8 --yes    # pin the hosts to a release, without a prompt
+  hypersync upgrade start --tier PRO --mechanism paxos    # change the tier, and migrate
 
 Exit codes: 0 upgraded or nothing to do, 2 stopped at a required step, 65 not possible,
 75 another upgrade is in progress, 82 failed, 83 stuck.
@@ -22,7 +23,7 @@ Exit codes: 0 upgraded or nothing to do, 2 stopped at a required step, 65 not po
 
 /** Registers the `upgrade` commands. */
 export function addUpgrade(addGroup: AddGroup): void {
-  const add = addGroup('upgrade', 'upgrade the members to a release, one at a time');
+  const add = addGroup('upgrade', 'move the members to a release or a tier, one at a time');
   const plan = add<UpgradeFlags>(
     'plan',
     'show what an upgrade would do, without changing anything',
@@ -33,6 +34,7 @@ export function addUpgrade(addGroup: AddGroup): void {
     (await online()).upgrade(context, flags),
   );
   withTarget(start)
+    .option('--dry-run', 'show the plan, and change nothing')
     .option('--yes', 'start without asking for confirmation')
     .option(...DOWNTIME)
     .option(...SOAK)
@@ -62,7 +64,11 @@ export function addUpgrade(addGroup: AddGroup): void {
 function withTarget(command: Command): Command {
   return command
     .option('--release <release>', 'name or number of the release, to which the hosts are then pinned')
-    .option('--channel <channel>', 'channel that the hosts then follow (default: their saved channel or pin)');
+    .option('--channel <channel>', 'channel that the hosts then follow (default: their saved channel or pin)')
+    .option('--tier <tier>', 'tier to move to, up or down; the hosts keep their release')
+    .option('--license <file>', 'license for that tier (default: the present one, or its successor)')
+    .option('--mechanism <id>', 'with --tier: mechanism to migrate to, first if the tier lacks the running one')
+    .option('--allow-weaker', 'with --mechanism: accept the losses that the plan lists');
 }
 
 function addUnattended(add: Add): void {

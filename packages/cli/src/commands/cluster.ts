@@ -63,7 +63,15 @@ export async function migrateTo(
   const summary = effect === 'unchanged' ? 'The cluster already matches the target' : outcome;
   const saved = savedTo === undefined ? '' : `\nThe node has saved the dropped and changed data in ${plain(savedTo)}.`;
   report.result(
-    { schemaVersion: 1, kind: 'migrated', epoch, mechanism, effect, ...(savedTo !== undefined && { savedTo }) },
+    {
+      schemaVersion: 1,
+      kind: 'migrated',
+      changed: effect !== 'unchanged',
+      epoch,
+      mechanism,
+      effect,
+      ...(savedTo !== undefined && { savedTo }),
+    },
     `${summary}: ${mechanism}, epoch ${epoch}.${saved}`,
   );
   // The change is partial while a new member does not serve, which `changeEpoch` has said.
@@ -124,18 +132,25 @@ function phaseText(phase: Migration['phase']): string {
 }
 
 function planText(plan: MigrationPlan, command: string): string {
-  const { from, to, kind, losses, askers, problems, possible, reason, data = [], stoppedOperations = [] } = plan;
+  const { from, to, askers, problems, possible, reason } = plan;
   const notReady = Object.entries(problems).map(([member, why]) => `  node "${member}" ${why}`);
   return [
     `${from.mechanism} (epoch ${from.epoch}) -> ${to.mechanism} (epoch ${to.epoch}): ${possible ? 'possible' : `not possible: ${reason}`}`,
+    ...lossLines(plan),
+    ...(notReady.length === 0 ? ['Every member is ready.'] : ['These members are not ready:', ...notReady]),
+    ...(possible ? [`To migrate, run: ${command}`, ...byzantineHint(askers)] : []),
+  ].join('\n');
+}
+
+/** Describes what a migration loses. */
+export function lossLines({ kind, losses, data = [], stoppedOperations = [] }: MigrationPlan): readonly string[] {
+  return [
     ...(kind === 'consent' ? [`This migration requires --allow-weaker because it loses: ${losses.join('; ')}.`] : []),
     ...dataLines(data),
     ...(stoppedOperations.length === 0
       ? []
       : [`These operations stop working: ${plain(stoppedOperations.join(', '))}.`]),
-    ...(notReady.length === 0 ? ['Every member is ready.'] : ['These members are not ready:', ...notReady]),
-    ...(possible ? [`To migrate, run: ${command}`, ...byzantineHint(askers)] : []),
-  ].join('\n');
+  ];
 }
 
 function dataLines(data: readonly DataLoss[]): readonly string[] {

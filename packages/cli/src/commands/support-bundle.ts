@@ -23,7 +23,7 @@ const API_SECTIONS = [
 ] as const;
 
 /** Fields that are always redacted. The sender reviews the rest before sharing the file. */
-const REDACTED = new Set(['customer', 'serial', 'token', 'key']);
+const REDACTED = new Set(['customer', 'serial', 'licenses', 'token', 'key']);
 /** Matches the user info and query string of URLs, where trace collectors take their credentials. */
 const URL_SECRETS = /(?<=\bhttps?:\/\/)[^\s/?#]*(?=@)|(?<=\bhttps?:\/\/[^\s?#]*\?)[^\s#]+/gi;
 

@@ -2,8 +2,10 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Log, NodeLimits } from '@hypersync/host';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
+import { createFakeVendor } from '@hypersync/testkit';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { hostWith } from '../../../runtime/api/test/running.ts';
+import { licensedHost } from '../../../runtime/host/test/license/licensed-host.ts';
 import { logLicenseChanges } from '../../src/service/license-notices.ts';
 import { Workspace } from '../served-nodes.ts';
 
@@ -12,14 +14,18 @@ const license = { ...terms, issuedAt: 0, notBefore: 0, expires: Date.UTC(2025, 0
 const limits: NodeLimits = { tier: 'pro', byTier: 0, byLicense: 0, license, latestSignedTime: 0, refusal: null };
 
 it('names the expired license of every member, and lets the cluster keep or regain its size, but not grow', async () => {
-  const space = new Workspace(Promise.resolve({ ...(await hostWith('raft')), limits }));
+  const followed = {
+    ...(await licensedHost(await createFakeVendor({ mechanisms: [] }), 'pro', null)),
+    limits: () => limits,
+  };
+  const space = new Workspace(Promise.resolve({ ...(await hostWith('raft')), limits, license: followed }));
   await space.certify(['a', 'b', 'c'], 'raft');
   const nodes = ['a', 'b', 'c'].map((id) => space.serve(space.on(id)));
   await Promise.all(nodes.map(({ started }) => started));
   const run = (line: string) => space.succeed(space.on('a'), line);
   await expect
     .poll(async () => (await run('status --wait 60')).out, { timeout: 60_000, interval: 300 })
-    .toMatch(/On "a", "b", "c": The license L-1 of Acme expired on 2025-01-01\..*hyper-install license FILE/);
+    .toMatch(/On "a", "b", "c": The license L-1 of Acme expired on 2025-01-01\..*hypersync license set FILE/);
   checkOutput(JSON.parse((await run('status --wait 60 --output json')).out));
 
   await nodes[2]!.stop();
@@ -49,7 +55,7 @@ it('logs each change of a warning once', () => {
   host.limits = { ...limits, nextRefusal: new HyperSyncError(codes.licenseRevoked, 'It was revoked.') };
   vi.advanceTimersByTime(60_000);
   expect(warn.mock.calls).toEqual([
-    [{ event: 'license.expired' }, expect.stringContaining('hyper-install license FILE')],
+    [{ event: 'license.expired' }, expect.stringContaining('hypersync license set FILE')],
     [{ event: 'license.unusable' }, expect.stringContaining('It was revoked.')],
   ]);
 });

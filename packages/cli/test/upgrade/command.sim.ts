@@ -1,10 +1,13 @@
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { HyperSyncError } from '@hypersync/base';
 import type { Host } from '@hypersync/host';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { eventually } from '../../../../test/world/member.ts';
 import type { SimulatedMember } from '../../../../test/world/served-cluster.ts';
 import { FakeUpgrades, PLAN, statusAt } from '../../../runtime/host/test/fake-upgrades.ts';
+import { FakeLicenses } from '../../../runtime/host/test/license/fake-licenses.ts';
 import { shareCluster } from '../../../runtime/api/test/simulated.ts';
 import type { Environment } from '../../src/environment.ts';
 import { programWith, type Finished } from '../program.ts';
@@ -18,13 +21,15 @@ const STUCK = statusAt({ state: 'rolling-back', reason: REASON, isStuck: true },
 let asked: SimulatedMember;
 let installed: Host;
 let fake: FakeUpgrades;
-shareCluster({ mechanisms: ['raft'] }, ({ members, world }) => {
+let licenses: FakeLicenses;
+shareCluster({ mechanisms: ['raft', 'paxos'] }, ({ members, world }) => {
   [asked] = members;
   installed = world.installed.host;
 });
 beforeEach(() => {
   fake = new FakeUpgrades();
   asked.node.upgrades = fake;
+  asked.node.licenses = licenses = new FakeLicenses();
 });
 
 function run(line: string, changes: Partial<Environment> = {}): Promise<Finished> {
@@ -55,6 +60,8 @@ describe('upgrade', () => {
     expect(await run('upgrade plan')).toMatchObject({ code: 0, out: expect.stringContaining('a leak') });
     fake.planned = { ...PLAN, isPending: false };
     expect(await run('upgrade')).toMatchObject({ code: 0, out: expect.stringContaining('nothing to do') });
+    fake.script = [DONE];
+    expect((await json('upgrade')).result).toMatchObject({ changed: false, upgrade: null });
     expect(starts()).toEqual([]);
   });
 
@@ -225,4 +232,72 @@ it('status advises a manual restart only without updaters and without an upgrade
   expect(await advice()).toMatch(/^The node runs generation \d+\. Leave generation \d+ to the upgrade in progress\.$/m);
   asked.node.upgrades = null;
   expect(await advice()).toContain('Restart it');
+});
+
+function licenseFile(token: string): string {
+  const folder = mkdtempDisposableSync(`${tmpdir()}/license-`);
+  onTestFinished(() => folder.remove());
+  const file = `${folder.path}/license.jwt`;
+  writeFileSync(file, `\uFEFF${token}\r\n`);
+  return file;
+}
+
+const serials = () => licenses.members.map(({ license }) => license?.serial);
+
+describe('license set', () => {
+  it('reports the same change as its dry run, and names a member that is down', async () => {
+    const command = `license set ${licenseFile('L-2')}`;
+    expect((await json(`${command} --dry-run`)).result).toMatchObject({ changed: true });
+    expect(serials()).toEqual(['L-1', 'L-1', 'L-1']);
+    expect((await json(command)).result).toMatchObject({ changed: true });
+    expect((await json(command)).result).toMatchObject({ changed: false });
+    expect((await run('license')).out).toMatch(/n3 +L-2 +Acme, PRO, no end/);
+
+    licenses.members[2] = { ...licenses.members[2]!, isReachable: false };
+    const { code, out } = await run(`license set ${licenseFile('L-3')}`);
+    expect([code, out]).toEqual([0, expect.stringContaining('take it when they return: "n3"')]);
+  });
+
+  it('fails if a member that is up cannot take the license', async () => {
+    licenses.members[1] = { ...licenses.members[1]!, problem: 'Its key is unknown.' };
+    expect((await run(`license set ${licenseFile('L-2')}`)).err).toMatch(/HS-2806.*"n2".*Its key is unknown/s);
+  });
+});
+
+describe('upgrade --tier', () => {
+  const planned = { ...PLAN, tier: 'pro' };
+  const mechanism = () => asked.node.epoch.mechanism;
+
+  it.each(['--license FILE', '--mechanism paxos', '--tier PRO --allow-weaker', '--tier Gold'])(
+    'refuses %s',
+    async (flags) => {
+      expect((await run(`upgrade ${flags}`)).code).toBe(64);
+      expect(fake.requests).toEqual([]);
+    },
+  );
+
+  it('neither migrates nor changes the license after a rollback, or in a dry run', async () => {
+    [fake.planned, fake.afterRequest] = [planned, [ROLLED_BACK]];
+    const command = `upgrade --tier PRO --license ${licenseFile('L-2')} --mechanism paxos --yes`;
+    expect((await json(`${command} --dry-run`)).result).toMatchObject({ changed: true, migration: { to: 'paxos' } });
+    expect(await json(command)).toMatchObject({ code: 82, result: { changed: false } });
+    expect([mechanism(), serials()[0]]).toEqual(['raft', 'L-1']);
+  });
+
+  it('ends with the license and the migration, which a repeated command completes', async () => {
+    fake.planned = { ...planned, isPending: false };
+    const command = `upgrade --tier PRO --license ${licenseFile('L-2')} --mechanism paxos --yes`;
+    expect(await json(command)).toMatchObject({ code: 0, result: { changed: true } });
+    expect([mechanism(), serials()[0], starts()]).toEqual(['paxos', 'L-2', []]);
+    for (const flag of ['', ' --dry-run'])
+      expect((await json(command + flag)).result).toMatchObject({ changed: false });
+  });
+
+  it('migrates before the restarts if the tier lacks the running mechanism', async () => {
+    [fake.planned, fake.afterRequest] = [{ ...PLAN, tier: 'basic', migratesFirst: true }, [ROLLED_BACK]];
+    const { err, ...finished } = await json('upgrade --tier basic --mechanism raft --yes');
+    expect(err).toMatch(/Move to Basic release 8[^]*First, the cluster migrates from paxos to raft/);
+    expect(finished).toMatchObject({ code: 82, result: { changed: true } });
+    expect([mechanism(), starts()]).toMatchObject(['raft', [{ start: { tier: 'basic' } }]]);
+  });
 });

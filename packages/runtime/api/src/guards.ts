@@ -25,7 +25,7 @@ function requireTier({ catalog, host: { tier, manifest } }: ApiContext, id: stri
     codes.mechanismNotInTier,
     `This node was started with the tier ${tierName(tier)}, which does not include ${title}. When this runtime was built, it required the ${tierName(firstTier)} tier.`,
     {
-      hint: `If hypersync list shows it, it is installed: restart the nodes one at a time. Otherwise, first run hyper-install --tier "${tierName(firstTier)}" on each host, with a license for that tier.`,
+      hint: `To move the cluster to that tier, ${steps().changeTier(tierName(firstTier))}.`,
       details: { mechanism: id, tier: firstTier, installed: tier },
     },
   );

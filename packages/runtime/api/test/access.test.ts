@@ -23,6 +23,8 @@ describe('API access', () => {
     ['read', 'GET', '/v1/tiers'],
     ['write', 'POST', '/v1/proposals'],
     ['admin', 'POST', '/v1/cluster/migration'],
+    ['read', 'GET', '/v1/cluster/license'],
+    ['admin', 'PUT', '/v1/cluster/license'],
     ['read', 'GET', '/v1/cluster/upgrade'],
     ['admin', 'POST', '/v1/cluster/upgrade/plan'],
     ['admin', 'POST', '/v1/cluster/upgrade'],

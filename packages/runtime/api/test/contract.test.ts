@@ -7,6 +7,7 @@ import { RequestValidator } from '../src/contract/request-validator.ts';
 import { answered, complaints } from './contract.ts';
 import { openEmbeddedSecurity, type EmbeddedSecurity } from '../../server/src/embedded/embedded-security.ts';
 import { FakeUpgrades } from '../../host/test/fake-upgrades.ts';
+import { FakeLicenses } from '../../host/test/license/fake-licenses.ts';
 import { ask, startRunning, type Running } from './running.ts';
 
 const operations = Object.entries(OPERATIONS) as [string, Operation][];
@@ -27,6 +28,7 @@ describe('the contract', () => {
   beforeAll(async () => {
     running = await startRunning({ mechanisms: ['raft', 'paxos'], personalData: true });
     running.nodes[0]!.upgrades = new FakeUpgrades();
+    running.nodes[0]!.licenses = new FakeLicenses();
     security = await openEmbeddedSecurity(running.nodes[0]!, undefined, null, { isApiOpen: false, tokens: () => [] });
     await running.nodes[0]!.propose({ key: 'color', value: 'red' }, { timeoutMs: 20_000 });
   });

@@ -42,6 +42,8 @@ describe('the upgrade routes', () => {
     { release: '8', channel: 'stable' },
     { release: '../8' },
     { channel: '' },
+    { license: 'token' },
+    { mechanism: 'raft' },
     { by: 'someone else' },
     { soakSeconds: 3601 },
     { timeoutSeconds: 0 },

@@ -149,7 +149,9 @@ export { describeSettings, SettingsComparison, type SettingsSummary } from './se
 export { quorumOf } from './epoch/quorum.ts';
 export type * from './upgrade/api.ts';
 export { UpdaterLink } from './upgrade/updater-link.ts';
-export { startUpgrades } from './node/start-upgrades.ts';
+export type * from './license/api.ts';
+export type { ClusterLicense } from './license/cluster-license.ts';
+export { openClusterLicense, startUpgrades } from './node/start-upgrades.ts';
 export { refuseDowntimeOnHost } from './upgrade/downtime.ts';
 export { checkDataDirectory, hasAdoptedSecurity, storedMechanism } from './node/check-data.ts';
 export { LOSS_KINDS, type DataLoss } from './migration/data/losses.ts';

@@ -1,5 +1,5 @@
 import type { Offer, Selector } from '@hypersync/base/updater';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { answerPeer, collectAnswers, planOf, selectorOf, upgradeFrom, type Answer } from '../src/upgrade/plan.ts';
 import type { ClusterView } from '../src/upgrade/turn.ts';
 import { ClusterUpgrades } from '../src/upgrade/upgrades.ts';
@@ -139,6 +139,7 @@ it.each([
       self: 'a',
       generation: 1,
       release: 7,
+      tier: 'pro',
       link: { run: 1, updater: null, tell: ignore, offer, onChange: ignore },
       calls: { call: async () => new Uint8Array(), serve: () => ignore },
       cluster: () => CLUSTER,
@@ -167,4 +168,42 @@ it('members that run the same contents under different numbers share their rollb
     ]);
   });
   expect(answers.get('b')?.offer?.release).toBe(2);
+});
+
+describe('a change to the tier Basic', () => {
+  const sized = (id: string, minNodes = 1) => ({ id, minNodes, maxNodes: 0 });
+  const basic = { id: 'basic', maxNodes: 12, mechanisms: [sized('raft'), sized('simple-bft', 4)] };
+  const members = ['a', 'b', 'c'];
+  const plan = (running: string, migratesTo?: string, offered: Partial<Offer> = { tier: basic }, runs = 'pro') => {
+    const answer = { ...answerOf(7, { release: 7, ...offered }), running: { generation: 1, release: 7, tier: runs } };
+    const cluster = { ...CLUSTER, members, up: members };
+    return planOf(new Map(members.map((id) => [id, answer])), cluster, running, { tier: 'basic', migratesTo });
+  };
+
+  it('names the migration or the removals that must come first', () => {
+    expect(plan('raft').problems).toEqual([]);
+    expect(plan('paxos').problems).toEqual([expect.stringMatching(/Basic does not include paxos.*--mechanism.*raft/)]);
+    expect(plan('raft', undefined, { tier: { ...basic, maxNodes: 1 } }).problems).toEqual([
+      expect.stringMatching(/allows 1 .*remove 2 of them with hypersync members remove/),
+    ]);
+  });
+
+  it('migrates first only if the tier lacks the running mechanism, and checks the other one', () => {
+    expect(plan('paxos', 'raft')).toMatchObject({ migratesFirst: true, problems: [] });
+    expect(plan('raft', 'simple-bft').migratesFirst).toBeUndefined();
+    expect(plan('raft', 'simple-bft').problems).toEqual([expect.stringContaining('needs at least 4 members')]);
+    expect(plan('raft', 'pbft').problems).toEqual([expect.stringContaining('does not include pbft')]);
+  });
+
+  it('is refused if an updater has ignored the tier', () => {
+    expect(plan('raft', undefined, {}).problems).toEqual([expect.stringContaining('too old to change the tier')]);
+  });
+
+  it('counts a member with the same release and another tier as one that must change', () => {
+    const start = { number: 1, cluster: '', startedAt: 0 };
+    expect(upgradeFrom(plan('raft'), { by: 'ops', tier: 'Basic' }, start)).toMatchObject({
+      selector: { tier: 'basic', release: null },
+      outdated: ['b', 'c', 'a'],
+    });
+  });
 });

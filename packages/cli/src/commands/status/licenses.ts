@@ -1,18 +1,26 @@
 /** @file What commands say about the members' licenses. */
-import type { UpgradeStatus } from '@hypersync/api/rest';
+import type { LicenseNotice } from '@hypersync/api/rest';
 import { steps } from '@hypersync/base/steps';
 import { plain, quotedList, type Style } from '../../report.ts';
 
-/** A member's license that needs attention. */
-export type MemberLicense = NonNullable<UpgradeStatus['licenses']>[number];
-
 /** Returns the steps of a license renewal for this kind of deployment. */
-export const renewalAdvice = (): string => `Get a new license from your vendor, and ${steps().renewLicense}.`;
+export const renewalAdvice = (): string =>
+  `Ask your vendor to renew it. If the new license does not arrive by itself, ${steps().renewLicense}.`;
 
 /** Describes each license that needs attention once, with the members that have it. */
-export function licenseLines(licenses: readonly MemberLicense[], style: Style): readonly string[] {
-  return [...Map.groupBy(licenses, ({ message }) => message)].map(([message, all]) => {
-    const line = plain(`On ${quotedList(all.map(({ member }) => member))}: ${message} ${renewalAdvice()}`);
-    return all[0]!.state === 'unusable' ? style.red(line) : style.yellow(line);
-  });
+export function licenseLines(notices: readonly LicenseNotice[], style: Style): readonly string[] {
+  const linesOf = (found: readonly LicenseNotice[]): readonly string[] =>
+    [...Map.groupBy(found, ({ message }) => message)].map(([message, all]) => {
+      const { state } = all[0]!;
+      // The message about a successor has its own next step.
+      const advice = state === 'replaced' || state === 'differs' ? '' : ` ${renewalAdvice()}`;
+      const line = plain(`On ${quotedList(all.map(({ member }) => member))}: ${message}${advice}`);
+      return state === 'unusable' ? style.red(line) : style.yellow(line);
+    });
+  const differing = linesOf(notices.filter(({ state }) => state === 'differs'));
+  const head = `The members use different licenses. To give one to all, ${steps().renewLicense}.`;
+  return [
+    ...linesOf(notices.filter(({ state }) => state !== 'differs')),
+    ...(differing.length === 0 ? [] : [style.yellow(head), ...differing]),
+  ];
 }

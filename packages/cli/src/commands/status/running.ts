@@ -1,9 +1,16 @@
-import type { Cluster, Finding, Identity, Quarantine, Unreadiness, UpgradeProgress } from '@hypersync/api/rest';
+import type {
+  Cluster,
+  Finding,
+  Identity,
+  LicenseNotice,
+  Quarantine,
+  Unreadiness,
+  UpgradeProgress,
+} from '@hypersync/api/rest';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { Remote } from '../../remote/remote.ts';
 import { askMissingValues } from '../personal-data/missing-values.ts';
 import { memberRelease, type MemberRelease } from '../upgrade/summary.ts';
-import type { MemberLicense } from './licenses.ts';
 
 /** A member that does not count toward the quorum is shown as not `connected`, with the reason in `problem`. */
 interface RunningMember extends MemberRelease {
@@ -52,7 +59,7 @@ export interface Running extends ReportedFields {
   readonly remedy: string | null;
   readonly quarantined: readonly Quarantine[];
   /** The members whose licenses need attention. */
-  readonly licenses: readonly MemberLicense[];
+  readonly licenses: readonly LicenseNotice[];
   /** The damage that the node has found and not repaired yet. */
   readonly damage: readonly Finding[];
   /** The number of findings that it has repaired since it started. */

@@ -189,7 +189,7 @@ function stateLines({ state, featureVersion, availableFeatureVersion }: Running,
 }
 
 function releaseLines({ members, upgrade }: Running, style: Style): readonly string[] {
-  const releases = members.map(({ id, release, connected }) => ({ id, release, isReachable: connected }));
+  const releases = members.map((member) => ({ ...member, isReachable: member.connected }));
   const isKnown = members.some(({ release }) => release !== null);
   return [...(isKnown ? [releasesText(releases)] : []), ...upgradeLines(upgrade, style)];
 }
@@ -224,13 +224,15 @@ function advice({ desired, installed, running }: States, style: Style): readonly
   return lines.length === 0 ? [] : ['', ...lines.map(style.yellow)];
 }
 
-function restartAdvice({ generation, mechanisms }: Installed, running: Running): string {
+function restartAdvice({ generation, tier, mechanisms }: Installed, running: Running): string {
   const { id } = running.mechanism;
   if (!Object.hasOwn(mechanisms, id))
     return `Do not restart it: generation ${generation} has no ${id}, so it could not start again. First run hyper-install rollback --to ${running.generation}, install a release with ${id}, or migrate to an installed mechanism.`;
   if (isInProgress(running.upgrade)) return `Leave generation ${generation} to the upgrade in progress.`;
   if (!hasUpdaters(running)) return `Restart it to run generation ${generation}.`;
-  return `Generation ${generation} is installed. Run hypersync upgrade, which restarts members one at a time and rolls back a failure.`;
+  const own = running.members.find((member) => member.id === running.node)?.tier ?? tier;
+  const flag = own === tier ? '' : ` --tier ${tier}`;
+  return `Generation ${generation} is installed. Run hypersync upgrade${flag}, which restarts members one at a time and rolls back a failure.`;
 }
 
 /** After the first epoch, an operator has chosen what the cluster runs, so it is the file that is out of date. */

@@ -6,6 +6,7 @@ import type {
   UpgradeProgress,
   UpgradeStatus,
 } from '@hypersync/api/rest';
+import { tierName, type TierId } from '@hypersync/manifest';
 import { plain, quotedList, table } from '../../report.ts';
 
 const IN_PROGRESS: ReadonlySet<UpgradeProgress['state']> = new Set(['preparing', 'restarting', 'rolling-back']);
@@ -14,9 +15,10 @@ const IN_PROGRESS: ReadonlySet<UpgradeProgress['state']> = new Set(['preparing',
 export const isInProgress = (upgrade: UpgradeProgress | null): boolean =>
   upgrade !== null && IN_PROGRESS.has(upgrade.state);
 
-/** Names a release by its number, and by its name if it has one. */
-export function releaseText({ release, name }: Pick<UpgradePlan, 'release' | 'name'>): string {
-  return name === null ? `release ${release}` : `release ${release} (${name})`;
+/** Names a release by its number, by its name if it has one, and by its tier if that is given. */
+export function releaseText({ release, name, tier }: Pick<UpgradePlan, 'release' | 'name' | 'tier'>): string {
+  const text = name === null ? `release ${release}` : `release ${release} (${name})`;
+  return tier === undefined ? text : `${tierName(tier as TierId)} ${text}`;
 }
 
 /** What each state means, worded to follow "The upgrade to release 8". */
@@ -40,9 +42,15 @@ export function upgradeSentences(upgrade: UpgradeProgress): readonly string[] {
 }
 
 /** Returns a sentence with the release of each member. */
-export function releasesText(members: readonly Pick<MemberUpgradeStatus, 'id' | 'release' | 'isReachable'>[]): string {
-  const releases = [...Map.groupBy(members, ({ release }) => release)].map(([release, group]) => {
-    const what = release === null ? 'an unknown release' : `release ${release}`;
+export function releasesText(
+  members: readonly Pick<MemberUpgradeStatus, 'id' | 'release' | 'tier' | 'isReachable'>[],
+): string {
+  const tiersDiffer = new Set(members.flatMap(({ tier }) => tier ?? [])).size > 1;
+  const runs = ({ release, tier }: (typeof members)[number]): string =>
+    release === null
+      ? 'an unknown release'
+      : releaseText({ release, name: null, ...(tiersDiffer && tier && { tier }) });
+  const releases = [...Map.groupBy(members, runs)].map(([what, group]) => {
     return `${what} on ${group.map(({ id, isReachable }) => (isReachable ? `"${id}"` : `"${id}" (down)`)).join(', ')}`;
   });
   return plain(`The members run ${releases.join('; ')}.`);
@@ -51,9 +59,9 @@ export function releasesText(members: readonly Pick<MemberUpgradeStatus, 'id' | 
 /** Formats the latest upgrade and the release of each member. */
 export function statusText({ upgrade, members }: UpgradeStatus): string {
   if (members.length === 0) return 'This node is not a member of a cluster. Ask a member.';
-  const rows = members.map(({ id, release, step, hasUpdater, isReachable }) => [
+  const rows = members.map(({ id, release, tier, step, hasUpdater, isReachable }) => [
     id,
-    String(release ?? 'unknown'),
+    runsText(release, upgrade?.tier && tier),
     step ?? '-',
     updaterText(hasUpdater),
     isReachable ? '' : 'unreachable',
@@ -64,6 +72,11 @@ export function statusText({ upgrade, members }: UpgradeStatus): string {
   const origin = plain(`It was started by "${upgrade.by}" at ${upgrade.startedAt}${ended}.`);
   const [state, ...details] = upgradeSentences(upgrade);
   return [memberTable, '', state, origin, ...details].join('\n');
+}
+
+/** Returns the cell of a table that says what a member runs. */
+function runsText(release: number | null, tier: string | undefined): string {
+  return `${release ?? 'unknown'}${tier === undefined ? '' : ` of ${tierName(tier as TierId)}`}`;
 }
 
 function updaterText(hasUpdater: boolean | null): string {
@@ -78,14 +91,14 @@ export function planText(plan: UpgradePlan): string {
     channel === null ? 'The hosts will be pinned to it.' : `The hosts will follow the channel ${channel}.`;
   const rows = members.map((member) => [
     member.id,
-    String(member.from ?? 'unknown'),
+    runsText(member.from, plan.tier && member.tier),
     member.restarts ? 'yes' : 'no',
     changesText(member),
   ]);
   const lines = [
     release === null
       ? 'No host could tell which release it is offered.'
-      : `Upgrade to ${releaseText(plan)}. ${afterwards}`,
+      : `${plan.tier === undefined ? 'Upgrade' : 'Move'} to ${releaseText(plan)}. ${afterwards}`,
     ...(plan.target === undefined ? [] : [`This is a required step on the way to release ${plan.target}.`]),
     ...(plan.sameAs === undefined ? [] : [`It has the contents of release ${plan.sameAs}, whose upgrade was stopped.`]),
     ...(plan.installsOnly === true ? ['The members already run its contents, so none restarts.'] : []),
@@ -100,11 +113,17 @@ export function planText(plan: UpgradePlan): string {
   return plain(lines.join('\n').trimEnd());
 }
 
-/** Says that a plan changes nothing, and what may be keeping the hosts from a newer release. */
-export function nothingToDoText(plan: UpgradePlan): string {
-  const pin = plan.channel === null ? ['The hosts are pinned to it. To follow a channel, pass --channel.'] : [];
+/** Says that a plan installs nothing, and what may be keeping the hosts from a newer release. */
+export function nothingToDoText(plan: UpgradePlan, hasOtherSteps: boolean): string {
+  const pin =
+    plan.channel === null && plan.tier === undefined
+      ? ['The hosts are pinned to it. To follow a channel, pass --channel.']
+      : [];
   const contents = plan.members.every(({ from }) => from === plan.release) ? '' : 'the contents of ';
-  const lines = [`Every member already runs ${contents}${releaseText(plan)}. There is nothing to do.`, ...pin];
+  const lines = [
+    `Every member already runs ${contents}${releaseText(plan)}.${hasOtherSteps ? '' : ' There is nothing to do.'}`,
+    ...pin,
+  ];
   return plain([...lines, ...warningLines(plan)].join('\n'));
 }
 

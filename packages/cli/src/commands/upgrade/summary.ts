@@ -3,15 +3,15 @@ import type { Cluster, MemberUpgradeStatus, UpgradeProgress } from '@hypersync/a
 import type { Style } from '../../report.ts';
 import { isInProgress, upgradeSentences } from './format.ts';
 
-export interface MemberRelease extends Pick<MemberUpgradeStatus, 'release' | 'hasUpdater'> {
+export interface MemberRelease extends Pick<MemberUpgradeStatus, 'release' | 'tier' | 'hasUpdater'> {
   /** Its step in the latest upgrade. */
   readonly upgradeStep: MemberUpgradeStatus['step'];
 }
 
 /** Returns what a node knows about the release of a member. Whatever it does not know is null. */
 export function memberRelease({ upgrades }: Pick<Cluster, 'upgrades'>, id: string): MemberRelease {
-  const { release = null, hasUpdater = null, step = null } = upgrades?.members.find((one) => one.id === id) ?? {};
-  return { release, hasUpdater, upgradeStep: step };
+  const { release = null, tier, hasUpdater = null, step = null } = upgrades?.members.find((one) => one.id === id) ?? {};
+  return { release, ...(tier !== undefined && { tier }), hasUpdater, upgradeStep: step };
 }
 
 /** Describes an upgrade that is in progress or has failed. */

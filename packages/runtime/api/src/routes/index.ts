@@ -14,6 +14,7 @@ import * as node from './node.ts';
 import * as personalData from './personal-data.ts';
 import * as security from './security.ts';
 import * as snapshot from './snapshot.ts';
+import * as license from './license.ts';
 import * as upgrade from './upgrade.ts';
 import * as unattended from './unattended.ts';
 
@@ -33,6 +34,7 @@ export const HANDLERS: Readonly<Record<OperationId, Handler>> = {
   ...personalData,
   ...security,
   ...snapshot,
+  ...license,
   ...upgrade,
   ...unattended,
 };

@@ -1,13 +1,13 @@
 /** @file The REST handlers for rolling upgrades. */
 import { codes, errorFrom, HyperSyncError, type JsonValue } from '@hypersync/base';
-import type { AuditLog, Node, UpgradeProgress, UpgradeRequest, Upgrades, UpgradeTarget } from '@hypersync/host';
+import type { AuditLog, Node, PlanRequest, UpgradeProgress, UpgradeRequest, Upgrades } from '@hypersync/host';
 import type { Handler } from '../call.ts';
 import type { UpgradeAbort } from '../rest.ts';
 
 export const getUpgrade: Handler = async (_call, { node }) => upgradesOf(node()).status;
 
 export const planUpgrade: Handler = async ({ body }, { node }) => {
-  const target = body as UpgradeTarget;
+  const target = body as PlanRequest;
   requireOneTarget(target);
   return upgradesOf(node()).plan({ ...target, isAsked: true });
 };
@@ -17,7 +17,8 @@ export const startUpgrade: Handler = async ({ body, caller }, { node, audit }) =
   requireOneTarget(request);
   const upgrades = upgradesOf(node());
   const by = caller.name;
-  await audit?.record({ by, event: 'upgrade.asked', facts: { ...request } });
+  const { license: _, ...facts } = request;
+  await audit?.record({ by, event: 'upgrade.asked', facts });
   return auditOutcome({ by, audit, action: 'start' }, () => upgrades.start({ ...request, by, isAsked: true }));
 };
 
@@ -53,7 +54,9 @@ async function auditOutcome(
   }
 }
 
-function requireOneTarget({ release, channel }: UpgradeTarget): void {
+function requireOneTarget({ release, channel, tier, license, mechanism }: PlanRequest): void {
+  if (tier === undefined && (license ?? mechanism) !== undefined)
+    throw new HyperSyncError(codes.invalidRequest, 'The request may name a license or a mechanism only with a tier.');
   if (release !== undefined && channel !== undefined)
     throw new HyperSyncError(codes.invalidRequest, 'The request may name a release or a channel, but not both.');
 }

@@ -54,11 +54,12 @@ export const AUDIT_EVENTS = {
   'upgrade.asked': [
     'administration',
     'An upgrade of the cluster was requested.',
-    'release, channel, expected, allowDowntime, soakSeconds, timeoutSeconds, notAfter',
+    'release, channel, tier, expected, allowDowntime, soakSeconds, timeoutSeconds, notAfter',
   ],
   'upgrade.abort-asked': ['administration', 'The abort of an upgrade was requested.', 'keep'],
   'upgrade.accepted': ['administration', 'A request to start or abort an upgrade took effect.', 'action, id, release'],
   'upgrade.refused': ['administration', 'A request to start or abort an upgrade failed.', 'action, code'],
+  'license.given': ['administration', 'The cluster was given a license.', 'serial, tier'],
   'snapshot.taken': ['administration', 'A backup was started or resumed.', 'epoch, revision, skipped, local'],
   'restore.asked': ['administration', 'A restore was requested.', 'id, exact'],
   'restore.committing': ['administration', 'A restore is about to take effect.', 'id'],

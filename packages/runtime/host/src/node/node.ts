@@ -60,6 +60,7 @@ import type { NodeSecurity } from '../security/api.ts';
 import type { MultiSignatureStatus } from '../telemetry/multisig-status.ts';
 import { NodeStats } from '../telemetry/node-stats.ts';
 import type { Traces } from '../telemetry/traces.ts';
+import type { Licenses } from '../license/api.ts';
 import type { Upgrades } from '../upgrade/api.ts';
 import { drain } from './drain.ts';
 import { createEpochChanges, type EpochChanges } from './epoch-changes.ts';
@@ -118,6 +119,8 @@ export class Node {
    * @internal
    */
   upgrades: Upgrades | null = null;
+  /** @internal The license of the cluster. It is null unless `hypersync serve` runs the node. */
+  licenses: Licenses | null = null;
   /** @internal The security settings in force. It is null unless `hypersync serve` or `serveNode` serves the node. */
   security: NodeSecurity | null = null;
   /** @internal The state of the node's multi-signatures. It is null unless a `MultiSigner` runs. */

@@ -1,4 +1,4 @@
-/** @file Connects a running node to the upgrade protocol. */
+/** @file Connects a running node to the upgrade protocol, whose reports also carry the members' licenses. */
 import { join } from 'node:path';
 import { LIMITS, sha256Hex, type HyperSyncError } from '@hypersync/base';
 import { shape } from '@hypersync/base/updater';
@@ -9,24 +9,53 @@ import { canAuthorize, faultModelOf } from '../epoch/fault-model.ts';
 import { featureVersionOf } from '../epoch/old-rules.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import type { Health } from '../health/health.ts';
+import { ClusterLicense, isLicenseRecord } from '../license/cluster-license.ts';
+import { LicenseExchange } from '../license/exchange.ts';
 import type { Host } from '../plugins/host.ts';
 import { isPart, type Part } from '../upgrade/part.ts';
 import type { ClusterView } from '../upgrade/turn.ts';
 import type { UpdaterLink } from '../upgrade/updater-link.ts';
 import { ClusterUpgrades } from '../upgrade/upgrades.ts';
 import type { Node } from './node.ts';
-import { licenseWarning } from '../plugins/license-warning.ts';
 
 export interface UpgradeOptions {
-  readonly host: Pick<Host, 'generation' | 'manifest'> & Partial<Pick<Host, 'limits'>>;
+  readonly host: Pick<Host, 'generation' | 'manifest' | 'license'>;
+  /** The result of `openClusterLicense`. */
+  readonly license: ClusterLicense | null;
   readonly dataDir: string;
   readonly link: UpdaterLink;
   readonly onError: (error: HyperSyncError) => void;
 }
 
+/**
+ * Puts the license that a data directory holds in force. Call it before the node starts, because the installation may
+ * have an older one with a lower node limit. Returns null if the host does not follow its license.
+ */
+export async function openClusterLicense(
+  { license: host }: Pick<Host, 'license'>,
+  dataDir: string,
+): Promise<ClusterLicense | null> {
+  if (host === undefined) return null;
+  const path = join(dataDir, 'license');
+  // A damaged record counts as missing, because the peers have the same license.
+  const stored = await readExpendable(path, LIMITS.upgradeMessageBytes);
+  const license = new ClusterLicense(
+    { host, save: (record) => writeDurably(path, shape.encode(record)), wall: () => Date.now() },
+    stored.kind === 'intact' ? shape.decode(stored.content, isLicenseRecord) : null,
+  );
+  await license.followHost();
+  return license;
+}
+
 /** Makes a node take part in upgrades, and sets its `upgrades`. Dispose of the result before the node stops. */
 export async function startUpgrades(node: Node, options: UpgradeOptions): Promise<AsyncDisposable> {
-  const { host, dataDir, link, onError } = options;
+  const { host, license, dataDir, link, onError } = options;
+  const cluster = (): ClusterView | null => viewOf(node);
+  const wall = (): number => Date.now();
+  const licenses =
+    license === null || host.license === undefined
+      ? null
+      : new LicenseExchange({ self: node.id, host: host.license, license, cluster, updater: () => link.updater, wall });
   const path = join(dataDir, 'upgrade');
   // A damaged record counts as missing, because the peers and the updater can restore everything in it.
   const stored = await readExpendable(path, LIMITS.upgradeMessageBytes);
@@ -35,24 +64,23 @@ export async function startUpgrades(node: Node, options: UpgradeOptions): Promis
       self: node.id,
       generation: host.generation,
       release: host.manifest.release,
-      license: () =>
-        host.limits === undefined
-          ? null
-          : licenseWarning(host.limits, node.isMember ? node.epoch.members.length : 0, Date.now()),
+      tier: host.manifest.tier,
+      ...(licenses && { licenses }),
       link,
       calls: node.peerCalls,
-      cluster: () => viewOf(node),
+      cluster,
       mechanism: () => node.epoch.mechanism,
       save: (part) => writeDurably(path, shape.encode(part)),
       handOver: () => handOver(node),
       onChange: (before, after) => emitChange(node, before, after),
       onError,
       monotonic: () => performance.now(),
-      wall: () => Date.now(),
+      wall,
     },
     stored.kind === 'intact' ? shape.decode(stored.content, isPart) : null,
   );
   node.upgrades = upgrades;
+  node.licenses = licenses;
   return upgrades;
 }
 

@@ -12,7 +12,7 @@ import {
 } from '@hypersync/store';
 import type { TrustAnchor } from '@hypersync/trust';
 import { admitPlugin, PLUGIN_FILES, type AdmittedPlugin } from './admission.ts';
-import { followLicense } from './follow-license.ts';
+import { followLicense, type FollowedLicense } from './follow-license.ts';
 import { readNodeLimits, type NodeLimits } from './node-limits.ts';
 import { Quarantines } from './quarantines.ts';
 
@@ -40,6 +40,8 @@ export interface Host {
    * @internal
    */
   readonly limits: NodeLimits;
+  /** @internal The license behind those limits. It is absent unless the installation is on this machine's disk. */
+  readonly license?: FollowedLicense;
   /**
    * The vendor's recalls as this host knows them, including those that it learns of while the process runs.
    * @internal
@@ -120,6 +122,7 @@ export async function openHost(options: {
     get limits() {
       return license.limits();
     },
+    license,
     activeGeneration: () => readActiveGeneration(root),
     close: () => {
       license.stop();

@@ -31,6 +31,7 @@ const FILES = [
   'lives',
   'lives.copy',
   'upgrade',
+  'license',
   'etcd-members',
   'etcd-term',
   'application',

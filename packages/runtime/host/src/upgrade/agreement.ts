@@ -23,8 +23,9 @@ export interface Poll {
 function termsOf(upgrade: Upgrade): Omit<Upgrade, 'by' | 'startedAt'> {
   const { id, number, release, name, notAfter, order, outdated, cluster } = upgrade;
   const { allowDowntime, soakSeconds, timeoutSeconds } = upgrade;
-  const { release: pin, channel, isAsked } = upgrade.selector;
-  const settings = { selector: { release: pin, channel, isAsked }, allowDowntime, soakSeconds, timeoutSeconds };
+  const { release: pin, channel, isAsked, tier, license } = upgrade.selector;
+  const selector = { release: pin, channel, isAsked, tier, license };
+  const settings = { selector, allowDowntime, soakSeconds, timeoutSeconds };
   return { id, number, release, name, notAfter, order, outdated, cluster, ...settings };
 }
 

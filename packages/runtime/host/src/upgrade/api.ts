@@ -1,6 +1,6 @@
 /** @file What a node offers to those who plan, start and watch an upgrade of its cluster. */
 import type { NodeId } from '@hypersync/interface';
-import type { LicenseWarning } from '../plugins/license-warning.ts';
+import type { LicenseNotice } from '../license/api.ts';
 
 /**
  * How far one member has got. The usual order is `preparing`, `prepared`, `restarting`, `soaking` and `upgraded`. After
@@ -27,7 +27,7 @@ export type UpgradeStep =
  */
 export type UpgradeOutcome = 'done' | 'cancelled' | 'rolled-back' | 'stopped';
 
-/** The release to install. With neither field, each host follows its saved channel or pin. */
+/** The release to install. Without `release`, `channel` and `tier`, each host follows its saved channel or pin. */
 export interface UpgradeTarget {
   /** The name or number of a release. The hosts are then pinned to it. */
   readonly release?: string;
@@ -35,6 +35,16 @@ export interface UpgradeTarget {
   readonly channel?: string;
   /** Takes the release of `channel` even if it was rolled back before. Unattended upgrades do not set this. */
   readonly isAsked?: boolean;
+  /** The tier to move to. The hosts keep their release, unless `release` or `channel` names another. */
+  readonly tier?: string;
+  /** The token of a license for `tier`, which becomes the cluster's. The default is the present one or its successor. */
+  readonly license?: string;
+}
+
+/** An upgrade to plan. */
+export interface PlanRequest extends UpgradeTarget {
+  /** The mechanism to which the operator migrates the cluster, before or after a change of tier. */
+  readonly mechanism?: string;
 }
 
 /** A request to start an upgrade. */
@@ -58,6 +68,8 @@ export interface PlannedMember {
   readonly id: NodeId;
   /** The release that the member runs; null if the member did not answer. */
   readonly from: number | null;
+  /** The tier that the member runs, if it has told. */
+  readonly tier?: string;
   /** The packages that change on its host. `id` is a mechanism or `runtime`. */
   readonly changes: readonly { readonly id: string; readonly from: string | null; readonly to: string | null }[];
   readonly restarts: boolean;
@@ -70,6 +82,10 @@ export interface UpgradePlan {
   readonly release: number | null;
   readonly name: string | null;
   readonly notes: string | null;
+  /** Set if the request names a tier. */
+  readonly tier?: string;
+  /** Set if the tier lacks the running mechanism, so that the migration of the request must come first. */
+  readonly migratesFirst?: boolean;
   /** Set if the release is a required step. The value is the release that the cluster will install after this step. */
   readonly target?: number;
   /** Set if the release would take a member back, whatever its number is. */
@@ -101,6 +117,8 @@ export interface MemberUpgradeStatus {
   readonly isReachable: boolean;
   /** The release that the member last reported; null if it has not. */
   readonly release: number | null;
+  /** The tier that the member last reported, if it has. */
+  readonly tier?: string;
   /** Whether its updater is connected; null if that is unknown. */
   readonly hasUpdater: boolean | null;
   /** Its last reported step in the latest upgrade; null if that is unknown. */
@@ -112,6 +130,8 @@ export interface UpgradeProgress {
   readonly id: string;
   readonly release: number;
   readonly name: string | null;
+  /** Set if the upgrade changes the tier. */
+  readonly tier?: string;
   readonly by: string;
   /** Times in ISO 8601. */
   readonly startedAt: string;
@@ -137,7 +157,7 @@ export interface PendingRequest {
 /** The latest upgrade of a cluster, and the state of each member. */
 export interface UpgradeStatus {
   /** The members whose licenses need attention, as they last reported; absent if there are none. */
-  readonly licenses?: readonly (LicenseWarning & { readonly member: NodeId })[];
+  readonly licenses?: readonly LicenseNotice[];
   /** The upgrade in progress, or else the last one; null if there has been none. */
   readonly upgrade: UpgradeProgress | null;
   /** The members. While an upgrade is in progress, they are in the order of their restarts. */
@@ -150,7 +170,7 @@ export interface UpgradeStatus {
 export interface Upgrades {
   readonly status: UpgradeStatus;
   /** Asks every host what it would install, which can take up to a minute. It changes no installation. */
-  plan(target: UpgradeTarget): Promise<UpgradePlan>;
+  plan(request: PlanRequest): Promise<UpgradePlan>;
   /**
    * Plans and starts an upgrade, which then runs without the caller.
    *

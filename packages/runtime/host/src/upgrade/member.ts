@@ -1,12 +1,12 @@
 import type { NodeState, UpdaterState } from '@hypersync/base/updater';
 import type { NodeId } from '@hypersync/interface';
+import type { LicenseExchange } from '../license/exchange.ts';
 import { agreedPart, agreedStop, type Poll, type Statement } from './agreement.ts';
 import type { PendingRequest, UpgradeStatus, UpgradeStep } from './api.ts';
 import { merged, type Part, type Report } from './part.ts';
 import { progressOf } from './progress.ts';
 import { actionFor, advance } from './rules.ts';
 import { mayAdvance, mayRevert, type ClusterView, type Situation } from './turn.ts';
-import type { LicenseWarning } from '../plugins/license-warning.ts';
 
 export interface MemberDeps {
   readonly self: NodeId;
@@ -14,7 +14,8 @@ export interface MemberDeps {
   readonly run: number;
   readonly generation: number;
   readonly release: number;
-  readonly license?: () => LicenseWarning | null;
+  readonly tier: string;
+  readonly licenses?: LicenseExchange;
   /** Returns null while the node is not a member. */
   readonly cluster: () => ClusterView | null;
   /** Returns the updater's last report; null while it is not connected. */
@@ -70,15 +71,15 @@ export class UpgradeMember {
   }
 
   report(): Report {
-    const { run, release, updater } = this.#deps;
-    const license = this.#deps.license?.();
+    const { run, release, tier, updater, licenses } = this.#deps;
     return {
       run,
       serial: ++this.#serial,
       release,
+      tier,
       hasUpdater: updater() !== null,
       part: this.#part,
-      ...(license && { license }),
+      ...licenses?.report(),
       ...this.request,
     };
   }
@@ -95,6 +96,7 @@ export class UpgradeMember {
       if (poll !== null) return agreedPart(own, poll);
       return part === null ? own : merged(own, part, this.#deps.wall());
     });
+    await this.#deps.licenses?.receive(from, report);
   }
 
   /** Takes the next step, if one is due. */
@@ -157,16 +159,14 @@ export class UpgradeMember {
         id,
         isReachable,
         release: report?.release ?? null,
+        ...(report?.tier !== undefined && { tier: report.tier }),
         hasUpdater: isReachable ? (report?.hasUpdater ?? null) : null,
         step: isSameUpgrade ? (report.part?.step ?? null) : null,
       };
     });
     const poll = this.#poll(part, cluster);
     const upgrade = part && progressOf(part, this.#situation(part, cluster), this.#parts(part));
-    const licenses = cluster.members.flatMap((member) => {
-      const license = member === self ? this.#deps.license?.() : this.#reports.get(member)?.license;
-      return license ? [{ member, state: license.state, message: license.message }] : [];
-    });
+    const licenses = this.#deps.licenses?.status.notices ?? [];
     return {
       upgrade,
       members,
@@ -226,7 +226,7 @@ export class UpgradeMember {
   }
 
   #situation(part: Part, cluster: ClusterView): Situation {
-    const { self, generation, release, updater, monotonic, wall } = this.#deps;
+    const { self, generation, updater, monotonic, wall } = this.#deps;
     const job = updater()?.job;
     const { isReady, since } = this.#readiness;
     const poll = this.#poll(part, cluster);
@@ -235,11 +235,13 @@ export class UpgradeMember {
       self,
       cluster,
       generation,
-      release,
       steps: this.#steps(part),
       hasStoppedAlone: poll !== null && part.stop !== null && agreedStop(part, poll) === null,
       withdrawn: this.#withdrawn(part),
-      releaseOf: (peer) => this.#reports.get(peer)?.release,
+      runsTarget: (id) => {
+        const { release, tier } = (id === self ? this.#deps : this.#reports.get(id)) ?? {};
+        return release === part.upgrade.release && tier === (part.upgrade.selector.tier ?? tier);
+      },
       job: job?.upgrade === part.upgrade.id ? job : null,
       readyMs: isReady && cluster.isReady ? elapsedMs : 0,
       unreadyMs: isReady || cluster.isReady ? 0 : elapsedMs,

@@ -1,8 +1,10 @@
 /** @file A member's record of an upgrade, and the report in which it tells the other members. */
 import { isSelector, shape, type Selector } from '@hypersync/base/updater';
 import type { NodeId } from '@hypersync/interface';
+import { tierName, type TierId } from '@hypersync/manifest';
+import { isHolding, type LicenseReport } from '../license/exchange.ts';
 import type { UpgradeOutcome, UpgradeStep } from './api.ts';
-import { isLicenseWarning, type LicenseWarning } from '../plugins/license-warning.ts';
+import { isLicenseWarning } from '../plugins/license-warning.ts';
 
 /** What was decided when an upgrade started. It never changes. */
 export interface Upgrade {
@@ -18,7 +20,7 @@ export interface Upgrade {
   readonly notAfter: number | null;
   /** The members, in the order of their restarts. */
   readonly order: readonly NodeId[];
-  /** The members that ran another release at the start. It is absent if a runtime of 0.3.0 started the upgrade. */
+  /** The members that ran another release or tier at the start. It is absent if a runtime of 0.3.0 started the upgrade. */
   readonly outdated?: readonly NodeId[] | undefined;
   /** The mechanism, feature version and members that the hosts check the release against. */
   readonly cluster: string;
@@ -48,14 +50,14 @@ export interface Part {
 }
 
 /** What a member tells its peers about its release and the latest upgrade. */
-export interface Report {
+export interface Report extends LicenseReport {
   /** Identifies the sender's process. `serial` orders the reports of one process. */
   readonly run: number;
   readonly serial: number;
   readonly release: number;
+  /** Absent if the sender runs a release before 0.6.0. */
+  readonly tier?: string | undefined;
   readonly hasUpdater: boolean;
-  /** Present if the sender's license needs attention. */
-  readonly license?: LicenseWarning | undefined;
   readonly part: Part | null;
   /** Under a Byzantine mechanism, what the sender has been asked for and waits for others to authorize. */
   readonly start?: Upgrade | undefined;
@@ -105,12 +107,19 @@ export const isReport = record<Report>({
   run: count,
   serial: count,
   release: count,
+  tier: optional(text),
   hasUpdater: flag,
+  holding: optional(isHolding),
   license: optional(isLicenseWarning),
   part: nullable(isPart),
   start: optional(isUpgrade),
   abort: optional(record<Abort>({ id: text, by: text, keep: flag })),
 });
+
+/** Names what an upgrade installs, for a message. */
+export function targetText({ release, selector: { tier } }: Pick<Upgrade, 'release' | 'selector'>): string {
+  return tier === undefined ? `release ${release}` : `${tierName(tier as TierId)} release ${release}`;
+}
 
 export const abortReason = (by: string): string => `The upgrade was aborted by ${by}.`;
 

@@ -3,20 +3,28 @@ import { randomUUID } from 'node:crypto';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { isOffer, isSelector, shape, type Offer, type OfferResult, type Selector } from '@hypersync/base/updater';
 import type { NodeId } from '@hypersync/interface';
+import { parseTier, TIERS } from '@hypersync/manifest';
 import type { PlannedMember, UpgradePlan, UpgradeRequest, UpgradeTarget } from './api.ts';
-import type { Upgrade } from './part.ts';
+import { targetText, type Upgrade } from './part.ts';
+import { planTierChange } from './tier-change.ts';
 import { quoted, type ClusterView } from './turn.ts';
 
 /** A member's answer to the question of what its host would install. */
 export interface Answer extends OfferResult {
-  /** The generation and the release that it runs; null if it did not answer. */
-  readonly running: { readonly generation: number; readonly release: number } | null;
+  /** What it runs; null if it did not answer. */
+  readonly running: {
+    readonly generation: number;
+    readonly release: number;
+    readonly tier?: string | undefined;
+  } | null;
 }
 
 export const isAnswer = shape.record<Answer>({
   offer: shape.nullable(isOffer),
   problem: shape.nullable(shape.text),
-  running: shape.nullable(shape.record({ generation: shape.count, release: shape.count })),
+  running: shape.nullable(
+    shape.record({ generation: shape.count, release: shape.count, tier: shape.optional(shape.text) }),
+  ),
 });
 
 /**
@@ -24,25 +32,36 @@ export const isAnswer = shape.record<Answer>({
  *
  * @throws HS-1002 if the target is contradictory or malformed.
  */
-export function selectorOf({ release, channel, isAsked = false }: UpgradeTarget): Selector {
+export function selectorOf({ release, channel, isAsked = false, tier, license }: UpgradeTarget): Selector {
   const selector = { release: release ?? null, channel: channel ?? null, isAsked: isAsked && channel !== undefined };
   if (release !== undefined && channel !== undefined)
     throw invalid('An upgrade takes a release or a channel, not both.');
   if (release === '' || channel === '' || !isSelector(selector))
     throw invalid('The name of a release or channel has 1 to 80 printable characters.');
-  return selector;
+  if (tier === undefined && license !== undefined) throw invalid('An upgrade takes a license only with a tier.');
+  if (license !== undefined && parseTier(tier!) === TIERS[0]) throw invalid('That tier uses no license.');
+  return {
+    ...selector,
+    ...(tier !== undefined && { tier: parseTier(tier) }),
+    ...(license !== undefined && { license }),
+  };
 }
 
-/**
- * Builds the plan of an upgrade from the members' answers.
- *
- * @param stopped The release that the hosts were asked to compare their offer with.
- */
+/** What a plan is asked about, beyond the release. */
+interface PlanOptions {
+  /** The release that the hosts were asked to compare their offer with. */
+  readonly stopped?: number | undefined;
+  readonly tier?: string | undefined;
+  /** The mechanism that the cluster is to run with that tier. */
+  readonly migratesTo?: string | undefined;
+}
+
+/** Builds the plan of an upgrade from the members' answers. */
 export function planOf(
   answers: ReadonlyMap<NodeId, Answer>,
   cluster: ClusterView,
   mechanism: string,
-  stopped?: number,
+  { stopped, tier, migratesTo }: PlanOptions = {},
 ): UpgradePlan {
   const order = orderOf(cluster);
   const members = order.map((id) => plannedMember(id, answers.get(id)));
@@ -53,10 +72,13 @@ export function planOf(
   const installsOnly = !hasRestarts && offers.some((offer) => offer.installsOnly === true);
   const repeating = order.filter((id) => answers.get(id)?.offer?.repeatsStopped === true);
   const isRepeated = repeating.length > 0 && cluster.canAuthorize?.(repeating) !== false;
+  const change = tier === undefined ? null : planTierChange(answers, { tier, mechanism, migratesTo });
   return {
     release: first?.release ?? null,
     name: first?.name ?? null,
     notes: offers.find(({ notes }) => notes !== null)?.notes ?? null,
+    ...(tier !== undefined && { tier }),
+    ...(change?.migratesFirst === true && { migratesFirst: true }),
     ...(first?.target !== undefined && { target: first.target }),
     ...([...answers.values()].some(goesBack) && { isBehind: true }),
     ...(isRepeated && stopped !== undefined && { sameAs: stopped }),
@@ -69,7 +91,7 @@ export function planOf(
     problems: [
       ...order.flatMap((id) => problemOf(id, answers.get(id), cluster) ?? []),
       ...disagreement(answers),
-      ...removalProblem(offers, mechanism),
+      ...(change?.problems ?? removalProblem(offers, mechanism)),
     ],
   };
 }
@@ -167,6 +189,7 @@ function plannedMember(id: NodeId, answer: Answer | undefined): PlannedMember {
   return {
     id,
     from: running?.release ?? null,
+    ...(running?.tier !== undefined && { tier: running.tier }),
     changes: offer?.changes ?? [],
     restarts,
     warnings: offer?.warnings ?? [],
@@ -238,12 +261,15 @@ export function upgradeFrom(
   if (problems.length > 0 || release === null) throw refuse(problems.join(' '));
   if (request.expected !== undefined && request.expected !== release)
     throw refuse(`The hosts are now offered release ${release}, and not release ${request.expected} as in the plan.`);
-  if (!plan.isPending) throw refuse(`Every member already runs release ${release}.`);
+  const settings = settingsOf(request);
+  if (!plan.isPending) throw refuse(`Every member already runs ${targetText({ release, ...settings })}.`);
   if (plan.needsDowntime && request.allowDowntime !== true)
     throw refuse('The cluster has no quorum while one of its members restarts. Pass --allow-downtime to accept that.');
   const order = plan.members.map(({ id }) => id);
-  const outdated = plan.members.filter(({ from }) => from !== release).map(({ id }) => id);
-  return { id: randomUUID(), release, name, order, outdated, ...start, ...settingsOf(request) };
+  const outdated = plan.members
+    .filter(({ from, tier }) => from !== release || tier !== (plan.tier ?? tier))
+    .map(({ id }) => id);
+  return { id: randomUUID(), release, name, order, outdated, ...start, ...settings };
 }
 
 const invalid = (message: string): HyperSyncError => new HyperSyncError(codes.invalidUsage, message);

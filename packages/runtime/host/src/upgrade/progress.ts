@@ -20,6 +20,7 @@ export function progressOf(part: Part, situation: Situation, parts: ReadonlyMap<
     id,
     release,
     name,
+    ...(upgrade.selector.tier !== undefined && { tier: upgrade.selector.tier }),
     by,
     startedAt: new Date(startedAt).toISOString(),
     endedAt: end === null ? null : new Date(end.at).toISOString(),

@@ -1,7 +1,7 @@
 /** @file A member's next step in an upgrade, as a function of what it knows. */
 import type { JobStatus, Order } from '@hypersync/base/updater';
 import type { UpgradeOutcome, UpgradeStep } from './api.ts';
-import { stopped, stoppedInPlace, type Part } from './part.ts';
+import { stopped, stoppedInPlace, targetText, type Part } from './part.ts';
 import { hasTimedOut, waitingFor } from './progress.ts';
 import { isTurnToRevert, mayAdvance, outcomeOf, quoted, type Situation } from './turn.ts';
 
@@ -15,7 +15,7 @@ export function advance(stored: Part, situation: Situation): Part {
   const { self, job, cluster, now } = situation;
   const part = job === null ? stored : { ...stored, step: stepAfterJob(stored, job, situation), warning: job.warning };
   const failure =
-    job?.problem == null ? null : `Node "${self}" failed with release ${part.upgrade.release}. ${job.problem}`;
+    job?.problem == null ? null : `Node "${self}" failed with ${targetText(part.upgrade)}. ${job.problem}`;
   if (part.end !== null) {
     const isUndone = part.end.outcome === 'done' && failure !== null;
     return isUndone ? stoppedInPlace(part, failure, now) : part;
@@ -50,11 +50,10 @@ function endedIfDue(part: Part, situation: Situation): Part {
  * Ends an upgrade. A member that has lost both its record and its updater's journal believes that it never changed, so
  * the steps alone do not show that every member has gone back.
  */
-function ended(part: Part, outcome: UpgradeOutcome, { self, release, releaseOf, now }: Situation): Part {
-  const { outdated = [], release: target } = part.upgrade;
-  const changed = outdated.filter((id) => (id === self ? release : releaseOf(id)) === target);
+function ended(part: Part, outcome: UpgradeOutcome, { runsTarget, now }: Situation): Part {
+  const changed = (part.upgrade.outdated ?? []).filter(runsTarget);
   if (outcome === 'done' || changed.length === 0) return { ...part, end: { outcome, at: now } };
-  return stoppedInPlace(part, `These members still run release ${target}: ${quoted(changed)}.`, now);
+  return stoppedInPlace(part, `These members still run ${targetText(part.upgrade)}: ${quoted(changed)}.`, now);
 }
 
 /** Whether this member's view of the cluster is up to date. A member that is behind may merely have missed an epoch. */
@@ -89,14 +88,15 @@ function stepAfterJob({ step }: Part, job: JobStatus, { self, cluster, generatio
 
 function reasonToStop(part: Part, situation: Situation): string | null {
   const { self, cluster, job, now } = situation;
-  const { order, notAfter, release, timeoutSeconds } = part.upgrade;
+  const { order, notAfter, timeoutSeconds } = part.upgrade;
+  const target = targetText(part.upgrade);
   const hasRestarted = part.step === 'soaking' || part.step === 'upgraded';
-  if (hasRestarted && cluster.fault !== null) return `Node "${self}" failed with release ${release}. ${cluster.fault}`;
+  if (hasRestarted && cluster.fault !== null) return `Node "${self}" failed with ${target}. ${cluster.fault}`;
   // Another installation on the host can have a generation with the same number. A node that needed no restart may run
   // the release's contents under another number.
   const hasNewGeneration = job?.generation === situation.generation && job.generation !== job.previous;
-  if (hasRestarted && hasNewGeneration && situation.release !== release)
-    return `Node "${self}" runs release ${situation.release} after its restart. Check the restart command of its updater.`;
+  if (hasRestarted && hasNewGeneration && !situation.runsTarget(self))
+    return `Node "${self}" does not run ${target} after its restart. Check the restart command of its updater.`;
   const isWaiting = part.step === 'preparing' || part.step === 'prepared';
   if (order[0] === self && isWaiting && notAfter !== null && now > notAfter)
     return 'The maintenance window ended before the first restart.';
@@ -106,11 +106,11 @@ function reasonToStop(part: Part, situation: Situation): string | null {
 }
 
 function ownStep(part: Part, situation: Situation): UpgradeStep {
-  const { step, stop, upgrade } = part;
+  const { step, stop } = part;
   if (stop === null) return step === 'prepared' && mayAdvance(part, situation) ? 'restarting' : step;
   if (step === 'preparing' || step === 'prepared') {
     // A member that already runs the release may have lost its record, and then only its updater knows its step.
-    const isUnsure = situation.job === null && situation.release === upgrade.release;
+    const isUnsure = situation.job === null && situation.runsTarget(situation.self);
     return isUnsure ? step : 'unchanged';
   }
   if (step === 'restarting' || step === 'soaking') return 'reverting';
@@ -119,7 +119,8 @@ function ownStep(part: Part, situation: Situation): UpgradeStep {
 
 /** Returns what the updater should do for a stored part. */
 export function actionFor({ step, end, upgrade }: Part, { job, readyMs }: Situation): Order['action'] {
-  if (end !== null) return end.outcome === 'rolled-back' ? 'decline' : 'end';
+  // A failed change of tier says nothing about the release, which the hosts go on running.
+  if (end !== null) return end.outcome === 'rolled-back' && upgrade.selector.tier === undefined ? 'decline' : 'end';
   switch (step) {
     case 'preparing':
     case 'prepared':

@@ -43,11 +43,10 @@ export interface Situation {
   readonly hasStoppedAlone: boolean;
   /** The peers that have gone back or refuse their turn, with the reasons that they give. */
   readonly withdrawn: ReadonlyMap<NodeId, string>;
-  /** Returns the release that a peer has last reported to run. */
-  readonly releaseOf: (peer: NodeId) => number | undefined;
-  /** The generation and the release that this member runs. */
+  /** Whether a member has last reported to run the release and the tier of the upgrade. */
+  readonly runsTarget: (member: NodeId) => boolean;
+  /** The generation that this member runs. */
   readonly generation: number;
-  readonly release: number;
   /** The updater's work on this upgrade; null if it has none or is not connected. */
   readonly job: JobStatus | null;
   /** For how long this member has been ready, or not ready, and for how long no member has taken a step. */

@@ -60,7 +60,7 @@ export class UpdaterLink implements Disposable {
   }
 
   /** Tells the updater about a change. Once the phase is `stopping`, further changes are ignored. */
-  tell(change: Partial<Pick<NodeState, 'phase' | 'order' | 'mayRestart' | 'failure'>>): void {
+  tell(change: Partial<Pick<NodeState, 'phase' | 'order' | 'mayRestart' | 'failure' | 'license'>>): void {
     const next = { ...this.#own, ...change };
     if (this.#own.phase === 'stopping' || JSON.stringify(next) === JSON.stringify(this.#own)) return;
     this.#own = next;

@@ -6,10 +6,18 @@ import { AUTHORIZATION_MS } from '../epoch/fault-model.ts';
 import { intervalFor } from '../primitives/repeat-interval.ts';
 import type { PeerCalls } from '../requests/peer-calls.ts';
 import { withSharedId } from './agreement.ts';
-import type { UpgradePlan, UpgradeProgress, UpgradeRequest, Upgrades, UpgradeStatus, UpgradeTarget } from './api.ts';
+import type {
+  PlanRequest,
+  UpgradePlan,
+  UpgradeProgress,
+  UpgradeRequest,
+  Upgrades,
+  UpgradeStatus,
+  UpgradeTarget,
+} from './api.ts';
 import { UpgradeExchange } from './exchange.ts';
 import { UpgradeMember, type MemberDeps } from './member.ts';
-import { abortReason, stopped, stoppedInPlace, UNATTENDED, type Part, type Upgrade } from './part.ts';
+import { abortReason, stopped, stoppedInPlace, targetText, UNATTENDED, type Part, type Upgrade } from './part.ts';
 import { answerPeer, collectAnswers, planOf, selectorOf, settingsOf, upgradeFrom, type Answer } from './plan.ts';
 import type { ClusterView } from './turn.ts';
 import type { UpdaterLink } from './updater-link.ts';
@@ -33,7 +41,13 @@ const EPOCH_POLLS = 50;
  */
 const UNATTENDED_AUTHORIZATION_MS = 150_000;
 
-const TARGET: OptionRules<UpgradeTarget> = { release: 'string?', channel: 'string?', isAsked: 'boolean?' };
+const TARGET: OptionRules<UpgradeTarget> = {
+  release: 'string?',
+  channel: 'string?',
+  isAsked: 'boolean?',
+  tier: 'string?',
+  license: 'string?',
+};
 const REQUEST: OptionRules<UpgradeRequest> = {
   by: 'string',
   expected: 'number?',
@@ -64,6 +78,7 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     this.#deps = deps;
     const onChange: MemberDeps['onChange'] = (before, after) => {
       deps.onChange(before, after);
+      this.#takeLicenseIfDone(before, after);
       this.#schedule(0);
     };
     this.#member = new UpgradeMember({ ...deps, onChange, run: link.run, updater: () => link.updater }, stored);
@@ -82,11 +97,12 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     return this.#member.status;
   }
 
-  async plan(target: UpgradeTarget): Promise<UpgradePlan> {
-    checkOptions('node.upgrades.plan', target, TARGET);
+  async plan(request: PlanRequest): Promise<UpgradePlan> {
+    checkOptions('node.upgrades.plan', request, { ...TARGET, mechanism: 'string?' } satisfies OptionRules<PlanRequest>);
     const last = this.#member.part;
     const hasFailed = last?.end?.outcome === 'stopped' || last?.end?.outcome === 'rolled-back';
-    const wanted: Selector = { ...selectorOf(target), ...(hasFailed && { stopped: last.upgrade.release }) };
+    const isReleaseSuspect = hasFailed && last.upgrade.selector.tier === undefined;
+    const wanted: Selector = { ...selectorOf(request), ...(isReleaseSuspect && { stopped: last.upgrade.release }) };
     this.requireIdle();
     const answers = await collectAnswers(
       wanted,
@@ -95,7 +111,12 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     );
     await this.#awaitScheduledEpoch();
     this.requireIdle();
-    return planOf(answers, this.#cluster(), this.#deps.mechanism(), wanted.stopped);
+    const { tier } = wanted;
+    return planOf(answers, this.#cluster(), this.#deps.mechanism(), {
+      stopped: wanted.stopped,
+      tier,
+      migratesTo: request.mechanism,
+    });
   }
 
   async start(request: UpgradeRequest): Promise<UpgradeProgress> {
@@ -143,7 +164,7 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     if (part?.end === null)
       throw new HyperSyncError(
         codes.upgradeInProgress,
-        `The cluster is being upgraded to release ${part.upgrade.release}.`,
+        `The cluster is being upgraded to ${targetText(part.upgrade)}.`,
       );
   }
 
@@ -153,6 +174,14 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     this.#exchange[Symbol.dispose]();
     // Changes run in order, so an empty one waits until the earlier ones are stored.
     await this.#member.update((part) => part);
+  }
+
+  /** The license of a lower tier cannot become the cluster's while a member runs the higher one, or may go back to it. */
+  #takeLicenseIfDone(before: Part | null, { upgrade, end }: Part): void {
+    const { license } = upgrade.selector;
+    const hasFinished = end?.outcome === 'done' && before?.upgrade.id === upgrade.id && before.end === null;
+    if (hasFinished && license !== undefined)
+      this.#deps.licenses?.give(license, { dryRun: false }).catch(this.#onError);
   }
 
   #cluster(): ClusterView {
@@ -211,8 +240,8 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
   }
 
   async #answer(selector: Selector): Promise<Answer> {
-    const { generation, release, link, cluster } = this.#deps;
-    const running = { generation, release };
+    const { generation, release, tier, link, cluster } = this.#deps;
+    const running = { generation, release, tier };
     if (this.#member.isBusy) return { running, offer: null, problem: 'It is taking part in another upgrade.' };
     if (cluster()?.isMigrating === true) return { running, offer: null, problem: 'It is taking part in a migration.' };
     return { running, ...(await link.offer({ ...selector, byContents: true })) };
@@ -224,15 +253,16 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
   }
 
   async #tick(): Promise<void> {
-    const { link, monotonic, cluster } = this.#deps;
+    const { link, licenses, monotonic, cluster } = this.#deps;
     const { tickMs, repeatMs } = this.#member.isBusy || link.updater?.job?.isEnded === false ? BUSY : IDLE;
     this.#schedule(tickMs);
     await this.#member.tick().catch(this.#onError);
+    const license = (await licenses?.tick().catch(this.#onError)) ?? undefined;
     if (this.#isClosed) return;
-    link.tell(this.#member.instruct());
+    link.tell({ ...this.#member.instruct(), license });
     const peers = cluster()?.connected ?? [];
     const { part, request } = this.#member;
-    const text = JSON.stringify([part, request, link.updater !== null, this.#deps.license?.()]);
+    const text = JSON.stringify([part, request, link.updater !== null, licenses?.report()]);
     // The peers forget a request that is not repeated, and an upgrade waits for every report.
     const isQuiet = repeatMs === IDLE.repeatMs && Object.keys(request).length === 0;
     const intervalMs = isQuiet ? intervalFor(peers.length, repeatMs) : repeatMs;

@@ -8,6 +8,7 @@ import {
   loadClusterKeys,
   lockDataFolder,
   logEvents,
+  openClusterLicense,
   type AuditLog,
   type Host,
   type Log,
@@ -82,6 +83,7 @@ export async function startStandaloneNode(
   await using opened = new AsyncDisposableStack();
   opened.defer(await lockDataFolder(dataDir));
   const link = opened.use(await openUpdaterLink(deps, dataDir, log));
+  const license = await openClusterLicense(host, dataDir);
   const { audit, access, security } = await openAccessControl(configuration, { dataDir, log, opened, onReload });
 
   let node: Node | undefined = undefined;
@@ -132,7 +134,7 @@ export async function startStandaloneNode(
   const services = opened.use(new OptionalServices(node, configuration, { host, dataDir, api, audit, log }));
   await security.attach(node, services);
   services.requireStarted();
-  opened.use(await joinUpgrades(node, { host, dataDir, link, log, audit }));
+  opened.use(await joinUpgrades(node, { host, license, dataDir, link, log, audit }));
   access.attach({ node: created });
   opened.use(access.watchExpiries(node));
 

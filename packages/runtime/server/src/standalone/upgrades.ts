@@ -6,6 +6,7 @@ import {
   startUpgrades,
   UpdaterLink,
   type AuditLog,
+  type ClusterLicense,
   type Host,
   type Log,
   type Node,
@@ -36,6 +37,7 @@ export async function openUpdaterLink(
 
 interface UpgradeDeps {
   readonly host: Host;
+  readonly license: ClusterLicense | null;
   readonly dataDir: string;
   readonly link: UpdaterLink;
   readonly log: Log;

@@ -8,6 +8,7 @@ import { LEASES } from './leases.ts';
 import { MECHANISM_STATE } from './mechanism-state.ts';
 import { NODE } from './node.ts';
 import { PERSONAL_DATA } from './personal-data.ts';
+import { LICENSE } from './license.ts';
 import { UPGRADE } from './upgrade.ts';
 import { SECURITY } from './security.ts';
 import { UNATTENDED } from './unattended.ts';
@@ -18,6 +19,7 @@ export const OPERATIONS = {
   ...CLUSTER,
   ...LEADER,
   ...GOVERNANCE,
+  ...LICENSE,
   ...UPGRADE,
   ...UNATTENDED,
   ...SECURITY,

@@ -30,7 +30,7 @@ export const UPGRADE = {
     action: 'cluster:admin',
     body: { schema: 'UpgradeTarget', example: { channel: 'stable' } },
     answers: { 200: { description: 'The plan, whether or not the upgrade is possible.', schema: 'UpgradePlan' } },
-    errors: [...UNAVAILABLE, ...NOT_A_MEMBER, codes.upgradeInProgress],
+    errors: [...UNAVAILABLE, ...NOT_A_MEMBER, codes.upgradeInProgress, codes.unknownTier],
   },
   startUpgrade: {
     method: 'POST',
@@ -43,7 +43,14 @@ export const UPGRADE = {
     body: { schema: 'UpgradeRequest', example: { channel: 'stable', expected: 8 } },
     idempotent: 'node',
     answers: { 200: { description: 'The upgrade that has started.', schema: 'UpgradeProgress' } },
-    errors: [...UNAVAILABLE, ...NOT_A_MEMBER, codes.upgradeInProgress, codes.tooFewAuthorizers, codes.storageFailed],
+    errors: [
+      ...UNAVAILABLE,
+      ...NOT_A_MEMBER,
+      codes.upgradeInProgress,
+      codes.unknownTier,
+      codes.tooFewAuthorizers,
+      codes.storageFailed,
+    ],
   },
   abortUpgrade: {
     method: 'POST',

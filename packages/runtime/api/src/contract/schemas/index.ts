@@ -3,6 +3,7 @@ import { CATALOGUE_SCHEMAS } from './catalogue.ts';
 import { CLUSTER_SCHEMAS } from './cluster.ts';
 import { GOVERNANCE_SCHEMAS } from './governance.ts';
 import { LEADER_SCHEMAS } from './leader.ts';
+import { LICENSE_SCHEMAS } from './license.ts';
 import { MECHANISM_STATE_SCHEMAS } from './mechanism-state.ts';
 import { NODE_SCHEMAS } from './node.ts';
 import { PERSONAL_DATA_SCHEMAS } from './personal-data.ts';
@@ -22,6 +23,7 @@ export const SCHEMAS: Readonly<Record<string, Schema>> = {
   ...CLUSTER_SCHEMAS,
   ...LEADER_SCHEMAS,
   ...GOVERNANCE_SCHEMAS,
+  ...LICENSE_SCHEMAS,
   ...UPGRADE_SCHEMAS,
   ...UNATTENDED_SCHEMAS,
   ...SECURITY_SCHEMAS,

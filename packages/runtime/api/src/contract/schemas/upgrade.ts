@@ -1,5 +1,6 @@
 import type { Schema } from '../operation.ts';
 import { choice, count, flag, list, moment, object, orNull, ref, refOrNull, text } from '../schema.ts';
+import { LICENSE_TOKEN } from './license.ts';
 
 const TARGET = {
   release: {
@@ -11,6 +12,16 @@ const TARGET = {
     type: 'string',
     pattern: '^[a-z][a-z0-9-]{0,31}$',
     description: 'A channel, which the hosts then follow. Excludes `release`.',
+  },
+  tier: {
+    type: 'string',
+    maxLength: 40,
+    description: 'The tier to move to. The hosts keep their release, unless `release` or `channel` names another.',
+  },
+  license: {
+    ...LICENSE_TOKEN,
+    description:
+      'A license for `tier`, which becomes that of the cluster. The default is the present one or its successor.',
   },
 };
 
@@ -36,12 +47,12 @@ const RELEASE_NAME = orNull(text('Name of the release; null if it has none.'));
 /** Schemas for upgrades of the cluster. */
 export const UPGRADE_SCHEMAS: Readonly<Record<string, Schema>> = {
   UpgradeTarget: object(
-    'The release to install. With neither field, each host follows its saved channel or pin.',
-    TARGET,
-    Object.keys(TARGET),
+    'What to install. Without a release, a channel or a tier, each host follows its saved channel or pin.',
+    { ...TARGET, mechanism: text('The mechanism to which you will migrate the cluster. It needs `tier`.') },
+    [...Object.keys(TARGET), 'mechanism'],
   ),
   UpgradeRequest: object(
-    'The upgrade to start. With neither `release` nor `channel`, each host follows its saved channel or pin.',
+    'The upgrade to start. Without a release, a channel or a tier, each host follows its saved channel or pin.',
     { ...TARGET, ...START_OPTIONS },
     Object.keys({ ...TARGET, ...START_OPTIONS }),
   ),
@@ -56,6 +67,8 @@ export const UPGRADE_SCHEMAS: Readonly<Record<string, Schema>> = {
       release: orNull(count('The release that the hosts are offered; null if none could tell.')),
       name: RELEASE_NAME,
       notes: orNull(text('Release notes; null if there are none.')),
+      tier: text('Present if the request names a tier: its ID.'),
+      migratesFirst: flag('Present if that tier lacks the running mechanism, so that the migration must come first.'),
       target: count('Present if the release is a required step: the release that the cluster is on its way to.'),
       isBehind: flag('Present if the release would take a member back.'),
       sameAs: count(
@@ -73,49 +86,64 @@ export const UPGRADE_SCHEMAS: Readonly<Record<string, Schema>> = {
       recall: orNull(text('Describes a recall of the running runtime or plugin; null if there is none.')),
       problems: list(text('One sentence.'), 'Why the upgrade cannot start.'),
     },
-    ['target', 'isBehind', 'sameAs', 'installsOnly'],
+    ['tier', 'migratesFirst', 'target', 'isBehind', 'sameAs', 'installsOnly'],
   ),
-  PlannedMember: object('What an upgrade would do to one member.', {
-    id: text('Node ID.'),
-    from: orNull(count('The release that it runs; null if it did not answer.')),
-    changes: list(
-      object('A package that changes.', {
-        id: text('Mechanism ID, or `runtime`.'),
-        from: orNull(text('Installed version; null if the package is added.')),
-        to: orNull(text('New version; null if the package is removed.')),
-      }),
-      'The packages that change on its host.',
-    ),
-    restarts: flag('Whether the member restarts.'),
-    warnings: list(text('One sentence.'), 'Warnings of its host, which do not prevent the upgrade.'),
-  }),
-  UpgradeProgress: object('The state of one upgrade.', {
-    id: text('Identifies the upgrade on every member.'),
-    release: count('The release that it installs.'),
-    name: RELEASE_NAME,
-    by: text('Who started it.'),
-    startedAt: moment('Time of the start.'),
-    endedAt: orNull(moment('Time of the end; null while it is in progress.')),
-    state: choice(
-      ['preparing', 'restarting', 'rolling-back', 'done', 'cancelled', 'rolled-back', 'stopped'],
-      'The first three are in progress. `done`: every member runs the release. `cancelled`: no member was restarted. `rolled-back`: every member runs what it ran before. `stopped`: the members stayed as they were, so their releases may differ.',
-    ),
-    reason: orNull(text('Why it was stopped, and what the hosts warn of in going back; null if it was not stopped.')),
-    waitingFor: orNull(text('What it waits for; null once it has ended.')),
-    isStuck: flag('Whether it has been stopped, and going back has made no progress within its timeout.'),
-  }),
-  MemberUpgradeStatus: object('The release of one member, and its part in the latest upgrade.', {
-    id: text('Node ID.'),
-    isReachable: flag('Whether the responding node can reach it.'),
-    release: orNull(count('The release that it last reported; null if it has not.')),
-    hasUpdater: orNull(flag('Whether its updater is connected; null if that is unknown.')),
-    step: orNull(
-      choice(
-        ['preparing', 'prepared', 'restarting', 'soaking', 'upgraded', 'reverting', 'reverted', 'unchanged'],
-        'Its last reported step; null if that is unknown. The usual order is `preparing`, `prepared`, `restarting`, `soaking` and `upgraded`. After a stop, a member ends as `unchanged`, or goes through `reverting` to `reverted`.',
+  PlannedMember: object(
+    'What an upgrade would do to one member.',
+    {
+      id: text('Node ID.'),
+      from: orNull(count('The release that it runs; null if it did not answer.')),
+      tier: text('The tier that it runs, if it has told.'),
+      changes: list(
+        object('A package that changes.', {
+          id: text('Mechanism ID, or `runtime`.'),
+          from: orNull(text('Installed version; null if the package is added.')),
+          to: orNull(text('New version; null if the package is removed.')),
+        }),
+        'The packages that change on its host.',
       ),
-    ),
-  }),
+      restarts: flag('Whether the member restarts.'),
+      warnings: list(text('One sentence.'), 'Warnings of its host, which do not prevent the upgrade.'),
+    },
+    ['tier'],
+  ),
+  UpgradeProgress: object(
+    'The state of one upgrade.',
+    {
+      id: text('Identifies the upgrade on every member.'),
+      release: count('The release that it installs.'),
+      name: RELEASE_NAME,
+      tier: text('Present if it changes the tier: the ID of the new one.'),
+      by: text('Who started it.'),
+      startedAt: moment('Time of the start.'),
+      endedAt: orNull(moment('Time of the end; null while it is in progress.')),
+      state: choice(
+        ['preparing', 'restarting', 'rolling-back', 'done', 'cancelled', 'rolled-back', 'stopped'],
+        'The first three are in progress. `done`: every member runs the release. `cancelled`: no member was restarted. `rolled-back`: every member runs what it ran before. `stopped`: the members stayed as they were, so their releases may differ.',
+      ),
+      reason: orNull(text('Why it was stopped, and what the hosts warn of in going back; null if it was not stopped.')),
+      waitingFor: orNull(text('What it waits for; null once it has ended.')),
+      isStuck: flag('Whether it has been stopped, and going back has made no progress within its timeout.'),
+    },
+    ['tier'],
+  ),
+  MemberUpgradeStatus: object(
+    'The release of one member, and its part in the latest upgrade.',
+    {
+      id: text('Node ID.'),
+      isReachable: flag('Whether the responding node can reach it.'),
+      release: orNull(count('The release that it last reported; null if it has not.')),
+      tier: text('The tier that it last reported, if it has.'),
+      hasUpdater: orNull(flag('Whether its updater is connected; null if that is unknown.')),
+      step: orNull(
+        choice(
+          ['preparing', 'prepared', 'restarting', 'soaking', 'upgraded', 'reverting', 'reverted', 'unchanged'],
+          'Its last reported step; null if that is unknown. The usual order is `preparing`, `prepared`, `restarting`, `soaking` and `upgraded`. After a stop, a member ends as `unchanged`, or goes through `reverting` to `reverted`.',
+        ),
+      ),
+    },
+    ['tier'],
+  ),
   UpgradeStatus: object(
     'The latest upgrade and the release of each member, as seen by the responding node.',
     {
@@ -124,17 +152,7 @@ export const UPGRADE_SCHEMAS: Readonly<Record<string, Schema>> = {
         'The upgrade in progress, or else the last one; null if there has been none.',
       ),
       members: list(ref('MemberUpgradeStatus'), 'In the order of that upgrade while it is in progress.'),
-      licenses: list(
-        object('A license that needs attention, as its member last reported it.', {
-          member: text('Node ID.'),
-          state: choice(
-            ['expiring', 'grace', 'expired', 'unusable'],
-            'A node cannot start again with a license that is `unusable`.',
-          ),
-          message: text('What is wrong, and what follows from it.'),
-        }),
-        'Present only if there is such a license.',
-      ),
+      licenses: list(ref('LicenseNotice'), 'Present only if a license needs attention.'),
       requests: list(
         object('A request that a member has received, and that too few others have so far.', {
           member: text('Node ID.'),

@@ -1,0 +1,24 @@
+import { examples } from '@hypersync/base/command-line';
+import type { LicenseFlags } from '../commands/license.ts';
+import type { NodeFlags } from '../remote/endpoints.ts';
+import type { AddGroup } from './add.ts';
+import { asChange, viaApi } from './cluster.ts';
+
+const online = () => import('../commands/online.ts');
+
+/** Registers the `license` commands. */
+export function addLicense(addGroup: AddGroup): void {
+  const add = addGroup('license', 'show or replace the license of the cluster');
+  viaApi(
+    add<NodeFlags>('show', 'show the license of each member', async (context, flags) =>
+      (await online()).showLicense(context, flags),
+    ),
+  ).addHelpText('after', examples('hypersync license show'));
+  asChange(
+    add<LicenseFlags>(
+      'set <file>',
+      'give a license to all members, including those that are down or join later',
+      async (context, flags, [file]) => (await online()).setLicense(context, flags, file!),
+    ).option('--dry-run', 'check the license, and change nothing'),
+  ).addHelpText('after', examples('hypersync license set renewed.jwt'));
+}
