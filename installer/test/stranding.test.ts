@@ -2,13 +2,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { formatFiles } from '@hypersync/manifest/builds';
-import { frame } from '@hypersync/storage';
 import { createFakeVendor } from '@hypersync/testkit';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { pluginFiles } from '../../packages/sdk/testkit/src/fakes/vendor-artifacts.ts';
-import { AbiWriter } from '../../packages/sdk/interface/src/index.ts';
-import { encodeGenesis, type Epoch } from '../../packages/runtime/host/src/epoch/epoch.ts';
 import { Host, ROOT, writeSecret } from './fixture.ts';
+import { enterEpoch, writeFile } from './local-node.ts';
 
 async function hostThatRan(...versions: readonly string[]): Promise<Host> {
   const host = new Host(await createFakeVendor());
@@ -18,29 +16,6 @@ async function hostThatRan(...versions: readonly string[]): Promise<Host> {
     await host.run('--tier', 'core');
   }
   return host;
-}
-
-function writeFile({ disk }: Host, path: string, bytes: Uint8Array): void {
-  for (const { index } of path.matchAll(/(?<=.)\//g))
-    if (disk.stat(path.slice(0, index)) === null) disk.makeDirectory(path.slice(0, index), 0o755);
-  disk.writeFile(path, bytes, 0o644);
-}
-
-/** Stores an epoch with the runtime's own encoders. */
-function enterEpoch(
-  host: Host,
-  dataDir: string,
-  epoch: Pick<Epoch, 'number' | 'mechanism' | 'featureVersion' | 'format'>,
-  size = 1,
-): void {
-  const framed = (bytes: Uint8Array): Uint8Array => frame(bytes, { sequence: 0, salt: 0 }, Buffer.alloc(0));
-  const members = Array.from({ length: size }, (_, i) => ({ id: `n${i + 1}`, address: '', weight: 1, publicKey: '' }));
-  const config = { longerThanOneSector: 'x'.repeat(600) };
-  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 1024);
-  writer.bytes(encodeGenesis({ epoch: { ...epoch, config, members }, transferred: { kind: 'nothing' } }));
-  writer.flag(false);
-  writeFile(host, `${dataDir}/epochs/${epoch.number}/begin`, framed(writer.written()));
-  if (host.disk.stat(`${dataDir}/node`) === null) writeFile(host, `${dataDir}/node`, framed(Buffer.from('n1')));
 }
 
 it.each([`${ROOT}/nodes/n1`, '/var/lib/hypersync-nodes/n1', '/srv/updated', '/srv/running'])(

@@ -230,6 +230,7 @@ async function checkSigned(tree: Tree, clock: Clock, fault: Report, counts: { ti
     () => undefined,
   );
   if (catalog !== null) await checkInstallers(tree, catalog, fault);
+  await attempt(tree.successors.loadAll, (message) => fault('refused', 'tuf/targets', message));
   for (const tier of catalog?.tiers ?? []) {
     const verified = await attempt(
       () => (catalog as TrustedCatalog).tierManifest(tier),

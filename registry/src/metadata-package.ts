@@ -29,7 +29,7 @@ import {
 } from '@hypersync/manifest';
 import { LRUCache } from 'lru-cache';
 import { packTarball } from './pack-tarball.ts';
-import { indexesOf, readReleaseFile } from './tree/release-files.ts';
+import { indexesOf, readReleaseFile, successorFilesOf } from './tree/release-files.ts';
 import { baseOf, bundlePath, readFileOf } from './tree/tree-files.ts';
 import type { Tree } from './tree/tree.ts';
 
@@ -113,6 +113,8 @@ async function contentFor(tree: Tree, tier: TierId): Promise<Map<string, Uint8Ar
   }
   for (const [slug, sha512] of indexesOf(tree))
     if (entitled.has(`tier-${slug}`)) await addReleases(files, tree, slug, sha512);
+  for (const file of await successorFilesOf(tree))
+    files.set(`tuf/${withShortDigest(file.path)}`, await readReleaseFile(tree, file));
   return files;
 }
 

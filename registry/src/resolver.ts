@@ -1,7 +1,7 @@
 import { codes, isHyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
 import { isObject } from '@hypersync/base/shape';
 import { LRUCache } from 'lru-cache';
-import { yankOf } from '@hypersync/manifest';
+import { tierCovers, yankOf } from '@hypersync/manifest';
 import { admit, licenseNeeded, notFound, refuseQuarantined, tierOf, type Needed } from './access.ts';
 import type { Identity } from './authentication.ts';
 import { bytesContent, JSON_TYPE, jsonContent, tarballContent, type Content, type Redirect } from './content.ts';
@@ -47,7 +47,7 @@ export function createResolver(tree: Tree, caches: Caches, origin: string): Reso
       const { resource, view, query } = address;
       const name = nameIn(context, resource);
       const needed = neededBy(tree, resource, name);
-      const tier = admit(identityFor(tree, identity, resource, name), needed, view);
+      const tier = admit(identityFor(tree, identity, { resource, name, needed }), needed, view);
       try {
         if (name === METADATA_PACKAGE) return await resolveMetadataPackage(context, resource, { tier, view });
         // A tier view hides packages outside its tier, even if the license covers them.
@@ -153,17 +153,28 @@ function neededBy(tree: Tree, resource: Resource, name: string | null): Needed {
 }
 
 /**
- * Returns the identity under which a request is authorized. An expired license keeps access to the manifests, and to
- * the files that were published before its grace period ended. A lost host can therefore be replaced with the release
- * that its cluster runs.
+ * Returns the identity under which a request is authorized. A license that has expired or has been replaced by one for
+ * a lower tier keeps access to the manifests, and to the files that were published before it ended. A lost host can
+ * therefore be replaced with the release that its cluster runs.
  */
-function identityFor(tree: Tree, identity: Identity, resource: Resource, name: string | null): Identity {
-  if (identity.kind !== 'refused' || identity.lapsed === undefined) return identity;
-  if (resource.kind === 'tuf-target') return identity.lapsed;
-  if (name === null) return identity;
-  const [times, wanted] = [tree.packages.get(name)?.packument['time'], fileVersion(resource, name)];
+function identityFor(tree: Tree, identity: Identity, { resource, name, needed }: Demand): Identity {
+  if (identity.kind === 'anonymous' || identity.ended === undefined || needed === 'open' || needed === null)
+    return identity;
+  if (identity.kind === 'licensed' && tierCovers(identity.tier, needed)) return identity;
+  const times = name === null ? undefined : tree.packages.get(name)?.packument['time'];
+  const wanted = name === null ? null : fileVersion(resource, name);
   const published = isObject(times) && wanted !== null ? times[wanted] : undefined;
-  return typeof published === 'string' && Date.parse(published) <= identity.lapsed.until ? identity.lapsed : identity;
+  const inTime = identity.ended.filter(
+    ({ until }) => resource.kind === 'tuf-target' || (typeof published === 'string' && Date.parse(published) <= until),
+  );
+  const covering = inTime.find(({ tier }) => tierCovers(tier, needed));
+  return covering ?? (identity.kind === 'refused' ? inTime.at(-1) : undefined) ?? identity;
+}
+
+interface Demand {
+  readonly resource: Resource;
+  readonly name: string | null;
+  readonly needed: Needed;
 }
 
 /** Returns the version whose file a resource is. Other resources list only the versions that the caller may see. */

@@ -185,7 +185,7 @@ async function handle(request: FastifyRequest, reply: FastifyReply, deps: Handle
       const identity = await state.authenticator.authenticate(headers.authorization);
       if (identity.kind === 'licensed') customer = identity.customer;
       if (intake === null) {
-        if (identity.kind === 'refused') customer = identity.lapsed?.customer ?? null;
+        if (identity.kind === 'refused') customer = identity.ended?.at(-1)?.customer ?? null;
         response = await serveResource(request, state.resolver, { address, identity, customer }, deps);
       } else {
         // A refused body is not read, so the connection cannot be used again.

@@ -69,6 +69,42 @@ function configure(bench: Bench, yaml: string): void {
   bench.extra.push('--config', `${bench.folder}/install.yaml`);
 }
 
+/** Gives the customer a PRO license that the vendor has replaced with a Basic one. */
+async function downgraded(bench: Bench): Promise<void> {
+  const { vendor } = bench;
+  bench.license = await vendor.license('pro');
+  vendor.successors.push([bench.license, await vendor.license('basic', { serial: 'L-0002', sequence: 2 })]);
+  vendor.publish();
+}
+
+/** A source that serves other bytes for the index or the shards of the successors, or none. */
+function tampered(
+  label: string,
+  files: RegExp,
+  edit: (bytes: Uint8Array) => Uint8Array | null,
+  expected: string,
+): AttackCase {
+  return {
+    label,
+    arrange: async (bench) => {
+      await downgraded(bench);
+      const served = bench.vendor.repository.files;
+      for (const [path, bytes] of served) {
+        if (!files.test(path)) continue;
+        const edited = edit(bytes);
+        if (edited === null) served.delete(path);
+        else served.set(path, edited);
+      }
+    },
+    expected,
+  };
+}
+
+const emptied = (bytes: Uint8Array): Uint8Array =>
+  Buffer.from(
+    JSON.stringify({ ...JSON.parse(Buffer.from(bytes).toString()), shards: {}, entries: [] }).slice(0, bytes.length),
+  );
+
 const planned = '/tmp/plan.json';
 
 /** Attacks on licenses. */
@@ -338,6 +374,11 @@ export const LICENSE_ROWS: readonly AttackRow[] = [
     id: 'L10',
     name: 'a license renewed for a lower tier',
     cases: [
+      { label: 'the replaced license on a new host', arrange: downgraded, expected: 'HS-1301', saying: /L-0002/ },
+      tampered('a source that withholds the index of successors', /successors\.json$/, () => null, 'HS-1218'),
+      tampered('a source that withholds the shard', /successors-/, () => null, 'HS-1218'),
+      tampered('a source that empties the index', /successors\.json$/, emptied, 'HS-1208'),
+      tampered('a source that alters the shard', /successors-/, (bytes) => bytes.toReversed(), 'HS-1208'),
       {
         label: 'without --yes: nothing is removed, and the prompt lists what would be',
         before: 'installed',

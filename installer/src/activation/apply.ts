@@ -158,11 +158,11 @@ function isStillValid(first: Planned | null, session: WriteSession): first is Pl
 
 /** Returns the no-op result, or null if anything needs installing, recovering, saving or testing. */
 function alreadyDone(context: Context, origin: Origin, { plan, lock }: Planned): Applied | null {
-  const { store, settings } = context;
+  const { store } = context;
   const { generations, pending } = store.state();
   const current = generations.find((generation) => generation.current);
   if (plan.pending || pending !== null || lock === null || current?.health !== 'healthy') return null;
-  if (settings.license !== null && origin.token !== null && store.readLicense() !== origin.token.trim()) return null;
+  if (origin.savesToken && store.readLicense() !== origin.token) return null;
   if (!isSaved(context, origin.selection.choice)) return null;
   for (const message of plan.warnings) context.report.progress({ event: 'warning', message });
   return { plan, changed: false, generation: lock.generation, previous: lock.generation, selfTest: null };
@@ -218,9 +218,9 @@ async function fetchAll(
 
 /** Saves the files that live outside generations: buffered trust metadata, a new license and the launchers. */
 async function saveSharedFiles(context: Context, session: WriteSession, origin: Origin): Promise<void> {
-  const { settings, store } = context;
+  const { store } = context;
   const { token } = origin;
-  const isNew = settings.license !== null && token !== null && store.readLicense() !== token.trim();
+  const isNew = origin.savesToken && token !== null && store.readLicense() !== token;
   const launcher = runningLauncher(context, runtimeEntry(origin));
   const kept = [
     origin.keepMetadata(),

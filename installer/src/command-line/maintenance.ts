@@ -33,10 +33,16 @@ function addLicense(program: Command, choose: Choose): void {
     .argument('[file]', 'license file from your vendor')
     .option('--force', 'accept a license of another customer')
     .addOption(abandonNodes())
-    .option('--refresh', 'first fetch the vendor’s current license keys and revocations')
+    .option('--refresh', 'first fetch the vendor’s license keys and revocations, and take the license’s successor')
     .option('--offline <bundle>', 'like --refresh, from a file created by "bundle"')
+    .addOption(
+      new Option(
+        '--out <file>',
+        'write the license’s successor, or else the license, here; needs no installation',
+      ).conflicts(['force', 'abandonNodes']),
+    )
     .addHelpText('after', LICENSE_EXAMPLES)
-    .action((file: string | undefined, { force, refresh, ...options }: Options) => {
+    .action((file: string | undefined, { force, refresh, out, ...options }: Options) => {
       const flags = {
         replace: file !== undefined,
         force: force === true,
@@ -46,8 +52,11 @@ function addLicense(program: Command, choose: Choose): void {
         {
           command: 'deferred',
           name: 'license',
-          changesLicense: flags.replace,
-          run: async (context) => (await import('../maintenance/license.ts')).license(context, flags),
+          changesLicense: out === undefined && (flags.replace || flags.refresh),
+          run: async (context) =>
+            typeof out === 'string'
+              ? (await import('../maintenance/license-file.ts')).writeLicenseFile(context, out, flags.refresh)
+              : (await import('../maintenance/license.ts')).license(context, flags),
         },
         { ...options, license: file },
       );
@@ -94,8 +103,10 @@ function withMetadataFlags(command: Command): Command {
 const LICENSE_EXAMPLES = `
 Examples:
   hyper-install license                          # show the customer, tier and expiry date
+  hyper-install license --refresh                # fetch and save the renewal that the vendor has published
   hyper-install license renewed.jwt              # replace the license; needs no network
   hyper-install license renewed.jwt --refresh    # the same, after the vendor has changed its license key
+  hyper-install license old.jwt --refresh --out new.jwt    # fetch the renewal into a file
 `;
 
 const SELF_UPDATE_EXAMPLES = `

@@ -25,6 +25,7 @@ export async function bundle(context: Context, out: string | null, wanted: Wante
     await origin.selection.notes();
     const { releases } = origin.selection;
     await releases?.all();
+    await origin.catalog.successors.loadAll();
     const metadata = new Map(fetched);
     // Include the whole root chain, because an older installer starts from an older root.
     for (const [name, bytes] of origin.catalog.files()) {

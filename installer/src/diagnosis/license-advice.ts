@@ -38,3 +38,8 @@ export function downgradeAdvice(context: Context, license: License): string {
   const offline = context.settings.offline === null ? ' (with --offline BUNDLE if there is no network)' : '';
   return `To move to ${tierName(tier)} and remove the mechanisms that it lacks${offline}, run: ${command}`;
 }
+
+/** Says how to install the tier of a saved license in place of a lower one. */
+export function upgradeAdvice(context: Context, { tier }: License): string {
+  return `To install that tier, run: ${suggest(context, '--tier', tier)}`;
+}

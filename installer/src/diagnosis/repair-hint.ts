@@ -47,8 +47,8 @@ export function withRepairHint(context: Context, thrown: unknown, generation: nu
 function repairHint(context: Context, { code, details }: HyperSyncError, generation: number | null): string | null {
   const { settings, store } = context;
   if (NO_LICENSE.has(code)) {
-    // An error with a license state means that the license is intact, but is for another tier.
-    if ((details['state'] ?? 'none') !== 'none') return null;
+    // An error with a license state or a successor means that the license is intact, but is for another tier.
+    if ((details['state'] ?? 'none') !== 'none' || 'successor' in details) return null;
     const tier = installedTier(context);
     const isSavedOne =
       settings.license === null && tier !== null && tier !== FREE_TIER && (details['tier'] ?? tier) === tier;

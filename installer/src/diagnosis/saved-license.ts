@@ -6,6 +6,7 @@ import type { TrustedCatalog } from '@hypersync/trust';
 import { verifyGeneration } from '../commands/verify.ts';
 import type { Context } from '../context.ts';
 import { FREE_TIER } from '../installed.ts';
+import { describeWaiting, followSaved, judgeLicenses, readSignedFacts } from '../maintenance/renewal.ts';
 import { storedCatalog } from '../sources/revocations.ts';
 import { suggest } from '../suggest.ts';
 import { licenseFinding } from './expiry.ts';
@@ -33,7 +34,7 @@ export async function checkSavedLicense(
   try {
     const license = await readVerifiedLicense(context, catalog);
     const finding = tierCovers(parseTier(license.tier), tier)
-      ? licenseFinding(license, context.environment.clock.now())
+      ? ((await successorFinding(context, catalog)) ?? licenseFinding(license, context.environment.clock.now()))
       : await lowerTierFinding(context, license, tier);
     return { license, finding };
   } catch (thrown) {
@@ -63,6 +64,15 @@ async function readVerifiedLicense({ store }: Context, catalog: TrustedCatalog):
   const token = store.readLicense();
   if (token === null) throw new HyperSyncError(codes.notEntitled, `There is no saved license in ${store.root}.`);
   return verifyWithAdvice(token, parseLicenseKeys(catalog.licenseKeys, 'license-keys.json'));
+}
+
+/** Warns of a started successor that this host knows of and has not saved, and names the next step. */
+async function successorFinding(context: Context, catalog: TrustedCatalog): Promise<Finding | null> {
+  const known = await readSignedFacts(context, catalog);
+  const [saved, ...successors] = (await followSaved(context, known)) ?? [];
+  const waiting = saved && describeWaiting(context, saved.license, await judgeLicenses(context, successors, known));
+  // It is no failure, because the nodes run on and can start again.
+  return waiting ? { ...failure('license', waiting.problem), status: 'warn' } : null;
 }
 
 /** Reports an error as a failure. A denied read is only a warning, because the license is private to its owner. */

@@ -1,67 +1,76 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import {
-  decide,
-  graceEnd,
-  licenseDates,
-  licenseState,
-  parseLicenseKeys,
-  signedLicense,
-  type License,
-  type LicenseKeySet,
-} from '@hypersync/entitlement';
-import { parseTier, tierCovers, tierName, TIERS, type TierId } from '@hypersync/manifest';
+import { graceEnd, licenseDates, licenseState, type License, type LicenseKeySet } from '@hypersync/entitlement';
+import { parseTier, tierName } from '@hypersync/manifest';
 import { parseSecret, readSecretFile } from '@hypersync/registry-client';
-import { storedCatalog } from '../sources/revocations.ts';
 import { type Context } from '../context.ts';
-import { AFTER_TRIAL, describeMismatch, downgradeAdvice, verifyWithAdvice } from '../diagnosis/license-advice.ts';
+import { upgradeAdvice, verifyWithAdvice } from '../diagnosis/license-advice.ts';
 import { warnIfUnlicensed } from '../diagnosis/saved-license.ts';
-import { FREE_TIER, activeManifest, installedTier } from '../installed.ts';
-import { refuseStranding } from '../nodes/stranding.ts';
+import { FREE_TIER, activeManifest } from '../installed.ts';
 import type { Settings } from '../settings.ts';
-import { refuseOldLicense, saveLicense } from '../sources/used-licenses.ts';
-import { suggest } from '../suggest.ts';
-import { requireInstallation, withRefreshedCatalog } from './refresh.ts';
+import { describeReplacement, followLicense, type SuccessorSource } from '../sources/successors.ts';
+import { requireInstallation } from './refresh.ts';
+import {
+  adoptLicense,
+  describeWaiting,
+  fetchSuccessors,
+  followSaved,
+  judgeLicenses,
+  readSignedFacts,
+  savedTerms,
+  type SignedFacts,
+  type Waiting,
+} from './renewal.ts';
 
-/** What this host knows from the vendor's signed metadata. */
-interface SignedFacts {
-  readonly keys: LicenseKeySet;
-  readonly latestSignedTime: number;
-  readonly tier: TierId;
-}
+/** The flags of `hyper-install license`. */
+type LicenseFlags = Readonly<Record<'replace' | 'force' | 'refresh', boolean>>;
 
 /**
- * `hyper-install license`: shows the saved license, or replaces it with the one in the settings. Unless `refresh` is
- * set, it uses only the signed metadata on this host. It changes no generation.
+ * `hyper-install license`: shows the saved license, or replaces it with the one in the settings or with a successor.
+ * Unless `refresh` is set, it uses only the signed metadata on this host. It changes no generation.
  */
-export async function license(
-  context: Context,
-  { replace, force, refresh }: Readonly<Record<'replace' | 'force' | 'refresh', boolean>>,
-): Promise<number> {
-  const { settings, store } = context;
+export async function license(context: Context, flags: LicenseFlags): Promise<number> {
+  const { settings } = context;
   requireInstallation(context);
-  const token = replace && settings.license !== null ? await readToken(settings.license) : null;
-  if (refresh) await withRefreshedCatalog(context, async () => {});
-  if (token === null) return show(context, await readSignedFacts(context));
-  return store.write(
-    'license',
-    async (session) => {
-      const known = await readSignedFacts(context);
-      const renewed = await verifyNew(token, known.keys, { refresh, bundle: settings.offline });
-      const kept = store.readLicense();
-      const before = kept === null ? null : signedLicense(kept, known.keys);
-      refuseOldLicense(context, renewed, known.keys);
-      if (before !== null && !force) refuseOtherCustomer(renewed, before);
-      refuseUnusable(context, renewed, known);
-      const manifest = activeManifest(context);
-      const lock = session.state.generations.find(({ current }) => current)?.lock ?? null;
-      if (manifest !== null && lock !== null)
-        await refuseStranding(context, { manifest, mechanisms: Object.keys(lock.plugins), license: renewed });
-      if (kept !== token) await saveLicense(context, session, token, known.keys);
-      for (const message of replacementWarnings(context, renewed, before))
-        context.report.progress({ event: 'warning', message });
-      return print(context, known, renewed, kept !== token);
-    },
-    { waitMs: settings.waitMs },
+  const token = flags.replace && settings.license !== null ? await readToken(settings.license) : null;
+  if (flags.refresh) await fetchSuccessors(context, token);
+  return update(context, token, flags);
+}
+
+async function update(context: Context, token: string | null, flags: LicenseFlags): Promise<number> {
+  const { settings, store, report } = context;
+  const known = await readSignedFacts(context);
+  const [kept, before] = [store.readLicense(), savedTerms(context, known.keys)];
+  const given =
+    token === null
+      ? null
+      : { token, license: await verifyNew(token, known.keys, { ...flags, bundle: settings.offline }) };
+  const line = given === null ? await followSaved(context, known) : await followLicense(context, given, known, kept);
+  if (line === null) return show(context, known);
+  const [first, ...successors] = line;
+  const isGiven = first === given;
+  if (given !== null && !isGiven) {
+    const message = `${describeReplacement(given.license, first.license)} This host has already saved that one.`;
+    report.progress({ event: 'note', message });
+  }
+  if (isGiven && before !== null && !flags.force) refuseOtherCustomer(first.license, before);
+  const { usable, refused } = await judgeLicenses(context, isGiven ? line : successors, known);
+  if (isGiven && usable === null && refused !== null) throw refused.reason;
+  if (usable === null || !(isGiven || flags.refresh))
+    return show(context, known, describeWaiting(context, first.license, { usable, refused }));
+
+  const changed = usable.token !== kept;
+  if (changed && (await adoptLicense(context, usable.token, { replaces: before?.serial ?? null })) !== 'saved')
+    return update(context, token, flags);
+  if (usable.token !== first.token)
+    report.progress({ event: 'note', message: describeReplacement(first.license, usable.license) });
+  for (const message of [...usable.warnings, ...replacementWarnings(context, usable.license, before)])
+    report.progress({ event: 'warning', message });
+  return print(
+    context,
+    known,
+    usable.license,
+    changed,
+    describeWaiting(context, usable.license, { usable: null, refused }),
   );
 }
 
@@ -71,27 +80,14 @@ export async function readToken(given: NonNullable<Settings['license']>): Promis
   return secret.reveal().trim();
 }
 
-async function readSignedFacts(context: Context): Promise<SignedFacts> {
-  const { store } = context;
-  const catalog = await storedCatalog(context);
-  const tier = installedTier(context);
-  if (catalog === null || tier === null) {
-    const message = `${store.root} has no signed metadata that this installer can verify.`;
-    const hint = 'Add --refresh or --offline BUNDLE, or run hyper-install status to see what is damaged.';
-    throw new HyperSyncError(codes.malformedMetadata, message, { hint });
-  }
-  const keys = parseLicenseKeys(catalog.licenseKeys, 'license-keys.json');
-  return { keys, latestSignedTime: catalog.latestSignedTime, tier };
-}
-
-async function show(context: Context, known: SignedFacts): Promise<number> {
+async function show(context: Context, known: SignedFacts, waiting: Waiting | null = null): Promise<number> {
   const token = context.store.readLicense();
   if (token !== null) {
     const saved = await verifyWithAdvice(token, known.keys);
     await warnIfUnlicensed(context, known.tier);
-    return print(context, known, saved, false);
+    return print(context, known, saved, false, waiting);
   }
-  if (known.tier === FREE_TIER) return print(context, known, null, false);
+  if (known.tier === FREE_TIER) return print(context, known, null, false, null);
   throw new HyperSyncError(codes.notEntitled, `There is no saved license in ${context.store.root}.`);
 }
 
@@ -128,20 +124,6 @@ function refuseOtherCustomer(renewed: License, before: License): void {
   throw new HyperSyncError(codes.licenseOfOtherCustomer, message);
 }
 
-/** Refuses a license with which the installed tier could not be upgraded now. */
-function refuseUnusable(context: Context, renewed: License, { tier, latestSignedTime }: SignedFacts): void {
-  const licensed = parseTier(renewed.tier);
-  if (!tierCovers(licensed, tier)) {
-    const hint = downgradeAdvice(context, renewed);
-    throw new HyperSyncError(codes.notEntitled, describeMismatch(renewed, tier), { hint });
-  }
-  const now = context.environment.clock.now();
-  const decision = decide({ license: renewed, tier: licensed, action: 'upgrade', now, latestSignedTime, tiers: TIERS });
-  if (decision.code === null) return;
-  const isEndedTrial = renewed.trial === true && decision.state === 'expired';
-  throw new HyperSyncError(decision.code, decision.reason, isEndedTrial ? { hint: AFTER_TRIAL } : {});
-}
-
 function replacementWarnings(context: Context, renewed: License, before: License | null): readonly string[] {
   const found: string[] = [];
   if (before !== null && renewed.nodes > 0 && (before.nodes === 0 || renewed.nodes < before.nodes)) {
@@ -157,23 +139,38 @@ function replacementWarnings(context: Context, renewed: License, before: License
   return found;
 }
 
-function print(context: Context, known: SignedFacts, saved: License | null, changed: boolean): number {
-  const { environment, store, report } = context;
+function print(
+  context: Context,
+  known: SignedFacts,
+  saved: License | null,
+  changed: boolean,
+  waiting: Waiting | null,
+): number {
+  const { store, report } = context;
   const head = { schemaVersion: 1, kind: 'installed-license', root: store.root, changed } as const;
   if (saved === null) {
     report.result({ ...head, license: null }, `There is no saved license, and ${tierName(known.tier)} needs none.`);
     return 0;
   }
-  const now = environment.clock.now();
-  const { customer, serial, tier, nodes } = saved;
-  const dates = { expires: new Date(saved.expires).toISOString(), graceEnds: new Date(graceEnd(saved)).toISOString() };
-  const state = licenseState(saved, now, known.latestSignedTime);
-  const limit = nodes === 0 ? 'the node limit of the tier' : `a node limit of ${nodes}`;
-  const lines = [
-    `License ${serial} ${changed ? 'is saved. It covers' : 'covers'} ${tierName(parseTier(tier))}, with ${limit}.`,
-    licenseDates(saved, now),
-    ...(changed && tier !== known.tier ? [`To install that tier, run: ${suggest(context, '--tier', tier)}`] : []),
-  ];
-  report.result({ ...head, license: { customer, serial, tier, nodes, state, ...dates } }, lines.join('\n'));
+  const { facts, lines } = describeLicense(context, known, saved, changed ? 'is saved. It covers' : 'covers');
+  if (changed && saved.tier !== known.tier) lines.push(upgradeAdvice(context, saved));
+  if (waiting === null) report.result({ ...head, license: facts }, lines.join('\n'));
+  else {
+    const { serial, tier, nodes } = waiting.license;
+    const { message, hint } = waiting.problem;
+    const successor = { serial, tier, nodes, nextStep: hint };
+    report.result({ ...head, license: facts, successor }, [...lines, message, hint].join('\n'));
+  }
   return 0;
+}
+
+/** Gives the terms of a license, for JSON and as text. `verb` links the license to its tier in the first sentence. */
+export function describeLicense(context: Context, known: SuccessorSource, terms: License, verb: string) {
+  const now = context.environment.clock.now();
+  const { customer, serial, tier, nodes } = terms;
+  const dates = { expires: new Date(terms.expires).toISOString(), graceEnds: new Date(graceEnd(terms)).toISOString() };
+  const state = licenseState(terms, now, known.latestSignedTime);
+  const limit = nodes === 0 ? 'the node limit of the tier' : `a node limit of ${nodes}`;
+  const lines = [`License ${serial} ${verb} ${tierName(parseTier(tier))}, with ${limit}.`, licenseDates(terms, now)];
+  return { facts: { customer, serial, tier, nodes, state, ...dates }, lines };
 }

@@ -92,6 +92,12 @@ export async function checkNodes(context: Context, target: Target): Promise<Node
   return { refusal, warnings };
 }
 
+/** Checks that this host's nodes could start the active generation with another license. */
+export async function checkLicenseForNodes(context: Context, license: License): Promise<NodeCheck> {
+  const target = activeTarget(context, license, null);
+  return target === null ? { refusal: null, warnings: [] } : checkNodes(context, target);
+}
+
 /** Checks for nodes that the active runtime serves with, but that the target would first have to raise. */
 function checkDowntime(
   { environment: { locks = nodeLockFiles }, settings }: Context,

@@ -3,7 +3,6 @@ import { isInContainer } from '@hypersync/base/steps';
 import {
   decide,
   graceEnd,
-  parseLicenseKeys,
   type Decision,
   type License,
   type LicenseAction,
@@ -30,6 +29,14 @@ import { selectRelease, type Selection } from '../releases/select.ts';
 import { completeCommands } from '../suggest.ts';
 import { explainOutdatedBundle } from './outdated-bundle.ts';
 import { closeRegistries, openRegistries, registryFor, type Registries, type RegistryKind } from './registries.ts';
+import {
+  chooseLicense,
+  describeReplacement,
+  followLicense,
+  sourceOf,
+  type SessionLicense,
+  type SuccessorSource,
+} from './successors.ts';
 import { refuseOldLicense } from './used-licenses.ts';
 import { noteRefresh } from './revocations.ts';
 
@@ -43,8 +50,12 @@ export interface Session {
   readonly bundled: number | null;
   readonly license: License | null;
   readonly decision: Decision;
-  /** The license token in use, if any. */
+  /** The token of `license`. It is a successor of the given or saved one, if the vendor has replaced that. */
   readonly token: string | null;
+  /** Whether an installation saves the token, because it was given or is a successor. */
+  readonly savesToken: boolean;
+  /** Set if the license has been replaced by one for a lower tier. */
+  readonly replaced?: SessionLicense['replaced'];
   readonly licenseKeys: LicenseKeySet;
   readonly artifacts: Registry;
   /** Throws HS-1310 if the installation has used a newer license. Call it again after taking the installation lock. */
@@ -106,18 +117,26 @@ export async function openOrigin(
   }
 }
 
-/** After its grace period, a license covers only the releases that it could have installed before. */
+/** After its grace period or a downgrade, a license covers only the releases that it could have installed before. */
 async function refuseLaterRelease(
   context: Context,
-  { license, decision }: Session,
+  { license, decision, replaced }: Session,
   selection: Selection,
 ): Promise<void> {
-  if (license === null || decision.state !== 'expired') return;
+  if (license === null || (decision.state !== 'expired' && replaced === undefined)) return;
   const { manifest } = selection.manifest;
   const active = activeManifest(context);
   if (active?.tier === manifest.tier && active.release === manifest.release) return;
   const { issued } = (await selection.releases?.find(manifest.release)) ?? manifest;
-  if (Date.parse(issued) > graceEnd(license))
+  if (replaced !== undefined && Date.parse(issued) > replaced.at) {
+    const message = `${describeReplacement(license, replaced.by)} ${tierName(manifest.tier)} release ${manifest.release} came out after that.`;
+    const hint =
+      active === null
+        ? 'Pass --release NUMBER with the release that hypersync status shows on a member.'
+        : `To repair the installed release, add --release ${active.release}. ${downgradeAdvice(context, replaced.by)}`;
+    throw new HyperSyncError(codes.notEntitled, message, { hint, details: { successor: replaced.by.serial } });
+  }
+  if (decision.state === 'expired' && Date.parse(issued) > graceEnd(license))
     throw new HyperSyncError(
       codes.licenseExpired,
       `${decision.reason} Release ${manifest.release} came out after that.`,
@@ -126,8 +145,8 @@ async function refuseLaterRelease(
 
 /**
  * Connects to the registry and verifies, in order: that a license is present if required; the TUF metadata; and that
- * the license is authentic, is not superseded and covers the tier. On a host without an installation, a failure leaves
- * nothing on disk.
+ * the license is authentic and, after its successors have been followed, is not superseded and covers the tier. On a
+ * host without an installation, a failure leaves nothing on disk.
  */
 export async function openSession(
   context: Context,
@@ -138,7 +157,7 @@ export async function openSession(
   const { environment, settings, report } = context;
   const anchor = anchorOf(context);
   // The free tier needs no license. Do not send one, so that an expired license cannot block it.
-  const token = tier === FREE_TIER ? null : await readToken(context);
+  const token = tier === FREE_TIER ? null : ((await readToken(context))?.trim() ?? null);
   decideOrRefuse(context, { license: null, tier, action, now: 0, latestSignedTime: 0, hasToken: token !== null });
   const address = settings.registry ?? anchor.registry;
   // The address is printed and recorded below, so one that contains credentials must be refused first.
@@ -152,15 +171,18 @@ export async function openSession(
   const { registries, catalog } = await openCatalog(context, { anchor, address, tier, token, metadata, record });
   try {
     if (record === null) await noteRefresh(context, catalog);
-    const keys = parseLicenseKeys(catalog.licenseKeys, 'license-keys.json');
-    const license = token === null ? null : await verifyWithAdvice(token, keys);
+    const source = sourceOf(catalog);
+    const { keys } = source;
+    const used = token === null ? null : await useLicense(context, token, source, { tier, action });
+    const license = used?.held.license ?? null;
     const checkLicense = (): void => {
       if (license !== null) refuseOldLicense(context, license, keys);
     };
     checkLicense();
     const { latestSignedTime } = catalog;
     const now = environment.clock.now();
-    const decision = decideOrRefuse(context, { license, tier, action, now, latestSignedTime, hasToken: false });
+    const question = { license: used?.deciding ?? null, tier, action, now, latestSignedTime, hasToken: false };
+    const decision = decideOrRefuse(context, question);
     checkInterrupted(context);
     return {
       registry: registries.open.address,
@@ -169,7 +191,9 @@ export async function openSession(
       bundled: registries.bundled ?? null,
       license,
       decision,
-      token,
+      token: used?.held.token ?? null,
+      savesToken: used !== null && (settings.license !== null || used.held.token !== token),
+      replaced: used?.replaced,
       artifacts: registries.entitled,
       refuseOldLicense: checkLicense,
       licenseKeys: keys,
@@ -181,6 +205,22 @@ export async function openSession(
     checkInterrupted(context);
     throw explainOutdatedBundle(thrown, settings.offline, tier);
   }
+}
+
+/** Verifies a token, follows its successors, and chooses the license of the session. */
+async function useLicense(
+  context: Context,
+  token: string,
+  source: SuccessorSource,
+  { tier, action }: { readonly tier: TierId; readonly action: LicenseAction },
+): Promise<SessionLicense> {
+  const first = { token, license: await verifyWithAdvice(token, source.keys) };
+  const line = await followLicense(context, first, source, context.store.readLicense());
+  const used = await chooseLicense(context, line, tier, action);
+  const { license } = line.at(-1) ?? first;
+  if (license !== first.license)
+    context.report.progress({ event: 'note', message: describeReplacement(first.license, license) });
+  return used;
 }
 
 /**

@@ -1,7 +1,21 @@
-/** @file What an updater does between upgrades: it fetches recalls, and corrects units that a crash has left behind. */
+/**
+ * @file What an updater does between upgrades: it fetches recalls, adopts a renewed license, and corrects units that a
+ * crash has left behind.
+ */
 import { errorFrom } from '@hypersync/base';
+import type { HeldLicense } from '@hypersync/entitlement';
 import type { Context } from '../context.ts';
-import { withRefreshedCatalog } from '../maintenance/refresh.ts';
+import {
+  adoptLicense,
+  describeWaiting,
+  fetchSuccessors,
+  followSaved,
+  judgeLicenses,
+  readSignedFacts,
+} from '../maintenance/renewal.ts';
+import { hasConsentFile } from '../reports/consent-file.ts';
+import { watchCommand } from '../reports/watch.ts';
+import { describeReplacement } from '../sources/successors.ts';
 import { upgradingUpdater } from './journal.ts';
 import { ensureUnits, lackingUnits } from './units.ts';
 
@@ -62,12 +76,15 @@ class Chore {
 export class Upkeep {
   readonly #chores: readonly Chore[];
   #pauses = 0;
+  #pending: Pending | null = null;
+  readonly #context: Context;
 
   /**
-   * @param recallIntervalMs Zero turns the fetching of recalls off.
+   * @param recallIntervalMs Zero turns the fetching of recalls and renewals off.
    * @param now Returns monotonic time, in ms.
    */
   constructor(context: Context, recallIntervalMs: number, now: () => number) {
+    this.#context = context;
     const warning = (what: string) => (problem: string) =>
       context.report.progress({
         event: 'warning',
@@ -80,12 +97,18 @@ export class Upkeep {
       now,
     });
     const recalls = new Chore({
-      run: (signal) => fetchRecalls(context, signal),
+      run: (signal) => this.#refresh(signal),
       intervalMs: recallIntervalMs,
       warn: warning('fetch recalls'),
       now,
     });
     this.#chores = recallIntervalMs === 0 ? [units] : [units, recalls];
+  }
+
+  /** The token of the saved license's started successor, if the installed tier or a node cannot run with it. */
+  get pendingSuccessor(): string | null {
+    const pending = this.#pending;
+    return pending !== null && pending.saved === this.#context.store.readLicense() ? pending.token : null;
   }
 
   /** Whether `pausedFor` is running something. */
@@ -115,6 +138,54 @@ export class Upkeep {
   async stop(): Promise<void> {
     await Promise.all(this.#chores.map((chore) => chore.stop()));
   }
+
+  /** Stores the vendor's newest metadata, where running nodes look for recalls, and adopts the license's successor. */
+  async #refresh(signal: AbortSignal): Promise<void> {
+    const context = this.#context;
+    const interrupted = AbortSignal.any([signal, AbortSignal.timeout(REFRESH_TIMEOUT_MS)]);
+    const environment = { ...context.environment, interrupted };
+    const quiet = { ...context, environment, report: { ...context.report, progress: () => {} } };
+    try {
+      await fetchSuccessors(quiet);
+    } finally {
+      // A successor that was fetched ahead of time starts even if the source is out of reach by then.
+      if (!signal.aborted) await this.#adoptSuccessor();
+    }
+  }
+
+  async #adoptSuccessor(): Promise<void> {
+    const context = this.#context;
+    if (context.store.readLicense() === null || upgradingUpdater(context) !== null) return;
+    const known = await readSignedFacts(context);
+    const line = await followSaved(context, known);
+    if (line === null) {
+      this.#pending = null;
+      return;
+    }
+    const [saved, ...successors] = line;
+    const { usable, refused } = await judgeLicenses(context, successors, known);
+    if (usable !== null) await adopt(context, saved, usable);
+    const kept = usable ?? saved;
+    const before = this.#pending;
+    this.#pending = refused && { saved: kept.token, token: refused.token };
+    const problem = describeWaiting(context, kept.license, { usable: null, refused })?.problem;
+    if (problem !== undefined && refused?.token !== before?.token)
+      context.report.progress({ event: 'warning', message: `${problem.message} ${problem.hint}` });
+  }
+}
+
+/** A successor that was not adopted, and the token that was saved then. */
+interface Pending {
+  readonly saved: string;
+  readonly token: string;
+}
+
+async function adopt(context: Context, saved: HeldLicense, { token, license }: HeldLicense): Promise<void> {
+  // The vendor learns which license a host runs from the report, if the operator has opted in.
+  const finishWatch = hasConsentFile(context) ? watchCommand(context, false) : null;
+  if ((await adoptLicense(context, token, { replaces: saved.license.serial })) !== 'saved') return;
+  context.report.progress({ event: 'note', message: `${describeReplacement(saved.license, license)} It is saved.` });
+  await finishWatch?.(null, null);
 }
 
 async function correctUnits(context: Context): Promise<void> {
@@ -122,12 +193,4 @@ async function correctUnits(context: Context): Promise<void> {
   if (upgradingUpdater(context) !== null || lackingUnits(context) === null) return;
   // A command installs the units when it ends. Queueing behind it would take the lock from the operator's next one.
   if (!context.store.isLocked()) await ensureUnits(context);
-}
-
-/** Stores the vendor's newest metadata in the installation, where running nodes look for recalls. */
-async function fetchRecalls(context: Context, signal: AbortSignal): Promise<void> {
-  const interrupted = AbortSignal.any([signal, AbortSignal.timeout(REFRESH_TIMEOUT_MS)]);
-  const environment = { ...context.environment, interrupted };
-  const report = { ...context.report, progress: () => {} };
-  await withRefreshedCatalog({ ...context, environment, report }, async () => {});
 }

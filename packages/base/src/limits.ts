@@ -7,6 +7,8 @@ export const LIMITS = {
   manifestDepth: 32,
   licenseBytes: 8 * KIB,
   licenseLedgerBytes: 64 * MIB,
+  /** The licenses that a host or a registry follows from one that they have replaced. */
+  licenseSuccessors: 1024,
   /** An exported proof of misbehavior. */
   convictionFileBytes: 32 * MIB,
   policyBytes: 256 * KIB,

@@ -4,7 +4,9 @@ import {
   indexesIn,
   INSTALL_SCRIPT_TARGET,
   listReleases,
+  listSuccessorFiles,
   parseInstallScript,
+  successorIndexIn,
   type ReleaseFile,
 } from '@hypersync/manifest';
 import {
@@ -87,11 +89,12 @@ export async function prune(store: ObjectStore, options: { keep: number; dryRun:
   return { schemaVersion: 1, kind: 'tree-prune', tree: store.location, dryRun, files, ...counts, ...staying };
 }
 
-/** Lists the digests of the indexes that a snapshot lists, and of the files of all their releases, retired ones too. */
+/** Lists the digests of a snapshot's successors and release indexes, and of the files of all releases, retired too. */
 async function releaseDigests(snapshot: Uint8Array, read: (path: string) => Promise<Uint8Array>): Promise<string[]> {
-  const files: ReleaseFile[] = [];
+  const readFile = ({ path }: ReleaseFile): Promise<Uint8Array> => read(`tuf/${path}`);
+  const files = [...(await listSuccessorFiles(successorIndexIn(snapshot), readFile))];
   for (const [tier, sha512] of indexesIn(snapshot)) {
-    const { lists, releases } = await listReleases(tier, sha512, ({ path }) => read(`tuf/${path}`));
+    const { lists, releases } = await listReleases(tier, sha512, readFile);
     files.push(...lists, ...releases.flatMap((release) => filesOfRelease(tier, release)));
   }
   return files.map(({ sha512 }) => sha512);

@@ -1,6 +1,6 @@
 /** @file Reads the release indexes of a tree, and the files that they list. */
 import { codes, HyperSyncError, LIMITS, sha512Hex } from '@hypersync/base';
-import { indexesIn, type ReleaseFile, type TierId } from '@hypersync/manifest';
+import { indexesIn, listSuccessorFiles, successorIndexIn, type ReleaseFile, type TierId } from '@hypersync/manifest';
 import { readFileOf } from './tree-files.ts';
 import type { Tree } from './tree.ts';
 
@@ -8,6 +8,12 @@ import type { Tree } from './tree.ts';
 export function indexesOf({ roles }: Tree): ReadonlyMap<TierId, string> {
   const snapshot = roles.find(({ role }) => role === 'snapshot');
   return snapshot === undefined ? new Map() : indexesIn(snapshot.bytes);
+}
+
+/** Lists the index and the shards of the successors of licenses. */
+export function successorFilesOf(tree: Tree): Promise<readonly ReleaseFile[]> {
+  const snapshot = tree.roles.find(({ role }) => role === 'snapshot');
+  return listSuccessorFiles(snapshot && successorIndexIn(snapshot.bytes), (file) => readReleaseFile(tree, file));
 }
 
 /** Reads a file of a release, and throws if it is missing or does not have the signed digest. */

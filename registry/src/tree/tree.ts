@@ -22,6 +22,7 @@ import {
   type TierId,
   type VersionAccess,
 } from '@hypersync/manifest';
+import type { TrustedCatalog } from '@hypersync/trust';
 import { join } from 'node:path';
 import { readInstallScript } from './install-script.ts';
 import { readSignedRoles, type SignedRole } from './signed-roles.ts';
@@ -53,6 +54,7 @@ export interface Tree {
   readonly bundles: ReadonlyMap<string, Uint8Array>;
   readonly npmKeys: Uint8Array | null;
   readonly licenseKeys: LicenseKeySet;
+  readonly successors: TrustedCatalog['successors'];
   readonly revocations: RevocationList;
   /** The latest signed time in the metadata, in ms since the Unix epoch. */
   readonly latestSignedTime: number;
@@ -102,6 +104,7 @@ async function readChecked(directory: string, clock: Clock | null): Promise<Tree
     bundles: await readBundles(directory, packages, signed.revocations),
     npmKeys: await readFileOf(directory, 'keys/npm-keys.json', LIMITS.policyBytes),
     licenseKeys: parseLicenseKeys(signed.licenseKeys, 'license-keys.json'),
+    successors: signed.successors,
     revocations: signed.revocations,
     latestSignedTime: signed.latestSignedTime,
     rootVersion: signed.rootVersion,

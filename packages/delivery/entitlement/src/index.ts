@@ -22,3 +22,12 @@ export {
   type LicenseAction,
   type LicenseState,
 } from './decide.ts';
+export { labelOfEntry, sealSuccessor, successorLabel } from './sealed-successor.ts';
+export {
+  openSuccessors,
+  replacedAt,
+  startedSuccessors,
+  type HeldLicense,
+  type Successor,
+  type SuccessorLookup,
+} from './follow-successors.ts';

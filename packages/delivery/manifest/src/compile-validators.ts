@@ -23,6 +23,8 @@ const INSTALLATION = new Set([
   'revocations',
   'signed-evidence',
   'signer-policy',
+  'successor-index',
+  'successor-shard',
   'tier-manifest',
 ]);
 /** The schema of the node configuration file. */

@@ -7,6 +7,7 @@ import type { RevocationList } from './revocations.ts';
 import type { SignerPolicy } from './signer-policy.ts';
 import type { MechanismFacts, ResourceProfile, TierManifest } from './tier-manifest.ts';
 import type { ReleaseIndex, ReleasePage } from './releases/release-index.ts';
+import type { SuccessorIndex, SuccessorShard } from './successor-files.ts';
 import type { TierId } from './tier.ts';
 
 interface Head<K extends string> {
@@ -25,6 +26,8 @@ interface LicenseKeys extends Head<'license-keys'> {
 export interface InstallationDocuments {
   readonly 'release-index': ReleaseIndex;
   readonly 'release-page': ReleasePage;
+  readonly 'successor-index': SuccessorIndex;
+  readonly 'successor-shard': SuccessorShard;
   readonly 'tier-manifest': TierManifest;
   readonly 'evidence-policy': EvidencePolicy;
   readonly 'signed-evidence': SignedEvidence;

@@ -135,6 +135,17 @@ export {
   type ReleaseFile,
 } from './releases/release-files.ts';
 export {
+  listSuccessorFiles,
+  parseSuccessorIndex,
+  parseSuccessorShard,
+  shardOf,
+  successorFileName,
+  successorIndexIn,
+  successorPath,
+  SUCCESSORS_FIELD,
+  type SuccessorIndex,
+} from './successor-files.ts';
+export {
   downloadPath,
   INSTALL_SCRIPT_TARGET,
   MAX_INSTALL_SCRIPT_BYTES,

@@ -6,6 +6,7 @@ import {
   filesOfRelease,
   releaseLinesOfRole,
   listReleases,
+  listSuccessorFiles,
   parseTierManifest,
   tierCovers,
   tierName,
@@ -33,7 +34,7 @@ import {
 import { readBounded } from './durable-files.ts';
 import { fileBase, packagePath } from './tree/npm-metadata.ts';
 import { namesIn } from './tree/tree-transaction.ts';
-import { indexDigestsIn, readHeads, type TufHeads } from './tree/tuf-author.ts';
+import { indexDigestsIn, readHeads, successorDigestIn, type TufHeads } from './tree/tuf-author.ts';
 import type { Workspace } from './workspace.ts';
 
 /** A standard npm registry to mirror a release to. */
@@ -110,7 +111,7 @@ function mirroredTiers(highest: TierId | undefined): readonly TierId[] {
   return highest === undefined ? TIERS : tiersCoveredBy(highest);
 }
 
-/** Returns the versions that a mirror gets, and the files of the releases that it carries. */
+/** Returns the versions that a mirror gets, the files of the releases that it carries, and the successors. */
 export async function mirroredContent(
   workspace: Workspace,
   state: CatalogState,
@@ -124,6 +125,7 @@ export async function mirroredContent(
     files.set(`tuf/${withShortDigest(path)}`, bytes);
     return bytes;
   };
+  for (const file of await listSuccessorFiles(successorDigestIn(snapshot)?.sha512, carry)) await carry(file);
   const released = new Set<string>();
   const addPackagesOf = (manifest: Uint8Array, path: string): void => {
     const { runtime, plugins } = parseTierManifest(manifest, path);

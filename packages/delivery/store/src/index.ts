@@ -23,5 +23,5 @@ export type { Uninstalled } from './uninstall.ts';
 export { followNewestCatalog, keepRefresh, newestCatalog } from './newest-catalog.ts';
 export { readError, writeError } from './disk-error.ts';
 export { makeFolders } from './folders.ts';
-export { fileMetadataStore, replaceFiles, type FileMetadataStore } from './metadata-files.ts';
+export { fileMetadataStore, hasContent, replaceFiles, type FileMetadataStore } from './metadata-files.ts';
 export { isSafePath } from './tree.ts';

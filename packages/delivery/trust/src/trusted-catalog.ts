@@ -25,6 +25,7 @@ import {
   type VerifiedTierManifest,
 } from './tiers/tier-manifest.ts';
 import { releaseLinesIn, loadReleases, type TierReleases } from './tiers/tier-releases.ts';
+import { sealedSuccessors, type SealedSuccessors } from './successors.ts';
 import { withTrustError } from './trust-error.ts';
 import { replayRoots, rootsBefore } from './root-chain.ts';
 import { storedFetcher, remoteFetcher } from './metadata-fetcher.ts';
@@ -68,6 +69,8 @@ export interface TrustedCatalog {
    * neither stored nor part of `files()`.
    */
   target?(name: string, maxBytes: number): Promise<Uint8Array | null>;
+  /** The sealed successors of replaced licenses. */
+  readonly successors: SealedSuccessors;
   /**
    * Returns all metadata and target files loaded so far, by local name. A generation stores them for later
    * verification.
@@ -203,6 +206,7 @@ async function catalogOf(deps: CatalogDeps): Promise<TrustedCatalog> {
     additionalRules: (tier, options) => deps.additionalRules(top, tier, options?.weaker ?? 'refuse'),
     target: async (name, maxBytes) =>
       top.has(name) ? loadTarget(targets, name, name, maxBytes, { ...fetcher, keep: async () => {} }, new Map()) : null,
+    successors: sealedSuccessors(state, fetcher),
     files: () => new Map(files),
     expiries: () => expiriesOf(deps),
   };

@@ -9,6 +9,8 @@ export declare const INSTALLATION_VALIDATORS: Readonly<
     | 'revocations'
     | 'signed-evidence'
     | 'signer-policy'
+    | 'successor-index'
+    | 'successor-shard'
     | 'tier-manifest',
     ValidateFunction
   >

@@ -2,6 +2,7 @@ import { canonicalJson, type JsonValue } from '@hypersync/base';
 import { keyListDigest } from '../keyring.ts';
 import { signMetadata, type ReleaseRequest } from '../publication/release.ts';
 import { readListed } from '../releases/draft.ts';
+import { availableSuccessors } from '../successors/successor-files.ts';
 import { STATE_PATH, stateBytes, type CatalogState } from '../tree/catalog-state.ts';
 import { npmMetadataFiles, packagePath } from '../tree/npm-metadata.ts';
 import type { TreeFile } from '../tree/tree-transaction.ts';
@@ -13,7 +14,8 @@ import type { TreeFile } from '../tree/tree-transaction.ts';
 export async function deriveFiles(request: Omit<ReleaseRequest, 'isMetadataRenewal'>): Promise<readonly TreeFile[]> {
   const { workspace, keyring, artifacts } = request;
   const state = { ...request.state, keys: keyListDigest(keyring.records) };
-  const metadata = await signMetadata({ ...request, state, isMetadataRenewal: false });
+  const successors = await availableSuccessors(request);
+  const metadata = await signMetadata({ ...request, state, successors, isMetadataRenewal: false });
   const source = { tree: workspace.paths.tree, artifacts };
   const npmFiles = npmMetadataFiles(state, workspace, keyring.records, ({ entry }) =>
     readListed(source, packagePath(entry.name, entry.version, 'tgz'), entry.tarball.sha512),

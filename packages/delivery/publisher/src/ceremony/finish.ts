@@ -38,7 +38,7 @@ export async function finishCeremony(
     const state =
       stateFile === undefined ? (pending.baseState ?? before) : (JSON.parse(fromUtf8(stateFile.bytes)) as CatalogState);
     const current = isOnlyRenewed(workspace, pending)
-      ? { state, files: await rebase(files, { ...context, keyring }) }
+      ? { state, files: await rebase(files, { ...context, workspace, state, keyring }) }
       : await mergeChange(workspace, { ceremony, base: pending.baseState, state, keyring, files }, context);
     const change = { state: current.state, artifacts: [], signed: current.files };
     return keyListDigest(pending.keys) === keyListDigest(context.keyring.records) ? change : { ...change, keyring };

@@ -6,7 +6,7 @@ import type { ChangeContext } from '../publication/change-catalog.ts';
 import type { Signer } from '../signer.ts';
 import type { CatalogState } from '../tree/catalog-state.ts';
 import type { TreeFile } from '../tree/tree-transaction.ts';
-import { metaOf, snapshotDocument, indexDigestsIn, type TufHeads } from '../tree/tuf-author.ts';
+import { metaOf, snapshotDocument, indexDigestsIn, successorDigestIn, type TufHeads } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
 import type { Ceremony } from './ceremony-file.ts';
 import { isOfflineRole } from './deferral.ts';
@@ -27,8 +27,8 @@ export interface SignedChange {
   readonly files: readonly TreeFile[];
 }
 
-/** The prepared files that do not depend on the channels: packages, manifests, notes and top-level targets. */
-const CONTENT = /^(packages\/.+\/-\/|tuf\/targets\/(?!.*\.releases(-\d+)?\.json$))/;
+/** The prepared files that depend on neither channels nor licenses: packages, manifests, notes and targets. */
+const CONTENT = /^(packages\/.+\/-\/|tuf\/targets\/(?!.*\.(releases(-\d+)?|successors(-[a-p]{2})?)\.json$))/;
 
 /**
  * Merges a ceremony's state into the current one, and signs the online roles for the result.
@@ -76,7 +76,8 @@ function withSignedTargets({ heads, now }: ChangeContext, { proposed }: Ceremony
   if (proposed.targets === undefined || file === undefined || snapshot === null) return heads;
   const targets = proposed.targets.signed;
   const meta = { ...snapshot.meta, 'targets.json': metaOf(targets.version, file.bytes) };
-  return { ...heads, targets, snapshot: snapshotDocument(snapshot.version, meta, now, indexDigestsIn(snapshot)) };
+  const listed = [indexDigestsIn(snapshot), successorDigestIn(snapshot)] as const;
+  return { ...heads, targets, snapshot: snapshotDocument(snapshot.version, meta, now, ...listed) };
 }
 
 /**

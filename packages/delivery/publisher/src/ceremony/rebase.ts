@@ -3,23 +3,18 @@ import { fromUtf8 } from '@hypersync/base';
 import { Metadata, MetadataKind } from '@tufjs/models';
 import type { Keyring } from '../keyring.ts';
 import type { Signer } from '../signer.ts';
+import { availableSuccessors, type SuccessorRequest } from '../successors/successor-files.ts';
 import type { TreeFile } from '../tree/tree-transaction.ts';
 import {
+  indexDigestsIn,
   metaOf,
   signDocument,
   snapshotDocument,
   targetsDocument,
   timestampDocument,
   tufKey,
-  type TufHeads,
 } from '../tree/tuf-author.ts';
 import { roleOf } from './pending-change.ts';
-
-interface Target {
-  readonly heads: TufHeads;
-  readonly keyring: Keyring;
-  readonly now: number;
-}
 
 type Json = Parameters<typeof Metadata.fromJSON>[1];
 
@@ -28,10 +23,13 @@ const versionOf = (file: TreeFile): number => (parse(file)['signed'] as { versio
 
 /**
  * Signs the prepared tier roles, snapshot and timestamp again, with fresh expiry dates and with versions above the
- * tree's. The snapshot lists the tree's current version of every role that was not prepared. Other files are kept.
+ * tree's. The snapshot lists the tree's current version of every role that was not prepared, and the successors of
+ * the licenses that have been replaced meanwhile. Other files are kept.
  */
-export async function rebase(prepared: readonly TreeFile[], { heads, keyring, now }: Target): Promise<TreeFile[]> {
-  const files: TreeFile[] = [];
+export async function rebase(prepared: readonly TreeFile[], request: SuccessorRequest): Promise<TreeFile[]> {
+  const { heads, keyring, now } = request;
+  const successors = await availableSuccessors(request);
+  const files = successors.files.filter(({ path }) => !prepared.some((file) => file.path === path));
   const meta = { ...heads.snapshot?.meta };
   let snapshotMeta = heads.timestamp?.snapshotMeta;
   for (const file of prepared) {
@@ -49,9 +47,8 @@ export async function rebase(prepared: readonly TreeFile[], { heads, keyring, no
       files.push({ path: `tuf/metadata/${version}.${role}.json`, bytes });
     } else if (role === 'snapshot') {
       const version = after(heads.snapshot);
-      const document = snapshotDocument(version, meta, now);
-      const { unrecognizedFields } = Metadata.fromJSON(MetadataKind.Snapshot, parse(file)).signed;
-      Object.assign(document.unrecognizedFields, unrecognizedFields);
+      const indexes = indexDigestsIn(Metadata.fromJSON(MetadataKind.Snapshot, parse(file)).signed);
+      const document = snapshotDocument(version, meta, now, indexes, successors.digest);
       const bytes = await signDocument(document, signersOf(file, keyring));
       snapshotMeta = metaOf(version, bytes);
       files.push({ path: `tuf/metadata/${version}.snapshot.json`, bytes });

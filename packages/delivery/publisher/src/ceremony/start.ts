@@ -79,7 +79,7 @@ function bundleCeremonyFor(files: readonly TreeFile[]): CeremonyFile {
   const [targets = ''] = texts(/^tuf\/metadata\/\d+\.targets\.json$/);
   const [permit = ''] = texts(/^tuf\/offline-permit\.json$/);
   const roots = texts(/^tuf\/metadata\/\d+\.root\.json$/);
-  const contents = texts(/^tuf\/(targets\/|metadata\/(timestamp|\d+\.snapshot)\.json$)/);
+  const contents = texts(/^tuf\/(targets\/(?!successors)|metadata\/(timestamp|\d+\.snapshot)\.json$)/);
   return {
     schemaVersion: 1,
     kind: 'ceremony-file',

@@ -8,7 +8,7 @@ import type { Keyring } from '../keyring.ts';
 import type { Signer } from '../signer.ts';
 import type { Workspace } from '../workspace.ts';
 import { showLicense, type IssuedLicense } from './list.ts';
-import { readToken, tokenDigest } from './records.ts';
+import { readToken, tokenDigest, type LicenseRecord } from './records.ts';
 
 /** Signs license terms, and returns the token. */
 export function signToken(terms: LicenseTerms, signer: Signer): Promise<string> {
@@ -29,7 +29,7 @@ export function licenseToken(workspace: Workspace, serial: string): string {
  * deterministic.
  * @throws HS-1753 if it does not, which means that the record was altered.
  */
-export async function recoverToken(workspace: Workspace, keyring: Keyring, license: IssuedLicense): Promise<string> {
+export async function recoverToken(workspace: Workspace, keyring: Keyring, license: LicenseRecord): Promise<string> {
   const { terms, key, digest } = license;
   const stored = readToken(workspace, terms.serial);
   if (stored !== null) return stored;

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { bytesEqual, codes, HyperSyncError, isHyperSyncError, LIMITS, sha512Hex } from '@hypersync/base';
 import { pathExists } from '@hypersync/base/platform';
 import { loadCatalog, RELEASE_PATHS, TIERS, type Catalog } from '@hypersync/manifest';
@@ -26,6 +27,7 @@ import type { PublicationPlan } from './publication-plan.ts';
 import { isRenewed, signMetadata } from './release.ts';
 import { verifyAsClient } from './self-check.ts';
 import type { Signer } from '../signer.ts';
+import { availableSuccessors, type SuccessorFiles } from '../successors/successor-files.ts';
 import { lockTree } from '../tree/tree-lock.ts';
 import { commitFiles, isInterrupted, recoverTree, type TreeFile } from '../tree/tree-transaction.ts';
 import { listedManifests, readHeads, rootDocument, signDocument, type TufHeads } from '../tree/tuf-author.ts';
@@ -49,6 +51,8 @@ export interface CatalogChange {
   readonly keyring?: Keyring;
   /** See `ReleaseRequest.isMetadataRenewal`. */
   readonly isMetadataRenewal?: boolean;
+  /** The successors of licenses, if the change has derived them itself. */
+  readonly successors?: SuccessorFiles;
   /** Marks a change that cannot invalidate the additional bundles of earlier versions, unless their policy changes. */
   readonly isRoutine?: boolean;
   /** Leaves the evidence policy and the additional bundles alone, so that no offline key or service is needed. */
@@ -196,10 +200,11 @@ async function bucketOf(workspace: Workspace, { onStep }: ChangeOptions): Promis
 async function writeChange(
   workspace: Workspace,
   wanted: CatalogChange,
-  { heads, keyring, now }: ChangeContext,
+  context: ChangeContext,
   { bucket, ...options }: ChangeOptions & { readonly bucket: Bucket | null },
 ): Promise<number> {
   const { tree } = workspace.paths;
+  const { heads, keyring, now } = context;
   const ring = wanted.keyring ?? keyring;
   const resign = wanted.resign ?? new Map<KeyRole, readonly Signer[]>();
   const state = { ...wanted.state, keys: keyListDigest(ring.records) };
@@ -213,6 +218,7 @@ async function writeChange(
     now,
     resign,
     isMetadataRenewal,
+    successors: await successorsAfter(workspace, wanted, context),
   };
   const { rootVersion } = wanted;
   const last = rootVersion === undefined ? [] : [await signedRoot(rootVersion, ring, resign.get('root') ?? [], now)];
@@ -241,6 +247,22 @@ async function writeChange(
       detail: 'keys/ has changed, and Git ignores it; save it to your secrets',
     });
   return files.length;
+}
+
+/**
+ * Derives the successors of licenses again if a change can affect them, and with each metadata renewal, which thereby
+ * makes up for a failed publication and drops old entries. Other changes do not read the license ledger.
+ */
+async function successorsAfter(
+  workspace: Workspace,
+  { successors, signed, state, keyring, isMetadataRenewal }: CatalogChange,
+  context: ChangeContext,
+): Promise<SuccessorFiles | undefined> {
+  if (successors !== undefined || signed !== undefined) return successors;
+  const revokes = !isDeepStrictEqual(state.revokedSerials, context.draft.state.revokedSerials);
+  const isAffected = revokes || keyring !== undefined || isMetadataRenewal === true || context.heads.snapshot === null;
+  if (!isAffected) return undefined;
+  return availableSuccessors({ ...context, workspace, state, keyring: keyring ?? context.keyring });
 }
 
 /** Adds a new root version to the change if the current root is due for renewal. */

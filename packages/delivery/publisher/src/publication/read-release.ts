@@ -72,6 +72,7 @@ export async function readRelease(
     const manifest = await wantedManifest(catalog, tier, wanted);
     const additional = await catalog.additionalRules?.(tier);
     const artifacts = readArtifacts(workspace, catalog, manifest, additional);
+    await catalog.successors.loadAll();
     const metadata = new Map(fetched);
     const releases = await catalog.releases?.(tier);
     const steps = releases == null ? [] : await fetchEarlierReleases(releases, manifest.manifest.release);

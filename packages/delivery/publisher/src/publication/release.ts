@@ -36,6 +36,7 @@ import {
   needsRenewal,
   signDocument,
   snapshotDocument,
+  successorDigestIn,
   targetsDocument,
   timestampDocument,
   type IndexDigests,
@@ -60,6 +61,8 @@ export interface ReleaseRequest {
   readonly resign: ReadonlyMap<KeyRole, readonly Signer[]>;
   /** If true, only renews expiry dates. Published content is kept even if the catalog or this program has changed. */
   readonly isMetadataRenewal: boolean;
+  /** The successors of licenses. By default, the published ones stay. */
+  readonly successors?: { readonly digest: FileDigest | undefined; readonly files: readonly TreeFile[] } | undefined;
 }
 
 /**
@@ -71,7 +74,7 @@ export async function signMetadata(request: ReleaseRequest): Promise<readonly Tr
   const { workspace, heads, state, artifacts, isMetadataRenewal } = request;
   const manifests = (isMetadataRenewal ? null : stableRelease(state))?.manifests ?? listedManifests(heads);
   const tiers = tiersOf({ manifests });
-  const files: TreeFile[] = [];
+  const files: TreeFile[] = [...(request.successors?.files ?? [])];
   const meta: Record<string, MetaFile> = { ...heads.snapshot?.meta };
   for (const tier of tiers) {
     const bytes = manifestBytes({ tree: workspace.paths.tree, artifacts }, tier, manifests[tier]?.sha512 ?? '');
@@ -181,10 +184,12 @@ async function addOnline(
   const oldSnapshot = heads.snapshot;
   let snapshotMeta = heads.timestamp?.snapshotMeta;
   const renewSnapshot = oldSnapshot === null || needsRenewal(oldSnapshot, 'snapshot', now) || resign.has('snapshot');
-  if (files.length > 0 || renewSnapshot) {
+  const published = successorDigestIn(oldSnapshot);
+  const successors = request.successors === undefined ? published : request.successors.digest;
+  if (files.length > 0 || renewSnapshot || successors?.sha512 !== published?.sha512) {
     const version = (oldSnapshot?.version ?? 0) + 1;
     const signers = [...keyring.signersOf('snapshot'), ...(resign.get('snapshot') ?? [])];
-    const bytes = await signDocument(snapshotDocument(version, meta, now, indexes), signers);
+    const bytes = await signDocument(snapshotDocument(version, meta, now, indexes, successors), signers);
     files.push({ path: `tuf/metadata/${version}.snapshot.json`, bytes });
     snapshotMeta = metaOf(version, bytes);
   }

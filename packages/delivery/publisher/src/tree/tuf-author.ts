@@ -10,7 +10,7 @@ import {
   toHex,
   toUtf8,
 } from '@hypersync/base';
-import type { FileDigest, TierId } from '@hypersync/manifest';
+import { SUCCESSORS_FIELD, type FileDigest, type TierId } from '@hypersync/manifest';
 import {
   Key,
   MetaFile,
@@ -163,21 +163,33 @@ export function targetsDocument(
 /** The digest of each tier's release index. */
 export type IndexDigests = Readonly<Partial<Record<TierId, FileDigest>>>;
 
-/** Builds a snapshot. It lists the release indexes in a custom field, which released installers ignore. */
+/**
+ * Builds a snapshot. It lists the release indexes and the index of successors in custom fields, which released
+ * installers ignore.
+ */
 export function snapshotDocument(
   version: number,
   meta: Record<string, MetaFile>,
   now: number,
   releases: IndexDigests = {},
+  successors?: FileDigest,
 ): Snapshot {
   const listed = Object.entries(releases).map(([tier, { size, sha512 }]) => [tier, { size, sha512 }] as const);
-  const unrecognizedFields = listed.length === 0 ? {} : { releases: Object.fromEntries(listed) };
+  const unrecognizedFields = {
+    ...(listed.length > 0 && { releases: Object.fromEntries(listed) }),
+    ...(successors && { [SUCCESSORS_FIELD]: { size: successors.size, sha512: successors.sha512 } }),
+  };
   return new Snapshot({ specVersion: SPEC, version, expires: expiry('snapshot', now), meta, unrecognizedFields });
 }
 
 /** Returns the release indexes that a snapshot lists. */
 export function indexDigestsIn(snapshot: Snapshot | null): IndexDigests {
   return (snapshot?.unrecognizedFields['releases'] ?? {}) as IndexDigests;
+}
+
+/** Returns the index of successors that a snapshot lists, if any. */
+export function successorDigestIn(snapshot: Snapshot | null): FileDigest | undefined {
+  return snapshot?.unrecognizedFields[SUCCESSORS_FIELD] as FileDigest | undefined;
 }
 
 /** Returns the manifest that each tier's role lists. */

@@ -26,6 +26,8 @@ export interface RepositoryContent {
   readonly top: ReadonlyMap<string, Uint8Array>;
   /** The targets of each tier's role, by tier slug and then by path. */
   readonly tiers: ReadonlyMap<string, ReadonlyMap<string, Uint8Array>>;
+  /** The index of the successors of licenses, which the snapshot lists. */
+  readonly successors?: { readonly size: number; readonly sha512: string };
 }
 
 const SPEC = '1.0.31';
@@ -94,6 +96,7 @@ export class FakeRepository {
       version: this.#raiseVersion('snapshot'),
       expires: this.#expires('snapshot'),
       meta,
+      unrecognizedFields: content.successors === undefined ? {} : { successors: { ...content.successors } },
     });
     const snapshotMeta = this.#write('snapshot', snapshot.toJSON(), edit);
     this.publishTimestamp(snapshotMeta, edit);

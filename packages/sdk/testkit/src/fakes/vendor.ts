@@ -1,11 +1,14 @@
-import { fromUtf8, toUtf8 } from '@hypersync/base';
+import { fromUtf8, sha512Hex, toUtf8 } from '@hypersync/base';
 import { OLDEST_NODE } from '@hypersync/base/old-node';
-import { issueLicense, type LicenseTerms } from '@hypersync/entitlement';
+import { issueLicense, sealSuccessor, type LicenseTerms } from '@hypersync/entitlement';
 import {
   effectiveConfig,
   loadCatalog,
+  shardOf,
+  successorPath,
   tierCovers,
   type Catalog,
+  type FileDigest,
   type PluginEntry,
   type Revocation,
   type RuntimeEntry,
@@ -92,6 +95,8 @@ export class FakeVendor {
   };
   readonly revocations: Revocation[] = [];
   readonly revokedSerials: string[] = [];
+  /** Each replaced token and its successor. The next publication seals them, even if one is revoked. */
+  readonly successors: [replaced: string, successor: string][] = [];
   /** The paths fetched through `source`, and the packages fetched through `fakeRegistry`. */
   readonly requests: string[] = [];
   release = 0;
@@ -186,7 +191,22 @@ export class FakeVendor {
       const manifest = this.manifest(tier);
       tiers.set(tier, new Map([[`${tier}/manifest.json`, json(edit.manifest?.(manifest, tier) ?? manifest)]]));
     }
-    this.repository.publish({ top, tiers }, edit);
+    this.repository.publish({ top, tiers, ...this.#publishSuccessors() }, edit);
+  }
+
+  #publishSuccessors(): { successors?: FileDigest } {
+    if (this.successors.length === 0) return {};
+    const serve = (document: object, shard?: string): FileDigest => {
+      const bytes = json({ schemaVersion: 1, ...document });
+      const sha512 = sha512Hex(bytes);
+      this.repository.files.set(successorPath(sha512, shard), bytes);
+      return { size: bytes.length, sha512 };
+    };
+    const sealed = this.successors.map(([replaced, successor]) => sealSuccessor(replaced, successor));
+    const shards = [...Map.groupBy(sealed, shardOf)].map(
+      ([shard, entries]) => [shard, serve({ kind: 'successor-shard', entries }, shard)] as const,
+    );
+    return { successors: serve({ kind: 'successor-index', shards: Object.fromEntries(shards) }) };
   }
 
   get licenseKey(): FakeSigningKey {
